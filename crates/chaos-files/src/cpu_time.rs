@@ -33,8 +33,8 @@ struct MachineTime {
 impl CpuTime {
     /// Reads the current times. `None` if the system does not report them.
     pub fn now() -> Option<Self> {
-        let machine = MachineTime::of(&fs::read_to_string("/proc/stat").ok()?)?;
-        let own = used_by(UsageWho::RUSAGE_SELF)? + used_by(UsageWho::RUSAGE_CHILDREN)?;
+        let machine = MachineTime::parse(&fs::read_to_string("/proc/stat").ok()?)?;
+        let own = cpu_time_of(UsageWho::RUSAGE_SELF)? + cpu_time_of(UsageWho::RUSAGE_CHILDREN)?;
         Some(Self { at: Instant::now(), machine, own })
     }
 
@@ -48,14 +48,14 @@ impl CpuTime {
     /// count as other processes.
     pub fn others_since(&self, before: &Self) -> u32 {
         let now = self.machine;
-        let then = before.machine;
-        let total = u128::from(now.total.saturating_sub(then.total)).max(1);
-        let sampled = u128::from(now.used.saturating_sub(then.used)) * 100 / total;
+        let previous = before.machine;
+        let total = u128::from(now.total.saturating_sub(previous.total)).max(1);
+        let sampled = u128::from(now.used.saturating_sub(previous.used)) * 100 / total;
         let available = self.at.duration_since(before.at) * now.cpus;
         // The kernel samples CPU usage on timer interrupts. A fixed-rate workload can run in
         // lockstep with them, and then looks much heavier. Idle time is measured, so it bounds the
         // error.
-        let idle = u128::from(now.idle.saturating_sub(then.idle)) * TICK.as_micros() * 100;
+        let idle = u128::from(now.idle.saturating_sub(previous.idle)) * TICK.as_micros() * 100;
         let used = sampled.min(100_u128.saturating_sub(idle / available.as_micros().max(1)));
         let own = self.own.saturating_sub(before.own).as_micros() * 100;
         let own = own / available.as_micros().max(1);
@@ -65,7 +65,7 @@ impl CpuTime {
 
 impl MachineTime {
     /// Parses `/proc/stat`.
-    fn of(stat: &str) -> Option<Self> {
+    fn parse(stat: &str) -> Option<Self> {
         let cpus = stat.lines().skip(1).take_while(|line| line.starts_with("cpu")).count();
         let line = stat.lines().next()?.strip_prefix("cpu ")?;
         let ticks: Vec<u64> =
@@ -78,7 +78,7 @@ impl MachineTime {
     }
 }
 
-fn used_by(who: UsageWho) -> Option<Duration> {
+fn cpu_time_of(who: UsageWho) -> Option<Duration> {
     let usage = getrusage(who).ok()?;
     let micros = [usage.user_time(), usage.system_time()]
         .map(|time| i128::from(time.tv_sec()) * 1_000_000 + i128::from(time.tv_usec()));
@@ -121,8 +121,8 @@ mod tests {
     fn machine_time_is_parsed_from_the_first_line() {
         let stat = "cpu  1 2 3 4 5 6 7 8 9 10\ncpu0 1 2\ncpu1 1 2\nintr 5\n";
         let expected = MachineTime { cpus: 2, total: 36, used: 14, idle: 9 };
-        assert_eq!(MachineTime::of(stat), Some(expected));
-        assert_eq!(MachineTime::of("cpu  1 2\n"), None);
+        assert_eq!(MachineTime::parse(stat), Some(expected));
+        assert_eq!(MachineTime::parse("cpu  1 2\n"), None);
         assert!(CpuTime::now().is_some());
     }
 }

@@ -32,10 +32,10 @@ impl LineCounts {
     }
 }
 
-/// Passes each line that can be parsed to `take`.
+/// Passes each line that can be parsed to `on_line`.
 pub fn each<T: DeserializeOwned>(
     path: &Path,
-    mut take: impl FnMut(T),
+    mut on_line: impl FnMut(T),
 ) -> Result<LineCounts, String> {
     let name = path.file_name().unwrap_or_default().display();
     let file = File::open(path).map_err(|error| format!("{name} cannot be read: {error}"))?;
@@ -44,8 +44,8 @@ pub fn each<T: DeserializeOwned>(
     let mut line = Vec::new();
     loop {
         line.clear();
-        let part = reader.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line);
-        match part {
+        let result = reader.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line);
+        match result {
             Ok(0) => return Ok(counts),
             Ok(_) => counts.read += 1,
             Err(error) if counts.read == 0 => {
@@ -64,7 +64,7 @@ pub fn each<T: DeserializeOwned>(
             continue;
         }
         match serde_json::from_slice(&line) {
-            Ok(value) => take(value),
+            Ok(value) => on_line(value),
             Err(_) if line.trim_ascii().is_empty() => counts.read -= 1,
             Err(_) => counts.damaged += 1,
         }

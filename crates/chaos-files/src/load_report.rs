@@ -149,7 +149,7 @@ impl LoadReport {
     /// The number of acknowledged writes that are missing. `None` if the writes were not read back.
     pub fn writes_lost(&self) -> Option<u64> {
         match self.verify.as_ref()? {
-            Verification::Done(found) => Some(found.lost),
+            Verification::Done(result) => Some(result.lost),
             Verification::Undone(_) => None,
         }
     }

@@ -79,8 +79,8 @@ macro_rules! named_enum {
         }
 
         impl<'de> serde::Deserialize<'de> for $type {
-            fn deserialize<D: serde::Deserializer<'de>>(reader: D) -> Result<Self, D::Error> {
-                Ok(Self::named(&String::deserialize(reader)?))
+            fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+                Ok(Self::named(&String::deserialize(deserializer)?))
             }
         }
     };

@@ -55,9 +55,9 @@ impl Window {
 
     /// Whether this pause began together with a fault at this time, or later. The last write before
     /// a fault is acknowledged a moment earlier, so the pause begins a little before the fault.
-    fn begins_with(self, fault_us: u64) -> bool {
-        let moment = SHORT_PAUSE_US.max(self.length_us() / 8);
-        fault_us < self.to_us && fault_us <= self.from_us + moment
+    fn starts_with(self, fault_us: u64) -> bool {
+        let slack_us = SHORT_PAUSE_US.max(self.length_us() / 8);
+        fault_us < self.to_us && fault_us <= self.from_us + slack_us
     }
 
     fn overlaps(self, other: Self) -> bool {
@@ -122,7 +122,7 @@ impl Pauses {
     /// even if it only partly overlaps a fault, because an effect may outlast its fault.
     pub fn attribute(&self, faults: &[FaultSpan]) -> Vec<FaultCost> {
         let Some(first) = faults.first() else { return Vec::new() };
-        let outage_min_us = self.outage_min_us.max(recurring_us(&self.all, first.at_us));
+        let outage_min_us = self.outage_min_us.max(recurring_threshold_us(&self.all, first.at_us));
         let mut costs = Vec::with_capacity(faults.len());
         for _ in faults {
             costs.push(self.next_cost(faults, &costs, outage_min_us));
@@ -142,9 +142,9 @@ impl Pauses {
         // A pause during the fault belongs to it, unless the pause began with a later fault.
         let is_own = |pause: &Window| {
             pause.overlaps(during)
-                && !later.clone().any(|other| other.took_effect && pause.begins_with(other.at_us))
+                && !later.clone().any(|other| other.took_effect && pause.starts_with(other.at_us))
         };
-        let own: Vec<Window> = self.all.iter().copied().filter(is_own).collect();
+        let own_pauses: Vec<Window> = self.all.iter().copied().filter(is_own).collect();
 
         // The outage of an earlier fault is an outage for this fault too, however short it is.
         let earlier = costs.iter().enumerate().filter(|(index, _)| faults[*index].took_effect);
@@ -153,11 +153,11 @@ impl Pauses {
 
         // A failover counts however short it is. If the fault hit the leader and no pause is marked
         // as a failover, the longest pause directly after the fault counts as the failover.
-        let effects = own.iter().copied().filter(|pause| pause.is_effect_of(fault.at_us));
+        let effects = own_pauses.iter().copied().filter(|pause| pause.is_effect_of(fault.at_us));
         let first = longest(effects.clone().filter(|pause| self.failovers.contains(pause)))
             .or_else(|| longest(effects.filter(|pause| fault.hit_leader || is_outage(pause))));
-        let outage = longest(own.iter().copied().filter(is_outage).chain(first));
-        let pause = longest(own.iter().copied());
+        let outage = longest(own_pauses.iter().copied().filter(is_outage).chain(first));
+        let pause = longest(own_pauses.iter().copied());
 
         let is_new = |other: &Window| {
             let other = Some(*other);
@@ -182,7 +182,7 @@ impl Pauses {
 
 /// Pauses below this length are normal, because similar ones recurred before the first fault. A
 /// virtual machine with a CPU quota is throttled several times a second.
-fn recurring_us(pauses: &[Window], first_fault_us: u64) -> u64 {
+fn recurring_threshold_us(pauses: &[Window], first_fault_us: u64) -> u64 {
     let before = pauses.iter().filter(|pause| pause.to_us <= first_fault_us);
     let mut lengths: Vec<u64> = before.map(|pause| pause.length_us()).collect();
     lengths.sort_unstable();

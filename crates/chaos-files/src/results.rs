@@ -209,11 +209,11 @@ impl Violation {
     /// out.
     pub fn lines(&self) -> Vec<String> {
         const SHOWN_MAX: usize = 12;
-        const FIRST: usize = 3;
+        const HEAD_LINES: usize = 3;
         let mut lines = self.operations.clone();
         if let hidden @ 1.. = lines.len().saturating_sub(SHOWN_MAX) {
             let gap = format!("… {hidden} more operations, in history.jsonl …");
-            lines.splice(FIRST..FIRST + hidden, [gap]);
+            lines.splice(HEAD_LINES..HEAD_LINES + hidden, [gap]);
         }
         if !self.conclusion.is_empty() {
             lines.push(self.conclusion.clone());
@@ -322,7 +322,7 @@ impl Results {
     /// Parses the content of the file.
     pub fn parse(json: &[u8]) -> serde_json::Result<Self> {
         let mut results: Self = serde_json::from_slice(json)?;
-        results.complete();
+        results.derive_fields();
         Ok(results)
     }
 
@@ -332,7 +332,7 @@ impl Results {
     }
 
     /// Derives the fields that are not in the file.
-    fn complete(&mut self) {
+    fn derive_fields(&mut self) {
         self.faults.sort_by_key(|fault| (fault.at_mono_us, fault.number));
         self.writes_lost = self.writes_lost.or_else(|| self.lists.as_ref()?.writes_lost());
         if self.version.is_none() {
@@ -353,7 +353,7 @@ impl Results {
             _ => ProgramExit::Inconclusive,
         };
         if let Some(calm) = &mut self.calm {
-            calm.complete();
+            calm.derive_fields();
         }
     }
 

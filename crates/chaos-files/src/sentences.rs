@@ -42,22 +42,25 @@ fn convert_recovery_and_machine(results: &mut Results) {
 }
 
 /// Splits the description of a violation into its operations and its conclusion.
-pub fn violation(words: &str) -> Violation {
-    let (operations, conclusion) = words.rsplit_once(": ").unwrap_or((words, ""));
+pub fn violation(description: &str) -> Violation {
+    let (operations, conclusion) = description.rsplit_once(": ").unwrap_or((description, ""));
     let operations = operations.split("; ").map(str::to_owned).collect();
     Violation { operations, conclusion: conclusion.to_owned() }
 }
 
 /// Reduces a long list of operations to its conclusion. Returns any other text unchanged.
-pub fn in_short(words: &str) -> &str {
-    if words.len() <= LINE_MAX || !words.contains("; client ") {
-        return words;
+pub fn in_short(description: &str) -> &str {
+    if description.len() <= LINE_MAX || !description.contains("; client ") {
+        return description;
     }
-    let conclusion = words.rsplit_once(": ").map(|(_, conclusion)| conclusion);
+    let conclusion = description.rsplit_once(": ").map(|(_, conclusion)| conclusion);
     conclusion.filter(|text| text.len() <= LINE_MAX).unwrap_or("see the violations")
 }
 
 /// The evidence of a check, without the name of the check.
-pub fn without_name<'a>(claim: &str, words: &'a str) -> &'a str {
-    words.strip_prefix(claim).and_then(|rest| rest.strip_prefix(": ")).unwrap_or(words)
+pub fn without_name<'a>(check_name: &str, description: &'a str) -> &'a str {
+    description
+        .strip_prefix(check_name)
+        .and_then(|rest| rest.strip_prefix(": "))
+        .unwrap_or(description)
 }

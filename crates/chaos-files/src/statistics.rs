@@ -81,23 +81,28 @@ pub struct Estimate {
 impl Estimate {
     /// Throughput measured over this number of operations.
     pub fn rate(value: f64, operations: u64, variation: &Variation) -> Self {
-        Self::varying(value, variation.get(RATE), RATE_FACTOR).with_sample_size(operations)
+        Self::with_variation(value, variation.get(RATE), RATE_FACTOR).with_sample_size(operations)
     }
 
-    /// A latency that was measured over this number of operations. The fraction `above` of them
+    /// A latency that was measured over this number of operations. `tail_fraction` of them
     /// took longer.
-    pub fn latency(us: u64, operations: u64, above: f64, variation: Option<&[f64; 2]>) -> Self {
-        let estimate = if as_float(operations) * above < TAIL_MIN {
+    pub fn latency(
+        us: u64,
+        operations: u64,
+        tail_fraction: f64,
+        variation: Option<&[f64; 2]>,
+    ) -> Self {
+        let estimate = if as_float(operations) * tail_fraction < TAIL_MIN {
             Self { value: as_float(us), range: Some([0.0, f64::INFINITY]) }
         } else {
-            Self::varying(as_float(us), variation, LATENCY_FACTOR)
+            Self::with_variation(as_float(us), variation, LATENCY_FACTOR)
         };
         estimate.with_sample_size(operations)
     }
 
     /// A metric based on individual events, such as the total length of a few outages.
     pub fn single(value: f64) -> Self {
-        Self::varying(value, None, EVENT_FACTOR)
+        Self::with_variation(value, None, EVENT_FACTOR)
     }
 
     /// The median of a sorted list, with its 95 % confidence interval.
@@ -120,7 +125,7 @@ impl Estimate {
         Some(Self { value, range })
     }
 
-    fn varying(value: f64, measured: Option<&[f64; 2]>, assumed: f64) -> Self {
+    fn with_variation(value: f64, measured: Option<&[f64; 2]>, assumed: f64) -> Self {
         let [low, high] = measured.copied().unwrap_or([1.0 / assumed, assumed]);
         let factors = [low.clamp(1.0 / EVENT_FACTOR, 1.0), high.clamp(1.0, EVENT_FACTOR)];
         Self { value, range: Some(factors.map(|factor| value * factor)) }

@@ -40,7 +40,7 @@ named_enum! {
 impl VoteRefusal {
     /// The clause that follows "because". `node` is the rejecting node.
     pub fn reason(self, node: u64) -> String {
-        let what = match self {
+        let description = match self {
             Self::NewerLog => "has a newer log",
             Self::Leads => "is the leader",
             Self::HasLeader => "has just heard from a leader",
@@ -51,7 +51,7 @@ impl VoteRefusal {
             Self::OtherMember => "has replaced an older member",
             Self::Other(name) => name,
         };
-        format!("n{node} {what}")
+        format!("n{node} {description}")
     }
 }
 
@@ -80,7 +80,7 @@ impl ElectionStep {
     /// A human-readable description.
     pub fn sentence(&self) -> String {
         let Self { node, term, peer, index, .. } = self;
-        let what = match self.kind {
+        let description = match self.kind {
             StepKind::Timeout => "has not heard from a leader for an election timeout".to_owned(),
             StepKind::ExitNoticed => format!("notices that n{peer}'s process has exited"),
             StepKind::PreVoteRequest => "asks who would vote for it (pre-vote)".to_owned(),
@@ -99,8 +99,8 @@ impl ElectionStep {
             StepKind::Other(name) => name.replace('_', " "),
         };
         match self.refusal {
-            Some(refusal) => format!("n{node} {what}, because {}", refusal.reason(*node)),
-            None => format!("n{node} {what}"),
+            Some(refusal) => format!("n{node} {description}, because {}", refusal.reason(*node)),
+            None => format!("n{node} {description}"),
         }
     }
 }

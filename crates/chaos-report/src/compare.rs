@@ -13,7 +13,7 @@ use serde::Serialize;
 use crate::run::span::Span;
 use crate::run::states::States;
 use crate::run::{Run, clients, throughput};
-use crate::text::{micros, real};
+use crate::text::{as_float, micros};
 use crate::{ReportError, page};
 
 /// Internal: the subdirectory of a run that holds its baseline.
@@ -22,8 +22,8 @@ pub const CALM_DIR: &str = "calm";
 /// Internal: the display names of a baseline and a run with faults.
 pub const CALM_NAMES: [&str; 2] = ["baseline", "chaos"];
 
-/// The metrics in display order. A baseline comparison shows only the first [`BASELINE_FIGURES`].
-const SHOWN_FIGURES: [&str; 10] = [
+/// The metrics in display order. A baseline comparison shows only the first [`BASELINE_METRICS`].
+const DISPLAYED_METRICS: [&str; 10] = [
     "operations_per_s",
     "latency_mean_us",
     "latency_p99_us",
@@ -35,7 +35,7 @@ const SHOWN_FIGURES: [&str; 10] = [
     "longest_outage_us",
     "leader_changes",
 ];
-const BASELINE_FIGURES: usize = 3;
+const BASELINE_METRICS: usize = 3;
 
 /// Two runs and their metrics.
 pub struct Comparison {
@@ -84,17 +84,17 @@ impl Comparison {
     /// Reads two runs. Their timelines share a time axis.
     pub fn read(dirs: [&Path; 2]) -> Result<Self, ReportError> {
         let length = |dir: &Path| -> Result<u64, ReportError> {
-            Ok(Span::of(&crate::run::read_results(dir)?).length_us)
+            Ok(Span::from_results(&crate::run::read_results(dir)?).length_us)
         };
         let length_us = length(dirs[0])?.max(length(dirs[1])?);
         let runs =
             [Run::read_at_least(dirs[0], length_us)?, Run::read_at_least(dirs[1], length_us)?];
         let summaries = [summary(dirs[0], &runs[0]), summary(dirs[1], &runs[1])];
         let results = [&runs[0].results, &runs[1].results];
-        let names = names::of(&summaries, results);
+        let names = names::choose(&summaries, results);
         let changes = runs.each_ref().map(|run| {
-            let whole = run.states_with_leaders().filter(|states| states.line_counts.is_intact());
-            whole.map(States::leader_changes)
+            let intact = run.states_with_leaders().filter(|states| states.line_counts.is_intact());
+            intact.map(States::leader_changes)
         });
         let figures = figures(results, changes);
         let notes = notes(&runs, &names);
@@ -119,7 +119,7 @@ impl Comparison {
     /// Internal: the metrics in display order.
     #[doc(hidden)]
     pub fn shown(&self) -> Vec<Figure> {
-        select(&self.figures, &SHOWN_FIGURES)
+        select(&self.figures, &DISPLAYED_METRICS)
     }
 
     /// Both runs, in the given order.
@@ -139,7 +139,7 @@ impl Comparison {
 
     /// Describes how large a difference must be to count as better or worse.
     pub fn limits(&self) -> String {
-        noise_rule()
+        noise_explanation()
     }
 
     /// The comparison as one JSON object.
@@ -155,10 +155,10 @@ impl Comparison {
 
     /// Writes a page with the results and both timelines.
     pub fn write(&self, file: &Path) -> Result<(), ReportError> {
-        crate::write_whole(file, &page::compare::render(self))
+        crate::write_atomic(file, &page::compare::render(self))
     }
 
-    pub(crate) fn read_runs(&self) -> [&Run; 2] {
+    pub(crate) fn loaded_runs(&self) -> [&Run; 2] {
         self.runs.each_ref()
     }
 }
@@ -166,16 +166,18 @@ impl Comparison {
 /// Internal: compares a run with its baseline, given the contents of `results.json`. Empty if there
 /// was no baseline.
 pub fn calm_figures(results: &str) -> Vec<Figure> {
-    Results::parse(results.as_bytes()).map(|results| against_baseline(&results)).unwrap_or_default()
+    Results::parse(results.as_bytes())
+        .map(|results| compare_to_baseline(&results))
+        .unwrap_or_default()
 }
 
-pub(crate) fn against_baseline(chaos: &Results) -> Vec<Figure> {
-    let Some(calm) = &chaos.calm else { return Vec::new() };
-    select(&figures([calm, chaos], [None; 2]), &SHOWN_FIGURES[..BASELINE_FIGURES])
+pub(crate) fn compare_to_baseline(chaos: &Results) -> Vec<Figure> {
+    let Some(baseline) = &chaos.calm else { return Vec::new() };
+    select(&figures([baseline, chaos], [None; 2]), &DISPLAYED_METRICS[..BASELINE_METRICS])
 }
 
 /// Explains the terms used by [`Figure::difference`].
-pub(crate) fn noise_rule() -> String {
+pub(crate) fn noise_explanation() -> String {
     format!(
         "Values that differ by a factor of up to {:.1} are \"within noise\". A difference \"may be \
          noise\" if the value varies as much within a run, has too few samples, or comes from a \
@@ -206,15 +208,16 @@ fn summary(dir: &Path, run: &Run) -> RunSummary {
 /// Consumers may rely on the order of the metrics, so append new ones.
 fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figure> {
     let outages = results.map(Results::outages);
-    let outage =
-        |of: fn(&[u64]) -> Option<Estimate>| outages.each_ref().map(|durations| of(durations));
-    // `above` is the fraction of operations that are slower than the value.
-    let latency = |name: &str, above, of: fn(&Latency) -> u64| {
+    let outage = |extract: fn(&[u64]) -> Option<Estimate>| {
+        outages.each_ref().map(|durations| extract(durations))
+    };
+    // `tail_fraction` is the fraction of operations that are slower than the value.
+    let latency = |name: &str, tail_fraction, extract: fn(&Latency) -> u64| {
         results.map(|run| {
             let report =
-                clients::recorded(run).report.filter(|report| of(&report.latency_us) > 0)?;
-            let us = of(&report.latency_us);
-            Some(Estimate::latency(us, report.ok, above, report.variation.get(name)))
+                clients::recorded(run).report.filter(|report| extract(&report.latency_us) > 0)?;
+            let us = extract(&report.latency_us);
+            Some(Estimate::latency(us, report.ok, tail_fraction, report.variation.get(name)))
         })
     };
     let counts = outages.each_ref().map(|durations| Some(durations.len() as u64));
@@ -223,10 +226,10 @@ fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figu
         results.map(|run| run.faults.iter().filter(|fault| fault.took_effect()).count() as u64);
     let lost = results.map(|run| run.writes_lost);
 
-    let time = |name, title, both| Figure::judged(name, title, both, Prefer::Lower);
+    let time = |name, title, values| Figure::from_estimates(name, title, values, Prefer::Lower);
     let mut longest_outage = time("longest_outage_us", "longest outage", outage(Estimate::maximum));
     // The maximum of a much larger sample is higher by chance alone.
-    let sizes = outages.each_ref().map(|durations| real(durations.len() as u64));
+    let sizes = outages.each_ref().map(|durations| as_float(durations.len() as u64));
     let size_trend = statistics::apparent_trend(sizes, Prefer::Lower, NOISE);
     if size_trend != Trend::Same && size_trend == longest_outage.verdict {
         longest_outage.verdict = Trend::TooFew;
@@ -236,7 +239,7 @@ fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figu
         Figure::count("write_outages", "faults with an outage", counts, faults),
         time("median_outage_us", "median outage", outage(Estimate::median)),
         longest_outage,
-        Figure::judged(
+        Figure::from_estimates(
             "operations_per_s",
             "requests per second",
             results.map(rate),
@@ -279,7 +282,7 @@ fn rate(results: &Results) -> Option<Estimate> {
 /// The number of acknowledged writes that the clients read back.
 pub(crate) fn writes_checked(results: &Results) -> u64 {
     match results.lists.as_ref().and_then(|report| report.verify.as_ref()) {
-        Some(Verification::Done(found)) => found.checked,
+        Some(Verification::Done(result)) => result.checked,
         _ => 0,
     }
 }
@@ -289,37 +292,40 @@ impl Figure {
     fn count(
         name: &'static str,
         title: &'static str,
-        both: [Option<u64>; 2],
+        values: [Option<u64>; 2],
         totals: [u64; 2],
     ) -> Self {
-        let figure = Self::new(name, title, both, Trend::NotCompared);
+        let figure = Self::new(name, title, values, Trend::NotCompared);
         let change = figure.change.filter(|_| !totals.contains(&0));
-        let change = change.map(|change| (1.0 + change) * real(totals[0]) / real(totals[1]) - 1.0);
+        let change =
+            change.map(|change| (1.0 + change) * as_float(totals[0]) / as_float(totals[1]) - 1.0);
         Self { change, ..figure }
     }
 
-    fn judged(
+    fn from_estimates(
         name: &'static str,
         title: &'static str,
-        both: [Option<Estimate>; 2],
+        values: [Option<Estimate>; 2],
         prefer: Prefer,
     ) -> Self {
-        let verdict = match both {
+        let verdict = match values {
             [Some(before), Some(after)] => statistics::trend([before, after], prefer, NOISE),
             _ => Trend::NotCompared,
         };
-        Self::new(name, title, both.map(|estimate| Some(rounded(estimate?.value))), verdict)
+        Self::new(name, title, values.map(|estimate| Some(rounded(estimate?.value))), verdict)
     }
 
     fn new(
         name: &'static str,
         title: &'static str,
-        both: [Option<u64>; 2],
+        values: [Option<u64>; 2],
         verdict: Trend,
     ) -> Self {
-        let [before, after] = both;
-        let change = match both {
-            [Some(before), Some(after)] if before > 0 => Some(real(after) / real(before) - 1.0),
+        let [before, after] = values;
+        let change = match values {
+            [Some(before), Some(after)] if before > 0 => {
+                Some(as_float(after) / as_float(before) - 1.0)
+            }
             _ => None,
         };
         let verdict =
@@ -352,7 +358,7 @@ impl Figure {
             None if is_unchanged => "no change".to_owned(),
             None => format!("{:+.0} %", change * 100.0),
         };
-        let judged = |word| match &factor {
+        let with_trend = |word| match &factor {
             Some(factor) => format!("{factor} {word}"),
             None => format!("{amount}, {word}"),
         };
@@ -360,8 +366,8 @@ impl Figure {
             ("write_outages" | "leader_changes", _) => format!("{amount} per fault"),
             ("writes_lost", _) => format!("{amount} per write"),
             _ if is_unchanged => amount,
-            (_, Trend::Better) => judged("better"),
-            (_, Trend::Worse) => judged("worse"),
+            (_, Trend::Better) => with_trend("better"),
+            (_, Trend::Worse) => with_trend("worse"),
             (_, Trend::Same) => format!("{amount}, within noise"),
             (_, Trend::TooFew | Trend::NotCompared) => format!("{amount}, may be noise"),
         }
@@ -390,7 +396,7 @@ fn notes(runs: &[Run; 2], [first, second]: &[String; 2]) -> Vec<String> {
         }
     }
     for (name, run) in [(first, &runs[0]), (second, &runs[1])] {
-        notes.extend(run.corruption_notes().into_iter().map(|why| format!("{name}: {why}")));
+        notes.extend(run.corruption_notes().into_iter().map(|note| format!("{name}: {note}")));
         if let Some(lag_us) =
             clients::recorded(&run.results).report.and_then(LoadReport::notable_lag_us)
         {

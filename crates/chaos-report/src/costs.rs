@@ -17,8 +17,8 @@ pub fn costs(results: &Results) -> Vec<String> {
         groups.entry((fault.kind, hit_leader)).or_default().push(fault);
     }
     let sentences = groups.into_iter().map(|((kind, hit_leader), faults)| {
-        let whose = if hit_leader { "leader " } else { "" };
-        let name = counted(faults.len(), &format!("{whose}{}", kind.noun()));
+        let prefix = if hit_leader { "leader " } else { "" };
+        let name = counted(faults.len(), &format!("{prefix}{}", kind.noun()));
         let is_replaced = |fault: &&FaultResult| {
             fault.leader_after.is_some_and(|new| !fault.nodes.contains(&new))
         };
@@ -26,39 +26,39 @@ pub fn costs(results: &Results) -> Vec<String> {
             && hit_leader
             && !results.is_foreign()
             && faults.iter().all(is_replaced);
-        let why = if has_timed_out { ", including an election timeout" } else { "" };
-        format!("{name}: {}{why}", outages(&faults))
+        let suffix = if has_timed_out { ", including an election timeout" } else { "" };
+        format!("{name}: {}{suffix}", describe_outages(&faults))
     });
-    sentences.chain(writes(results)).collect()
+    sentences.chain(describe_writes(results)).collect()
 }
 
-fn outages(faults: &[&FaultResult]) -> String {
+fn describe_outages(faults: &[&FaultResult]) -> String {
     let Some(spread) = Spread::of(faults.iter().filter_map(|fault| fault.outage_us())) else {
         let is_shared = faults.iter().any(|fault| fault.same_outage_as.is_some());
         return if is_shared { "no additional outage" } else { "there was no write outage" }
             .to_owned();
     };
     let [min, median, max] = [spread.min_us, spread.median_us, spread.max_us].map(HumanMicros);
-    let often = if spread.count == faults.len() {
+    let count_suffix = if spread.count == faults.len() {
         String::new()
     } else {
         format!(" {},", counted(spread.count, "time"))
     };
     let range =
         if spread.count == 1 { String::new() } else { format!(" (median), {min} to {max}") };
-    format!("writes stopped{often} for {median}{range}")
+    format!("writes stopped{count_suffix} for {median}{range}")
 }
 
-fn writes(results: &Results) -> Option<String> {
-    let Some(Verification::Done(found)) = &results.lists.as_ref()?.verify else { return None };
+fn describe_writes(results: &Results) -> Option<String> {
+    let Some(Verification::Done(result)) = &results.lists.as_ref()?.verify else { return None };
     let lost = grouped(results.writes_lost?);
-    let all = grouped(found.checked);
+    let total = grouped(result.checked);
     // A third-party system's keys do not show whether a write was applied twice.
-    let is_unknown = results.is_foreign() && found.applied_twice == 0;
-    let twice = if is_unknown {
+    let is_unknown = results.is_foreign() && result.applied_twice == 0;
+    let duplicates_suffix = if is_unknown {
         String::new()
     } else {
-        format!(", {} applied twice", grouped(found.applied_twice))
+        format!(", {} applied twice", grouped(result.applied_twice))
     };
-    Some(format!("{lost} of {all} acknowledged writes lost{twice}"))
+    Some(format!("{lost} of {total} acknowledged writes lost{duplicates_suffix}"))
 }

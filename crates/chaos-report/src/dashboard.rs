@@ -16,7 +16,7 @@ const SCRIPTS: [&str; 6] = [
     include_str!("page/dashboard-slow.js"),
     include_str!("page/dashboard.js"),
 ];
-const LIVE_STYLE: &str = include_str!("page/dashboard.css");
+const DASHBOARD_STYLE: &str = include_str!("page/dashboard.css");
 
 /// Content security policy: as strict as the report's, except that the page may connect to its
 /// origin.
@@ -112,7 +112,7 @@ pub fn dashboard_page(token: &str) -> String {
          <title>Cluster dashboard</title>\n\
          <link rel=\"icon\" href=\"data:,\">\n\
          <style>\n\
-         {STYLE}{LIVE_STYLE}</style>\n\
+         {STYLE}{DASHBOARD_STYLE}</style>\n\
          </head>\n\
          <body class=\"live\">\n\
          <svg class=\"defs\" width=\"0\" height=\"0\" aria-hidden=\"true\"><defs>",
@@ -126,12 +126,12 @@ pub fn dashboard_page(token: &str) -> String {
          <a id=\"report\" target=\"_blank\" hidden>Open the report</a></p></div></div></header>\n",
     );
     out.push_str(CONTENT);
-    for [act, target, words] in CLUSTER_BUTTONS {
+    for [action, target, label] in CLUSTER_BUTTONS {
         let colour =
-            if act == "heal" { String::new() } else { palette::fault(FaultKind::named(act)) };
+            if action == "heal" { String::new() } else { palette::fault(FaultKind::named(action)) };
         put!(
             out,
-            "<button type=\"button\" {colour} data-do=\"{act}\" data-target=\"{target}\">{words}</button> "
+            "<button type=\"button\" {colour} data-do=\"{action}\" data-target=\"{target}\">{label}</button> "
         );
     }
     out.push_str(

@@ -88,14 +88,14 @@ pub fn write(dir: &Path) -> Result<PathBuf, ReportError> {
     let baseline_results = run::read_results(dir)?.calm;
     // Both timelines share a time axis.
     let baseline_length_us =
-        baseline_results.as_ref().map_or(0, |results| Span::of(results).length_us);
+        baseline_results.as_ref().map_or(0, |results| Span::from_results(results).length_us);
     let run = Run::read_at_least(dir, baseline_length_us)?;
     let baseline = baseline_results.is_some().then(|| {
         Run::read_at_least(&dir.join(CALM_DIR), run.span.length_us)
             .map_err(|error| format!("the baseline run is missing: {error}"))
     });
     let path = dir.join(FILE_NAME);
-    write_whole(&path, &page::render(&run, baseline.as_ref()))?;
+    write_atomic(&path, &page::render(&run, baseline.as_ref()))?;
     Ok(path)
 }
 
@@ -104,7 +104,7 @@ pub fn write(dir: &Path) -> Result<PathBuf, ReportError> {
 /// FIFO, only the light image is written there, and no path is returned.
 pub fn write_pictures(dir: &Path, file: &Path) -> Result<Vec<PathBuf>, ReportError> {
     let run = Run::read(dir)?;
-    write_whole(file, &picture::draw(&run, Scheme::Light))?;
+    write_atomic(file, &picture::draw(&run, Scheme::Light))?;
     if !file.is_file() {
         return Ok(Vec::new());
     }
@@ -115,7 +115,7 @@ pub fn write_pictures(dir: &Path, file: &Path) -> Result<Vec<PathBuf>, ReportErr
         dark_name.push(extension);
     }
     let dark_file = file.with_file_name(dark_name);
-    write_whole(&dark_file, &picture::draw(&run, Scheme::Dark))?;
+    write_atomic(&dark_file, &picture::draw(&run, Scheme::Dark))?;
     Ok(vec![file.to_owned(), dark_file])
 }
 
@@ -127,7 +127,7 @@ pub fn run_name(results: &Results) -> String {
 }
 
 /// Writes a file, following symbolic links.
-fn write_whole(path: &Path, text: &str) -> Result<(), ReportError> {
+fn write_atomic(path: &Path, text: &str) -> Result<(), ReportError> {
     let written = match std::fs::canonicalize(path) {
         Ok(target) if target.is_file() => files::write_whole(&target, text.as_bytes()),
         // A device, a FIFO or a directory. Only the last one is an error.

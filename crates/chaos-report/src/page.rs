@@ -15,7 +15,7 @@ use std::fmt::Display;
 use chaos_files::fault::FaultResult;
 
 use crate::chart::{close_ups, curves, legend, outages, palette, timeline};
-use crate::run::{Part, Run, clients};
+use crate::run::{Loaded, Run, clients};
 use crate::text::{Escaped, put};
 
 /// The page size limit, in bytes. Files that would exceed it are not embedded. Only extremely long
@@ -64,14 +64,18 @@ const SECTIONS: [(&str, &str); 11] = [
 ];
 
 /// `baseline` is the fault-free run that this run was compared with, if any.
-pub(crate) fn render(run: &Run, baseline: Option<&Part<Run>>) -> String {
+pub(crate) fn render(run: &Run, baseline: Option<&Loaded<Run>>) -> String {
     let mut out = String::with_capacity(1 << 18);
     let results = &run.results;
     head(
         &mut out,
-        &format!("{}: {}", crate::run_name(results), verdict::Headline::of(results).word),
+        &format!(
+            "{}: {}",
+            crate::run_name(results),
+            verdict::Headline::from_results(results).label
+        ),
     );
-    verdict::strip(&mut out, run);
+    verdict::header(&mut out, run);
     let header_end = out.len();
     out.push_str("<main class=\"report\">\n");
     overview::section(&mut out, run);
@@ -80,7 +84,7 @@ pub(crate) fn render(run: &Run, baseline: Option<&Part<Run>>) -> String {
         compare::baseline_and_chaos(&mut out, baseline, run);
     }
     close_up_section(&mut out, run);
-    verdict::claims(&mut out, results);
+    verdict::checks(&mut out, results);
     faults::table(&mut out, results);
     distribution_section(&mut out, run);
     integrity::section(&mut out, run);
@@ -88,7 +92,7 @@ pub(crate) fn render(run: &Run, baseline: Option<&Part<Run>>) -> String {
     environment::not_exercised(&mut out, run);
     let script = format!(
         "<script type=\"application/json\" id=\"bins\">{}</script>\n<script>\n{SCRIPT}</script>\n",
-        timeline::numbers(run)
+        timeline::bins_json(run)
     );
     let budget = BYTES_MAX.saturating_sub(out.len() + script.len() + FILE_LIST_BYTES);
     environment::files(&mut out, &run.files, budget);
@@ -127,26 +131,26 @@ fn head(out: &mut String, title: &str) {
 }
 
 /// Opens a section of the page.
-fn open(out: &mut String, id: &str, title: &str) {
+fn open_section(out: &mut String, id: &str, title: &str) {
     put!(
         out,
         "<section id=\"{id}\" aria-labelledby=\"{id}-title\">\n<h2 id=\"{id}-title\">{title}</h2>\n"
     );
 }
 
-fn close(out: &mut String) {
+fn close_section(out: &mut String) {
     out.push_str("</section>\n");
 }
 
 /// If a part of the page is missing, writes the reason.
-fn missing<T>(out: &mut String, part: &Part<T>) {
-    if let Err(why) = part {
-        note(out, why);
+fn explain_missing<T>(out: &mut String, data: &Loaded<T>) {
+    if let Err(reason) = data {
+        write_note(out, reason);
     }
 }
 
-fn note(out: &mut String, why: &str) {
-    put!(out, "<p class=\"missing\" role=\"note\">{}</p>\n", Escaped(why));
+fn write_note(out: &mut String, reason: &str) {
+    put!(out, "<p class=\"missing\" role=\"note\">{}</p>\n", Escaped(reason));
 }
 
 /// What a cell shows if there is no value.
@@ -163,7 +167,7 @@ fn cell(out: &mut String, column: &str, class: &str, content: impl Display) {
 fn close_up_section(out: &mut String, run: &Run) {
     let Ok(history) = &run.history else { return };
     let Some(figures) = close_ups::draw(run) else { return };
-    open(out, "near", "Each fault up close");
+    open_section(out, "near", "Each fault up close");
     for cost in crate::costs(&run.results) {
         put!(out, "<p class=\"cost\">{}</p>\n", Escaped(cost));
     }
@@ -177,11 +181,11 @@ fn close_up_section(out: &mut String, run: &Run) {
         clients::recorded(&run.results).name
     );
     put!(out, "<div class=\"figures\">\n{figures}</div>\n");
-    close(out);
+    close_section(out);
 }
 
 fn distribution_section(out: &mut String, run: &Run) {
-    open(out, "spreads", "Latency and outages");
+    open_section(out, "spreads", "Latency and outages");
     let name = clients::recorded(&run.results).name;
     let retries = if run.results.is_foreign() { "" } else { ", including retries" };
     put!(
@@ -190,7 +194,7 @@ fn distribution_section(out: &mut String, run: &Run) {
     );
     match &run.percentiles {
         Ok(all) => out.push_str(&curves::percentiles(all)),
-        Err(why) => note(out, why),
+        Err(reason) => write_note(out, reason),
     }
     out.push_str(
         "</figure>\n\
@@ -200,10 +204,10 @@ fn distribution_section(out: &mut String, run: &Run) {
     match outages::by_kind(&run.results) {
         Some(plot) => out.push_str(&plot),
         None if run.results.faults.iter().any(FaultResult::took_effect) => {
-            note(out, "no outage was measured");
+            write_note(out, "no outage was measured");
         }
-        None => note(out, "no fault took effect, so there are no outages"),
+        None => write_note(out, "no fault took effect, so there are no outages"),
     }
     out.push_str("</figure>\n</div>\n");
-    close(out);
+    close_section(out);
 }

@@ -31,16 +31,16 @@ use crate::{ReportError, text};
 const CLOSE_UPS_MAX: usize = 24;
 
 /// A part of the page, or the reason why it is missing.
-pub(crate) type Part<T> = Result<T, String>;
+pub(crate) type Loaded<T> = Result<T, String>;
 
 /// Everything that the page shows.
 pub(crate) struct Run {
     pub(crate) results: Results,
     pub(crate) span: Span,
-    pub(crate) history: Part<History>,
-    pub(crate) states: Part<States>,
-    pub(crate) percentiles: Part<Vec<Percentiles>>,
-    pub(crate) events: Part<Events>,
+    pub(crate) history: Loaded<History>,
+    pub(crate) states: Loaded<States>,
+    pub(crate) percentiles: Loaded<Vec<Percentiles>>,
+    pub(crate) events: Loaded<Events>,
     pub(crate) messages: Messages,
     pub(crate) files: Vec<RawFile>,
     /// Indexes into `results.faults`: the faults of the close-ups in `history.windows`.
@@ -55,17 +55,17 @@ impl Run {
     /// Reads a run, and extends its time axis to `length_us` if the run is shorter.
     pub(crate) fn read_at_least(dir: &Path, length_us: u64) -> Result<Self, ReportError> {
         let results = read_results(dir)?;
-        let span = Span::of(&results);
+        let span = Span::from_results(&results);
         let span = Span::new(span.from_us, span.length_us.max(length_us));
-        let close_up_faults = worst(&results.faults);
+        let close_up_faults = select_close_ups(&results.faults);
         let windows =
-            close_up_faults.iter().map(|position| Window::around(&results.faults[*position], span));
+            close_up_faults.iter().map(|index| Window::around(&results.faults[*index], span));
         let windows: Vec<Window> = windows.collect();
 
         let recorded = clients::recorded(&results).report;
-        let zero_us = recorded.map(|clients| clients.started_mono_us).filter(|us| *us > 0);
-        let mut history = match zero_us {
-            Some(zero_us) => History::read(&dir.join("history.jsonl"), zero_us, span, windows),
+        let origin_us = recorded.map(|clients| clients.started_mono_us).filter(|us| *us > 0);
+        let mut history = match origin_us {
+            Some(origin_us) => History::read(&dir.join("history.jsonl"), origin_us, span, windows),
             None => Err("results.json does not contain the start time of the clients".to_owned()),
         };
         if let Ok(history) = &mut history
@@ -110,11 +110,11 @@ impl Run {
         let mut notes = Vec::new();
         match &self.history {
             Ok(history) => notes.extend(note("history.jsonl", history.line_counts)),
-            Err(why) => notes.push(why.clone()),
+            Err(reason) => notes.push(reason.clone()),
         }
         match &self.states {
             Ok(states) => notes.extend(note("states.jsonl", states.line_counts)),
-            Err(why) => notes.push(why.clone()),
+            Err(reason) => notes.push(reason.clone()),
         }
         if let Ok(events) = &self.events {
             notes.extend(note("events.jsonl", events.line_counts));
@@ -165,11 +165,11 @@ fn corruption_note(lines: LineCounts) -> Option<String> {
 }
 
 /// The faults that took effect and caused the longest outages, in chronological order.
-fn worst(faults: &[FaultResult]) -> Vec<usize> {
-    let mut positions: Vec<usize> =
-        (0..faults.len()).filter(|position| faults[*position].has_evidence()).collect();
-    positions.sort_by_key(|position| std::cmp::Reverse(faults[*position].outage_us()));
-    positions.truncate(CLOSE_UPS_MAX);
-    positions.sort_unstable();
-    positions
+fn select_close_ups(faults: &[FaultResult]) -> Vec<usize> {
+    let mut indexes: Vec<usize> =
+        (0..faults.len()).filter(|index| faults[*index].has_evidence()).collect();
+    indexes.sort_by_key(|index| std::cmp::Reverse(faults[*index].outage_us()));
+    indexes.truncate(CLOSE_UPS_MAX);
+    indexes.sort_unstable();
+    indexes
 }

@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display, Write as _};
 
-pub(crate) use raft_console::numbers::as_float as real;
+pub(crate) use raft_console::numbers::as_float;
 use raft_console::numbers::{HumanMicros, grouped};
 
 /// Escapes text from a file for use between tags or in a quoted attribute.
@@ -71,7 +71,7 @@ pub(crate) fn count(number: u64) -> String {
 }
 
 /// Truncates text at a word boundary to at most `length` characters.
-pub(crate) fn shortened(text: &str, length: usize) -> String {
+pub(crate) fn truncate(text: &str, length: usize) -> String {
     if text.chars().count() <= length {
         return text.to_owned();
     }
@@ -92,7 +92,7 @@ pub(crate) fn micros(us: u64) -> String {
 }
 
 /// Formats a time since the start of the run.
-pub(crate) fn at(us: u64) -> String {
+pub(crate) fn timestamp(us: u64) -> String {
     let seconds = us / 1_000_000;
     match seconds {
         0..600 => format!("{:.2} s", ratio(us, 1_000_000)),
@@ -103,7 +103,7 @@ pub(crate) fn at(us: u64) -> String {
 
 /// `value / unit`, for display only.
 pub(crate) fn ratio(value: u64, unit: u64) -> f64 {
-    real(value) / real(unit.max(1))
+    as_float(value) / as_float(unit.max(1))
 }
 
 /// Formats a coordinate with up to two decimal places, without trailing zeros.
@@ -148,9 +148,9 @@ mod tests {
         let text = "3 without evidence, and more";
         let table = [(28, text), (27, "3 without evidence, and …"), (21, "3 without evidence …")];
         for (length, short) in table {
-            assert_eq!(shortened(text, length), short);
+            assert_eq!(truncate(text, length), short);
         }
-        assert_eq!(shortened("überlang", 3), " …");
+        assert_eq!(truncate("überlang", 3), " …");
     }
 
     #[test]

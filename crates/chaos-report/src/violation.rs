@@ -6,30 +6,30 @@ use chaos_files::sentences;
 
 /// Splits a description into one line for each operation, followed by the conclusion. Omits the
 /// middle of a long description.
-pub fn account(words: &str) -> Vec<String> {
-    sentences::violation(words).lines()
+pub fn account(description: &str) -> Vec<String> {
+    sentences::violation(description).lines()
 }
 
 /// Reduces a long list of operations to its conclusion, which says why no order explains them.
 /// Returns any other text unchanged.
-pub fn in_short(words: &str) -> &str {
-    sentences::in_short(words)
+pub fn in_short(description: &str) -> &str {
+    sentences::in_short(description)
 }
 
 /// The abridged evidence of a check, without the check's name.
-pub fn found<'a>(claim: &str, words: &'a str) -> &'a str {
-    in_short(without_name(claim, words))
+pub fn found<'a>(check_name: &str, description: &'a str) -> &'a str {
+    in_short(without_name(check_name, description))
 }
 
 /// The evidence of a check, without the name of the check.
-pub fn without_name<'a>(claim: &str, words: &'a str) -> &'a str {
-    sentences::without_name(claim, words)
+pub fn without_name<'a>(check_name: &str, description: &'a str) -> &'a str {
+    sentences::without_name(check_name, description)
 }
 
 /// The display name of a check. Run files keep the names from earlier versions.
-pub fn title(claim: &str) -> &str {
-    let known = CheckId::ALL.iter().find(|id| id.name() == claim);
-    known.map_or(claim, |id| id.title())
+pub fn title(check_name: &str) -> &str {
+    let known = CheckId::ALL.iter().find(|id| id.name() == check_name);
+    known.map_or(check_name, |id| id.title())
 }
 
 #[cfg(test)]

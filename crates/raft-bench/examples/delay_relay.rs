@@ -52,11 +52,11 @@ fn deliver(in_flight: Receiver<Chunk>, mut receiver: &TcpStream) -> io::Result<(
 }
 
 /// Forwards one direction of a connection.
-fn carry(sender: &TcpStream, receiver: &TcpStream) {
-    let (entrance, exit) = sync_channel(CHUNKS_MAX);
+fn forward(sender: &TcpStream, receiver: &TcpStream) {
+    let (tx, rx) = sync_channel(CHUNKS_MAX);
     thread::scope(|threads| {
-        threads.spawn(move || receive(sender, &entrance));
-        if deliver(exit, receiver).is_err() {
+        threads.spawn(move || receive(sender, &tx));
+        if deliver(rx, receiver).is_err() {
             // Unblocks the other thread's read. This fails if the sender is gone too.
             drop(sender.shutdown(Shutdown::Both));
         }
@@ -69,8 +69,8 @@ fn relay(client: &TcpStream, port: u16) -> io::Result<()> {
     client.set_nodelay(true)?;
     target.set_nodelay(true)?;
     thread::scope(|threads| {
-        threads.spawn(|| carry(client, &target));
-        carry(&target, client);
+        threads.spawn(|| forward(client, &target));
+        forward(&target, client);
     });
     Ok(())
 }

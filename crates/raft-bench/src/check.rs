@@ -15,18 +15,18 @@ use std::time::Duration;
 use raft_console::numbers::micros;
 
 /// Maximum number of lost writes whose times the report contains.
-const LOSSES_MAX: usize = 1000;
+const LOST_WRITES_MAX: usize = 1000;
 
 /// The times at which lost writes were acknowledged, in microseconds since the start of the run. If
 /// there are many, they are sampled evenly.
 #[derive(Debug, Default)]
-pub(crate) struct Losses(pub(crate) Vec<u64>);
+pub(crate) struct LostWriteTimes(pub(crate) Vec<u64>);
 
-impl FromIterator<Duration> for Losses {
+impl FromIterator<Duration> for LostWriteTimes {
     fn from_iter<T: IntoIterator<Item = Duration>>(times: T) -> Self {
         let mut times: Vec<u64> = times.into_iter().map(micros).collect();
         times.sort_unstable();
-        let step = times.len().div_ceil(LOSSES_MAX).max(1);
+        let step = times.len().div_ceil(LOST_WRITES_MAX).max(1);
         Self(times.into_iter().step_by(step).collect())
     }
 }

@@ -25,7 +25,7 @@ use raft_console::fold::fold;
 
 use self::expect::has_percentile;
 use self::summary::{OpSummary, Summary};
-use self::verdict::show_lost_entries;
+use self::verdict::proves_data_loss;
 use crate::measure::failover::Failover;
 use crate::target::cpu::NodeCpu;
 use raft_console::numbers::{
@@ -36,7 +36,7 @@ pub use brief::brief;
 pub use chart::sparkline;
 
 /// Minimum number of values above a percentile. With fewer values the percentile is not reliable.
-const VALUES_ABOVE_MIN: f64 = 10.0;
+const TAIL_SAMPLES_MIN: f64 = 10.0;
 
 /// Maximum number of gaps and of failovers that the report lists.
 const LINES_MAX: usize = 10;
@@ -49,53 +49,54 @@ pub fn text(summary: &Summary) -> String {
     detailed(summary, "")
 }
 
-/// Internal to `raft-client`. Formats the full report. `remarks` are lines to show before the
+/// Internal to `raft-client`. Formats the full report. `notes` are lines to show before the
 /// headline results.
 #[doc(hidden)]
-pub fn detailed(summary: &Summary, remarks: &str) -> String {
+pub fn detailed(summary: &Summary, notes: &str) -> String {
     let mut out = String::new();
-    write_report(&mut out, summary, remarks).expect("writing to a String cannot fail");
+    write_report(&mut out, summary, notes).expect("writing to a String cannot fail");
     out
 }
 
-fn write_report(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Result {
-    folded(out, 4, |out| heading::write(out, summary))?;
-    folded(out, 4, |out| heading::write_details(out, &summary.load))?;
-    counts(out, summary)?;
-    folded(out, 4, |out| problems(out, summary))?;
-    misses(out, summary)?;
-    services(out, summary)?;
+fn write_report(out: &mut String, summary: &Summary, notes: &str) -> fmt::Result {
+    write_wrapped(out, 4, |out| heading::write(out, summary))?;
+    write_wrapped(out, 4, |out| heading::write_details(out, &summary.load))?;
+    write_counts(out, summary)?;
+    write_wrapped(out, 4, |out| write_problems(out, summary))?;
+    write_misses(out, summary)?;
+    write_availability(out, summary)?;
     chart::availability(out, summary)?;
-    failovers(out, summary)?;
-    let list_gaps = if summary.load.has_clients() { gaps_without_leaders } else { gaps };
+    write_failovers(out, summary)?;
+    let list_gaps =
+        if summary.load.has_clients() { write_gaps_without_leaders } else { write_gaps };
     list_gaps(out, "outages", &summary.gaps, summary.writes.or(summary.reads))?;
     if summary.writes.is_some() {
         list_gaps(out, "read outages", &summary.read_gaps, summary.reads)?;
     }
-    latencies(out, summary)?;
+    write_latencies(out, summary)?;
     chart::histogram(out, &summary.histogram, &summary.latency_us)?;
     chart::throughput(out, summary)?;
-    cost(out, summary)?;
-    failed_attempts(out, summary)?;
-    ending(out, summary, remarks)?;
+    write_cpu_time(out, summary)?;
+    write_failed_attempts(out, summary)?;
+    write_footer(out, summary, notes)?;
     phases::write(out, &summary.phases, summary.failovers.len())
 }
 
 /// Writes a section of the report, and word-wraps its long lines.
-fn folded(
+fn write_wrapped(
     out: &mut String,
     indent: usize,
     write: impl FnOnce(&mut String) -> fmt::Result,
 ) -> fmt::Result {
-    let mut part = String::new();
-    write(&mut part)?;
-    part.lines().try_for_each(|line| writeln!(out, "{}", fold(line, COLUMNS, indent)))
+    let mut section = String::new();
+    write(&mut section)?;
+    section.lines().try_for_each(|line| writeln!(out, "{}", fold(line, COLUMNS, indent)))
 }
 
 /// The end of every report: errors, checks and headline results.
-fn ending(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Result {
+fn write_footer(out: &mut String, summary: &Summary, notes: &str) -> fmt::Result {
     let mut checks = String::new();
-    folded(&mut checks, 4, |out| {
+    write_wrapped(&mut checks, 4, |out| {
         if !summary.messages.is_empty() {
             writeln!(out, "first errors")?;
         }
@@ -103,21 +104,21 @@ fn ending(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Result {
             writeln!(out, "  {message}")?;
         }
         if let Some(verify) = &summary.verify {
-            verification(out, summary, verify)?;
+            write_verification(out, summary, verify)?;
         }
         if let Some(error) = &summary.history_error {
             writeln!(out, "the history is incomplete: {error}")?;
         }
         Ok(())
     })?;
-    checks.push_str(remarks);
+    checks.push_str(notes);
     for warning in &summary.warnings {
         writeln!(checks, "{}", fold(&format!("warning: {warning}"), COLUMNS, 4))?;
     }
     if !checks.is_empty() {
         write!(out, "\n{checks}")?;
     }
-    folded(out, headline::NAME_COLUMNS, |out| headline::write(out, summary))
+    write_wrapped(out, headline::NAME_COLUMNS, |out| headline::write(out, summary))
 }
 
 /// A node's name. 0 means an unknown node.
@@ -125,7 +126,7 @@ fn node_name(node: u64) -> String {
     if node == 0 { "?".to_owned() } else { format!("n{node}") }
 }
 
-fn counts(out: &mut String, summary: &Summary) -> fmt::Result {
+fn write_counts(out: &mut String, summary: &Summary) -> fmt::Result {
     let Summary { ok, failed, unknown, retries, elapsed, ops_per_s, .. } = summary;
     let counts = format!(
         "ok {}   failed {}   unknown {}   retried {}",
@@ -134,16 +135,16 @@ fn counts(out: &mut String, summary: &Summary) -> fmt::Result {
         grouped(*unknown),
         grouped(*retries),
     );
-    let took = match elapsed.as_secs() {
+    let duration = match elapsed.as_secs() {
         0 => milliseconds(*elapsed),
         _ => seconds(*elapsed),
     };
-    let rate = format!("{took}   {} op/s", grouped(rounded(*ops_per_s)));
+    let rate = format!("{duration}   {} op/s", grouped(rounded(*ops_per_s)));
     writeln!(out, "{}\n  {counts:<50}{rate:>24}", "-".repeat(76))
 }
 
 /// Reasons not to trust the results or the cluster.
-fn problems(out: &mut String, summary: &Summary) -> fmt::Result {
+fn write_problems(out: &mut String, summary: &Summary) -> fmt::Result {
     if summary.interrupted {
         writeln!(out, "  the run was interrupted")?;
     }
@@ -152,24 +153,24 @@ fn problems(out: &mut String, summary: &Summary) -> fmt::Result {
     } else if summary.gave_up {
         writeln!(out, "  the run ended early: the cluster stopped acknowledging requests")?;
     }
-    stalls(out, summary)?;
-    for sign in &summary.forgotten {
-        let has_lost_entries = show_lost_entries(std::slice::from_ref(sign));
-        let what = if has_lost_entries { "DATA LOSS" } else { "SESSION LOST" };
-        writeln!(out, "  {what}: {sign}")?;
+    write_stalls(out, summary)?;
+    for symptom in &summary.forgotten {
+        let has_lost_entries = proves_data_loss(std::slice::from_ref(symptom));
+        let label = if has_lost_entries { "DATA LOSS" } else { "SESSION LOST" };
+        writeln!(out, "  {label}: {symptom}")?;
     }
     let is_open = |last: &GapSummary| {
-        if summary.load.has_clients() { summary.slices.ends_in_gap } else { lasts_until_end(last) }
+        if summary.load.has_clients() { summary.series.ends_in_gap } else { lasts_until_end(last) }
     };
     if let Some(last) = summary.gaps.last().filter(|gap| summary.ok > 0 && is_open(gap)) {
-        let what = if summary.writes.is_some() { "write" } else { "read" };
-        writeln!(out, "  no {what} was completed in the last {} of the run", span(last.length))?;
+        let label = if summary.writes.is_some() { "write" } else { "read" };
+        writeln!(out, "  no {label} was completed in the last {} of the run", span(last.length))?;
     }
     Ok(())
 }
 
 /// The successful operations that changed nothing or found nothing.
-fn misses(out: &mut String, summary: &Summary) -> fmt::Result {
+fn write_misses(out: &mut String, summary: &Summary) -> fmt::Result {
     if summary.duplicates > 0 {
         let writes = if summary.duplicates == 1 { "write was" } else { "writes were" };
         writeln!(
@@ -179,20 +180,20 @@ fn misses(out: &mut String, summary: &Summary) -> fmt::Result {
         )?;
     }
     for OpSummary { op, in_vain, ok, .. } in summary.ops.iter().filter(|op| op.in_vain > 0) {
-        let what = if *op == "get" { "found no value" } else { "found another value" };
+        let label = if *op == "get" { "found no value" } else { "found another value" };
         let noun = if *op == "cas" { "swap" } else { *op };
-        writeln!(out, "  {} of {} {what}", grouped(*in_vain), counted(*ok, noun))?;
+        writeln!(out, "  {} of {} {label}", grouped(*in_vain), counted(*ok, noun))?;
     }
     Ok(())
 }
 
 /// Reports stalls of this process before all other results, because they may explain unusual
 /// values.
-fn stalls(out: &mut String, summary: &Summary) -> fmt::Result {
+fn write_stalls(out: &mut String, summary: &Summary) -> fmt::Result {
     let Some(longest) = summary.stalls.iter().max_by_key(|stall| stall.length) else {
         return Ok(());
     };
-    let why =
+    let reason =
         if longest.asleep { "its machine was suspended" } else { "stopped, or starved of CPU (z)" };
     let at = seconds(longest.at);
     let length = span(longest.length);
@@ -201,10 +202,10 @@ fn stalls(out: &mut String, summary: &Summary) -> fmt::Result {
         times => format!("{times} times, longest {length} at {at}"),
     };
     writeln!(out, "  THE BENCHMARK WAS PAUSED {times}")?;
-    writeln!(out, "    {why}; latencies and outages exclude it")
+    writeln!(out, "    {reason}; latencies and outages exclude it")
 }
 
-fn services(out: &mut String, summary: &Summary) -> fmt::Result {
+fn write_availability(out: &mut String, summary: &Summary) -> fmt::Result {
     if summary.ok == 0 {
         return Ok(());
     }
@@ -218,8 +219,8 @@ fn services(out: &mut String, summary: &Summary) -> fmt::Result {
         };
         // The percentage is rounded down, so 100 % means no outage at all.
         let percent = (available * 10_000.0).floor() / 100.0;
-        let what = describe_outages(&service);
-        writeln!(out, "  {name:<7}available {percent:.2}%   {what}")?;
+        let label = describe_outages(&service);
+        writeln!(out, "  {name:<7}available {percent:.2}%   {label}")?;
         if !idle_time.is_zero() {
             let idle_time = span(idle_time);
             writeln!(out, "    excludes {idle_time} in which no {singular} was in flight")?;
@@ -227,8 +228,8 @@ fn services(out: &mut String, summary: &Summary) -> fmt::Result {
     }
     let gap = milliseconds(summary.longest_gap);
     let changes = summary.leader_changes;
-    let what = if summary.writes.is_some() { "write" } else { "read" };
-    write!(out, "  longest time without a {what} {gap}")?;
+    let label = if summary.writes.is_some() { "write" } else { "read" };
+    write!(out, "  longest time without a {label} {gap}")?;
     if summary.load.has_clients() {
         writeln!(out)
     } else {
@@ -246,7 +247,7 @@ fn describe_outages(service: &Service) -> String {
     }
 }
 
-fn failovers(out: &mut String, summary: &Summary) -> fmt::Result {
+fn write_failovers(out: &mut String, summary: &Summary) -> fmt::Result {
     if summary.failovers.is_empty() {
         return Ok(());
     }
@@ -273,11 +274,11 @@ fn failovers(out: &mut String, summary: &Summary) -> fmt::Result {
              {detect:>7}{elect:>7}{redirect:>9}{outage:>8}{retries:>8}",
         )?;
     }
-    let more = summary.failovers.len().saturating_sub(LINES_MAX);
-    if more > 0 { writeln!(out, "  and {more} more") } else { Ok(()) }
+    let omitted = summary.failovers.len().saturating_sub(LINES_MAX);
+    if omitted > 0 { writeln!(out, "  and {omitted} more") } else { Ok(()) }
 }
 
-fn latencies(out: &mut String, summary: &Summary) -> fmt::Result {
+fn write_latencies(out: &mut String, summary: &Summary) -> fmt::Result {
     if summary.latency_us.count == 0 {
         return Ok(());
     }
@@ -291,10 +292,9 @@ fn latencies(out: &mut String, summary: &Summary) -> fmt::Result {
         let unsuccessful = summary.unsuccessful_of(op);
         latency_row(out, op.op, &op.latency_us, unsuccessful)?;
         let quantiles = op.latency_us.quantiles();
-        if quantiles
-            .iter()
-            .any(|(_, _, above)| !has_percentile(op.latency_us.count, unsuccessful, *above))
-        {
+        if quantiles.iter().any(|(_, _, tail_fraction)| {
+            !has_percentile(op.latency_us.count, unsuccessful, *tail_fraction)
+        }) {
             hidden += unsuccessful;
         }
         let views = [
@@ -312,8 +312,8 @@ fn latencies(out: &mut String, summary: &Summary) -> fmt::Result {
         writeln!(out, "  waited for a free client, before the first attempt")?;
         latency_row(out, "", &lag, 0)?;
     }
-    if let Some(trip) = summary.empty_trip_us.filter(|trip| trip.count > 0) {
-        latency_row(out, "round trip", &trip, 0)?;
+    if let Some(rtt) = summary.empty_trip_us.filter(|rtt| rtt.count > 0) {
+        latency_row(out, "round trip", &rtt, 0)?;
     }
     if hidden > 0 {
         let hidden = counted(hidden, "operation");
@@ -323,7 +323,7 @@ fn latencies(out: &mut String, summary: &Summary) -> fmt::Result {
 }
 
 /// The CPU time per operation, if any operation succeeded.
-fn cost(out: &mut String, summary: &Summary) -> fmt::Result {
+fn write_cpu_time(out: &mut String, summary: &Summary) -> fmt::Result {
     let Summary { cpu, ok, .. } = summary;
     if *ok == 0 || cpu.client.is_zero() {
         return Ok(());
@@ -341,12 +341,12 @@ fn cost(out: &mut String, summary: &Summary) -> fmt::Result {
 /// A row of latencies. `unsuccessful` is the number of operations that did not succeed.
 fn latency_row(out: &mut String, name: &str, latency: &Latency, unsuccessful: u64) -> fmt::Result {
     write!(out, "{:<12}", format!("  {name}"))?;
-    for (_, value, above) in latency.quantiles() {
-        if !has_percentile(latency.count, unsuccessful, above) {
+    for (_, value, tail_fraction) in latency.quantiles() {
+        if !has_percentile(latency.count, unsuccessful, tail_fraction) {
             write!(out, "{:>8}", "-")?;
             continue;
         }
-        let is_reliable = as_float(latency.count) * above >= VALUES_ABOVE_MIN;
+        let is_reliable = as_float(latency.count) * tail_fraction >= TAIL_SAMPLES_MIN;
         let mark = if is_reliable { "" } else { "~" };
         write!(out, "{:>8}", format!("{mark}{}", three_digits(value)))?;
     }
@@ -362,19 +362,19 @@ fn lasts_until_end(gap: &GapSummary) -> bool {
 }
 
 /// The gaps that no failover explains: outages, and gaps that lasted until the end of the run.
-fn unexplained(gaps: &[GapSummary], service: Option<Service>) -> Vec<&GapSummary> {
+fn unexplained_gaps(gaps: &[GapSummary], service: Option<Service>) -> Vec<&GapSummary> {
     let min = service.map_or(Duration::ZERO, |service| service.outage_min);
     let is_other_outage = |gap: &GapSummary| !gap.is_failover() && min <= gap.length;
     gaps.iter().filter(|gap| lasts_until_end(gap) || is_other_outage(gap)).collect()
 }
 
-fn gaps(
+fn write_gaps(
     out: &mut String,
     title: &str,
     gaps: &[GapSummary],
     service: Option<Service>,
 ) -> fmt::Result {
-    let mut gaps = unexplained(gaps, service);
+    let mut gaps = unexplained_gaps(gaps, service);
     let all = gaps.len();
     if gaps.is_empty() {
         return Ok(());
@@ -398,15 +398,15 @@ fn gaps(
         let length = milliseconds(gap.length);
         writeln!(out, "  {at:>12}{length:>13}     {leaders:<12}  {terms}")?;
     }
-    let left_out = all - gaps.len();
-    if left_out > 0 {
-        writeln!(out, "  showing the {LINES_MAX} longest; {left_out} more omitted")?;
+    let omitted = all - gaps.len();
+    if omitted > 0 {
+        writeln!(out, "  showing the {LINES_MAX} longest; {omitted} more omitted")?;
     }
     Ok(())
 }
 
 /// The longest outages of a system whose leaders are unknown.
-fn gaps_without_leaders(
+fn write_gaps_without_leaders(
     out: &mut String,
     title: &str,
     gaps: &[GapSummary],
@@ -425,18 +425,18 @@ fn gaps_without_leaders(
     Ok(())
 }
 
-fn failed_attempts(out: &mut String, summary: &Summary) -> fmt::Result {
+fn write_failed_attempts(out: &mut String, summary: &Summary) -> fmt::Result {
     if !summary.errors.is_empty() {
         let recovered = summary.failed + summary.unknown == 0;
-        let how = if recovered { ", all retried successfully" } else { "" };
-        writeln!(out, "\nfailed attempts{how}")?;
+        let suffix = if recovered { ", all retried successfully" } else { "" };
+        writeln!(out, "\nfailed attempts{suffix}")?;
         let mut line = String::new();
         for (kind, count) in &summary.errors {
-            let what = match *kind {
+            let label = match *kind {
                 "superseded" => "old leader silent, new one found".to_owned(),
                 kind => kind.replace('_', " "),
             };
-            let item = format!("  {} {what}", grouped(*count));
+            let item = format!("  {} {label}", grouped(*count));
             if line.len() + item.len() > 76 {
                 writeln!(out, "{line}")?;
                 line.clear();
@@ -448,10 +448,10 @@ fn failed_attempts(out: &mut String, summary: &Summary) -> fmt::Result {
     Ok(())
 }
 
-fn verification(out: &mut String, summary: &Summary, verify: &Verification) -> fmt::Result {
+fn write_verification(out: &mut String, summary: &Summary, verify: &Verification) -> fmt::Result {
     let verdict = match verify {
         Verification::Done(verdict) => verdict,
-        Verification::Undone(why) => return writeln!(out, "verify      not possible: {why}"),
+        Verification::Undone(reason) => return writeln!(out, "verify      not possible: {reason}"),
     };
     let VerifyResult { checked, lost, applied_twice, unexpected, unknown_applied, .. } = verdict;
     if *checked + verdict.reads == 0 {

@@ -35,8 +35,8 @@ use tokio_util::sync::CancellationToken;
 use self::progress::Progress;
 use self::stage::Stage;
 use self::stop::StopHandle;
-use crate::check::history::{CallSpan, HistoryRecord, Journal};
-use crate::check::verify::Doubt;
+use crate::check::history::{CallSpan, HistoryRecord, HistoryWriter};
+use crate::check::verify::UnackedOutcome;
 use crate::check::worker::Worker;
 use crate::load::operation::{Kind, OpError, OpResult};
 use crate::load::queue::DueOperation;
@@ -45,21 +45,21 @@ use crate::measure::failover::{FaultEvent, FaultLog};
 use crate::measure::recorder::{Recorder, Success};
 use crate::measure::stall;
 use crate::report::summary::Summary;
-use crate::target::cpu::Meter;
+use crate::target::cpu::CpuMeter;
 use crate::target::extras::Extras;
 use crate::target::plan::{GRACE, Plan};
-use crate::target::scripts::PAUSE;
+use crate::target::scripts::RETRY_BACKOFF;
 use crate::target::{OpResponse, Target};
 use raft_sdk::{Client, Consistency, Counters, ReadFrom};
 
 /// How long a run continues after the last expected fault.
-const AFTERMATH: Duration = Duration::from_secs(1);
+const POST_FAULT_DURATION: Duration = Duration::from_secs(1);
 
 /// Interval at which a run checks whether it has seen all expected faults.
-const FAULTS_CHECK: Duration = Duration::from_millis(100);
+const FAULT_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Interval at which a run checks for missing permissions.
-const PERMISSION_CHECK: Duration = Duration::from_secs(1);
+const PERMISSION_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A benchmark run, from preparation to summary.
 #[derive(Debug)]
@@ -68,7 +68,7 @@ pub struct Bench {
     pub(crate) cluster: Cluster,
     pub(crate) counters_before: Counters,
     /// CPU time used before the run.
-    pub(crate) meter: Meter,
+    pub(crate) meter: CpuMeter,
     /// Whether the requests went to the leader itself at the start.
     reaches_leader: bool,
     workers: Vec<Worker>,
@@ -87,7 +87,7 @@ pub(crate) struct RunState {
     pub(crate) round_trips: Option<Histogram<u64>>,
     workload: Workload,
     recorder: Arc<Mutex<Recorder>>,
-    journal: Option<Journal>,
+    history_writer: Option<HistoryWriter>,
     pub(crate) started: Instant,
     /// The same instant on the machine's monotonic clock.
     pub(crate) started_mono_us: u64,
@@ -109,20 +109,24 @@ impl Bench {
     /// Creates the history file, if the plan specifies one.
     pub fn open_history(&mut self) -> io::Result<()> {
         let Some(path) = self.shared.plan.history.clone() else { return Ok(()) };
-        let journal = Journal::create(&path)?;
+        let history_writer = HistoryWriter::create(&path)?;
         let shared = Arc::get_mut(&mut self.shared).expect("the run has not started");
-        shared.journal = Some(journal);
+        shared.history_writer = Some(history_writer);
         Ok(())
     }
 
     /// Runs all workers until the stage completes.
-    async fn work(shared: &Arc<RunState>, stage: &Arc<Stage>, workers: Vec<Worker>) -> Vec<Worker> {
+    async fn run_workers(
+        shared: &Arc<RunState>,
+        stage: &Arc<Stage>,
+        workers: Vec<Worker>,
+    ) -> Vec<Worker> {
         let mut tasks = JoinSet::new();
         for mut worker in workers {
             let shared = Arc::clone(shared);
             let stage = Arc::clone(stage);
             tasks.spawn(async move {
-                shared.work(&stage, &mut worker).await;
+                shared.run_worker(&stage, &mut worker).await;
                 worker
             });
         }
@@ -203,10 +207,10 @@ impl Bench {
         let stage = Arc::new(Stage::measurement(&self.shared));
         let workers = std::mem::take(&mut self.workers);
         let workers = tokio::select! {
-            workers = Self::work(&self.shared, &stage, workers) => workers,
-            never = self.shared.give_up() => match never {},
+            workers = Self::run_workers(&self.shared, &stage, workers) => workers,
+            never = self.shared.abort_on_stall() => match never {},
             never = self.shared.stop_on_permission_denied() => match never {},
-            never = self.shared.count_faults() => match never {},
+            never = self.shared.stop_after_faults() => match never {},
             never = stage.watch_stop() => match never {},
             never = self.shared.detect_stalls() => match never {},
             never = live_report::send(&self.shared) => match never {},
@@ -218,7 +222,7 @@ impl Bench {
             recorder.dropped += dropped;
             // With a rate, the last operation may end long before the run.
             if let Some(duration) = stage.duration {
-                recorder.lasts_until = Instant::now().min(stage.started + duration);
+                recorder.earliest_end = Instant::now().min(stage.started + duration);
             }
         }
         self.shared.recorder().finish();
@@ -251,12 +255,12 @@ impl Plan {
 
 impl RunState {
     /// Runs a worker's operations sequentially.
-    async fn work(&self, stage: &Stage, worker: &mut Worker) {
+    async fn run_worker(&self, stage: &Stage, worker: &mut Worker) {
         if let Some(scripts) = self.target.scripts()
             && scripts.running() <= worker.id
         {
             let starting = Box::pin(scripts.start_when_needed(worker.id));
-            if stage.ending.run_until_cancelled(starting).await.is_none() {
+            if stage.draining.run_until_cancelled(starting).await.is_none() {
                 return;
             }
         }
@@ -267,7 +271,7 @@ impl RunState {
         match stage.queue(is_reader) {
             None => {
                 while let Some(now) = self.claim(stage) {
-                    self.operate(stage, worker, now, now, aborted.as_mut()).await;
+                    self.run_operation(stage, worker, now, now, aborted.as_mut()).await;
                 }
             }
             Some(queue) => {
@@ -277,12 +281,13 @@ impl RunState {
                 while let Some(DueOperation { due_at, dropped }) = wait().await {
                     self.recorder().dropped += dropped;
                     if is_reader || !self.is_resting() {
-                        self.operate(stage, worker, due_at, Instant::now(), aborted.as_mut()).await;
+                        self.run_operation(stage, worker, due_at, Instant::now(), aborted.as_mut())
+                            .await;
                     }
                 }
             }
         }
-        stage.ending.cancel();
+        stage.draining.cancel();
     }
 
     fn is_resting(&self) -> bool {
@@ -299,14 +304,14 @@ impl RunState {
     }
 
     /// Adds an operation to the history, if the run has a history.
-    fn record(&self, record: &HistoryRecord<'_>, ended: &Result<OpResponse, OpError>) {
-        if let Some(journal) = &self.journal {
-            journal.add(&self.workload, record, ended);
+    fn record(&self, record: &HistoryRecord<'_>, result: &Result<OpResponse, OpError>) {
+        if let Some(history_writer) = &self.history_writer {
+            history_writer.add(&self.workload, record, result);
         }
     }
 
     /// Runs an operation: chooses it, sends it, and records its result.
-    async fn operate(
+    async fn run_operation(
         &self,
         stage: &Stage,
         worker: &mut Worker,
@@ -318,25 +323,25 @@ impl RunState {
         let kind = task.kind();
         let highest_index = {
             let mut recorder = self.recorder();
-            recorder.begin(kind, due_at, sent);
+            recorder.record_start(kind, due_at, sent);
             recorder.highest_index
         };
 
-        let within = self.operation_timeout(stage, sent);
+        let timeout = self.operation_timeout(stage, sent);
         if let Some(keys) = &self.extras.written {
-            keys.begin(&task.operation);
+            keys.record_start(&task.operation);
         }
         let client = self.plan.client_of(worker.id);
-        let ended = self.target.execute(client, &task.operation, within, aborted).await;
+        let result = self.target.execute(client, &task.operation, timeout, aborted).await;
         if let Some(keys) = &self.extras.written {
-            keys.end(&task.operation, &ended);
+            keys.record_result(&task.operation, &result);
         }
 
         let now = Instant::now();
         let node = self.target.scripts().map(|scripts| scripts.node_of(worker.id));
         let span = self.span(sent, now);
-        self.record(&HistoryRecord { worker: worker.id, task: &task, span, node }, &ended);
-        match ended {
+        self.record(&HistoryRecord { worker: worker.id, task: &task, span, node }, &result);
+        match result {
             Ok(OpResponse { outcome, leader_term, attempts, index, .. }) => {
                 let is_miss = matches!(
                     outcome,
@@ -348,24 +353,26 @@ impl RunState {
                     self.plan.reads.consistency == Consistency::Linearizable || kind != Kind::Get;
                 {
                     let mut recorder = self.recorder();
-                    recorder.done(now, kind, &success);
+                    recorder.record_success(now, kind, &success);
                     if is_fresh {
-                        recorder.index(now, highest_index, index.unwrap_or(0));
+                        recorder.record_index(now, highest_index, index.unwrap_or(0));
                     }
                 }
                 if is_fresh {
-                    worker.done(&self.workload, &task, &outcome);
+                    worker.record_success(&self.workload, &task, &outcome);
                 }
             }
             Err(mut error) => {
-                if within < self.plan.operation_timeout {
-                    let silence = self.recorder().pending_for(now);
-                    error = cut_short(error, now.saturating_duration_since(sent), silence);
+                if timeout < self.plan.operation_timeout {
+                    let since_success = self.recorder().pending_for(now);
+                    error =
+                        end_of_run_error(error, now.saturating_duration_since(sent), since_success);
                 }
                 let unknown = matches!(error, OpError::Unknown(_));
-                let doubt = if unknown { Doubt::Unknown } else { Doubt::Failed };
-                worker.doubt(&self.workload, &task, doubt);
-                self.recorder().missed(now, kind, sent, &error);
+                let outcome =
+                    if unknown { UnackedOutcome::Unknown } else { UnackedOutcome::Failed };
+                worker.record_error(&self.workload, &task, outcome);
+                self.recorder().record_error(now, kind, sent, &error);
                 self.on_client_error().await;
             }
         }
@@ -380,49 +387,49 @@ impl RunState {
             self.abort.cancel();
             self.stop_read_back.cancel();
         }
-        self.stop.run_until_cancelled(sleep(PAUSE)).await;
+        self.stop.run_until_cancelled(sleep(RETRY_BACKOFF)).await;
     }
 
     /// The timeout for an operation sent now, capped so that it cannot delay the end of the run. An
     /// operation sent late still has the full timeout. Otherwise, every operation would time out
     /// immediately once all workers fell behind.
     fn operation_timeout(&self, stage: &Stage, now: Instant) -> Duration {
-        let all = self.plan.operation_timeout;
-        let Some(duration) = stage.duration else { return all };
+        let timeout = self.plan.operation_timeout;
+        let Some(duration) = stage.duration else { return timeout };
         let until_end = (stage.started + duration).saturating_duration_since(now);
         // A system that is known to be slow gets more time.
-        let grace = GRACE.max(2 * self.recorder().slowest);
-        all.min(until_end + grace)
+        let grace = GRACE.max(2 * self.recorder().latency_max);
+        timeout.min(until_end + grace)
     }
 
     /// Periodically records that this process is running.
     async fn detect_stalls(&self) -> Infallible {
         loop {
             let now = Instant::now();
-            self.recorder().record_clocks(now, stall::machine_slept());
+            self.recorder().record_clocks(now, stall::total_suspend_time());
             sleep(stall::CHECK_INTERVAL).await;
         }
     }
 
     /// Aborts the run if no operation has succeeded for too long.
-    async fn give_up(&self) -> Infallible {
+    async fn abort_on_stall(&self) -> Infallible {
         loop {
-            let silence = self.recorder().pending_for(Instant::now());
-            let left = self.plan.give_up.saturating_sub(silence);
-            if left.is_zero() {
+            let since_success = self.recorder().pending_for(Instant::now());
+            let remaining = self.plan.give_up.saturating_sub(since_success);
+            if remaining.is_zero() {
                 self.recorder().gave_up = true;
                 self.abort.cancel();
                 self.stop.cancel();
                 return std::future::pending().await;
             }
-            sleep(left).await;
+            sleep(remaining).await;
         }
     }
 
     /// Stops the run if the user does not have permission for its keys.
     async fn stop_on_permission_denied(&self) -> Infallible {
         loop {
-            sleep(PERMISSION_CHECK).await;
+            sleep(PERMISSION_CHECK_INTERVAL).await;
             let mut recorder = self.recorder();
             if recorder.is_permission_denied() {
                 recorder.gave_up = true;
@@ -432,13 +439,13 @@ impl RunState {
     }
 
     /// Stops the run after it has seen all expected faults.
-    async fn count_faults(&self) -> Infallible {
+    async fn stop_after_faults(&self) -> Infallible {
         let Some(expected) = self.plan.faults else { return std::future::pending().await };
         loop {
-            sleep(FAULTS_CHECK).await;
+            sleep(FAULT_CHECK_INTERVAL).await;
             let seen = self.recorder().primary().changes.len() as u64;
             if expected <= seen {
-                sleep(AFTERMATH).await;
+                sleep(POST_FAULT_DURATION).await;
                 self.saw_faults.store(true, Ordering::Relaxed);
                 self.stop.cancel();
                 return std::future::pending().await;
@@ -453,7 +460,7 @@ impl RunState {
         if stage.duration.is_some_and(|limit| limit <= elapsed) || self.stop.is_cancelled() {
             return None;
         }
-        let number = stage.begun.fetch_add(1, Ordering::Relaxed);
+        let number = stage.claimed.fetch_add(1, Ordering::Relaxed);
         stage.requests.is_none_or(|requests| number < requests).then_some(now)
     }
 
@@ -464,10 +471,10 @@ impl RunState {
 
 /// The error for an operation whose timeout was cut short by the end of the run. If the cluster was
 /// completing other operations for most of that time, the error blames the end of the run.
-/// `silence` is the time since the last success.
-fn cut_short(error: OpError, waited: Duration, silence: Duration) -> OpError {
+/// `since_success` is the time since the last success.
+fn end_of_run_error(error: OpError, waited: Duration, since_success: Duration) -> OpError {
     match error {
-        OpError::Failed(_) if silence < waited / 2 => {
+        OpError::Failed(_) if since_success < waited / 2 => {
             OpError::Failed("the run ended before a response arrived".to_owned())
         }
         error => error,
@@ -483,10 +490,10 @@ mod tests {
     fn the_end_of_the_run_is_not_blamed_on_the_cluster() {
         let second = Duration::from_secs(1);
         let no_leader = || OpError::Failed("no leader was found in 6s".to_owned());
-        let ended = OpError::Failed("the run ended before a response arrived".to_owned());
-        assert_eq!(cut_short(no_leader(), 6 * second, second), ended);
-        assert_eq!(cut_short(no_leader(), 6 * second, 5 * second), no_leader());
+        let result = OpError::Failed("the run ended before a response arrived".to_owned());
+        assert_eq!(end_of_run_error(no_leader(), 6 * second, second), result);
+        assert_eq!(end_of_run_error(no_leader(), 6 * second, 5 * second), no_leader());
         let rejected = OpError::Rejected("the command is too large".to_owned());
-        assert_eq!(cut_short(rejected.clone(), 6 * second, second), rejected);
+        assert_eq!(end_of_run_error(rejected.clone(), 6 * second, second), rejected);
     }
 }

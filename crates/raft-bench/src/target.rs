@@ -72,7 +72,7 @@ pub(crate) struct Raft {
 }
 
 /// Number of connections opened concurrently before a run.
-const CONNECTS_MAX: usize = 32;
+const CONNECT_CONCURRENCY: usize = 32;
 
 impl Target {
     /// The client programs, unless the run uses a built-in client.
@@ -81,36 +81,36 @@ impl Target {
     }
 
     /// Creates a target for the same cluster with other settings for gets.
-    pub(crate) fn reading(&self, reads: Reads) -> Self {
+    pub(crate) fn with_reads(&self, reads: Reads) -> Self {
         match self {
             Self::Raft(raft) => Self::Raft(Raft { clients: raft.clients.clone(), reads }),
-            Self::Etcd(etcd) => Self::Etcd(etcd.reading(reads)),
+            Self::Etcd(etcd) => Self::Etcd(etcd.with_reads(reads)),
             Self::Scripts(scripts) => Self::Scripts(Arc::clone(scripts)),
         }
     }
 
-    /// Runs an operation until it completes, it times out, or `abandoned` resolves. `client`
+    /// Runs an operation until it completes, it times out, or `cancelled` resolves. `client`
     /// selects the connection or the client process.
     pub(crate) async fn execute(
         &self,
         client: usize,
         operation: &Operation,
-        within: Duration,
-        abandoned: impl Future<Output = ()>,
+        timeout: Duration,
+        cancelled: impl Future<Output = ()>,
     ) -> Result<OpResponse, OpError> {
         // Boxing keeps each worker's future small, so that the workers fit in the CPU cache.
-        let done = match self {
-            Self::Raft(raft) => return raft.execute(client, operation, within, abandoned).await,
+        let response = match self {
+            Self::Raft(raft) => return raft.execute(client, operation, timeout, cancelled).await,
             Self::Etcd(etcd) => {
-                let executing = etcd.execute(client, operation, within);
-                Box::pin(unless(abandoned, executing)).await
+                let call = etcd.execute(client, operation, timeout);
+                Box::pin(run_until_cancelled(cancelled, call)).await
             }
             Self::Scripts(scripts) => {
-                let executing = scripts.execute(client, operation, within);
-                Box::pin(unless(abandoned, executing)).await
+                let call = scripts.execute(client, operation, timeout);
+                Box::pin(run_until_cancelled(cancelled, call)).await
             }
         };
-        done.unwrap_or_else(|| {
+        response.unwrap_or_else(|| {
             let is_read = operation.kind().is_read();
             let to_error = if is_read { OpError::Failed } else { OpError::Unknown };
             Err(to_error("the run ended before a response arrived".to_owned()))
@@ -166,12 +166,12 @@ impl Raft {
         &self.clients[0]
     }
 
-    /// Discovers the cluster and its leader, and opens the connections. `within` is a per-client
+    /// Discovers the cluster and its leader, and opens the connections. `timeout` is a per-client
     /// timeout.
-    pub(crate) async fn ready(&self, within: Duration) -> Result<Cluster, ClientError> {
-        let leader = self.client().ready(within).await?;
-        for batch in self.clients[1..].chunks(CONNECTS_MAX) {
-            try_join_all(batch.iter().map(|client| client.ready(within))).await?;
+    pub(crate) async fn ready(&self, timeout: Duration) -> Result<Cluster, ClientError> {
+        let leader = self.client().ready(timeout).await?;
+        for batch in self.clients[1..].chunks(CONNECT_CONCURRENCY) {
+            try_join_all(batch.iter().map(|client| client.ready(timeout))).await?;
         }
         Ok(describe_cluster(self.client(), &leader).await)
     }
@@ -199,13 +199,13 @@ impl Raft {
         &self,
         client: usize,
         operation: &Operation,
-        within: Duration,
-        abandoned: impl Future<Output = ()>,
+        timeout: Duration,
+        cancelled: impl Future<Output = ()>,
     ) -> Result<OpResponse, OpError> {
         let client = &self.clients[client % self.clients.len()];
         let command = match operation.clone() {
             Operation::Get { key } => {
-                return Box::pin(self.get(client, Query::Get { key }, within, abandoned)).await;
+                return Box::pin(self.get(client, Query::Get { key }, timeout, cancelled)).await;
             }
             Operation::Put { key, value } => Command::Put { key, value },
             Operation::Delete { key } => Command::Delete { key },
@@ -215,16 +215,16 @@ impl Raft {
             Operation::Append { key, data } => Command::Append { key, data },
             Operation::Propose { data } => Command::Propose { data },
         };
-        let done = client.propose_until(command.encode(), within, abandoned).await;
-        let Applied { result, receipt } = done.map_err(|error| op_error(&error))?;
+        let response = client.propose_until(command.encode(), timeout, cancelled).await;
+        let Applied { result, receipt } = response.map_err(|error| op_error(&error))?;
         let outcome = match Reply::decode(&result) {
-            Ok(Reply::Invalid(why)) => {
-                return Err(OpError::Rejected(format!("the store rejected the write: {why}")));
+            Ok(Reply::Invalid(reason)) => {
+                return Err(OpError::Rejected(format!("the store rejected the write: {reason}")));
             }
             Ok(Reply::Cas { swapped: true, .. }) => OpResult::Swapped,
             Ok(Reply::Cas { swapped: false, actual }) => OpResult::Mismatch(actual),
             Ok(_) => OpResult::Written,
-            Err(why) => return Err(OpError::Unknown(invalid_response(&why))),
+            Err(reason) => return Err(OpError::Unknown(invalid_response(&reason))),
         };
         Ok(to_response(outcome, &receipt))
     }
@@ -233,37 +233,37 @@ impl Raft {
         &self,
         client: &Client,
         query: Query,
-        within: Duration,
-        abandoned: impl Future<Output = ()>,
+        timeout: Duration,
+        cancelled: impl Future<Output = ()>,
     ) -> Result<OpResponse, OpError> {
         let Reads { consistency, from } = self.reads;
-        let asking = client.query_from(query.encode(), consistency, from, within);
-        let Some(found) = unless(abandoned, asking).await else {
+        let call = client.query_from(query.encode(), consistency, from, timeout);
+        let Some(found) = run_until_cancelled(cancelled, call).await else {
             return Err(OpError::Failed("the run ended before a response arrived".to_owned()));
         };
         let Found { value, receipt } = found.map_err(|error| op_error(&error))?;
         match Answer::decode(&value) {
             Ok(Answer::Value(value)) => Ok(to_response(OpResult::Value(value), &receipt)),
             Ok(Answer::Pairs { .. }) => Err(OpError::Failed(invalid_response(&"pairs"))),
-            Err(why) => Err(OpError::Failed(invalid_response(&why))),
+            Err(reason) => Err(OpError::Failed(invalid_response(&reason))),
         }
     }
 }
 
-/// Returns the result of `work`, or `None` if `abandoned` completes first. Already abandoned work
+/// Returns the result of `work`, or `None` if `cancelled` completes first. Already abandoned work
 /// is never started.
-async fn unless<T>(
-    abandoned: impl Future<Output = ()>,
+async fn run_until_cancelled<T>(
+    cancelled: impl Future<Output = ()>,
     work: impl Future<Output = T>,
 ) -> Option<T> {
-    let mut abandoned = pin!(abandoned);
-    if abandoned.as_mut().now_or_never().is_some() {
+    let mut cancelled = pin!(cancelled);
+    if cancelled.as_mut().now_or_never().is_some() {
         return None;
     }
     tokio::select! {
         biased;
-        done = work => Some(done),
-        () = abandoned => None,
+        response = work => Some(response),
+        () = cancelled => None,
     }
 }
 
@@ -289,8 +289,8 @@ fn op_error(error: &ClientError) -> OpError {
     }
 }
 
-fn invalid_response(why: &dyn Display) -> String {
-    format!("invalid response from the store: {why}")
+fn invalid_response(reason: &dyn Display) -> String {
+    format!("invalid response from the store: {reason}")
 }
 
 async fn describe_cluster(client: &Client, leader: &LeaderInfo) -> Cluster {
@@ -316,6 +316,6 @@ mod tests {
     /// Otherwise a client program would receive a request whose response nobody awaits.
     #[tokio::test]
     async fn abandoned_work_does_not_begin() {
-        assert_eq!(unless(ready(()), ready("begun")).await, None);
+        assert_eq!(run_until_cancelled(ready(()), ready("begun")).await, None);
     }
 }

@@ -57,29 +57,29 @@ pub fn matches(
         ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
             with_groups(program(), headings).try_get_matches_from(args)
         }
-        _ => Err(with_next_step(without_password(error, args))),
+        _ => Err(with_suggestion(redact_password(error, args))),
     })
 }
 
 /// Redacts an unexpected argument after `--user NAME`, because it is probably the password.
-fn without_password(mut error: clap::Error, args: &[OsString]) -> clap::Error {
-    let args: Vec<_> = args.iter().map(|word| word.to_string_lossy()).collect();
+fn redact_password(mut error: clap::Error, args: &[OsString]) -> clap::Error {
+    let args: Vec<_> = args.iter().map(|arg| arg.to_string_lossy()).collect();
     let mut parts: Vec<&str> = Vec::new();
-    for word in &args {
-        match word.strip_prefix("--user=") {
+    for arg in &args {
+        match arg.strip_prefix("--user=") {
             Some(name) => parts.extend(["--user", name]),
-            None => parts.push(word),
+            None => parts.push(arg),
         }
     }
-    let word_after_user = parts.windows(3).find_map(|window| match *window {
+    let arg_after_user = parts.windows(3).find_map(|window| match *window {
         ["--user", name, next] if !name.contains(':') => Some(next),
         _ => None,
     });
-    let Some(word) = word_after_user.filter(|word| !word.starts_with("--")) else {
+    let Some(arg) = arg_after_user.filter(|arg| !arg.starts_with("--")) else {
         return error;
     };
     for kind in [ContextKind::InvalidArg, ContextKind::InvalidSubcommand] {
-        if error.get(kind).is_some_and(|value| value.to_string() == word) {
+        if error.get(kind).is_some_and(|value| value.to_string() == arg) {
             let tip = "pass a password as --user NAME:PASSWORD, or use --password-file";
             error.insert(kind, ContextValue::String("***".to_owned()));
             error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
@@ -89,7 +89,7 @@ fn without_password(mut error: clap::Error, args: &[OsString]) -> clap::Error {
 }
 
 /// Commands and options that new users tend to guess, each with a tip showing what to use instead.
-const GUESSES: [(&str, &str); 6] = [
+const COMMON_GUESSES: [(&str, &str); 6] = [
     ("--cacert", "--cert takes one file: 'cat client.crt client.key ca.crt > client.pem'"),
     ("--chaos", "'chaos-ctl up --kill-interval 15-30s' runs a cluster, and kills random nodes"),
     ("bench", "'raft-client bench -c 10 -n 10000' measures a running cluster"),
@@ -99,13 +99,13 @@ const GUESSES: [(&str, &str); 6] = [
 ];
 
 /// Replaces clap's suggestions if the unknown argument is a common guess.
-fn with_next_step(mut error: clap::Error) -> clap::Error {
-    let word = error.get(ContextKind::InvalidArg).or(error.get(ContextKind::InvalidSubcommand));
-    let word = word.map(ToString::to_string).unwrap_or_default();
-    if let Some((_, step)) = GUESSES.iter().find(|(guess, _)| *guess == word) {
+fn with_suggestion(mut error: clap::Error) -> clap::Error {
+    let arg = error.get(ContextKind::InvalidArg).or(error.get(ContextKind::InvalidSubcommand));
+    let arg = arg.map(ToString::to_string).unwrap_or_default();
+    if let Some((_, tip)) = COMMON_GUESSES.iter().find(|(guess, _)| *guess == arg) {
         error.remove(ContextKind::SuggestedArg);
         error.remove(ContextKind::SuggestedSubcommand);
-        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![(*step).into()]));
+        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![(*tip).into()]));
     }
     error
 }
@@ -118,10 +118,10 @@ fn with_groups(program: Command, headings: &[Heading]) -> Command {
     for (title, commands) in groups(&program, headings) {
         let names: Vec<&str> = commands.iter().map(Command::get_name).collect();
         summary.push(Command::new(title).about(names.join(", ")));
-        write!(details, "{style}{title}:{style:#}\n{}\n", list(&program, commands))
+        write!(details, "{style}{title}:{style:#}\n{}\n", render_list(&program, commands))
             .expect("writing to a string cannot fail");
     }
-    let summary = format!("{style}Commands:{style:#}\n{}", list(&program, summary));
+    let summary = format!("{style}Commands:{style:#}\n{}", render_list(&program, summary));
     program
         .help_template(
             "{about-with-newline}\n{usage-heading} {usage}\n\n{before-help}{all-args}{after-help}",
@@ -148,7 +148,7 @@ fn groups(program: &Command, headings: &[Heading]) -> Vec<(&'static str, Vec<Com
 }
 
 /// Uses clap to lay out the command names and descriptions for the terminal.
-fn list(program: &Command, commands: Vec<Command>) -> String {
+fn render_list(program: &Command, commands: Vec<Command>) -> String {
     let mut list = Command::new("list")
         .styles(program.get_styles().clone())
         .subcommands(commands)
@@ -174,8 +174,8 @@ mod tests {
         Command::new("tool").about("A tool").subcommands(commands).subcommand_required(true)
     }
 
-    fn output_for(word: &str) -> String {
-        matches(program, &HEADINGS, &["tool".into(), word.into()]).unwrap_err().to_string()
+    fn output_for(arg: &str) -> String {
+        matches(program, &HEADINGS, &["tool".into(), arg.into()]).unwrap_err().to_string()
     }
 
     #[test]
@@ -191,8 +191,8 @@ mod tests {
 
     #[test]
     fn a_common_guess_gets_the_next_step() {
-        for (word, step) in GUESSES {
-            assert!(output_for(word).contains(&format!("tip: {step}")), "{}", output_for(word));
+        for (arg, tip) in COMMON_GUESSES {
+            assert!(output_for(arg).contains(&format!("tip: {tip}")), "{}", output_for(arg));
         }
     }
 

@@ -92,9 +92,9 @@ impl ProgramExit {
     /// Returns the most severe verdict with its value, or `None` if all verdicts are
     /// [`Done`](Self::Done). In a tie, the first wins.
     pub fn gravest<T>(verdicts: impl IntoIterator<Item = (Self, T)>) -> Option<(Self, T)> {
-        let grave = verdicts.into_iter().filter(|(verdict, _)| *verdict != Self::Done);
+        let failures = verdicts.into_iter().filter(|(verdict, _)| *verdict != Self::Done);
         // `max_by_key` would return the last one in a tie.
-        grave.min_by_key(|(verdict, _)| std::cmp::Reverse(*verdict))
+        failures.min_by_key(|(verdict, _)| std::cmp::Reverse(*verdict))
     }
 }
 
@@ -105,7 +105,7 @@ impl From<ProgramExit> for ExitCode {
 }
 
 /// The exit codes shared by all binaries, with their meanings.
-const MEANINGS: [(u8, &str); 13] = [
+const EXIT_CODES: [(u8, &str); 13] = [
     (0, "success"),
     (1, "internal error"),
     (2, "invalid usage or configuration"),
@@ -124,7 +124,7 @@ const MEANINGS: [(u8, &str); 13] = [
 /// The list of exit codes for a help page, omitting those that the binary never returns.
 pub fn help(unused: &[ProgramExit]) -> String {
     let used =
-        MEANINGS.iter().filter(|(code, _)| unused.iter().all(|exit| exit.exit_code() != *code));
+        EXIT_CODES.iter().filter(|(code, _)| unused.iter().all(|exit| exit.exit_code() != *code));
     let lines: Vec<String> =
         used.map(|(code, meaning)| format!("  {code:>3}  {meaning}")).collect();
     format!("Exit codes:\n{}", lines.join("\n"))
@@ -183,7 +183,7 @@ impl From<anyhow::Error> for Failure {
 mod tests {
     use std::collections::BTreeSet;
 
-    use super::MEANINGS;
+    use super::EXIT_CODES;
     use super::ProgramExit::{self, *};
 
     /// Events with their verdicts and exit codes, in ascending order of severity.
@@ -209,7 +209,7 @@ mod tests {
     #[test]
     fn exit_codes_match_help_and_manual() {
         let codes = Vec::from_iter(BTreeSet::from(TABLE.map(|(_, exit, ..)| exit.exit_code())));
-        assert_eq!(codes, MEANINGS.map(|(code, _)| code));
+        assert_eq!(codes, EXIT_CODES.map(|(code, _)| code));
         let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/programs.md");
         let page = std::fs::read_to_string(page).unwrap();
         let rows = page.split_once("## Exit codes").unwrap().1.lines();

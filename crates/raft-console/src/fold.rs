@@ -15,23 +15,25 @@ pub fn fold(line: &str, columns: usize, indent: usize) -> String {
         .break_words(false)
         .word_separator(WordSeparator::AsciiSpace)
         .word_splitter(WordSplitter::NoHyphenation);
-    textwrap::fill(&keep_numbers(line), options).replace(NO_BREAK_SPACE, " ")
+    textwrap::fill(&protect_numbers(line), options).replace(NO_BREAK_SPACE, " ")
 }
 
 /// Replaces the spaces inside and directly after numbers with no-break spaces.
-fn keep_numbers(line: &str) -> String {
+fn protect_numbers(line: &str) -> String {
     let is_number = |word: &str| {
         word.ends_with(|last: char| last.is_ascii_digit())
-            && word
-                .chars()
-                .all(|symbol| symbol.is_ascii_digit() || symbol == '.' || symbol == NO_BREAK_SPACE)
+            && word.chars().all(|ch| ch.is_ascii_digit() || ch == '.' || ch == NO_BREAK_SPACE)
     };
-    let mut kept = String::with_capacity(line.len());
+    let mut protected = String::with_capacity(line.len());
     for character in line.chars() {
-        let word = kept.rsplit(' ').next().unwrap_or_default();
-        kept.push(if character == ' ' && is_number(word) { NO_BREAK_SPACE } else { character });
+        let word = protected.rsplit(' ').next().unwrap_or_default();
+        protected.push(if character == ' ' && is_number(word) {
+            NO_BREAK_SPACE
+        } else {
+            character
+        });
     }
-    kept
+    protected
 }
 
 #[cfg(test)]

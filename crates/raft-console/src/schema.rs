@@ -39,7 +39,8 @@ quantity!(Count, { "type": ["string", "integer"], "minimum": 0, "examples": ["10
 pub fn assert_published<T: JsonSchema>(file: &str, contract: Contract) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs").join(file);
     let is_input = contract.is_deserialize();
-    let mut settings = SchemaSettings::draft2020_12().with_transform(RecursiveTransform(close));
+    let mut settings =
+        SchemaSettings::draft2020_12().with_transform(RecursiveTransform(make_strict));
     settings.contract = contract;
     if is_input {
         settings = settings.with_transform(RecursiveTransform(remove_null));
@@ -59,7 +60,7 @@ pub fn assert_published<T: JsonSchema>(file: &str, contract: Contract) {
 
 /// Forbids unknown fields. Removes non-standard formats such as `uint64`, and line breaks in
 /// descriptions.
-fn close(schema: &mut Schema) {
+fn make_strict(schema: &mut Schema) {
     schema.remove("format");
     if let Some(Value::String(text)) = schema.get_mut("description") {
         *text = text.replace('\n', " ");

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 /// The same signal twice within this time counts as one request to stop: `timeout` signals its
 /// child, and then the child's process group.
-const SAME_REQUEST: Duration = Duration::from_millis(300);
+const DEBOUNCE_INTERVAL: Duration = Duration::from_millis(300);
 
 /// Debounces shutdown requests. `T` identifies the signal or other source.
 #[derive(Clone, Copy, Debug)]
@@ -26,8 +26,9 @@ impl<T: PartialEq> StopRequests<T> {
     }
 
     fn is_new_at(&mut self, signal: T, now: Instant) -> bool {
-        let is_copy = |(last, at): &(T, Instant)| *last == signal && now - *at < SAME_REQUEST;
-        let is_new = !self.last.as_ref().is_some_and(is_copy);
+        let is_duplicate =
+            |(last, at): &(T, Instant)| *last == signal && now - *at < DEBOUNCE_INTERVAL;
+        let is_new = !self.last.as_ref().is_some_and(is_duplicate);
         if is_new {
             self.last = Some((signal, now));
         }

@@ -18,6 +18,6 @@ fn configure() {
         fn __nss_configure_lookup(database: *const c_char, services: *const c_char) -> c_int;
     }
     // SAFETY: both arguments are constant, null-terminated strings.
-    let failed = unsafe { __nss_configure_lookup(c"hosts".as_ptr(), c"files dns".as_ptr()) };
-    assert_eq!(failed, 0, "the C library knows these names");
+    let status = unsafe { __nss_configure_lookup(c"hosts".as_ptr(), c"files dns".as_ptr()) };
+    assert_eq!(status, 0, "the C library knows these names");
 }

@@ -29,24 +29,24 @@ pub fn table_within<const N: usize>(
             cell.insert_str(if is_numeric { 0 } else { cell.len() }, &padding);
         }
     }
-    let mut left_out = 0;
+    let mut omitted = 0;
     loop {
         let line = |row: &[String; N]| {
-            let shown = (0..N).filter(|&column| !optional[..left_out].contains(&header[column]));
-            shown.map(|column| &*row[column]).collect::<Vec<_>>().join("  ").trim_end().to_owned()
+            let visible = (0..N).filter(|&column| !optional[..omitted].contains(&header[column]));
+            visible.map(|column| &*row[column]).collect::<Vec<_>>().join("  ").trim_end().to_owned()
         };
         let lines: Vec<String> = rows.iter().map(line).collect();
-        if left_out == optional.len() || lines.iter().all(|line| width.fits(line)) {
+        if omitted == optional.len() || lines.iter().all(|line| width.fits(line)) {
             return lines;
         }
-        left_out += 1;
+        omitted += 1;
     }
 }
 
 /// Whether a cell has a number, milliseconds, a size, or no value.
 fn is_number(cell: &str) -> bool {
     let number = cell.trim_end_matches(" ms").trim_end_matches(['K', 'M', 'G', 'T', 'i', 'B']);
-    number.chars().all(|symbol| symbol.is_ascii_digit() || matches!(symbol, '.' | ' ' | '-'))
+    number.chars().all(|ch| ch.is_ascii_digit() || matches!(ch, '.' | ' ' | '-'))
 }
 
 #[cfg(test)]

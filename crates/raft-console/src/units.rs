@@ -132,9 +132,9 @@ impl FromStr for DurationRange {
             return Err(fail("a bound is missing; try 15-30s or 500ms-2s".to_owned()));
         }
         let max: HumanDuration = high.parse()?;
-        let bare = low.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
-        let min: HumanDuration = if bare {
-            let digits = |symbol: char| symbol.is_ascii_digit() || symbol == '.';
+        let is_unitless = low.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
+        let min: HumanDuration = if is_unitless {
+            let digits = |ch: char| ch.is_ascii_digit() || ch == '.';
             let unit = high.trim_start_matches(digits).trim_start();
             if unit.contains(digits) {
                 return Err(fail(format!("`{low}` needs a unit of its own")));
@@ -166,7 +166,7 @@ impl FromStr for ByteSize {
                 _ => return None,
             })
         };
-        scaled(text, scale)
+        parse_scaled(text, scale)
             .map(Self)
             .map_err(|reason| UnitError::new(text, "a size", format!("{reason}; try 64MiB or 4k")))
     }
@@ -180,7 +180,7 @@ impl FromStr for Count {
             "" => Some(1),
             unit => COUNT_UNITS.iter().find(|(name, _)| *name == unit).map(|(_, scale)| *scale),
         };
-        scaled(text, scale)
+        parse_scaled(text, scale)
             .map(Self)
             .map_err(|reason| UnitError::new(text, "a count", format!("{reason}; try 10k or 500")))
     }
@@ -193,9 +193,9 @@ impl UnitError {
 }
 
 /// Parses a number, with or without a decimal point, and multiplies it by the scale of its unit.
-fn scaled(text: &str, scale: impl Fn(&str) -> Option<u64>) -> Result<u64, String> {
+fn parse_scaled(text: &str, scale: impl Fn(&str) -> Option<u64>) -> Result<u64, String> {
     let text = text.trim();
-    let end = text.find(|symbol: char| !symbol.is_ascii_digit() && !"._".contains(symbol));
+    let end = text.find(|ch: char| !ch.is_ascii_digit() && !"._".contains(ch));
     let (number, unit) = text.split_at(end.unwrap_or(text.len()));
     let unit = unit.trim();
     let scale =
@@ -219,7 +219,7 @@ fn scaled(text: &str, scale: impl Fn(&str) -> Option<u64>) -> Result<u64, String
 }
 
 /// Expresses the duration as a whole number in the largest possible unit.
-fn in_time_units(duration: Duration) -> (u128, &'static str) {
+fn to_largest_unit(duration: Duration) -> (u128, &'static str) {
     let nanos = duration.as_nanos();
     let fits = |(_, size): &&(&str, u128)| nanos.is_multiple_of(*size);
     match TIME_UNITS.iter().find(fits) {
@@ -229,7 +229,7 @@ fn in_time_units(duration: Duration) -> (u128, &'static str) {
 }
 
 /// Writes the number in the largest unit that divides it.
-fn show_scaled(f: &mut fmt::Formatter<'_>, number: u64, units: &[(&str, u64)]) -> fmt::Result {
+fn write_scaled(f: &mut fmt::Formatter<'_>, number: u64, units: &[(&str, u64)]) -> fmt::Result {
     let fits = |(_, size): &&(&str, u64)| number != 0 && number.is_multiple_of(*size);
     match units.iter().find(fits) {
         Some((name, size)) => write!(f, "{}{name}", number / size),
@@ -239,7 +239,7 @@ fn show_scaled(f: &mut fmt::Formatter<'_>, number: u64, units: &[(&str, u64)]) -
 
 impl fmt::Display for HumanDuration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (number, unit) = in_time_units(self.0);
+        let (number, unit) = to_largest_unit(self.0);
         write!(f, "{number}{unit}")
     }
 }
@@ -249,8 +249,8 @@ impl fmt::Display for DurationRange {
         if self.min == self.max {
             return HumanDuration(self.max).fmt(f);
         }
-        let (min, min_unit) = in_time_units(self.min);
-        let (max, max_unit) = in_time_units(self.max);
+        let (min, min_unit) = to_largest_unit(self.min);
+        let (max, max_unit) = to_largest_unit(self.max);
         if min_unit == max_unit || min == 0 {
             write!(f, "{min}-{max}{max_unit}")
         } else {
@@ -261,13 +261,13 @@ impl fmt::Display for DurationRange {
 
 impl fmt::Display for ByteSize {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        show_scaled(f, self.0, &SIZE_UNITS)
+        write_scaled(f, self.0, &SIZE_UNITS)
     }
 }
 
 impl fmt::Display for Count {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        show_scaled(f, self.0, &COUNT_UNITS)
+        write_scaled(f, self.0, &COUNT_UNITS)
     }
 }
 
@@ -293,7 +293,7 @@ impl From<Count> for u64 {
 struct TextVisitor<T> {
     expecting: &'static str,
     /// Converts a number without a unit. `None` if the quantity needs a unit.
-    plain: Option<fn(u64) -> T>,
+    from_integer: Option<fn(u64) -> T>,
     quantity: PhantomData<T>,
 }
 
@@ -309,8 +309,8 @@ impl<T: FromStr<Err = UnitError>> Visitor<'_> for TextVisitor<T> {
     }
 
     fn visit_u64<E: serde::de::Error>(self, number: u64) -> Result<T, E> {
-        match self.plain {
-            Some(plain) => Ok(plain(number)),
+        match self.from_integer {
+            Some(from_integer) => Ok(from_integer(number)),
             // The parser of the quantity gives the best explanation of a missing unit.
             None => self.visit_str(&number.to_string()),
         }
@@ -318,15 +318,15 @@ impl<T: FromStr<Err = UnitError>> Visitor<'_> for TextVisitor<T> {
 }
 
 /// Implements serde's traits using the quantity's string representation.
-macro_rules! text_in_serde {
-    ($type:ty, $expecting:literal, $plain:expr) => {
+macro_rules! impl_serde_as_string {
+    ($type:ty, $expecting:literal, $from_integer:expr) => {
         impl<'de> Deserialize<'de> for $type {
             fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
                 let expecting = $expecting;
-                let plain: Option<fn(u64) -> Self> = $plain;
+                let from_integer: Option<fn(u64) -> Self> = $from_integer;
                 deserializer.deserialize_any(TextVisitor {
                     expecting,
-                    plain,
+                    from_integer,
                     quantity: PhantomData,
                 })
             }
@@ -340,7 +340,7 @@ macro_rules! text_in_serde {
     };
 }
 
-text_in_serde!(HumanDuration, "a duration such as 15s or 500ms", None);
-text_in_serde!(DurationRange, "a range of durations such as 15-30s", None);
-text_in_serde!(ByteSize, "a size such as 64MiB or 4k", Some(ByteSize));
-text_in_serde!(Count, "a count such as 10k or 500", Some(Count));
+impl_serde_as_string!(HumanDuration, "a duration such as 15s or 500ms", None);
+impl_serde_as_string!(DurationRange, "a range of durations such as 15-30s", None);
+impl_serde_as_string!(ByteSize, "a size such as 64MiB or 4k", Some(ByteSize));
+impl_serde_as_string!(Count, "a count such as 10k or 500", Some(Count));

@@ -15,7 +15,7 @@ pub struct TextWidth {
 }
 
 /// The indent is reduced if it would leave fewer columns than this for the text.
-const TEXT_MIN: usize = 24;
+const TEXT_COLUMNS_MIN: usize = 24;
 
 /// The width of the terminal that shows this output, if it reports one.
 pub fn terminal_columns(output: impl AsFd) -> Option<usize> {
@@ -26,15 +26,15 @@ pub fn terminal_columns(output: impl AsFd) -> Option<usize> {
 impl TextWidth {
     /// The terminal width. Output to a pipe or file is only wrapped if `COLUMNS` specifies a width.
     pub fn of_stdout() -> Self {
-        Self::of_output(io::stdout())
+        Self::from_fd(io::stdout())
     }
 
     /// The same for standard error.
     pub fn of_stderr() -> Self {
-        Self::of_output(io::stderr())
+        Self::from_fd(io::stderr())
     }
 
-    fn of_output(output: impl AsFd) -> Self {
+    fn from_fd(output: impl AsFd) -> Self {
         let variable =
             || std::env::var("COLUMNS").ok()?.parse().ok().filter(|columns| *columns > 0);
         Self { columns: terminal_columns(output).or_else(variable) }
@@ -56,7 +56,7 @@ impl TextWidth {
             Some(columns) if !self.fits(line) => columns,
             _ => return line.to_owned(),
         };
-        let indent = if indent + TEXT_MIN <= columns { indent } else { 2 };
+        let indent = if indent + TEXT_COLUMNS_MIN <= columns { indent } else { 2 };
         fold(line, columns, indent)
     }
 
@@ -67,9 +67,9 @@ impl TextWidth {
             return self.fold(claim.trim_end(), indent);
         }
         let gap = column.saturating_sub(display_width(claim)).max(2);
-        let beside = format!("{claim}{}{evidence}", " ".repeat(gap));
-        if self.fits(&beside) {
-            return beside;
+        let inline = format!("{claim}{}{evidence}", " ".repeat(gap));
+        if self.fits(&inline) {
+            return inline;
         }
         let below = format!("{}{evidence}", " ".repeat(indent));
         format!("{}\n{}", self.fold(claim.trim_end(), indent), self.fold(&below, indent))

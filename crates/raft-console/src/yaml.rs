@@ -29,7 +29,7 @@ use visitors::{Lint, Linter, PositionFinder};
 
 /// The maximum file size. No hand-written file comes close, but a device such as `/dev/zero` is
 /// endless.
-const MIB_MAX: u64 = 16;
+const FILE_MIB_MAX: u64 = 16;
 
 /// The text of a YAML file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,7 +67,7 @@ impl Source {
     /// Reads a file.
     pub fn read(path: &Path) -> Result<Self, ConfigError> {
         let mut bytes = Vec::new();
-        let max = MIB_MAX << 20;
+        let max = FILE_MIB_MAX << 20;
         let len = File::open(path)
             .and_then(|file| file.take(max + 1).read_to_end(&mut bytes))
             .map_err(|error| ConfigError::unreadable(path, error))?;
@@ -79,15 +79,15 @@ impl Source {
 
     /// Uses file contents that have already been read. Errors refer to `path`.
     pub fn of_bytes(path: &Path, bytes: &[u8]) -> Result<Self, ConfigError> {
-        let text = text::decode(bytes).map_err(|EncodingError { before, what, hint }| {
-            let shown = before.rsplit('\n').next().unwrap_or_default();
+        let text = text::decode(bytes).map_err(|EncodingError { before, message, hint }| {
+            let last_line = before.rsplit('\n').next().unwrap_or_default();
             let position = Position {
                 line: before.matches('\n').count() + 1,
-                column: shown.chars().count() + 1,
-                text: shown.to_owned(),
+                column: last_line.chars().count() + 1,
+                text: last_line.to_owned(),
             };
             let position = if before.is_empty() { None } else { Some(position) };
-            ConfigError::new(path, position, &what).with_hint(hint)
+            ConfigError::new(path, position, &message).with_hint(hint)
         })?;
         Ok(Self { path: path.to_owned(), text })
     }
@@ -97,19 +97,23 @@ impl Source {
         if self.lines().all(|line| line.trim().is_empty() || line.trim().starts_with('#')) {
             return Err(ConfigError::new(&self.path, None, "the file is empty"));
         }
-        if let Some((line, column)) = nesting::find_excess(&self.text) {
-            let what = format!("lists and maps are nested more than {NESTING_MAX} levels deep");
+        if let Some((line, column)) = nesting::find_too_deep(&self.text) {
+            let message = format!("lists and maps are nested more than {NESTING_MAX} levels deep");
             let text = self.lines().nth(line - 1).unwrap_or_default().to_owned();
-            return Err(ConfigError::new(&self.path, Some(Position { line, column, text }), &what));
+            return Err(ConfigError::new(
+                &self.path,
+                Some(Position { line, column, text }),
+                &message,
+            ));
         }
         // This check comes first, because the actual parser reports a duplicate key at the wrong
         // position.
         let lint = RefCell::new(None);
-        let review = Linter(&lint);
-        if let Err(error) = review.deserialize(serde_yaml::Deserializer::from_str(&self.text)) {
+        let linter = Linter(&lint);
+        if let Err(error) = linter.deserialize(serde_yaml::Deserializer::from_str(&self.text)) {
             return Err(match lint.take() {
-                Some(Lint { what, hint }) => {
-                    ConfigError::new(&self.path, self.position(&error), &what).with_hint(hint)
+                Some(Lint { message, hint }) => {
+                    ConfigError::new(&self.path, self.position(&error), &message).with_hint(hint)
                 }
                 None => self.explain_syntax(&error),
             });
@@ -119,23 +123,21 @@ impl Source {
 
     /// Returns an error at a value. If there is no such value, the error has the position of its
     /// closest existing parent.
-    pub fn error(&self, at: &[Step], what: impl Into<String>) -> ConfigError {
-        self.error_at(&parts(at), what)
+    pub fn error(&self, at: &[Step], message: impl Into<String>) -> ConfigError {
+        self.error_at(&parts(at), message)
     }
 
     /// Like [`Source::error`], for a path with keys from the file.
     #[doc(hidden)]
-    pub fn error_at(&self, at: &[Part<'_>], what: impl Into<String>) -> ConfigError {
+    pub fn error_at(&self, at: &[Part<'_>], message: impl Into<String>) -> ConfigError {
         let position = (0..=at.len()).rev().find_map(|len| self.find(&at[..len]));
-        let mut what = what.into();
+        let mut message = message.into();
         let first_character =
             position.as_ref().and_then(|position| position.text.chars().nth(position.column - 1));
-        if let Some(quote) =
-            first_character.filter(|symbol| common_mistakes::QUOTES.contains(symbol))
-        {
-            what = format!("{what}; `{quote}` is not a quotation mark in YAML, use `\"`");
+        if let Some(quote) = first_character.filter(|ch| common_mistakes::QUOTES.contains(ch)) {
+            message = format!("{message}; `{quote}` is not a quotation mark in YAML, use `\"`");
         }
-        ConfigError::new(&self.path, position, &what)
+        ConfigError::new(&self.path, position, &message)
     }
 
     /// Returns the one-based line of a value.
@@ -152,10 +154,10 @@ impl Source {
     }
 
     fn find(&self, at: &[Part<'_>]) -> Option<Position> {
-        let arrived = Cell::new(false);
-        let finder = PositionFinder { path: at, arrived: &arrived };
+        let found = Cell::new(false);
+        let finder = PositionFinder { path: at, found: &found };
         let error = finder.deserialize(serde_yaml::Deserializer::from_str(&self.text)).err()?;
-        if arrived.get() { self.position(&error) } else { None }
+        if found.get() { self.position(&error) } else { None }
     }
 
     /// Returns the lines as the parser counts them.
@@ -183,47 +185,52 @@ impl Source {
     fn explain_syntax(&self, error: &serde_yaml::Error) -> ConfigError {
         let position = self.position(error);
         let lines: Vec<&str> = self.lines().collect();
-        if let Some(mistake) =
-            position.as_ref().and_then(|position| common_mistakes::before(&lines, position.line))
+        if let Some(mistake) = position
+            .as_ref()
+            .and_then(|position| common_mistakes::find_before(&lines, position.line))
         {
-            return self.mistake(&lines, mistake);
+            return self.mistake_error(&lines, mistake);
         }
-        let what = messages::without_position(error);
-        let unfinished_start = messages::start_of_unfinished(&what).and_then(|(line, column)| {
+        let message = messages::without_position(error);
+        let element_start = messages::unterminated_start(&message).and_then(|(line, column)| {
             let text = (*lines.get(line.checked_sub(1)?)?).to_owned();
             Some(Position { line, column, text })
         });
-        let position = unfinished_start.or(position);
-        match messages::syntax(&what, position.as_ref()) {
-            Some((what, hint)) => ConfigError::new(&self.path, position, &what).with_hint(hint),
-            None => ConfigError::new(&self.path, position, &what),
+        let position = element_start.or(position);
+        match messages::explain_syntax(&message, position.as_ref()) {
+            Some((message, hint)) => {
+                ConfigError::new(&self.path, position, &message).with_hint(hint)
+            }
+            None => ConfigError::new(&self.path, position, &message),
         }
     }
 
     /// Explains why a value does not have the expected type.
     fn explain_value(&self, error: &serde_yaml::Error) -> ConfigError {
         let position = self.position(error);
-        let what = messages::without_position(error);
-        if let Some((what, hint)) = messages::unknown_key(&what) {
-            return ConfigError::new(&self.path, position, &what).with_hint(hint);
+        let message = messages::without_position(error);
+        if let Some((message, hint)) = messages::unknown_key(&message) {
+            return ConfigError::new(&self.path, position, &message).with_hint(hint);
         }
         let lines: Vec<&str> = self.lines().collect();
-        if let Some(mistake) =
-            position.as_ref().and_then(|position| common_mistakes::within(&lines, position.line))
+        if let Some(mistake) = position
+            .as_ref()
+            .and_then(|position| common_mistakes::find_in_line(&lines, position.line))
         {
-            return self.mistake(&lines, mistake);
+            return self.mistake_error(&lines, mistake);
         }
-        let what = messages::plain(&what);
-        let error = ConfigError::new(&self.path, position, &what);
-        match messages::value_hint(&what).as_deref() {
+        let message = messages::humanise(&message);
+        let error = ConfigError::new(&self.path, position, &message);
+        match messages::value_hint(&message).as_deref() {
             Some(hint) => error.with_hint(hint),
             None => error,
         }
     }
 
-    fn mistake(&self, lines: &[&str], mistake: Mistake) -> ConfigError {
-        let Mistake { line, column, what, hint } = mistake;
+    fn mistake_error(&self, lines: &[&str], mistake: Mistake) -> ConfigError {
+        let Mistake { line, column, message, hint } = mistake;
         let text = lines.get(line - 1).copied().unwrap_or_default().to_owned();
-        ConfigError::new(&self.path, Some(Position { line, column, text }), &what).with_hint(hint)
+        ConfigError::new(&self.path, Some(Position { line, column, text }), &message)
+            .with_hint(hint)
     }
 }

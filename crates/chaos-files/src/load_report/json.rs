@@ -19,8 +19,10 @@ impl Micros {
         serializer.serialize_u64(micros(*duration))
     }
 
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(reader: D) -> Result<Duration, D::Error> {
-        u64::deserialize(reader).map(Duration::from_micros)
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<Duration, D::Error> {
+        u64::deserialize(deserializer).map(Duration::from_micros)
     }
 }
 
@@ -32,11 +34,13 @@ pub(super) struct ErrorObject {
 }
 
 impl ErrorObject {
-    pub(super) fn serialize<S: Serializer>(why: &str, serializer: S) -> Result<S::Ok, S::Error> {
-        Serialize::serialize(&Self { error: why.to_owned() }, serializer)
+    pub(super) fn serialize<S: Serializer>(reason: &str, serializer: S) -> Result<S::Ok, S::Error> {
+        Serialize::serialize(&Self { error: reason.to_owned() }, serializer)
     }
 
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(reader: D) -> Result<String, D::Error> {
-        <Self as Deserialize>::deserialize(reader).map(|object| object.error)
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<String, D::Error> {
+        <Self as Deserialize>::deserialize(deserializer).map(|object| object.error)
     }
 }

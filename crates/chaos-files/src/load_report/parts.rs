@@ -200,9 +200,9 @@ impl VerifyResult {
 
     /// Internal. Records a finding, unless the limit has been reached.
     #[doc(hidden)]
-    pub fn find(&mut self, what: impl FnOnce() -> String) {
+    pub fn find(&mut self, describe: impl FnOnce() -> String) {
         if self.findings.len() < FINDINGS_MAX {
-            self.findings.push(what());
+            self.findings.push(describe());
         }
     }
 

@@ -5,12 +5,12 @@ use std::fmt;
 
 use raft_console::numbers::HumanMicros;
 
-use super::{EFFECT_MAX_US, FaultSpan, Pauses, Window, outage_min_us, recurring_us};
+use super::{EFFECT_MAX_US, FaultSpan, Pauses, Window, outage_min_us, recurring_threshold_us};
 use crate::progress::BenchProgress;
 
 /// Retention limits for finished pauses, by age and by count.
-const KEPT_US: u64 = 5_000_000;
-const KEPT_MAX: usize = 50_000;
+const RETENTION_US: u64 = 5_000_000;
+const RETAINED_MAX: usize = 50_000;
 /// The default of `bench --outages-from`. It applies if the progress has no `outage_min_us`.
 const FLOOR_US: u64 = 100_000;
 
@@ -69,13 +69,13 @@ impl fmt::Display for WriteEffect {
 /// The recent pauses of a running workload.
 #[derive(Debug, Default)]
 pub struct LivePauses {
-    ended: VecDeque<Window>,
+    finished: VecDeque<Window>,
     failovers: BTreeSet<Window>,
     latest: BenchProgress,
     /// The outage threshold, derived from the pauses before the first fault.
-    usual_us: Option<u64>,
-    /// The time from which pauses are kept for longer than [`KEPT_US`].
-    needed_from_us: Option<u64>,
+    threshold_us: Option<u64>,
+    /// The time from which pauses are kept for longer than [`RETENTION_US`].
+    retain_from_us: Option<u64>,
 }
 
 impl LivePauses {
@@ -85,18 +85,18 @@ impl LivePauses {
         for &(end_us, length_us) in progress.pauses_us.as_deref().unwrap_or(&longest) {
             let pause = Window::ending_at(end_us, length_us);
             if length_us > 0 && Some(pause) != progress.failover {
-                self.ended.push_back(pause);
+                self.finished.push_back(pause);
             }
         }
-        self.ended.extend(progress.failover);
+        self.finished.extend(progress.failover);
         self.failovers.extend(progress.failover);
 
-        let recent_from_us = progress.mono_us.saturating_sub(KEPT_US);
-        let kept_from_us = recent_from_us.min(self.needed_from_us.unwrap_or(u64::MAX));
-        while let Some(&oldest) = self.ended.front()
-            && (oldest.to_us < kept_from_us || self.ended.len() > KEPT_MAX)
+        let recent_from_us = progress.mono_us.saturating_sub(RETENTION_US);
+        let cutoff_us = recent_from_us.min(self.retain_from_us.unwrap_or(u64::MAX));
+        while let Some(&oldest) = self.finished.front()
+            && (oldest.to_us < cutoff_us || self.finished.len() > RETAINED_MAX)
         {
-            self.ended.pop_front();
+            self.finished.pop_front();
             self.failovers.remove(&oldest);
         }
         self.latest = progress.clone();
@@ -109,7 +109,7 @@ impl LivePauses {
 
     /// Retains pauses that end at or after this time, regardless of age.
     pub fn keep_from(&mut self, mono_us: u64) {
-        self.needed_from_us = Some(mono_us);
+        self.retain_from_us = Some(mono_us);
     }
 
     /// The ongoing pause. All earlier pauses are known.
@@ -120,12 +120,12 @@ impl LivePauses {
     /// The pauses that have ended since a fault. The first call determines the usual length of a
     /// pause, from the pauses before its fault.
     pub fn since(&mut self, fault_us: u64) -> Pauses {
-        let usual_us = self.usual_us.unwrap_or_else(|| self.usual_before(fault_us));
-        self.usual_us = Some(usual_us);
+        let threshold_us = self.threshold_us.unwrap_or_else(|| self.threshold_before(fault_us));
+        self.threshold_us = Some(threshold_us);
         Pauses {
-            all: self.ended.iter().copied().filter(|pause| fault_us < pause.to_us).collect(),
+            all: self.finished.iter().copied().filter(|pause| fault_us < pause.to_us).collect(),
             failovers: self.failovers.clone(),
-            outage_min_us: usual_us.max(self.latest.outage_min_us.unwrap_or(0)),
+            outage_min_us: threshold_us.max(self.latest.outage_min_us.unwrap_or(0)),
         }
     }
 
@@ -150,13 +150,13 @@ impl LivePauses {
         }
     }
 
-    fn usual_before(&self, fault_us: u64) -> u64 {
+    fn threshold_before(&self, fault_us: u64) -> u64 {
         let mut before: Vec<Window> =
-            self.ended.iter().copied().filter(|pause| pause.to_us <= fault_us).collect();
+            self.finished.iter().copied().filter(|pause| pause.to_us <= fault_us).collect();
         before.sort_unstable_by_key(|pause| pause.length_us());
         let median_us = before.get(before.len() / 2).map_or(0, |pause| pause.length_us());
         let has_threshold = self.latest.outage_min_us.is_some();
         let estimate_us = if has_threshold { 0 } else { outage_min_us(median_us, FLOOR_US) };
-        estimate_us.max(recurring_us(&before, fault_us))
+        estimate_us.max(recurring_threshold_us(&before, fault_us))
     }
 }

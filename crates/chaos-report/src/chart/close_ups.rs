@@ -5,14 +5,14 @@ use chaos_files::step::StepKind;
 
 use super::palette;
 use crate::run::Run;
-use crate::run::history::{FINE_US, History, Window};
+use crate::run::history::{FINE_BIN_US, History, Window};
 use crate::run::states::States;
-use crate::text::{self, Escaped, put, px, real};
+use crate::text::{self, Escaped, as_float, put, px};
 
 const WIDTH: f64 = 330.0;
 const LEFT: f64 = 26.0;
 const HEIGHT: f64 = 64.0;
-const LANE: f64 = 9.0;
+const LANE_HEIGHT: f64 = 9.0;
 
 /// A close-up shows at most this many nodes, and this many states of each.
 const NODES_MAX: usize = 9;
@@ -26,27 +26,27 @@ pub(crate) fn draw(run: &Run) -> Option<String> {
     let history = run.history.as_ref().ok()?;
     let mut out = String::new();
     for (nth, (position, window)) in run.close_up_faults.iter().zip(&history.windows).enumerate() {
-        figure(&mut out, run, &run.results.faults[*position], window);
+        draw_figure(&mut out, run, &run.results.faults[*position], window);
         // A wide page has three figures in its first row.
-        election(&mut out, run, &run.results.faults[*position], nth < 3);
+        write_election_steps(&mut out, run, &run.results.faults[*position], nth < 3);
         out.push_str("</figure>\n");
     }
     (!out.is_empty()).then_some(out)
 }
 
-fn figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window) {
+fn draw_figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window) {
     let states = run.states.as_ref().ok();
     let lanes = states.map_or(0, |states| states.nodes.len().min(NODES_MAX));
-    let height = HEIGHT + 6.0 + (LANE + 2.0) * real(lanes as u64) + 16.0;
+    let height = HEIGHT + 6.0 + (LANE_HEIGHT + 2.0) * as_float(lanes as u64) + 16.0;
     let first_us = fault.first_gap_us.or(fault.gap_us).or(fault.pause_us);
-    let later = match fault.gap_us {
+    let later_suffix = match fault.gap_us {
         Some(us) if Some(us) != first_us => format!(", and later {}", text::micros(us)),
         _ => String::new(),
     };
     let gap = first_us.map_or_else(|| "an unknown time".to_owned(), text::micros);
     put!(
         out,
-        "<figure><figcaption><b>#{} {}</b><span>{gap} without an acknowledged write{later}</span></figcaption>\
+        "<figure><figcaption><b>#{} {}</b><span>{gap} without an acknowledged write{later_suffix}</span></figcaption>\
          <svg class=\"chart\" viewBox=\"0 0 {} {}\" role=\"img\" aria-label=\"operations completed around fault {}\">",
         ordinal(fault.number),
         Escaped(&fault.what),
@@ -54,15 +54,15 @@ fn figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window) {
         px(height),
         ordinal(fault.number)
     );
-    bars(out, window);
-    let length_us = window.bins.len() as u64 * FINE_US;
+    draw_bars(out, window);
+    let length_us = window.bins.len() as u64 * FINE_BIN_US;
     let x = |mono_us: u64| {
         let after = mono_us.saturating_sub(window.from_us).min(length_us);
-        LEFT + real(after) / real(length_us) * WIDTH
+        LEFT + as_float(after) / as_float(length_us) * WIDTH
     };
     let at_us = run.span.clamped(fault.at_mono_us);
     if let Some(states) = states {
-        strips(out, run, states, window);
+        draw_lanes(out, run, states, window);
     }
 
     let floor = height - 16.0;
@@ -76,7 +76,7 @@ fn figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window) {
             "<text class=\"tick mid\" x=\"{}\" y=\"{}\">{}</text>",
             px(x(at_us + tick)),
             px(height - 3.0),
-            if tick == 0 { "0".to_owned() } else { format!("+{} s", px(real(tick) / 1e6)) }
+            if tick == 0 { "0".to_owned() } else { format!("+{} s", px(as_float(tick) / 1e6)) }
         );
         tick += step_us;
     }
@@ -84,7 +84,7 @@ fn figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window) {
 }
 
 /// Lists the election steps during the fault, up to the first commit of a new leader.
-fn election(out: &mut String, run: &Run, fault: &FaultResult, is_open: bool) {
+fn write_election_steps(out: &mut String, run: &Run, fault: &FaultResult, is_open: bool) {
     let all = run.events.as_ref().map_or(&[][..], |events| &events.steps);
     let during = fault.at_mono_us..fault.until_mono_us.unwrap_or(fault.at_mono_us);
     let steps: Vec<_> = all.iter().filter(|step| during.contains(&step.mono_us)).collect();
@@ -109,9 +109,9 @@ fn election(out: &mut String, run: &Run, fault: &FaultResult, is_open: bool) {
 }
 
 /// Draws the number of successful, failed and unknown operations in each bin.
-fn bars(out: &mut String, window: &Window) {
-    let most = window.bins.iter().map(|bin| bin.ok).max().unwrap_or(0).max(1);
-    let across = WIDTH / real(window.bins.len() as u64);
+fn draw_bars(out: &mut String, window: &Window) {
+    let ok_max = window.bins.iter().map(|bin| bin.ok).max().unwrap_or(0).max(1);
+    let bin_width = WIDTH / as_float(window.bins.len() as u64);
     put!(
         out,
         "<rect class=\"well\" x=\"{0}\" width=\"{1}\" height=\"{2}\"/>\
@@ -121,15 +121,15 @@ fn bars(out: &mut String, window: &Window) {
         px(WIDTH),
         px(HEIGHT),
         px(LEFT - 4.0),
-        most,
-        across
+        ok_max,
+        bin_width
     );
 
     let mut path = format!("M0 {}", px(HEIGHT));
     let mut unknown = String::new();
     let mut failed = String::new();
     for (position, bin) in window.bins.iter().enumerate() {
-        put!(path, "V{:.0}h1", HEIGHT - real(bin.ok) / real(most) * (HEIGHT - 4.0));
+        put!(path, "V{:.0}h1", HEIGHT - as_float(bin.ok) / as_float(ok_max) * (HEIGHT - 4.0));
         for (marks, count) in [(&mut unknown, bin.unknown), (&mut failed, bin.failed)] {
             if count > 0 {
                 put!(marks, "M{position} 0v7h1v-7z");
@@ -144,9 +144,9 @@ fn bars(out: &mut String, window: &Window) {
 }
 
 /// Draws a lane with the states of each node below the bars.
-fn strips(out: &mut String, run: &Run, states: &States, window: &Window) {
+fn draw_lanes(out: &mut String, run: &Run, states: &States, window: &Window) {
     let from_us = window.from_us - run.span.from_us;
-    let length_us = window.bins.len() as u64 * FINE_US;
+    let length_us = window.bins.len() as u64 * FINE_BIN_US;
     let mut y = HEIGHT + 6.0;
     for (node, intervals) in states.nodes.iter().take(NODES_MAX) {
         put!(
@@ -155,26 +155,27 @@ fn strips(out: &mut String, run: &Run, states: &States, window: &Window) {
             px(LEFT - 4.0),
             px(y + 8.0)
         );
-        let seen = intervals
+        let visible = intervals
             .iter()
             .filter(|interval| from_us < interval.to_us && interval.from_us < from_us + length_us);
-        for interval in seen.take(INTERVALS_MAX) {
-            let position =
-                |us: u64| real(us.saturating_sub(from_us).min(length_us)) / real(length_us) * WIDTH;
-            let begin = position(interval.from_us);
+        for interval in visible.take(INTERVALS_MAX) {
+            let position = |us: u64| {
+                as_float(us.saturating_sub(from_us).min(length_us)) / as_float(length_us) * WIDTH
+            };
+            let start = position(interval.from_us);
             let end = position(interval.to_us);
             put!(
                 out,
                 "<rect x=\"{}\" y=\"{}\" width=\"{}\" height=\"{}\" {}><title>n{node} {}</title></rect>",
-                px(LEFT + begin),
+                px(LEFT + start),
                 px(y),
-                px(end - begin),
-                px(LANE),
+                px(end - start),
+                px(LANE_HEIGHT),
                 palette::fill(interval.mode, "c-"),
-                interval.mode.word()
+                interval.mode.name()
             );
         }
-        y += LANE + 2.0;
+        y += LANE_HEIGHT + 2.0;
     }
 }
 

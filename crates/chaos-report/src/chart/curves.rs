@@ -1,9 +1,9 @@
 //! The latency percentile plot, with one curve per operation type.
 
-use super::axis::{decades, lines};
+use super::axis::{decades, grid_lines};
 use super::palette;
 use crate::run::percentiles::Percentiles;
-use crate::text::{self, Escaped, put, px, real};
+use crate::text::{self, Escaped, as_float, put, px};
 
 const WIDTH: f64 = 430.0;
 const HEIGHT: f64 = 230.0;
@@ -18,8 +18,8 @@ struct Curve {
 /// A plot with labelled grid lines, whose positions range from 0 to 1.
 struct Plot {
     label: &'static str,
-    across: Vec<(f64, String)>,
-    down: Vec<(f64, String)>,
+    x_ticks: Vec<(f64, String)>,
+    y_ticks: Vec<(f64, String)>,
     curves: Vec<Curve>,
 }
 
@@ -27,9 +27,9 @@ struct Plot {
 pub(crate) fn percentiles(all: &[Percentiles]) -> String {
     let points = || all.iter().flat_map(|series| series.points.iter());
     let right = points().map(|&(inverse, _)| inverse).fold(10.0, f64::max).log10().ceil().min(9.0);
-    let least = points().map(|&(_, ms)| ms).filter(|ms| *ms > 0.0).fold(f64::MAX, f64::min);
-    let most = points().map(|&(_, ms)| ms).fold(least.min(1e9), f64::max);
-    let (floor, decade_count) = decades(least * 1e3, most * 1e3);
+    let min_ms = points().map(|&(_, ms)| ms).filter(|ms| *ms > 0.0).fold(f64::MAX, f64::min);
+    let max_ms = points().map(|&(_, ms)| ms).fold(min_ms.min(1e9), f64::max);
+    let (floor, decade_count) = decades(min_ms * 1e3, max_ms * 1e3);
 
     let names = [
         // A label here would overlap the next one.
@@ -42,26 +42,26 @@ pub(crate) fn percentiles(all: &[Percentiles]) -> String {
         (1e5, "99.999 %"),
         (1e6, "99.9999 %"),
     ];
-    let across =
+    let x_ticks =
         names.map(|(inverse, name): (f64, &str)| (inverse.log10() / right, name.to_owned()));
-    let across = across.into_iter().filter(|&(x, _)| x <= 1.0).collect();
+    let x_ticks = x_ticks.into_iter().filter(|&(x, _)| x <= 1.0).collect();
 
-    let position = |(inverse, ms): &(f64, f64)| {
+    let to_point = |(inverse, ms): &(f64, f64)| {
         (inverse.log10() / right, ((ms * 1e3).max(1.0).log10() - floor) / decade_count)
     };
     let curves = all.iter().map(|series| Curve {
         name: format!("{} ({})", series.operation, text::count(series.count)),
-        points: series.points.iter().map(position).collect(),
+        points: series.points.iter().map(to_point).collect(),
     });
     let curves = curves.collect();
     let label = "Latency by percentile, both axes logarithmic";
-    Plot { label, across, down: lines(floor, decade_count), curves }.draw()
+    Plot { label, x_ticks, y_ticks: grid_lines(floor, decade_count), curves }.draw()
 }
 
 impl Plot {
     fn draw(&self) -> String {
         let mut out = String::new();
-        let rows = real(self.curves.len().div_ceil(2) as u64);
+        let rows = as_float(self.curves.len().div_ceil(2) as u64);
         let total = TOP + HEIGHT + 26.0 + 18.0 * rows + 4.0;
         put!(
             out,
@@ -70,7 +70,7 @@ impl Plot {
             px(total),
             self.label
         );
-        for (x, name) in &self.across {
+        for (x, name) in &self.x_ticks {
             let at = px(LEFT + x * WIDTH);
             put!(
                 out,
@@ -80,7 +80,7 @@ impl Plot {
                 px(TOP + HEIGHT + 16.0)
             );
         }
-        for (y, name) in &self.down {
+        for (y, name) in &self.y_ticks {
             let at = TOP + HEIGHT - y * HEIGHT;
             put!(
                 out,
@@ -92,8 +92,8 @@ impl Plot {
                 px(at + 4.0)
             );
         }
-        for (position, curve) in self.curves.iter().enumerate() {
-            curve.draw(&mut out, position);
+        for (index, curve) in self.curves.iter().enumerate() {
+            curve.draw(&mut out, index);
         }
         out.push_str("</svg>\n");
         out
@@ -101,8 +101,8 @@ impl Plot {
 }
 
 impl Curve {
-    fn draw(&self, out: &mut String, position: usize) {
-        let class = palette::curve(position);
+    fn draw(&self, out: &mut String, index: usize) {
+        let class = palette::curve(index);
         let mut path = String::new();
         for (x, y) in &self.points {
             let x = px(LEFT + x.clamp(0.0, 1.0) * WIDTH);
@@ -114,8 +114,8 @@ impl Curve {
             "<path class=\"curve {class}\" d=\"{path}\"><title>{}</title></path>",
             Escaped(&self.name)
         );
-        let x = LEFT + WIDTH / 2.0 * real(position as u64 % 2);
-        let y = TOP + HEIGHT + 38.0 + 18.0 * real(position as u64 / 2);
+        let x = LEFT + WIDTH / 2.0 * as_float(index as u64 % 2);
+        let y = TOP + HEIGHT + 38.0 + 18.0 * as_float(index as u64 / 2);
         put!(
             out,
             "<path class=\"curve {class}\" d=\"M{} {}h26\"/><text class=\"legend\" x=\"{}\" y=\"{}\">{}</text>",

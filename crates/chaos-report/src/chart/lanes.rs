@@ -7,8 +7,8 @@ use chaos_files::results::Results;
 
 use super::frame::{Frame, LEFT};
 use super::palette;
-use crate::run::states::{Mode, StateInterval, States};
-use crate::text::{self, Escaped, put, px, real};
+use crate::run::states::{NodeMode, StateInterval, States};
+use crate::text::{self, Escaped, as_float, put, px};
 
 const NODE_HEIGHT: f64 = 22.0;
 const FAULT_HEIGHT: f64 = 16.0;
@@ -19,7 +19,7 @@ const INTERVALS_MAX: usize = 1_250;
 
 /// In a lane with up to this many intervals, all are labelled, even if a label only appears after
 /// zooming. Otherwise only the long intervals are.
-const NAMED_MAX: usize = 150;
+const LABELLED_MAX: usize = 150;
 
 /// With up to this many faults, each is marked by a line across all rows.
 const RULES_MAX: usize = 80;
@@ -38,12 +38,12 @@ const LOST_MAX: usize = 2_000;
 
 /// Draws the observed leaders with their terms.
 pub(crate) fn terms(frame: &mut Frame, states: &States) {
-    frame.side(frame.y + 14.0, "tick", "leader");
+    frame.side_label(frame.y + 14.0, "tick", "leader");
     let shown = &states.leader_terms[..states.leader_terms.len().min(LEADER_TERMS_MAX)];
     frame.open(TERMS_HEIGHT);
     for leader_term in shown {
-        let x = px(real(leader_term.at_us) / 1e3);
-        let title = text::at(leader_term.at_us);
+        let x = px(as_float(leader_term.at_us) / 1e3);
+        let title = text::timestamp(leader_term.at_us);
         put!(
             frame.body,
             "<path class=\"term-start\" d=\"M{x} 0V{}\"><title>n{} leads{}, seen at {title}</title></path>",
@@ -54,16 +54,16 @@ pub(crate) fn terms(frame: &mut Frame, states: &States) {
     }
     frame.body.push_str("</svg>\n");
 
-    let mut free = 0.0;
-    for (position, leader_term) in shown.iter().enumerate() {
+    let mut next_free_x = 0.0;
+    for (index, leader_term) in shown.iter().enumerate() {
         let name = format!("n{}{}", leader_term.node, term_text(" t", leader_term.term));
-        let width = 7.0 * real(name.len() as u64) + 8.0;
+        let width = 7.0 * as_float(name.len() as u64) + 8.0;
         let x = frame.x(leader_term.at_us);
-        let fits = free <= x && x + width <= LEFT + frame.width + 40.0;
+        let fits = next_free_x <= x && x + width <= LEFT + frame.width + 40.0;
         if fits {
-            free = x + width;
+            next_free_x = x + width;
         }
-        let next = shown.get(position + 1).map_or(frame.span.length_us, |next| next.at_us);
+        let next = shown.get(index + 1).map_or(frame.span.length_us, |next| next.at_us);
         label(
             frame,
             [leader_term.at_us, next],
@@ -85,7 +85,7 @@ fn term_text(prefix: &str, term: u64) -> String {
 pub(crate) fn nodes(frame: &mut Frame, states: &States, faults: &[FaultResult]) {
     for (node, intervals) in &states.nodes {
         let name = format!("n{node}");
-        frame.side(frame.y + 15.0, "name", &name);
+        frame.side_label(frame.y + 15.0, "name", &name);
         frame.open(NODE_HEIGHT);
         put!(
             frame.body,
@@ -95,7 +95,7 @@ pub(crate) fn nodes(frame: &mut Frame, states: &States, faults: &[FaultResult]) 
         );
         let drawn = downsample(intervals, frame.span.length_us, INTERVALS_MAX / states.nodes.len());
         for interval in &drawn {
-            rect(frame, *node, *interval);
+            draw_interval(frame, *node, *interval);
         }
         let hits = faults.iter().filter(|fault| fault.nodes.contains(node));
         let underlines = fault_paths(frame, "hit", hits, |x, width| {
@@ -104,39 +104,39 @@ pub(crate) fn nodes(frame: &mut Frame, states: &States, faults: &[FaultResult]) 
         frame.body.push_str(&underlines);
         frame.body.push_str("</svg>\n");
 
-        let named = drawn.len() <= NAMED_MAX;
+        let labels_all = drawn.len() <= LABELLED_MAX;
         for interval in drawn {
             let name = match interval.mode {
-                Mode::Leader => format!("L{}", term_text(" t", interval.term)),
+                NodeMode::Leader => format!("L{}", term_text(" t", interval.term)),
                 other => other.letter().to_owned(),
             };
             let from = frame.x(interval.from_us);
             let to = frame.x(interval.to_us);
-            let fits = 7.0 * real(name.len() as u64) + 6.0 <= to - from;
-            if !fits && !named {
+            let fits = 7.0 * as_float(name.len() as u64) + 6.0 <= to - from;
+            if !fits && !labels_all {
                 continue;
             }
             let at = [f64::midpoint(from, to), frame.y + 15.0];
-            let class = format!("in {}", interval.mode.word());
+            let class = format!("in {}", interval.mode.name());
             label(frame, [interval.from_us, interval.to_us], at, &class, &name, fits);
         }
         frame.y += NODE_HEIGHT + 4.0;
     }
 }
 
-fn rect(frame: &mut Frame, node: u64, interval: StateInterval) {
+fn draw_interval(frame: &mut Frame, node: u64, interval: StateInterval) {
     let StateInterval { from_us, to_us, mode, term } = interval;
-    let x = px(real(from_us) / 1e3);
-    let width = px(real(to_us - from_us) / 1e3);
+    let x = px(as_float(from_us) / 1e3);
+    let width = px(as_float(to_us - from_us) / 1e3);
     let fill = palette::fill(mode, frame.prefix);
-    let word = mode.word();
-    let term = if mode == Mode::Leader { term_text(" in term ", term) } else { String::new() };
+    let state = mode.name();
+    let term = if mode == NodeMode::Leader { term_text(" in term ", term) } else { String::new() };
     put!(
         frame.body,
-        "<rect x=\"{x}\" width=\"{width}\" height=\"{}\" {fill}><title>n{node} {word}{term}, {} to {}</title></rect>",
+        "<rect x=\"{x}\" width=\"{width}\" height=\"{}\" {fill}><title>n{node} {state}{term}, {} to {}</title></rect>",
         px(NODE_HEIGHT),
-        text::at(from_us),
-        text::at(to_us)
+        text::timestamp(from_us),
+        text::timestamp(to_us)
     );
 }
 
@@ -149,7 +149,7 @@ pub(super) fn label(
     name: &str,
     fits: bool,
 ) {
-    let [from, to] = time_us.map(|us| px(real(us) / 1e3));
+    let [from, to] = time_us.map(|us| px(as_float(us) / 1e3));
     let [x, y] = at.map(px);
     let hidden = if fits { "" } else { " style=\"display:none\"" };
     put!(
@@ -158,23 +158,23 @@ pub(super) fn label(
     );
 }
 
-/// Downsamples to at most `most` intervals. First merges neighbours that look the same. If too many
-/// remain, splits the time into `most` equal buckets and draws each in its dominant state.
-fn downsample(intervals: &[StateInterval], length_us: u64, most: usize) -> Vec<StateInterval> {
-    let joined = join(intervals.iter().copied());
-    if joined.len() <= most {
-        return joined;
+/// Downsamples to at most `limit` intervals. First merges neighbours that look the same. If too
+/// many remain, splits the time into `limit` equal buckets and draws each in its dominant state.
+fn downsample(intervals: &[StateInterval], length_us: u64, limit: usize) -> Vec<StateInterval> {
+    let merged = merge_adjacent(intervals.iter().copied());
+    if merged.len() <= limit {
+        return merged;
     }
-    let parts = most.max(1) as u64;
+    let buckets = limit.max(1) as u64;
     let mut shown = Vec::new();
     let mut first = 0;
-    for part in 0..parts {
-        let from_us = length_us * part / parts;
-        let to_us = length_us * (part + 1) / parts;
-        while joined.get(first).is_some_and(|interval| interval.to_us <= from_us) {
+    for bucket in 0..buckets {
+        let from_us = length_us * bucket / buckets;
+        let to_us = length_us * (bucket + 1) / buckets;
+        while merged.get(first).is_some_and(|interval| interval.to_us <= from_us) {
             first += 1;
         }
-        let inside = joined[first..].iter().take_while(|interval| interval.from_us < to_us);
+        let inside = merged[first..].iter().take_while(|interval| interval.from_us < to_us);
         let share =
             |interval: &&StateInterval| interval.to_us.min(to_us) - interval.from_us.max(from_us);
         if let Some(longest) = inside.max_by_key(share) {
@@ -182,29 +182,29 @@ fn downsample(intervals: &[StateInterval], length_us: u64, most: usize) -> Vec<S
             shown.push(StateInterval { from_us, to_us, ..mode_and_term });
         }
     }
-    join(shown.into_iter())
+    merge_adjacent(shown.into_iter())
 }
 
 /// Merges adjacent intervals that look the same. The term matters only for leaders.
-fn join(intervals: impl Iterator<Item = StateInterval>) -> Vec<StateInterval> {
-    let mut joined: Vec<StateInterval> = Vec::new();
+fn merge_adjacent(intervals: impl Iterator<Item = StateInterval>) -> Vec<StateInterval> {
+    let mut merged: Vec<StateInterval> = Vec::new();
     for interval in intervals {
-        match joined.last_mut() {
+        match merged.last_mut() {
             Some(last)
                 if last.to_us == interval.from_us
                     && last.mode == interval.mode
-                    && (last.term == interval.term || interval.mode != Mode::Leader) =>
+                    && (last.term == interval.term || interval.mode != NodeMode::Leader) =>
             {
                 last.to_us = interval.to_us;
             }
-            _ => joined.push(interval),
+            _ => merged.push(interval),
         }
     }
-    joined
+    merged
 }
 
 /// The start and the end of a fault. For a fault without an end, both are its start.
-fn during(frame: &Frame, fault: &FaultResult) -> [u64; 2] {
+fn fault_interval(frame: &Frame, fault: &FaultResult) -> [u64; 2] {
     let from = frame.span.offset(fault.at_mono_us);
     let to = fault.until_mono_us.map_or(from, |until| frame.span.offset(until));
     [from, to.max(from)]
@@ -219,8 +219,8 @@ fn fault_paths<'a>(
 ) -> String {
     let mut paths: BTreeMap<_, String> = BTreeMap::new();
     for fault in faults.into_iter().take(FAULTS_MAX) {
-        let [from, to] = during(frame, fault);
-        let [x, width] = [from, to - from].map(|us| px(real(us) / 1e3));
+        let [from, to] = fault_interval(frame, fault);
+        let [x, width] = [from, to - from].map(|us| px(as_float(us) / 1e3));
         paths.entry(fault.kind).or_default().push_str(&shape(&x, &width));
     }
     let mut out = String::new();
@@ -233,7 +233,7 @@ fn fault_paths<'a>(
 /// Draws a lane for each fault type.
 pub(crate) fn faults(frame: &mut Frame, results: &Results) {
     for kind in results.kinds().into_iter().take(KINDS_MAX) {
-        frame.side(frame.y + 12.0, "tick", &shortened(kind.name()));
+        frame.side_label(frame.y + 12.0, "tick", &short_label(kind.name()));
         frame.open(FAULT_HEIGHT);
         put!(
             frame.body,
@@ -242,23 +242,23 @@ pub(crate) fn faults(frame: &mut Frame, results: &Results) {
             px(FAULT_HEIGHT)
         );
         put!(frame.body, "<g {}>", palette::fault(kind));
-        let these = results.faults.iter().filter(|fault| fault.kind == kind);
-        for fault in these.take(FAULTS_MAX) {
-            let [from, to] = during(frame, fault);
-            let x = px(real(from) / 1e3);
-            let width = px(real(to - from) / 1e3);
+        let matching = results.faults.iter().filter(|fault| fault.kind == kind);
+        for fault in matching.take(FAULTS_MAX) {
+            let [from, to] = fault_interval(frame, fault);
+            let x = px(as_float(from) / 1e3);
+            let width = px(as_float(to - from) / 1e3);
             let height = px(FAULT_HEIGHT - 4.0);
-            let doubt = if fault.took_effect() { "" } else { " doubtful" };
+            let extra_class = if fault.took_effect() { "" } else { " doubtful" };
             let title = format!(
                 "#{} {}: {}, at {}",
                 ordinal(fault.number),
                 fault.what,
                 fault.outcome.title(),
-                text::at(from)
+                text::timestamp(from)
             );
             put!(
                 frame.body,
-                "<path class=\"fault{doubt}\" d=\"M{x} 2h{width}v{height}h-{width}z\"><title>{}</title></path>",
+                "<path class=\"fault{extra_class}\" d=\"M{x} 2h{width}v{height}h-{width}z\"><title>{}</title></path>",
                 Escaped(title)
             );
         }
@@ -270,14 +270,14 @@ pub(crate) fn faults(frame: &mut Frame, results: &Results) {
 
 /// Draws a lane with a mark for each lost write, at the time of its acknowledgement.
 pub(crate) fn lost_writes(frame: &mut Frame, lost_mono_us: &[u64]) {
-    frame.side(frame.y + 12.0, "tick", "lost");
+    frame.side_label(frame.y + 12.0, "tick", "lost");
     frame.open(FAULT_HEIGHT);
     let length_ms = px(frame.length_ms());
     let height = px(FAULT_HEIGHT);
     put!(frame.body, "<rect class=\"well\" width=\"{length_ms}\" height=\"{height}\"/>");
     let mut marks = String::new();
     for mono_us in lost_mono_us.iter().take(LOST_MAX) {
-        put!(marks, "M{} 0V{height}", px(real(frame.span.offset(*mono_us)) / 1e3));
+        put!(marks, "M{} 0V{height}", px(as_float(frame.span.offset(*mono_us)) / 1e3));
     }
     put!(
         frame.body,
@@ -287,16 +287,16 @@ pub(crate) fn lost_writes(frame: &mut Frame, lost_mono_us: &[u64]) {
     frame.close(FAULT_HEIGHT);
 }
 
-fn shortened(kind: &str) -> String {
+fn short_label(kind: &str) -> String {
     kind.replace('_', " ").chars().take(12).collect()
 }
 
 /// Draws the duration of each fault as a band behind all rows.
 pub(crate) fn bands(frame: &Frame, faults: &[FaultResult], height: f64) -> String {
     let mut out = String::new();
-    let mut behind = Frame::new(frame.span, frame.width, frame.prefix);
-    behind.open(height);
-    out.push_str(&behind.body);
+    let mut background = Frame::new(frame.span, frame.width, frame.prefix);
+    background.open(height);
+    out.push_str(&background.body);
     let height = px(height);
     out += &fault_paths(frame, "band", faults, |x, width| {
         format!("M{x} 0h{width}v{height}h-{width}z")
@@ -313,18 +313,18 @@ pub(crate) fn bands(frame: &Frame, faults: &[FaultResult], height: f64) -> Strin
 mod tests {
     use super::*;
 
-    fn interval(from_us: u64, to_us: u64, mode: Mode, term: u64) -> StateInterval {
+    fn interval(from_us: u64, to_us: u64, mode: NodeMode, term: u64) -> StateInterval {
         StateInterval { from_us, to_us, mode, term }
     }
 
     #[test]
     fn follower_intervals_join_across_terms() {
         let intervals = [
-            interval(0, 10, Mode::Follower, 1),
-            interval(10, 20, Mode::Follower, 2),
-            interval(20, 30, Mode::Leader, 3),
-            interval(30, 40, Mode::Leader, 4),
-            interval(50, 60, Mode::Leader, 4),
+            interval(0, 10, NodeMode::Follower, 1),
+            interval(10, 20, NodeMode::Follower, 2),
+            interval(20, 30, NodeMode::Leader, 3),
+            interval(30, 40, NodeMode::Leader, 4),
+            interval(50, 60, NodeMode::Leader, 4),
         ];
         let shown = downsample(&intervals, 60, 10);
         let ends: Vec<_> =
@@ -335,14 +335,14 @@ mod tests {
     /// A node that leads for half of the time must fill half of the lane.
     #[test]
     fn short_intervals_are_shown_by_share() {
-        let mode = |step: u64| if step % 100 < 50 { Mode::Leader } else { Mode::Down };
+        let mode = |step: u64| if step % 100 < 50 { NodeMode::Leader } else { NodeMode::Down };
         let fine = (0..10_000).map(|step| {
-            let odd = if step % 10 == 0 { Mode::Paused } else { mode(step) };
+            let odd = if step % 10 == 0 { NodeMode::Paused } else { mode(step) };
             interval(step * 10, step * 10 + 10, odd, step)
         });
         let shown = downsample(&fine.collect::<Vec<_>>(), 100_000, 1_000);
         assert!(shown.len() <= 1_000);
-        let led = shown.iter().filter(|interval| interval.mode == Mode::Leader);
+        let led = shown.iter().filter(|interval| interval.mode == NodeMode::Leader);
         let led: u64 = led.map(|interval| interval.to_us - interval.from_us).sum();
         assert!((40_000..=55_000).contains(&led), "{led} of 100000");
         let whole: u64 = shown.iter().map(|interval| interval.to_us - interval.from_us).sum();

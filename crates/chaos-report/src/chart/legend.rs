@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::{lanes, palette};
 use crate::run::Run;
-use crate::run::states::Mode;
-use crate::text::{Escaped, put, px, real};
+use crate::run::states::NodeMode;
+use crate::text::{Escaped, as_float, put, px};
 
 /// Size of a colour swatch.
 const SWATCH_WIDTH: f64 = 22.0;
@@ -13,7 +13,7 @@ const SWATCH_HEIGHT: f64 = 14.0;
 
 /// A legend entry.
 struct Entry {
-    word: &'static str,
+    name: &'static str,
     letter: &'static str,
     /// The attribute that fills the swatch.
     fill: String,
@@ -23,21 +23,21 @@ struct Entry {
 fn entries(runs: &[&Run]) -> Vec<Entry> {
     let nodes =
         || runs.iter().filter_map(|run| run.states.as_ref().ok()).flat_map(|states| &states.nodes);
-    let seen = |mode: Mode| {
+    let is_used = |mode: NodeMode| {
         nodes().flat_map(|(_, intervals)| intervals).any(|interval| interval.mode == mode)
     };
-    let modes = Mode::ALL.into_iter().filter(|mode| seen(*mode));
+    let modes = NodeMode::ALL.into_iter().filter(|mode| is_used(*mode));
     let modes = modes.map(|mode| Entry {
-        word: mode.word(),
+        name: mode.name(),
         letter: mode.letter(),
         fill: palette::fill(mode, "c-"),
     });
     let mut entries: Vec<Entry> = modes.collect();
     if runs.iter().any(|run| run.history.is_ok()) {
-        entries.extend(["ok", "unknown", "failed"].map(|word| Entry {
-            word,
+        entries.extend(["ok", "unknown", "failed"].map(|name| Entry {
+            name,
             letter: "",
-            fill: format!("class=\"{word}\""),
+            fill: format!("class=\"{name}\""),
         }));
     }
     entries
@@ -60,7 +60,7 @@ impl Entry {
             put!(
                 out,
                 "<text class=\"in {}\" x=\"{}\" y=\"11\">{}</text>",
-                self.word,
+                self.name,
                 px(SWATCH_WIDTH / 2.0),
                 self.letter
             );
@@ -73,7 +73,7 @@ pub(crate) fn paragraph(out: &mut String, runs: &[&Run]) {
     out.push_str("<p class=\"key\">");
     let kinds: BTreeSet<_> = runs.iter().flat_map(|run| run.results.kinds()).collect();
     let faults = kinds.into_iter().take(lanes::KINDS_MAX).map(|kind| Entry {
-        word: kind.name(),
+        name: kind.name(),
         letter: "",
         fill: format!("class=\"fault\" {}", palette::fault(kind)),
     });
@@ -85,7 +85,7 @@ pub(crate) fn paragraph(out: &mut String, runs: &[&Run]) {
             px(SWATCH_HEIGHT)
         );
         entry.swatch(out);
-        put!(out, "</svg>{}</span>", Escaped(entry.word.replace('_', " ")));
+        put!(out, "</svg>{}</span>", Escaped(entry.name.replace('_', " ")));
     }
     out.push_str("</p>\n");
 }
@@ -96,7 +96,7 @@ pub(crate) fn row(out: &mut String, run: &Run, mut x: f64, y: f64) {
         put!(out, "<g transform=\"translate({} {})\">", px(x), px(y));
         entry.swatch(out);
         let text_x = SWATCH_WIDTH + 6.0;
-        put!(out, "<text class=\"dim\" x=\"{}\" y=\"11\">{}</text></g>\n", px(text_x), entry.word);
-        x += text_x + 6.5 * real(entry.word.len() as u64) + 14.0;
+        put!(out, "<text class=\"dim\" x=\"{}\" y=\"11\">{}</text></g>\n", px(text_x), entry.name);
+        x += text_x + 6.5 * as_float(entry.name.len() as u64) + 14.0;
     }
 }

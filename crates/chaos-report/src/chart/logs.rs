@@ -3,7 +3,7 @@
 use super::frame::{Frame, LEFT};
 use super::lanes::label;
 use crate::run::logs::{LogPoint, Logs};
-use crate::text::{count, put, px, real};
+use crate::text::{as_float, count, put, px};
 
 const HEIGHT: f64 = 30.0;
 
@@ -11,45 +11,45 @@ const HEIGHT: f64 = 30.0;
 const LABELS_MAX: usize = 50;
 
 /// For each bin, how far a node's index lags behind the longest log.
-fn behind(logs: &Logs, points: &[LogPoint], index: fn(&LogPoint) -> u64) -> Vec<u64> {
+fn lag_per_bin(logs: &Logs, points: &[LogPoint], index: fn(&LogPoint) -> u64) -> Vec<u64> {
     let bins = points.iter().enumerate();
     bins.map(|(bin, point)| logs.longest(bin).saturating_sub(index(point))).collect()
 }
 
 /// The maximum replication lag, in entries. `None` if no node has reported its log.
 pub(crate) fn max_lag(logs: &Logs) -> Option<u64> {
-    logs.nodes.values().flat_map(|points| behind(logs, points, |point| point.last)).max()
+    logs.nodes.values().flat_map(|points| lag_per_bin(logs, points, |point| point.last)).max()
 }
 
-/// Draws one lane per node. Its full height represents `most` entries.
-pub(crate) fn draw(frame: &mut Frame, logs: &Logs, most: u64) {
+/// Draws one lane per node. Its full height represents `lag_max` entries.
+pub(crate) fn draw(frame: &mut Frame, logs: &Logs, lag_max: u64) {
     if max_lag(logs).is_none() {
         return;
     }
     frame.y += 8.0;
     let scale =
-        format!("entries behind, up to {}; dark: not stored, light: not committed", count(most));
+        format!("entries behind, up to {}; dark: not stored, light: not committed", count(lag_max));
     frame.title("Logs", &scale);
-    let bin_ms = px(real(frame.span.bin_us) / 1e3);
+    let bin_ms = px(as_float(frame.span.bin_us) / 1e3);
     for (node, points) in &logs.nodes {
-        frame.side(frame.y + 19.0, "name", &format!("n{node}"));
+        frame.side_label(frame.y + 19.0, "name", &format!("n{node}"));
         frame.open(HEIGHT);
         put!(
             frame.body,
             "<rect class=\"well\" width=\"{}\" height=\"{HEIGHT}\"/>",
             px(frame.length_ms())
         );
-        let missing = behind(logs, points, |point| point.last);
-        let uncommitted = behind(logs, points, |point| point.commit);
+        let missing = lag_per_bin(logs, points, |point| point.last);
+        let uncommitted = lag_per_bin(logs, points, |point| point.commit);
         for (class, entries) in [("uncommitted", &uncommitted), ("missing-entries", &missing)] {
-            let path = area(entries, most.max(1));
+            let path = area_path(entries, lag_max.max(1));
             put!(
                 frame.body,
                 "<path class=\"{class}\" transform=\"scale({bin_ms} 1)\" d=\"{path}\"/>"
             );
         }
         frame.body.push_str("</svg>\n");
-        catch_ups(frame, points, &missing, most);
+        label_catch_ups(frame, points, &missing, lag_max);
         let x = px(LEFT + frame.width + 4.0);
         let y = px(frame.y + 19.0);
         let end = count(points.last().map_or(0, |point| point.last));
@@ -62,11 +62,14 @@ pub(crate) fn draw(frame: &mut Frame, logs: &Logs, most: u64) {
 }
 
 /// A stepped area, whose horizontal unit is one bin.
-fn area(entries: &[u64], most: u64) -> String {
+fn area_path(entries: &[u64], lag_max: u64) -> String {
     let mut path = format!("M0 {HEIGHT}");
     let mut before = HEIGHT.to_string();
     for (bin, entries) in entries.iter().enumerate() {
-        let y = format!("{:.0}", HEIGHT - real(*entries.min(&most)) / real(most) * HEIGHT);
+        let y = format!(
+            "{:.0}",
+            HEIGHT - as_float(*entries.min(&lag_max)) / as_float(lag_max) * HEIGHT
+        );
         if y != before {
             put!(path, "H{bin}V{y}");
             before = y;
@@ -76,15 +79,15 @@ fn area(entries: &[u64], most: u64) -> String {
 }
 
 /// Labels how the node caught up after each period of visible lag.
-fn catch_ups(frame: &mut Frame, points: &[LogPoint], missing: &[u64], most: u64) {
-    let is_behind = |entries: &u64| most / 4 < *entries;
+fn label_catch_ups(frame: &mut Frame, points: &[LogPoint], missing: &[u64], lag_max: u64) {
+    let is_behind = |entries: &u64| lag_max / 4 < *entries;
     let mut bin = 0;
     let mut labels = 0;
     for period in missing.chunk_by(|one, next| is_behind(one) == is_behind(next)) {
         let from = bin;
         bin += period.len();
-        let is_over = bin < points.len();
-        if is_behind(&period[0]) && period.len() > 1 && is_over && labels < LABELS_MAX {
+        let has_caught_up = bin < points.len();
+        if is_behind(&period[0]) && period.len() > 1 && has_caught_up && labels < LABELS_MAX {
             labels += 1;
             let by_snapshot = points[from..=bin].iter().any(|point| point.has_snapshot);
             let name = if by_snapshot { "by snapshot" } else { "by entries" };

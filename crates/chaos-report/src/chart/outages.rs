@@ -4,28 +4,28 @@
 use chaos_files::fault::{FaultResult, ordinal};
 use chaos_files::results::Results;
 
-use super::axis::{decades, lines};
+use super::axis::{decades, grid_lines};
 use super::palette;
-use crate::text::{self, Escaped, micros, put, px, real};
+use crate::text::{self, Escaped, as_float, micros, put, px};
 
 /// The minimum width of the label column, and the width per character for longer labels.
-const NAMES_MIN: f64 = 124.0;
-const CHARACTER: f64 = 7.0;
+const LABEL_WIDTH_MIN: f64 = 124.0;
+const CHAR_WIDTH: f64 = 7.0;
 const WIDTH: f64 = 240.0;
 const RIGHT: f64 = 58.0;
 const TOP: f64 = 20.0;
-const ROW: f64 = 26.0;
+const ROW_HEIGHT: f64 = 26.0;
 const RADIUS: f64 = 3.5;
 
 /// Overlapping dots move to the first free one of these vertical offsets.
 const SHIFTS: [f64; 5] = [0.0, -6.0, 6.0, -3.0, 3.0];
 
 /// The median of fewer outages is not meaningful, so the chart omits it.
-const MEDIAN_FROM: usize = 5;
+const MEDIAN_SAMPLES_MIN: usize = 5;
 
 /// In a row with up to this many dots, each has a tooltip. More dots are too close together, and
 /// their tooltips would bloat the page.
-const NAMED_MAX: usize = 60;
+const TOOLTIPS_MAX: usize = 60;
 
 /// A row of the chart.
 pub(crate) struct Row<'a> {
@@ -50,13 +50,14 @@ pub(crate) fn by_kind(results: &Results) -> Option<String> {
 pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
     rows.retain(|row| !row.faults.is_empty());
     let all = || rows.iter().flat_map(|row| &row.faults).filter_map(|fault| fault.outage_us());
-    let (floor, decade_count) = decades(real(all().min()?), real(all().max()?));
+    let (floor, decade_count) = decades(as_float(all().min()?), as_float(all().max()?));
     // The number of outages follows each name.
     let longest = rows.iter().map(|row| row.name.chars().count() as u64 + 4).max()?;
-    let left = NAMES_MIN.max(real(longest) * CHARACTER);
-    let x =
-        |us: u64| left + ((real(us.max(1)).log10() - floor) / decade_count).clamp(0.0, 1.0) * WIDTH;
-    let bottom = TOP + ROW * real(rows.len() as u64);
+    let left = LABEL_WIDTH_MIN.max(as_float(longest) * CHAR_WIDTH);
+    let x = |us: u64| {
+        left + ((as_float(us.max(1)).log10() - floor) / decade_count).clamp(0.0, 1.0) * WIDTH
+    };
+    let bottom = TOP + ROW_HEIGHT * as_float(rows.len() as u64);
 
     let mut out = String::new();
     put!(
@@ -66,11 +67,11 @@ pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
         px(left + WIDTH + RIGHT),
         px(bottom + 24.0)
     );
-    if rows.iter().any(|row| row.faults.len() >= MEDIAN_FROM) {
+    if rows.iter().any(|row| row.faults.len() >= MEDIAN_SAMPLES_MIN) {
         let right = px(left + WIDTH + RIGHT);
         put!(out, "<text class=\"tick end\" x=\"{right}\" y=\"12\">median</text>");
     }
-    for (position, name) in lines(floor, decade_count) {
+    for (position, name) in grid_lines(floor, decade_count) {
         let at = px(left + position * WIDTH);
         put!(
             out,
@@ -83,7 +84,7 @@ pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
     out.push('\n');
     for (position, row) in rows.iter().enumerate() {
         put!(out, "<g {}>", palette::fault(row.faults[0].kind));
-        row.draw(&mut out, left, TOP + ROW * (real(position as u64) + 0.5), x);
+        row.draw(&mut out, left, TOP + ROW_HEIGHT * (as_float(position as u64) + 0.5), x);
         out.push_str("</g>");
     }
     out.push_str("</svg>\n");
@@ -107,31 +108,32 @@ impl Row<'_> {
             Escaped(&self.name),
             at = px(y)
         );
-        if outages.len() >= MEDIAN_FROM {
+        if outages.len() >= MEDIAN_SAMPLES_MIN {
             let (median_us, _) = outages[outages.len() / 2];
             put!(
                 out,
                 "<path class=\"median\" d=\"M{} {}v{}\"/><text class=\"end\" x=\"{}\" y=\"{}\">{}</text>",
                 px(x(median_us)),
-                px(y - ROW / 2.0 + 2.0),
-                px(ROW - 4.0),
+                px(y - ROW_HEIGHT / 2.0 + 2.0),
+                px(ROW_HEIGHT - 4.0),
                 px(left + WIDTH + RIGHT),
                 px(y + 4.0),
                 micros(median_us)
             );
         }
 
-        let named = outages.len() <= NAMED_MAX;
+        let has_tooltips = outages.len() <= TOOLTIPS_MAX;
         let mut dots = String::new();
         // For each shift, the right end of the last dot there.
-        let mut free = [f64::MIN; SHIFTS.len()];
+        let mut next_free_x = [f64::MIN; SHIFTS.len()];
         for (us, fault) in outages {
             let at = x(us);
-            let position = free.iter().position(|free| *free <= at).unwrap_or(0);
-            free[position] = at + 2.0 * RADIUS;
+            let position =
+                next_free_x.iter().position(|next_free_x| *next_free_x <= at).unwrap_or(0);
+            next_free_x[position] = at + 2.0 * RADIUS;
             let at = px(at);
             let y = px(y + SHIFTS[position]);
-            if !named {
+            if !has_tooltips {
                 put!(dots, "M{at} {y}h0");
                 continue;
             }
@@ -143,7 +145,7 @@ impl Row<'_> {
                 Escaped(format!("#{} {}: {}", ordinal(fault.number), fault.what, micros(us)))
             );
         }
-        if !named {
+        if !has_tooltips {
             let width = px(2.0 * RADIUS);
             put!(
                 out,

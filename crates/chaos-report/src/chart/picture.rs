@@ -4,13 +4,13 @@ use super::timeline::Layout;
 use super::{legend, timeline};
 use crate::page::{CHART, DARK, LIGHT};
 use crate::run::Run;
-use crate::text::{Escaped, put, px, real, shortened};
+use crate::text::{Escaped, as_float, put, px, truncate};
 
 /// Width of the plots. The image fits in a README without scaling.
 const WIDTH: f64 = 740.0;
 const MARGIN: f64 = 14.0;
 /// Height of the title and the legend.
-const HEAD: f64 = 62.0;
+const HEADER_HEIGHT: f64 = 62.0;
 
 /// The colour scheme of an image.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub(crate) fn draw(run: &Run, scheme: Scheme) -> String {
     let layout = Layout { width: WIDTH, prefix: "t-", scales: timeline::scales(&[run]) };
     let rows = timeline::rows(run, layout);
     let width = rows.width + 2.0 * MARGIN;
-    let height = rows.height + HEAD + MARGIN;
+    let height = rows.height + HEADER_HEIGHT + MARGIN;
     let dark = match scheme {
         Scheme::Light => "",
         Scheme::Dark => DARK,
@@ -32,10 +32,10 @@ pub(crate) fn draw(run: &Run, scheme: Scheme) -> String {
     let results = &run.results;
     let name = crate::run_name(results);
     // The factors are the average character widths of the title's two font sizes.
-    let available_px = width - 2.0 * MARGIN - 8.5 * real(name.chars().count() as u64) - 10.0;
+    let available_px = width - 2.0 * MARGIN - 8.5 * as_float(name.chars().count() as u64) - 10.0;
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most hundreds")]
     let characters = (available_px / 6.8) as usize;
-    let verdict = shortened(&format!("{}: {}", results.verdict, results.why), characters);
+    let verdict = truncate(&format!("{}: {}", results.verdict, results.why), characters);
 
     let mut out = String::new();
     put!(
@@ -60,6 +60,6 @@ pub(crate) fn draw(run: &Run, scheme: Scheme) -> String {
         Escaped(verdict)
     );
     legend::row(&mut out, run, MARGIN, 37.0);
-    put!(out, "<g transform=\"translate({MARGIN} {HEAD})\">\n{}</g>\n</svg>\n", rows.body);
+    put!(out, "<g transform=\"translate({MARGIN} {HEADER_HEIGHT})\">\n{}</g>\n</svg>\n", rows.body);
     out
 }

@@ -6,7 +6,7 @@ use super::{lanes, load, logs, palette};
 use crate::run::history::{Bin, History};
 use crate::run::span::Span;
 use crate::run::{Run, clients};
-use crate::text::{self, put, px, real};
+use crate::text::{self, as_float, put, px};
 
 /// Width of the plots in the report.
 const WIDTH: f64 = 1000.0;
@@ -31,7 +31,7 @@ pub(crate) struct Rows {
     pub(crate) width: f64,
     pub(crate) height: f64,
     /// Height without the time axis.
-    plots: f64,
+    plots_height: f64,
 }
 
 /// Draws the rows. Omits the rows whose file is missing; [`crate::page`] says why.
@@ -62,29 +62,29 @@ pub(crate) fn rows(run: &Run, layout: Layout) -> Rows {
         lanes::nodes(&mut frame, states, &run.results.faults);
         logs::draw(&mut frame, &states.logs, layout.scales.lag_max);
     }
-    let plots = frame.y;
+    let plots_height = frame.y;
     frame.axis();
 
     let mut body = "<defs>".to_owned();
     palette::patterns(&mut body, layout.prefix, frame.length_ms() / layout.width);
     body.push_str("</defs>\n");
-    body.push_str(&lanes::bands(&frame, &run.results.faults, plots));
+    body.push_str(&lanes::bands(&frame, &run.results.faults, plots_height));
     body.push_str(&frame.body);
-    Rows { body, width: frame.total(), height: frame.y, plots }
+    Rows { body, width: frame.total_width(), height: frame.y, plots_height }
 }
 
 /// Scales that fit these runs.
 pub(crate) fn scales(runs: &[&Run]) -> Scales {
     let histories: Vec<&History> =
         runs.iter().filter_map(|run| run.history.as_ref().ok()).collect();
-    let missing = runs.iter().filter_map(|run| logs::max_lag(&run.states.as_ref().ok()?.logs));
-    Scales::of(&histories, missing.max().unwrap_or(0))
+    let lags = runs.iter().filter_map(|run| logs::max_lag(&run.states.as_ref().ok()?.logs));
+    Scales::fit(&histories, lags.max().unwrap_or(0))
 }
 
 /// Draws the timeline of the report, which the script can zoom.
 pub(crate) fn draw(run: &Run) -> String {
     let layout = Layout { width: WIDTH, prefix: "t-", scales: scales(&[run]) };
-    let Rows { body, width, height, plots } = rows(run, layout);
+    let Rows { body, width, height, plots_height } = rows(run, layout);
     let mut out = String::new();
     put!(
         out,
@@ -92,14 +92,14 @@ pub(crate) fn draw(run: &Run) -> String {
          aria-labelledby=\"timeline-title timeline-words\" data-left=\"{}\" data-wide=\"{}\" \
          data-long=\"{}\">\n<title id=\"timeline-title\">Timeline of the run</title>\
          <desc id=\"timeline-words\">{} The tables below have the same data.</desc>\n{body}\
-         <rect id=\"brush\" y=\"0\" width=\"0\" height=\"{plots}\"/><path id=\"cross\" d=\"M0 0V{plots}\"/>\n</svg>\n",
+         <rect id=\"brush\" y=\"0\" width=\"0\" height=\"{plots_height}\"/><path id=\"cross\" d=\"M0 0V{plots_height}\"/>\n</svg>\n",
         px(width),
         px(height),
         px(LEFT),
         px(WIDTH),
-        px(real(run.span.length_us) / 1e3),
+        px(as_float(run.span.length_us) / 1e3),
         description(run),
-        plots = px(plots)
+        plots_height = px(plots_height)
     );
     out
 }
@@ -108,7 +108,7 @@ pub(crate) fn draw(run: &Run) -> String {
 pub(crate) fn description(run: &Run) -> String {
     let faults = text::counted(run.results.faults.len() as u64, "fault");
     // The time axis can be longer than the run.
-    let duration = text::micros(Span::of(&run.results).length_us);
+    let duration = text::micros(Span::from_results(&run.results).length_us);
     if run.results.is_foreign() && run.states_with_leaders().is_none() {
         return format!("{duration} with {faults}.");
     }
@@ -118,10 +118,10 @@ pub(crate) fn description(run: &Run) -> String {
 }
 
 /// The bin values as JSON, for the script's tooltip.
-pub(crate) fn numbers(run: &Run) -> String {
+pub(crate) fn bins_json(run: &Run) -> String {
     let Ok(history) = &run.history else { return "{}".to_owned() };
-    let list = |of: &dyn Fn(&Bin) -> u64| {
-        let numbers: Vec<String> = history.bins.iter().map(|bin| of(bin).to_string()).collect();
+    let list = |metric: &dyn Fn(&Bin) -> u64| {
+        let numbers: Vec<String> = history.bins.iter().map(|bin| metric(bin).to_string()).collect();
         numbers.join(",")
     };
     let quantile = |bin: &Bin, fraction| bin.latencies.quantile(fraction).unwrap_or(0);
@@ -129,13 +129,13 @@ pub(crate) fn numbers(run: &Run) -> String {
     put!(
         out,
         "{{\"bin\":{},\"ok\":[{}],\"p50\":[{}],\"p99\":[{}],\"max\":[{}]",
-        px(real(run.span.bin_us) / 1e3),
+        px(as_float(run.span.bin_us) / 1e3),
         list(&|bin| bin.outcomes.ok),
         list(&|bin| quantile(bin, 0.5)),
         list(&|bin| quantile(bin, 0.99)),
         list(&|bin| bin.latencies.max_us)
     );
-    if history.total.not_ok() > 0 {
+    if history.total.errors() > 0 {
         let failed = list(&|bin| bin.outcomes.failed);
         let unknown = list(&|bin| bin.outcomes.unknown);
         put!(out, ",\"failed\":[{failed}],\"unknown\":[{unknown}]");

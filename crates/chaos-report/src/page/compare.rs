@@ -1,12 +1,12 @@
 //! Shows two runs side by side, on a standalone page or in the report of a run with faults.
 
-use super::{cell, close, head, note, open};
+use super::{cell, close_section, head, open_section, write_note};
 use crate::Trend;
 use crate::chart::legend;
 use crate::chart::outages::{self, Row};
 use crate::chart::timeline::{self, Layout};
-use crate::compare::{CALM_NAMES, Comparison, Figure, against_baseline, noise_rule};
-use crate::run::{Part, Run};
+use crate::compare::{CALM_NAMES, Comparison, Figure, compare_to_baseline, noise_explanation};
+use crate::run::{Loaded, Run};
 use crate::text::{Escaped, put, px};
 
 /// Width of the plots of a timeline.
@@ -14,7 +14,7 @@ const WIDTH: f64 = 500.0;
 
 pub(crate) fn render(comparison: &Comparison) -> String {
     let mut out = String::with_capacity(1 << 18);
-    let runs = comparison.read_runs();
+    let runs = comparison.loaded_runs();
     let names = comparison.names();
     let title = format!("Comparison: {} and {}", names[0], names[1]);
     head(&mut out, &title);
@@ -35,18 +35,18 @@ pub(crate) fn render(comparison: &Comparison) -> String {
         );
     }
     out.push_str("</div>\n</header>\n<main class=\"both\">\n");
-    figures(&mut out, comparison);
-    all_outages(&mut out, runs, names);
-    open(&mut out, "timelines", "Timelines");
+    results_section(&mut out, comparison);
+    outages_section(&mut out, runs, names);
+    open_section(&mut out, "timelines", "Timelines");
     timelines(&mut out, runs, names);
-    close(&mut out);
+    close_section(&mut out);
     out.push_str("</main>\n</body>\n</html>\n");
     out
 }
 
 /// The report section that compares a run with its baseline.
-pub(super) fn baseline_and_chaos(out: &mut String, baseline: &Part<Run>, chaos: &Run) {
-    open(out, "calm", "Baseline and chaos");
+pub(super) fn baseline_and_chaos(out: &mut String, baseline: &Loaded<Run>, chaos: &Run) {
+    open_section(out, "calm", "Baseline and chaos");
     out.push_str(
         "<p class=\"lead\">The same workload ran for the same duration on two fresh clusters: \
          without faults (baseline), and with them (chaos). The rest of this page shows the run \
@@ -54,31 +54,31 @@ pub(super) fn baseline_and_chaos(out: &mut String, baseline: &Part<Run>, chaos: 
     );
     let both = chaos.results.calm.as_deref().into_iter().chain([&chaos.results]);
     if let Some(percent) = both.filter_map(|results| Some(results.busy?.percent)).max() {
-        let why = format!("other processes used {percent} % of the CPU time");
-        note(out, &format!("{why}, so no result is rated better or worse"));
+        let reason = format!("other processes used {percent} % of the CPU time");
+        write_note(out, &format!("{reason}, so no result is rated better or worse"));
     }
-    table(out, &against_baseline(&chaos.results), CALM_NAMES);
-    put!(out, "<p class=\"lead\">{}</p>\n", noise_rule());
+    table(out, &compare_to_baseline(&chaos.results), CALM_NAMES);
+    put!(out, "<p class=\"lead\">{}</p>\n", noise_explanation());
     match baseline {
         Ok(baseline) => {
-            for why in baseline.corruption_notes() {
-                note(out, &format!("baseline run: {why}"));
+            for reason in baseline.corruption_notes() {
+                write_note(out, &format!("baseline run: {reason}"));
             }
             timelines(out, [baseline, chaos], CALM_NAMES);
         }
-        Err(why) => note(out, why),
+        Err(reason) => write_note(out, reason),
     }
-    close(out);
+    close_section(out);
 }
 
-fn figures(out: &mut String, comparison: &Comparison) {
-    open(out, "figures", "Results");
-    for why in comparison.notes() {
-        note(out, why);
+fn results_section(out: &mut String, comparison: &Comparison) {
+    open_section(out, "figures", "Results");
+    for reason in comparison.notes() {
+        write_note(out, reason);
     }
     table(out, &comparison.shown(), comparison.names());
     put!(out, "<p class=\"lead\">{}</p>\n", comparison.limits());
-    close(out);
+    close_section(out);
 }
 
 fn table(out: &mut String, figures: &[Figure], names: [&str; 2]) {
@@ -108,8 +108,8 @@ pub(super) fn trend_class(trend: Trend) -> &'static str {
 }
 
 /// The outages of both runs on one time axis, with two rows for each fault type.
-fn all_outages(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
-    open(out, "outages", "Write outages by fault type");
+fn outages_section(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
+    open_section(out, "outages", "Write outages by fault type");
     let mut kinds: Vec<_> = runs.into_iter().flat_map(|run| run.results.kinds()).collect();
     kinds.sort_unstable();
     kinds.dedup();
@@ -124,9 +124,9 @@ fn all_outages(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
     });
     match outages::draw(rows.collect()) {
         Some(chart) => put!(out, "<div class=\"one\">{chart}</div>\n"),
-        None => note(out, "there were no outages"),
+        None => write_note(out, "there were no outages"),
     }
-    close(out);
+    close_section(out);
 }
 
 /// Both timelines, with the same scales.
@@ -134,10 +134,10 @@ fn timelines(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
     legend::paragraph(out, &runs);
     let scales = timeline::scales(&runs);
     out.push_str("<div class=\"pair\">\n");
-    for (position, run) in runs.into_iter().enumerate() {
-        let layout = Layout { width: WIDTH, prefix: ["a-", "b-"][position], scales };
+    for (index, run) in runs.into_iter().enumerate() {
+        let layout = Layout { width: WIDTH, prefix: ["a-", "b-"][index], scales };
         let rows = timeline::rows(run, layout);
-        let name = Escaped(names[position]);
+        let name = Escaped(names[index]);
         put!(
             out,
             "<figure><figcaption><b>{name}</b></figcaption><div class=\"wide\"><svg class=\"chart side\" viewBox=\"0 0 {} {}\" role=\"img\" \

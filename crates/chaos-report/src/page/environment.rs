@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use chaos_files::fault::FaultKind;
 use chaos_files::results::value_text;
 
-use super::{close, open};
+use super::{close_section, open_section};
 use crate::run::Run;
 use crate::run::files::RawFile;
 use crate::text::{Escaped, count, link, put};
@@ -15,15 +15,15 @@ const SHOWN_FILES: [&str; 4] = ["scenario.yaml", "executed.yaml", "cluster.yaml"
 
 pub(super) fn environment(out: &mut String, run: &Run) {
     let results = &run.results;
-    open(out, "environment", "Environment");
+    open_section(out, "environment", "Environment");
     out.push_str("<dl class=\"environment\">\n");
     let build = match results.debug_build {
         _ if results.is_foreign() => "",
         true => "debug build (slow)",
         false => "optimised build",
     };
-    let slow = results.clients().iter().any(|report| report.client_debug_build);
-    let clients = if slow { "debug build (slow)" } else { "optimised build" };
+    let has_debug_client = results.clients().iter().any(|report| report.client_debug_build);
+    let clients = if has_debug_client { "debug build (slow)" } else { "optimised build" };
     let server = Some(&results.program).filter(|path| results.system_file.as_ref() != Some(path));
     let mut lines: Vec<(String, String)> = vec![
         ("system".to_owned(), results.foreign_title().unwrap_or_default()),
@@ -32,12 +32,12 @@ pub(super) fn environment(out: &mut String, run: &Run) {
         ("server build".to_owned(), build.to_owned()),
         ("client build".to_owned(), clients.to_owned()),
     ];
-    let named = |name: &String| match name.as_str() {
+    let label = |name: &String| match name.as_str() {
         "load" => "load average at the end".to_owned(),
         other => other.replace('_', " "),
     };
     lines.extend(
-        results.environment.iter().take(60).map(|(name, value)| (named(name), value_text(value))),
+        results.environment.iter().take(60).map(|(name, value)| (label(name), value_text(value))),
     );
     for (name, value) in lines.iter().filter(|(_, value)| !value.is_empty()) {
         put!(out, "<dt>{}</dt><dd>{}</dd>\n", Escaped(name), Escaped(value));
@@ -55,12 +55,12 @@ pub(super) fn environment(out: &mut String, run: &Run) {
         let head: String = String::from_utf8_lossy(content).chars().take(8_000).collect();
         put!(out, "<details><summary>{name}</summary><pre>{}</pre></details>\n", Escaped(head));
     }
-    close(out);
+    close_section(out);
 }
 
 pub(super) fn not_exercised(out: &mut String, run: &Run) {
     let coverage = &run.results.coverage;
-    open(out, "coverage", "Coverage");
+    open_section(out, "coverage", "Coverage");
     if !coverage.kinds.is_empty() {
         out.push_str(
             "<div class=\"wide\"><table class=\"kinds\">\n\
@@ -82,9 +82,9 @@ pub(super) fn not_exercised(out: &mut String, run: &Run) {
     }
 
     out.push_str("<h3>Not exercised</h3>\n<ul class=\"gaps\">\n");
-    let planned = if run.results.is_foreign() { "" } else { "planned, but not exercised: " };
+    let prefix = if run.results.is_foreign() { "" } else { "planned, but not exercised: " };
     for line in coverage.not_exercised.iter().take(100) {
-        put!(out, "<li>{planned}{}</li>\n", Escaped(line));
+        put!(out, "<li>{prefix}{}</li>\n", Escaped(line));
     }
     let seen = run.results.kinds();
     let absent = FaultKind::ALL
@@ -102,12 +102,12 @@ pub(super) fn not_exercised(out: &mut String, run: &Run) {
          <li>malicious nodes: the protocol does not protect against them</li>\n\
          </ul>\n",
     );
-    close(out);
+    close_section(out);
 }
 
 /// Links to all files, and embeds small ones until `budget` is exhausted.
 pub(super) fn files(out: &mut String, files: &[RawFile], mut budget: usize) {
-    open(out, "files", "Files");
+    open_section(out, "files", "Files");
     out.push_str(
         "<p class=\"lead\">The files are in the same directory as this page. Small ones are also \
          embedded in it.</p>\n\
@@ -139,5 +139,5 @@ pub(super) fn files(out: &mut String, files: &[RawFile], mut budget: usize) {
         out.push_str("</td></tr>\n");
     }
     out.push_str("</tbody></table></div>\n");
-    close(out);
+    close_section(out);
 }

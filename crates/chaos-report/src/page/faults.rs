@@ -3,10 +3,10 @@
 use chaos_files::fault::{FaultOutcome, FaultResult, ordinal};
 use chaos_files::results::{Results, value_text};
 
-use super::{NO_VALUE, cell, close, open};
+use super::{NO_VALUE, cell, close_section, open_section};
 use crate::chart::palette;
 use crate::run::clients;
-use crate::text::{self, Escaped, micros, put, px, real};
+use crate::text::{self, Escaped, as_float, micros, put, px};
 
 /// Maximum number of rows in the table. If there are more faults, faults without an effect take
 /// precedence, and then the faults with the longest outages.
@@ -18,15 +18,15 @@ type Column = (&'static str, &'static str, fn(&FaultResult) -> String);
 const LEADER_COLUMNS: [Column; 3] = [
     ("Leader", "number", leader),
     ("Term", "number", term),
-    ("Election", "", |fault| or_none(&fault.election)),
+    ("Election", "", |fault| or_placeholder(&fault.election)),
 ];
 
 pub(super) fn table(out: &mut String, results: &Results) {
-    open(out, "faults", "Faults and failovers");
-    let shown = shown(&results.faults);
+    open_section(out, "faults", "Faults and failovers");
+    let shown = select_rows(&results.faults);
     if shown.is_empty() {
-        super::note(out, "no fault occurred");
-        close(out);
+        super::write_note(out, "no fault occurred");
+        close_section(out);
         return;
     }
     if shown.len() < results.faults.len() {
@@ -36,7 +36,7 @@ pub(super) fn table(out: &mut String, results: &Results) {
             shown.len(),
             results.faults.len()
         );
-        super::note(out, &note);
+        super::write_note(out, &note);
     }
 
     let writers = clients::writers(results).name;
@@ -65,22 +65,22 @@ pub(super) fn table(out: &mut String, results: &Results) {
         "<th>Write outage</th><th>Outage after</th><th>Healthy after</th><th>Outcome</th><th>Evidence</th></tr></thead>\n<tbody>\n",
     );
     let longest = results.outages().last().copied().unwrap_or(1);
-    for position in shown {
-        row(out, results, &results.faults[position], &columns, longest);
+    for index in shown {
+        row(out, results, &results.faults[index], &columns, longest);
     }
     out.push_str("</tbody></table></div>\n");
-    close(out);
+    close_section(out);
 }
 
-fn shown(faults: &[FaultResult]) -> Vec<usize> {
-    let mut positions: Vec<usize> = (0..faults.len()).collect();
-    positions.sort_by_key(|position| {
-        let fault = &faults[*position];
+fn select_rows(faults: &[FaultResult]) -> Vec<usize> {
+    let mut indexes: Vec<usize> = (0..faults.len()).collect();
+    indexes.sort_by_key(|index| {
+        let fault = &faults[*index];
         (fault.took_effect(), std::cmp::Reverse(fault.outage_us()))
     });
-    positions.truncate(ROWS_MAX);
-    positions.sort_unstable();
-    positions
+    indexes.truncate(ROWS_MAX);
+    indexes.sort_unstable();
+    indexes
 }
 
 /// Writes a row, with a keyboard-accessible permalink to the fault.
@@ -93,12 +93,12 @@ fn row(out: &mut String, results: &Results, fault: &FaultResult, columns: &[Colu
     put!(
         out,
         "<tr id=\"fault-{number}\" data-a=\"{}\" data-b=\"{}\" {}>",
-        px(real(at_us) / 1e3),
-        px(real(end_us) / 1e3),
+        px(as_float(at_us) / 1e3),
+        px(as_float(end_us) / 1e3),
         palette::fault(fault.kind)
     );
     cell(out, "Fault", "", format!("<a href=\"#fault-{number}\">{number}</a>"));
-    cell(out, "At", "number", text::at(at_us));
+    cell(out, "At", "number", text::timestamp(at_us));
     let hit = if fault.leader_hit { "<br><small class=\"dim\">hit the leader</small>" } else { "" };
     cell(out, "What", "", format!("{}{hit}", Escaped(&fault.what)));
     for (name, class, content) in columns {
@@ -106,7 +106,7 @@ fn row(out: &mut String, results: &Results, fault: &FaultResult, columns: &[Colu
     }
     cell(out, "Write outage", "number gap", outage(fault, longest));
     cell(out, "Outage after", "number", duration(fault.later_gap_us));
-    cell(out, "Healthy after", "", healthy(fault));
+    cell(out, "Healthy after", "", recovery_time(fault));
     let class = match fault.outcome {
         FaultOutcome::Installed => "pass",
         FaultOutcome::Skipped => "harness",
@@ -128,7 +128,7 @@ fn counters(fault: &FaultResult) -> String {
     counters.collect::<Vec<_>>().join(", ")
 }
 
-fn or_none(text: &str) -> String {
+fn or_placeholder(text: &str) -> String {
     if text.is_empty() { NO_VALUE.to_owned() } else { Escaped(text).to_string() }
 }
 
@@ -148,7 +148,7 @@ fn outage(fault: &FaultResult, longest: u64) -> String {
         let is_none = fault.has_evidence() && fault.pause_us.is_some();
         return if is_none { "none" } else { NO_VALUE }.to_owned();
     };
-    let share = (real(outage_us) / real(longest.max(1)) * 100.0).min(100.0);
+    let share = (as_float(outage_us) / as_float(longest.max(1)) * 100.0).min(100.0);
     let first = match fault.first_gap_us {
         Some(first_us) if first_us != outage_us => format!("{}, later ", micros(first_us)),
         _ => String::new(),
@@ -156,7 +156,7 @@ fn outage(fault: &FaultResult, longest: u64) -> String {
     format!("{first}{}<i style=\"width:{}%\"></i>", micros(outage_us), px(share))
 }
 
-fn healthy(fault: &FaultResult) -> String {
+fn recovery_time(fault: &FaultResult) -> String {
     match fault.whole_us {
         Some(whole_us) => micros(whole_us),
         None if !fault.has_evidence() => NO_VALUE.to_owned(),

@@ -3,25 +3,25 @@
 use chaos_files::load_report::{LoadReport, Verification};
 use chaos_files::results::HistoryResult;
 
-use super::{close, open};
+use super::{close_section, open_section};
 use crate::run::Run;
 use crate::run::clients::{self, client_groups};
 use crate::run::history::History;
 use crate::text::{Escaped, count, micros, put};
 
 pub(super) fn section(out: &mut String, run: &Run) {
-    open(out, "integrity", "Integrity");
+    open_section(out, "integrity", "Integrity");
     let results = &run.results;
     out.push_str("<div class=\"cards\">\n");
     match &results.judgement {
         Some(judgement) => card(out, "Linearizability check", &checker_lines(judgement)),
-        None => super::note(out, "the history was not checked"),
+        None => super::write_note(out, "the history was not checked"),
     }
     for (name, clients) in client_groups(results) {
         let name = format!("{}{} clients", name[..1].to_uppercase(), &name[1..]);
         match clients {
             Some(clients) => card(out, &name, &client_lines(clients, results.is_foreign())),
-            None => super::note(out, &format!("{name}: no report")),
+            None => super::write_note(out, &format!("{name}: no report")),
         }
     }
     let mut states = vec![("state hashes", results.hashes.clone())];
@@ -31,8 +31,8 @@ pub(super) fn section(out: &mut String, run: &Run) {
     }
     card(out, "Node state", &states);
     out.push_str("</div>\n");
-    agreement(out, run);
-    close(out);
+    cross_check_counts(out, run);
+    close_section(out);
 }
 
 /// Writes a card with a list of names and values.
@@ -45,7 +45,7 @@ fn card(out: &mut String, title: &str, lines: &[(&str, String)]) {
 }
 
 fn checker_lines(judgement: &HistoryResult) -> Vec<(&'static str, String)> {
-    let took = judgement.took_effect.map_or_else(|| "unknown".to_owned(), count);
+    let applied = judgement.took_effect.map_or_else(|| "unknown".to_owned(), count);
     vec![
         ("verdict", judgement.verdict.to_string()),
         ("method", judgement.method.clone()),
@@ -54,7 +54,7 @@ fn checker_lines(judgement: &HistoryResult) -> Vec<(&'static str, String)> {
         ("successful", count(judgement.answered)),
         ("failed", count(judgement.failed)),
         ("writes with unknown outcome", count(judgement.unknown_writes)),
-        ("of these, applied", took),
+        ("of these, applied", applied),
     ]
 }
 
@@ -69,12 +69,12 @@ fn client_lines(clients: &LoadReport, is_foreign: bool) -> Vec<(&'static str, St
         ("p99 latency", micros(clients.latency_us.p99)),
     ];
     if let Some(lag_us) = clients.notable_lag_us() {
-        let words = format!(
+        let text = format!(
             "the clients could not sustain the target rate: half of the operations waited {} or \
              longer to be sent",
             micros(lag_us)
         );
-        lines.push(("sent late", words));
+        lines.push(("sent late", text));
     }
     let errors: Vec<String> = clients
         .errors
@@ -101,27 +101,27 @@ fn client_lines(clients: &LoadReport, is_foreign: bool) -> Vec<(&'static str, St
 }
 
 /// Cross-checks the operations in `history.jsonl` against the counts that the clients reported.
-fn agreement(out: &mut String, run: &Run) {
-    if let Some((at_us, length_us)) = run.history.as_ref().ok().and_then(History::silence) {
+fn cross_check_counts(out: &mut String, run: &Run) {
+    if let Some((at_us, length_us)) = run.history.as_ref().ok().and_then(History::longest_gap) {
         put!(
             out,
             "<p class=\"hint\">The longest period in which the {} clients received no response, \
              not even to a read, was {}. It started at {}.</p>\n",
             clients::recorded(&run.results).name,
             micros(length_us),
-            crate::text::at(at_us)
+            crate::text::timestamp(at_us)
         );
     }
 
     let Ok(history) = &run.history else { return };
     let Some(clients) = &run.results.registers else { return };
-    let seen = history.total;
-    let ok = count(seen.ok);
-    let failed = count(seen.failed);
-    let unknown = count(seen.unknown);
+    let recorded = history.total;
+    let ok = count(recorded.ok);
+    let failed = count(recorded.failed);
+    let unknown = count(recorded.unknown);
     let keys = run.results.judgement.as_ref().map_or(0, |judgement| judgement.keys);
-    let has_final_reads = keys > 0 && seen.ok.checked_sub(clients.ok) == Some(keys);
-    let errors_agree = seen.failed == clients.failed && seen.unknown == clients.unknown;
+    let has_final_reads = keys > 0 && recorded.ok.checked_sub(clients.ok) == Some(keys);
+    let errors_agree = recorded.failed == clients.failed && recorded.unknown == clients.unknown;
     if errors_agree && has_final_reads {
         put!(
             out,
@@ -130,22 +130,22 @@ fn agreement(out: &mut String, run: &Run) {
              reads of all keys.</p>\n",
             count(keys)
         );
-    } else if errors_agree && seen.ok == clients.ok {
+    } else if errors_agree && recorded.ok == clients.ok {
         put!(
             out,
             "<p class=\"hint\">history.jsonl has {ok} successful operations, {failed} failed, and \
              {unknown} with unknown outcome, as the clients report.</p>\n"
         );
     } else {
-        let their_ok = count(clients.ok);
-        let their_failed = count(clients.failed);
-        let their_unknown = count(clients.unknown);
-        super::note(
+        let reported_ok = count(clients.ok);
+        let reported_failed = count(clients.failed);
+        let reported_unknown = count(clients.unknown);
+        super::write_note(
             out,
             &format!(
                 "history.jsonl has {ok} successful operations, {failed} failed, and {unknown} \
-                 with unknown outcome, but the clients report {their_ok}, {their_failed} and \
-                 {their_unknown}"
+                 with unknown outcome, but the clients report {reported_ok}, {reported_failed} and \
+                 {reported_unknown}"
             ),
         );
     }

@@ -6,7 +6,7 @@ use chaos_files::results::Results;
 use raft_console::numbers::rounded;
 
 use super::compare::trend_class;
-use crate::compare::{against_baseline, writes_checked};
+use crate::compare::{compare_to_baseline, writes_checked};
 use crate::run::{Run, clients, throughput};
 use crate::text::{count, counted, micros, put};
 
@@ -26,12 +26,12 @@ fn tile(out: &mut String, value: &str, name: &str, detail: &str) {
 
 /// Throughput and latency, each compared with the baseline if there is one.
 fn performance(out: &mut String, results: &Results) {
-    let figures = against_baseline(results);
+    let metrics = compare_to_baseline(results);
     let comparison = |name: &str| {
-        let figure = figures.iter().find(|figure| figure.name == name)?;
-        let [baseline, _] = figure.values();
-        let class = trend_class(figure.verdict);
-        Some(format!("{baseline} without faults<em class=\"{class}\">{}</em>", figure.difference()))
+        let metric = metrics.iter().find(|metric| metric.name == name)?;
+        let [baseline, _] = metric.values();
+        let class = trend_class(metric.verdict);
+        Some(format!("{baseline} without faults<em class=\"{class}\">{}</em>", metric.difference()))
     };
     if !results.clients().is_empty() {
         let average = count(rounded(throughput::average(results)));
@@ -52,9 +52,10 @@ fn performance(out: &mut String, results: &Results) {
 }
 
 fn faults(out: &mut String, run: &Run) {
-    let all = run.results.faults.len();
+    let total = run.results.faults.len();
     let confirmed = run.results.faults.iter().filter(|fault| fault.took_effect()).count();
-    let value = if confirmed == all { all.to_string() } else { format!("{confirmed} of {all}") };
+    let value =
+        if confirmed == total { total.to_string() } else { format!("{confirmed} of {total}") };
     let changes =
         run.states_with_leaders().map(|states| counted(states.leader_changes(), "leader change"));
     tile(out, &value, "faults confirmed", &changes.unwrap_or_default());
@@ -70,8 +71,8 @@ fn faults(out: &mut String, run: &Run) {
 
 fn outcomes(out: &mut String, results: &Results) {
     let clients = results.clients();
-    let sum = |of: fn(&LoadReport) -> u64| {
-        count(clients.iter().copied().map(of).fold(0, u64::saturating_add))
+    let sum = |field: fn(&LoadReport) -> u64| {
+        count(clients.iter().copied().map(field).fold(0, u64::saturating_add))
     };
     if !clients.is_empty() {
         let errors = format!("{} / {}", sum(|report| report.failed), sum(|report| report.unknown));

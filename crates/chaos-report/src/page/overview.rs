@@ -1,39 +1,41 @@
 //! The first section: the key metrics, and the timeline with its legend and its events.
 
-use super::{close, key_numbers, missing, note, open};
+use super::{close_section, explain_missing, key_numbers, open_section, write_note};
 use crate::chart::{legend, timeline};
 use crate::run::{Run, clients};
 use crate::text::{self, Escaped, put};
 
 pub(super) fn section(out: &mut String, run: &Run) {
-    open(out, "over-time", "Overview");
+    open_section(out, "over-time", "Overview");
     key_numbers::write(out, run);
     let results = &run.results;
     if results.busy.is_some()
         || results.calm.as_ref().is_some_and(|baseline| baseline.busy.is_some())
     {
-        note(
+        write_note(
             out,
             "Other processes kept the machine busy, so throughput and latency are unreliable.",
         );
     }
     if has_queueing_delay(run) {
-        note(
+        write_note(
             out,
             "The clients fell behind their target rate. The latencies above include the time that \
              requests waited to be sent; the chart does not.",
         );
     }
-    for why in run.corruption_notes() {
-        note(out, &why);
+    for reason in run.corruption_notes() {
+        write_note(out, &reason);
     }
     if let Ok(history) = &run.history
-        && history.outside > 0
+        && history.out_of_range > 0
     {
-        let outside = text::counted(history.outside, "operation");
-        note(
+        let out_of_range = text::counted(history.out_of_range, "operation");
+        write_note(
             out,
-            &format!("{outside} completed outside the run's time range (not shown in the chart)"),
+            &format!(
+                "{out_of_range} completed outside the run's time range (not shown in the chart)"
+            ),
         );
     }
     out.push_str("<div class=\"together\">\n");
@@ -55,7 +57,7 @@ pub(super) fn section(out: &mut String, run: &Run) {
         );
     }
     events(out, run);
-    close(out);
+    close_section(out);
 }
 
 /// Whether the latencies that the clients report are visibly higher than those in the chart.
@@ -70,7 +72,7 @@ fn has_queueing_delay(run: &Run) -> bool {
 
 /// The event log of the run, collapsed.
 fn events(out: &mut String, run: &Run) {
-    missing(out, &run.events);
+    explain_missing(out, &run.events);
     let Ok(events) = &run.events else { return };
     let shown = events.shown.len() as u64;
     let count = text::counted(events.count, "event");
@@ -85,7 +87,7 @@ fn events(out: &mut String, run: &Run) {
         put!(
             out,
             "<tr><td class=\"number\">{}</td><td>{}</td><td class=\"said\">{}</td></tr>\n",
-            text::at(event.at_us),
+            text::timestamp(event.at_us),
             Escaped(&event.kind),
             Escaped(&event.description)
         );

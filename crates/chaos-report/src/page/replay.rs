@@ -49,14 +49,14 @@ pub(super) fn write(out: &mut String, run: &Run) {
     let Ok(events) = &run.events else { return };
     let Ok(states) = &run.states else { return };
     if !run.messages.line_counts.is_intact() {
-        super::note(out, "messages.jsonl is corrupt, so no failover is replayed");
+        super::write_note(out, "messages.jsonl is corrupt, so no failover is replayed");
         return;
     }
     let terms = events.steps.split_inclusive(|step| step.kind == StepKind::FirstCommit);
     let mut since_us = 0;
     let mut failovers = Vec::new();
     for steps in terms {
-        failovers.extend(Failover::of(steps, since_us, &run.results.faults));
+        failovers.extend(Failover::from_steps(steps, since_us, &run.results.faults));
         since_us = steps.last().map_or(since_us, |step| step.mono_us);
     }
     failovers.retain(|failover| !failover.messages(&run.messages.lines).is_empty());
@@ -104,22 +104,26 @@ pub(super) fn write(out: &mut String, run: &Run) {
 
 impl<'a> Failover<'a> {
     /// `steps` follow the commit of the previous leader at `since_us`.
-    fn of(steps: &'a [ElectionStep], since_us: u64, faults: &'a [FaultResult]) -> Option<Self> {
+    fn from_steps(
+        steps: &'a [ElectionStep],
+        since_us: u64,
+        faults: &'a [FaultResult],
+    ) -> Option<Self> {
         let commit = steps.last().filter(|step| step.kind == StepKind::FirstCommit)?;
         let elected = steps.iter().rfind(|step| step.kind == StepKind::Leader)?;
         let fault = faults.iter().rfind(|fault| {
-            let lasts = fault.until_mono_us.is_none_or(|until| elected.mono_us <= until);
+            let is_active = fault.until_mono_us.is_none_or(|until| elected.mono_us <= until);
             let is_in_time = (since_us..=elected.mono_us).contains(&fault.at_mono_us);
-            fault.took_effect() && is_in_time && (lasts || fault.leader_hit)
+            fault.took_effect() && is_in_time && (is_active || fault.leader_hit)
         });
-        let begins = |step: &&ElectionStep| match fault {
+        let starts_election = |step: &&ElectionStep| match fault {
             Some(fault) => fault.at_mono_us <= step.mono_us,
             None => {
                 step.term + 1 >= elected.term
                     && !matches!(step.kind, StepKind::Follower | StepKind::Truncation)
             }
         };
-        let first = steps.iter().position(|step| begins(&step))?;
+        let first = steps.iter().position(|step| starts_election(&step))?;
         let from_us = fault.map_or(steps[first].mono_us, |fault| fault.at_mono_us);
         Some(Self { fault, from_us, steps: &steps[first..], commit })
     }
@@ -127,10 +131,10 @@ impl<'a> Failover<'a> {
     fn title(&self, run: &Run) -> String {
         let cause = match self.fault {
             Some(fault) => format!("#{} {}", ordinal(fault.number), fault.what),
-            None => format!("election at {}", text::at(run.span.offset(self.from_us))),
+            None => format!("election at {}", text::timestamp(run.span.offset(self.from_us))),
         };
-        let took = text::micros(self.commit.mono_us - self.from_us);
-        format!("{cause}: n{} commits after {took}", self.commit.node)
+        let duration = text::micros(self.commit.mono_us - self.from_us);
+        format!("{cause}: n{} commits after {duration}", self.commit.node)
     }
 
     fn last_steps(&self) -> &[ElectionStep] {
@@ -143,17 +147,17 @@ impl<'a> Failover<'a> {
         let from_us = if is_complete { self.from_us } else { self.last_steps()[0].mono_us };
         let end_us = self.commit.mono_us;
         let later = &all[all.partition_point(|line| line.mono_us < from_us)..];
-        let near =
+        let candidates =
             later.iter().take_while(|line| line.mono_us <= end_us.saturating_add(ARRIVAL_US_MAX));
         let mut lines: Vec<&MessageLine> = Vec::new();
-        for line in near.take(MESSAGES_MAX) {
+        for line in candidates.take(MESSAGES_MAX) {
             let is_sent = line.node == line.from && line.mono_us <= end_us;
-            let is_its_arrival = |sent: &&MessageLine| {
+            let is_delivery_of = |sent: &&MessageLine| {
                 let id =
                     |message: &MessageLine| (message.from, message.to, message.term, message.index);
                 line.node == line.to && sent.kind == line.kind && id(sent) == id(line)
             };
-            if is_sent || lines.iter().any(is_its_arrival) {
+            if is_sent || lines.iter().any(is_delivery_of) {
                 lines.push(line);
             }
         }
@@ -162,16 +166,18 @@ impl<'a> Failover<'a> {
 
     /// Timestamps are relative to the start of the failover.
     fn json(&self, run: &Run, states: &States) -> Value {
-        let since = |mono_us: u64| mono_us.cast_signed().wrapping_sub(self.from_us.cast_signed());
+        let offset_us =
+            |mono_us: u64| mono_us.cast_signed().wrapping_sub(self.from_us.cast_signed());
         let cause = self.fault.map(|fault| json!({"at": 0, "words": fault.what}));
-        let left_out = self.steps.len() - self.last_steps().len();
-        let gap = (left_out > 0)
-            .then(|| json!({"at": 0, "words": format!("({left_out} steps omitted)")}));
+        let omitted = self.steps.len() - self.last_steps().len();
+        let gap =
+            (omitted > 0).then(|| json!({"at": 0, "words": format!("({omitted} steps omitted)")}));
         let steps = self.last_steps().iter();
-        let steps = steps.map(|step| json!({"at": since(step.mono_us), "words": step.sentence()}));
+        let steps =
+            steps.map(|step| json!({"at": offset_us(step.mono_us), "words": step.sentence()}));
         let messages = self.messages(&run.messages.lines).into_iter().map(|line| {
             let mut json = json!(line);
-            json["mono_us"] = since(line.mono_us).into();
+            json["mono_us"] = offset_us(line.mono_us).into();
             if let Some(refusal) = line.refusal {
                 json["words"] = refusal.reason(line.node).into();
             }
@@ -179,8 +185,9 @@ impl<'a> Failover<'a> {
         });
         let window = [self.from_us.saturating_sub(LEAD_IN_US), self.commit.mono_us];
         let frames = frames(states, window.map(|mono_us| run.span.offset(mono_us)));
-        let frames = frames
-            .map(|(at_us, nodes)| json!({"at": since(run.span.from_us + at_us), "nodes": nodes}));
+        let frames = frames.map(
+            |(at_us, nodes)| json!({"at": offset_us(run.span.from_us + at_us), "nodes": nodes}),
+        );
         json!({
             "steps": cause.into_iter().chain(gap).chain(steps).collect::<Vec<_>>(),
             "messages": messages.collect::<Vec<_>>(),
@@ -204,7 +211,7 @@ fn frames(states: &States, [from_us, to_us]: [u64; 2]) -> impl Iterator<Item = (
                 .iter()
                 .rfind(|interval| interval.from_us <= at_us)
                 .filter(|interval| at_us <= interval.to_us)?;
-            Some(json!({"node": node, "mode": interval.mode.word(), "term": interval.term}))
+            Some(json!({"node": node, "mode": interval.mode.name(), "term": interval.term}))
         };
         (at_us, nodes().filter_map(state).collect())
     })

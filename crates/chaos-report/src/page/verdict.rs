@@ -4,47 +4,47 @@ use chaos_files::check::CheckResult;
 use chaos_files::results::{Results, VerdictWord};
 use raft_console::exit::ProgramExit;
 
-use super::{cell, close, open};
+use super::{cell, close_section, open_section};
 use crate::run::Run;
 use crate::run::span::Span;
 use crate::text::{self, Escaped, micros, put};
 
 /// The label and colour of a run's result.
 pub(super) struct Headline {
-    pub(super) word: &'static str,
+    pub(super) label: &'static str,
     /// CSS class of the header, and of the failed checks.
     pub(super) class: &'static str,
-    sign: &'static str,
+    icon: &'static str,
 }
 
 impl Headline {
     /// Distinguishes an unsafe cluster from a slow one, as the terminal does. Both have the verdict
     /// `FAIL`.
-    pub(super) fn of(results: &Results) -> Self {
-        let word = results.verdict.name();
-        let (word, class, sign) = match results.verdict {
+    pub(super) fn from_results(results: &Results) -> Self {
+        let label = results.verdict.name();
+        let (label, class, icon) = match results.verdict {
             VerdictWord::Fail if results.code == Some(ProgramExit::Unsafe.exit_code()) => {
                 ("UNSAFE", "fail", "✗")
             }
             VerdictWord::Fail if results.exit == ProgramExit::TooSlow => ("TOO SLOW", "slow", "…"),
-            VerdictWord::Pass => (word, "pass", "✓"),
-            VerdictWord::Fail => (word, "fail", "✗"),
-            VerdictWord::Inconclusive => (word, "open", "?"),
-            VerdictWord::HarnessError | VerdictWord::Other(_) => (word, "harness", "!"),
+            VerdictWord::Pass => (label, "pass", "✓"),
+            VerdictWord::Fail => (label, "fail", "✗"),
+            VerdictWord::Inconclusive => (label, "open", "?"),
+            VerdictWord::HarnessError | VerdictWord::Other(_) => (label, "harness", "!"),
         };
-        Self { word, class, sign }
+        Self { label, class, icon }
     }
 }
 
 /// The header of the page.
-pub(super) fn strip(out: &mut String, run: &Run) {
+pub(super) fn header(out: &mut String, run: &Run) {
     let results = &run.results;
-    let Headline { word, class, sign } = Headline::of(results);
+    let Headline { label, class, icon } = Headline::from_results(results);
     put!(
         out,
-        "<header class=\"{class}\">\n<div class=\"inner\">\n<div class=\"badge\" aria-hidden=\"true\">{sign}</div>\n\
+        "<header class=\"{class}\">\n<div class=\"inner\">\n<div class=\"badge\" aria-hidden=\"true\">{icon}</div>\n\
          <div class=\"words\">\n<h1><strong>{}</strong> {}</h1>\n<p class=\"why\">{}</p>\n",
-        Escaped(word),
+        Escaped(label),
         Escaped(crate::run_name(results)),
         Escaped(&results.why)
     );
@@ -65,7 +65,7 @@ pub(super) fn strip(out: &mut String, run: &Run) {
     let system = results.foreign_title().unwrap_or_default();
     let nodes =
         if results.nodes.is_empty() { String::new() } else { results.nodes.len().to_string() };
-    let duration = micros(Span::of(results).length_us);
+    let duration = micros(Span::from_results(results).length_us);
     let facts = [
         ("system", &system),
         ("nodes", &nodes),
@@ -89,11 +89,11 @@ pub(super) fn strip(out: &mut String, run: &Run) {
 }
 
 /// The table of checks with their results. A collapsed list below says how each check works.
-pub(super) fn claims(out: &mut String, results: &Results) {
-    open(out, "claims", "Checks");
+pub(super) fn checks(out: &mut String, results: &Results) {
+    open_section(out, "claims", "Checks");
     if results.checks.is_empty() {
-        super::note(out, "the run has no checks");
-        close(out);
+        super::write_note(out, "the run has no checks");
+        close_section(out);
         return;
     }
     let passed =
@@ -105,7 +105,7 @@ pub(super) fn claims(out: &mut String, results: &Results) {
         text::counted(results.checks.len() as u64, "check")
     );
     for check in &results.checks {
-        let (class, sign) = match check.verdict {
+        let (class, icon) = match check.verdict {
             CheckResult::Pass => ("pass", "✓ passed"),
             CheckResult::Fail if results.exit == ProgramExit::TooSlow => ("slow", "✗ failed"),
             CheckResult::Fail => ("fail", "✗ failed"),
@@ -114,7 +114,7 @@ pub(super) fn claims(out: &mut String, results: &Results) {
             _ => ("open", "? unknown"),
         };
         put!(out, "<tr><th scope=\"row\">{}</th>", Escaped(check.id.title()));
-        cell(out, "Result", "", format!("<span class=\"mark {class}\">{sign}</span>"));
+        cell(out, "Result", "", format!("<span class=\"mark {class}\">{icon}</span>"));
         cell(out, "Evidence", "said", Escaped(&check.evidence));
         out.push_str("</tr>\n");
     }
@@ -125,5 +125,5 @@ pub(super) fn claims(out: &mut String, results: &Results) {
         put!(out, "<dt>{}</dt><dd>{}</dd>\n", Escaped(check.id.title()), Escaped(&check.how));
     }
     out.push_str("</dl></details>\n");
-    close(out);
+    close_section(out);
 }

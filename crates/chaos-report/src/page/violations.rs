@@ -15,18 +15,18 @@ const FAULTS_MAX: usize = 20;
 
 pub(super) fn section(out: &mut String, results: &Results) {
     let judgement = results.judgement.as_ref();
-    let broken = judgement.filter(|judgement| judgement.result() == CheckResult::Fail);
+    let failed_history = judgement.filter(|judgement| judgement.result() == CheckResult::Fail);
     let failed: Vec<&Check> = results.checks.iter().filter(|check| check.has_failed()).collect();
     // A faulty client's responses say nothing about the system.
     let has_faulty_client =
         results.is_foreign() && results.code == Some(ProgramExit::Usage.exit_code());
-    let has_failure = broken.is_some() || !failed.is_empty();
+    let has_failure = failed_history.is_some() || !failed.is_empty();
     if has_faulty_client || !has_failure {
         return;
     }
 
     let is_promised = |check: &Check| check.verdict != CheckResult::NotPromised;
-    let class = Headline::of(results).class;
+    let class = Headline::from_results(results).class;
     let (heading, class) = match results.exit {
         _ if !failed.is_empty() && !failed.iter().copied().any(is_promised) => {
             ("Failed, but not promised", "slow")
@@ -40,7 +40,7 @@ pub(super) fn section(out: &mut String, results: &Results) {
         "<section id=\"violations\" class=\"violation {class}\" aria-label=\"{heading}\">\n<h2>{heading}</h2>\n"
     );
 
-    if let Some(judgement) = broken {
+    if let Some(judgement) = failed_history {
         if results.not_promised().any(|check| check.id == CheckId::Linearizable) {
             out.push_str("<p><b>linearizable</b> (not promised):</p>\n");
         }
@@ -52,7 +52,7 @@ pub(super) fn section(out: &mut String, results: &Results) {
             preformatted(out, hint);
         }
     }
-    let is_shown = |check: &Check| broken.is_some() && check.id == CheckId::Linearizable;
+    let is_shown = |check: &Check| failed_history.is_some() && check.id == CheckId::Linearizable;
     for check in failed.into_iter().filter(|check| !is_shown(check)) {
         put!(
             out,
@@ -70,7 +70,7 @@ pub(super) fn section(out: &mut String, results: &Results) {
     if !findings.is_empty() {
         preformatted(out, &findings.join("\n"));
     }
-    let has_times = broken.is_some() || !findings.is_empty();
+    let has_times = failed_history.is_some() || !findings.is_empty();
     if has_times && let Some(note) = clock_note(results) {
         put!(out, "<p class=\"hint\">{note}</p>\n");
     }
@@ -89,7 +89,7 @@ fn lost_writes(out: &mut String, results: &Results) {
         return;
     }
     let is_sample = results.writes_lost != Some(lost.len() as u64);
-    let position = |mono_us: u64| {
+    let location = |mono_us: u64| {
         let is_open =
             |fault: &&FaultResult| mono_us < fault.until_mono_us.unwrap_or(fault.at_mono_us);
         let fault = results.faults.iter().filter(|fault| fault.took_effect()).find(is_open);
@@ -97,20 +97,20 @@ fn lost_writes(out: &mut String, results: &Results) {
         let when = if mono_us < fault.at_mono_us { "before" } else { "during" };
         format!("{when} fault #{} ({})", ordinal(fault.number), fault.what)
     };
-    let lost: Vec<(u64, String)> = lost.into_iter().map(|us| (us, position(us))).collect();
-    let run_time = |mono_us: u64| text::at(mono_us.saturating_sub(results.begun_mono_us));
+    let lost: Vec<(u64, String)> = lost.into_iter().map(|us| (us, location(us))).collect();
+    let run_time = |mono_us: u64| text::timestamp(mono_us.saturating_sub(results.begun_mono_us));
 
     out.push_str("<p>The system acknowledged the lost writes at these times:</p>\n<ul>\n");
-    let mut groups = lost.chunk_by(|(_, position), (_, next_place)| position == next_place);
+    let mut groups = lost.chunk_by(|(_, location), (_, next_location)| location == next_location);
     for group in groups.by_ref().take(FAULTS_MAX) {
-        let (first_us, group_place) = &group[0];
+        let (first_us, group_location) = &group[0];
         let (last_us, _) = &group[group.len() - 1];
         let from = run_time(*first_us);
         let to = run_time(*last_us);
         let time = if from == to { format!("at {from}") } else { format!("from {from} to {to}") };
-        let least = if is_sample { "at least " } else { "" };
+        let qualifier = if is_sample { "at least " } else { "" };
         let writes = text::counted(group.len() as u64, "write");
-        put!(out, "<li>{least}{writes} {time}, {}</li>\n", Escaped(group_place));
+        put!(out, "<li>{qualifier}{writes} {time}, {}</li>\n", Escaped(group_location));
     }
     if groups.next().is_some() {
         out.push_str("<li>and more, which the timeline shows</li>\n");

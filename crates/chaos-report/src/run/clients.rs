@@ -62,18 +62,18 @@ pub fn client_findings(results: &Results) -> Vec<&str> {
 
 /// The clients of a third-party system start late. The page mentions a delay of at least this
 /// length.
-const LATE_US_MIN: u64 = 100_000;
+const START_DELAY_US_MIN: u64 = 100_000;
 
 /// A note if the timestamps in the clients' findings are relative to client startup, unlike those
 /// of the faults. This applies to runs of earlier versions.
 pub(crate) fn clock_note(results: &Results) -> Option<String> {
-    let late_us = recorded(results).report?.started_mono_us.saturating_sub(results.begun_mono_us);
+    let delay_us = recorded(results).report?.started_mono_us.saturating_sub(results.begun_mono_us);
     let is_shifted =
         results.judgement.as_ref().is_some_and(|judgement| judgement.offset_us.is_some());
-    (results.is_foreign() && !is_shifted && late_us >= LATE_US_MIN).then(|| {
+    (results.is_foreign() && !is_shifted && delay_us >= START_DELAY_US_MIN).then(|| {
         format!(
             "These timestamps are relative to client startup, {} into the run.",
-            text::at(late_us)
+            text::timestamp(delay_us)
         )
     })
 }

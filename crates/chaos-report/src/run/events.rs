@@ -10,7 +10,7 @@ use chaos_files::step::{ElectionStep, StepKind};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use super::Part;
+use super::Loaded;
 use super::span::Span;
 
 /// Maximum number of events on the page.
@@ -46,7 +46,7 @@ pub(crate) struct Events {
 struct AnyEvent {
     kind: String,
     #[serde(flatten)]
-    more: Map<String, Value>,
+    fields: Map<String, Value>,
 }
 
 /// Fields that the page omits, because they do not help a reader. The `number` of a fault counts
@@ -56,14 +56,14 @@ const OMITTED_FIELDS: [&str; 3] = ["pid", "config", "number"];
 /// Fields that are 0 if the system does not report them.
 const OPTIONAL_FIELDS: [&str; 3] = ["node", "term", "entries"];
 
-pub(crate) fn read(path: &Path, span: Span) -> Part<Events> {
+pub(crate) fn read(path: &Path, span: Span) -> Loaded<Events> {
     let mut events = Events::default();
     events.line_counts = lines::each(path, |line: EventLine<AnyEvent>| {
         let step =
-            line.event.more.get("step").and_then(|value| ElectionStep::deserialize(value).ok());
+            line.event.fields.get("step").and_then(|value| ElectionStep::deserialize(value).ok());
         let change = match step {
             Some(step) => role_after(step),
-            None => line.event.signal(line.mono_ns / 1_000),
+            None => line.event.state_after(line.mono_ns / 1_000),
         };
         if events.changes.len() < STEPS_MAX {
             events.changes.extend(change);
@@ -76,7 +76,7 @@ pub(crate) fn read(path: &Path, span: Span) -> Part<Events> {
         }
         events.count += 1;
         if events.shown.len() < EVENTS_MAX {
-            events.shown.push(line.event.shown(span.offset(line.mono_ns / 1_000)));
+            events.shown.push(line.event.into_event(span.offset(line.mono_ns / 1_000)));
         }
     })?;
     if events.count == 0 {
@@ -102,18 +102,18 @@ fn role_after(ElectionStep { mono_us, node, kind, term, .. }: ElectionStep) -> O
 
 impl AnyEvent {
     /// The state of a node after this event, if the event kills or pauses it.
-    fn signal(&self, mono_us: u64) -> Option<StateLine> {
+    fn state_after(&self, mono_us: u64) -> Option<StateLine> {
         let state = match &*self.kind {
             "kill" => NodeState::Down,
             "pause" => NodeState::Paused,
             _ => return None,
         };
-        let node = self.more.get("node")?.as_u64()?;
+        let node = self.fields.get("node")?.as_u64()?;
         Some(StateLine { mono_us, node, state, ..StateLine::default() })
     }
 
-    fn shown(self, at_us: u64) -> Event {
-        let more = self.more.iter().filter(|(name, value)| {
+    fn into_event(self, at_us: u64) -> Event {
+        let fields = self.fields.iter().filter(|(name, value)| {
             let is_unreported =
                 OPTIONAL_FIELDS.contains(&name.as_str()) && value.as_u64() == Some(0);
             let is_empty = value.is_null() || value.as_str() == Some("");
@@ -128,7 +128,7 @@ impl AnyEvent {
             }
             _ => format!("{} {}", name.replace('_', " "), value_text(value)),
         };
-        let description = more.map(field_text).collect::<Vec<_>>().join(", ");
+        let description = fields.map(field_text).collect::<Vec<_>>().join(", ");
         let description = description.chars().take(CHARS_MAX).collect();
         Event { at_us, kind: self.kind, description }
     }

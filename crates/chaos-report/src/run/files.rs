@@ -23,8 +23,8 @@ pub(crate) struct RawFile {
 /// Lists the files in `DIRECTORIES`, sorted by name within each one.
 pub(crate) fn list(dir: &Path) -> Vec<RawFile> {
     let mut files = Vec::new();
-    for folder in DIRECTORIES {
-        let Ok(entries) = std::fs::read_dir(dir.join(folder)) else { continue };
+    for subdir in DIRECTORIES {
+        let Ok(entries) = std::fs::read_dir(dir.join(subdir)) else { continue };
         let mut names: Vec<String> = entries
             .flatten()
             .filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_file()))
@@ -33,10 +33,10 @@ pub(crate) fn list(dir: &Path) -> Vec<RawFile> {
             .collect();
         names.sort();
         for name in names {
-            let path = if folder.is_empty() { name } else { format!("{folder}/{name}") };
+            let path = if subdir.is_empty() { name } else { format!("{subdir}/{name}") };
             let bytes = std::fs::metadata(dir.join(&path)).map_or(0, |metadata| metadata.len());
-            let small = bytes <= EMBEDDED_BYTES_MAX;
-            let content = if small { std::fs::read(dir.join(&path)).ok() } else { None };
+            let is_small = bytes <= EMBEDDED_BYTES_MAX;
+            let content = if is_small { std::fs::read(dir.join(&path)).ok() } else { None };
             files.push(RawFile { path, bytes, content });
         }
     }

@@ -16,11 +16,11 @@ use super::latency::Latencies;
 use super::span::Span;
 
 /// Width of a bin in a close-up of a fault.
-pub(crate) const FINE_US: u64 = 10_000;
+pub(crate) const FINE_BIN_US: u64 = 10_000;
 
-/// Maximum number of fine bins that record responses: one day. [`History::silence`] does not see
-/// later silences.
-const FINE_MAX: u64 = 24 * 3600 * 100;
+/// Maximum number of fine bins that record responses: one day. [`History::longest_gap`] does not
+/// see later silences.
+const FINE_BINS_MAX: u64 = 24 * 3600 * 100;
 
 /// Operation counts by outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -31,7 +31,7 @@ pub(crate) struct OutcomeCounts {
 }
 
 impl OutcomeCounts {
-    pub(crate) fn not_ok(self) -> u64 {
+    pub(crate) fn errors(self) -> u64 {
         self.failed + self.unknown
     }
 }
@@ -60,13 +60,13 @@ impl Window {
         let after_us = gaps_us.clamp(750_000, 4_000_000 - before_us);
         let at_us = span.clamped(fault.at_mono_us);
         let from_us = at_us.saturating_sub(before_us).max(span.from_us);
-        let bins = (at_us - from_us + after_us).div_ceil(FINE_US);
+        let bins = (at_us - from_us + after_us).div_ceil(FINE_BIN_US);
         let bins = usize::try_from(bins.min(400)).expect("at most 400");
         Self { from_us, bins: vec![OutcomeCounts::default(); bins] }
     }
 
     fn bin(&mut self, mono_us: u64) -> Option<&mut OutcomeCounts> {
-        let bin = mono_us.checked_sub(self.from_us)? / FINE_US;
+        let bin = mono_us.checked_sub(self.from_us)? / FINE_BIN_US;
         self.bins.get_mut(usize::try_from(bin).ok()?)
     }
 }
@@ -88,7 +88,7 @@ pub(crate) struct History {
     pub(crate) windows: Vec<Window>,
     /// All operations, including those outside the span.
     pub(crate) total: OutcomeCounts,
-    pub(crate) outside: u64,
+    pub(crate) out_of_range: u64,
     pub(crate) line_counts: lines::LineCounts,
     /// For each fine bin of the span, whether any operation succeeded in it.
     has_response: Vec<bool>,
@@ -111,36 +111,36 @@ enum OperationOutcome {
 }
 
 impl History {
-    /// Timestamps in the file are relative to `zero_us` on the monotonic clock.
+    /// Timestamps in the file are relative to `origin_us` on the monotonic clock.
     pub(crate) fn read(
         path: &Path,
-        zero_us: u64,
+        origin_us: u64,
         span: Span,
         windows: Vec<Window>,
     ) -> Result<Self, String> {
-        let fine = span.length_us.div_ceil(FINE_US).min(FINE_MAX);
+        let fine = span.length_us.div_ceil(FINE_BIN_US).min(FINE_BINS_MAX);
         let mut history = Self {
             has_response: vec![false; usize::try_from(fine).expect("at most FINE_MAX")],
             bins: vec![Bin::default(); span.bins()],
             is_partial: false,
             windows,
             total: OutcomeCounts::default(),
-            outside: 0,
+            out_of_range: 0,
             line_counts: lines::LineCounts::default(),
         };
         history.line_counts = lines::each(path, |operation: Operation| {
-            history.count(&operation, zero_us, span);
+            history.count(&operation, origin_us, span);
         })?;
         let total = history.total;
-        if total.ok + total.not_ok() == 0 {
+        if total.ok + total.errors() == 0 {
             return Err("history.jsonl contains no readable operations".to_owned());
         }
         Ok(history)
     }
 
-    fn count(&mut self, operation: &Operation, zero_us: u64, span: Span) {
+    fn count(&mut self, operation: &Operation, origin_us: u64, span: Span) {
         let ended_ns = operation.returned_ns.unwrap_or(operation.called_ns);
-        let mono_us = zero_us.saturating_add(ended_ns / 1_000);
+        let mono_us = origin_us.saturating_add(ended_ns / 1_000);
         let add = |outcomes: &mut OutcomeCounts| match operation.outcome {
             OperationOutcome::Ok(_) => outcomes.ok += 1,
             OperationOutcome::Fail => outcomes.failed += 1,
@@ -153,14 +153,15 @@ impl History {
             }
         }
         let Some(bin) = span.bin(mono_us) else {
-            self.outside += 1;
+            self.out_of_range += 1;
             return;
         };
         let bin = &mut self.bins[bin];
         add(&mut bin.outcomes);
         if matches!(operation.outcome, OperationOutcome::Ok(_)) {
             bin.latencies.add(ended_ns.saturating_sub(operation.called_ns) / 1_000);
-            let fine = usize::try_from((mono_us - span.from_us) / FINE_US).unwrap_or(usize::MAX);
+            let fine =
+                usize::try_from((mono_us - span.from_us) / FINE_BIN_US).unwrap_or(usize::MAX);
             if let Some(has_response) = self.has_response.get_mut(fine) {
                 *has_response = true;
             }
@@ -169,22 +170,22 @@ impl History {
 
     /// The longest period without any response, between the first response and the last: its start,
     /// relative to the start of the run, and its length. Both are accurate to 10 ms.
-    pub(crate) fn silence(&self) -> Option<(u64, u64)> {
+    pub(crate) fn longest_gap(&self) -> Option<(u64, u64)> {
         let responses =
             self.has_response.iter().enumerate().filter(|(_, has_response)| **has_response);
         let mut start = 0;
         let mut length = 0;
         let mut last: Option<u64> = None;
-        for (position, _) in responses {
-            let position = position as u64;
+        for (index, _) in responses {
+            let index = index as u64;
             if let Some(last) = last
-                && length < position - last - 1
+                && length < index - last - 1
             {
                 start = last + 1;
-                length = position - start;
+                length = index - start;
             }
-            last = Some(position);
+            last = Some(index);
         }
-        (length > 0).then_some((start * FINE_US, length * FINE_US))
+        (length > 0).then_some((start * FINE_BIN_US, length * FINE_BIN_US))
     }
 }

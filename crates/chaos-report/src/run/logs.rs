@@ -43,7 +43,7 @@ impl Logs {
     }
 
     /// Pads all nodes to the same number of points.
-    pub(super) fn complete(&mut self) {
+    pub(super) fn pad(&mut self) {
         let bins = self.nodes.values().map(Vec::len).max().unwrap_or(0);
         self.nodes.values_mut().for_each(|points| extend(points, bins, LogPoint::default()));
     }

@@ -15,12 +15,12 @@ pub(crate) struct Messages {
 }
 
 pub(crate) fn read(dir: &Path) -> Messages {
-    let mut kept = Vec::new();
+    let mut messages = Vec::new();
     let line_counts = lines::each(&dir.join(FILE_NAME), |line: MessageLine| {
-        if kept.len() < LINES_MAX {
-            kept.push(line);
+        if messages.len() < LINES_MAX {
+            messages.push(line);
         }
     });
-    kept.sort_by_key(|line| line.mono_us);
-    Messages { lines: kept, line_counts: line_counts.unwrap_or_default() }
+    messages.sort_by_key(|line| line.mono_us);
+    Messages { lines: messages, line_counts: line_counts.unwrap_or_default() }
 }

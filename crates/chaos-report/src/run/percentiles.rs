@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
 
-use super::Part;
+use super::Loaded;
 
 /// Maximum number of operation types on the page.
 const CURVES_MAX: usize = 8;
@@ -22,7 +22,7 @@ pub(crate) struct Percentiles {
     pub(crate) points: Vec<(f64, f64)>,
 }
 
-pub(crate) fn read(dir: &Path) -> Part<Vec<Percentiles>> {
+pub(crate) fn read(dir: &Path) -> Loaded<Vec<Percentiles>> {
     let entries =
         std::fs::read_dir(dir).map_err(|error| format!("load/bench cannot be read: {error}"))?;
     let mut names: Vec<_> = entries.flatten().map(|entry| entry.path()).collect();
@@ -50,13 +50,16 @@ fn parse(operation: String, text: &str) -> Option<Percentiles> {
     let mut points: Vec<(f64, f64)> = Vec::new();
     let mut count: u64 = 0;
     for line in text.lines() {
-        let mut words = line.split_ascii_whitespace();
-        let Some(Ok(value)) = words.next().map(str::parse::<f64>) else { continue };
-        let Some(Ok(percentile)) = words.next().map(str::parse::<f64>) else { continue };
-        let Some(Ok(seen)) = words.next().map(str::parse::<u64>) else { continue };
-        count = count.max(seen);
-        let inverse =
-            if percentile < 1.0 { 1.0 / (1.0 - percentile) } else { crate::text::real(seen) };
+        let mut fields = line.split_ascii_whitespace();
+        let Some(Ok(value)) = fields.next().map(str::parse::<f64>) else { continue };
+        let Some(Ok(percentile)) = fields.next().map(str::parse::<f64>) else { continue };
+        let Some(Ok(cumulative)) = fields.next().map(str::parse::<u64>) else { continue };
+        count = count.max(cumulative);
+        let inverse = if percentile < 1.0 {
+            1.0 / (1.0 - percentile)
+        } else {
+            crate::text::as_float(cumulative)
+        };
         let (x, y) = points.last().copied().unwrap_or((1.0, 0.0));
         if value.is_finite() && points.len() < 4_000 {
             points.push((inverse.max(x), value.max(y)));

@@ -23,12 +23,12 @@ pub(crate) struct Span {
 impl Span {
     /// Takes the start and the end from the results. If these times are missing or contradict each
     /// other, the span covers the known faults.
-    pub(crate) fn of(results: &Results) -> Self {
-        let known =
+    pub(crate) fn from_results(results: &Results) -> Self {
+        let timestamps =
             results.faults.iter().flat_map(|fault| [Some(fault.at_mono_us), fault.until_mono_us]);
-        let known: Vec<u64> = known.flatten().collect();
-        let first = known.iter().min().copied().unwrap_or_default();
-        let last = known.iter().max().copied().unwrap_or_default();
+        let timestamps: Vec<u64> = timestamps.flatten().collect();
+        let first = timestamps.iter().min().copied().unwrap_or_default();
+        let last = timestamps.iter().max().copied().unwrap_or_default();
         let mut from_us = results.begun_mono_us;
         let mut to_us = results.ended_mono_us;
         if to_us <= from_us {

@@ -11,7 +11,7 @@ use super::logs::Logs;
 use super::span::Span;
 
 /// How long a node's last observed state remains valid without a new sample.
-const HOLD_US: u64 = 1_000_000;
+const SAMPLE_TTL_US: u64 = 1_000_000;
 
 /// Maximum number of intervals for a node. A page could not show more.
 const INTERVALS_MAX: usize = 100_000;
@@ -21,7 +21,7 @@ const LEADER_TERMS_MAX: usize = 10_000;
 
 /// The observed state of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Mode {
+pub(crate) enum NodeMode {
     Leader,
     Follower,
     Candidate,
@@ -36,7 +36,7 @@ pub(crate) enum Mode {
     Other,
 }
 
-impl Mode {
+impl NodeMode {
     pub(crate) const ALL: [Self; 8] = [
         Self::Leader,
         Self::Follower,
@@ -48,7 +48,7 @@ impl Mode {
         Self::Silent,
     ];
 
-    fn of(state: NodeState, role: Role) -> Self {
+    fn from_state(state: NodeState, role: Role) -> Self {
         match (state, role) {
             (NodeState::Down, _) => Self::Down,
             (NodeState::Paused, _) => Self::Paused,
@@ -62,7 +62,7 @@ impl Mode {
         }
     }
 
-    pub(crate) fn word(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Leader => "leader",
             Self::Follower => "follower",
@@ -97,7 +97,7 @@ impl Mode {
 pub(crate) struct StateInterval {
     pub(crate) from_us: u64,
     pub(crate) to_us: u64,
-    pub(crate) mode: Mode,
+    pub(crate) mode: NodeMode,
     pub(crate) term: u64,
 }
 
@@ -138,7 +138,7 @@ impl States {
                 states.add(&line, span);
             }
         })?;
-        states.logs.complete();
+        states.logs.pad();
         if states.nodes.is_empty() {
             return Err("states.jsonl contains no readable lines".to_owned());
         }
@@ -151,29 +151,29 @@ impl States {
     }
 
     fn add(&mut self, state: &StateLine, span: Span) {
-        let mode = Mode::of(state.state, state.role);
+        let mode = NodeMode::from_state(state.state, state.role);
         let at_us = span.offset(state.mono_us);
         let intervals = self.nodes.entry(state.node).or_default();
-        let hold_us = at_us.saturating_add(HOLD_US).min(span.length_us);
+        let expiry_us = at_us.saturating_add(SAMPLE_TTL_US).min(span.length_us);
         if let Some(last) = intervals.last_mut() {
             last.to_us = last.to_us.min(at_us).max(last.from_us);
-            let seamless = last.to_us == at_us;
-            if seamless && last.mode == mode && last.term == state.term {
-                last.to_us = hold_us;
+            let is_contiguous = last.to_us == at_us;
+            if is_contiguous && last.mode == mode && last.term == state.term {
+                last.to_us = expiry_us;
                 return;
             }
         }
         if intervals.len() < INTERVALS_MAX {
             let term = state.term;
-            intervals.push(StateInterval { from_us: at_us, to_us: hold_us, mode, term });
+            intervals.push(StateInterval { from_us: at_us, to_us: expiry_us, mode, term });
         }
 
         // Without terms, the last node to claim leadership is the new leader.
-        let new = self.leader_terms.last().is_none_or(|newest| match state.term {
+        let is_new = self.leader_terms.last().is_none_or(|newest| match state.term {
             0 => newest.node != state.node,
             term => (newest.term, newest.node) < (term, state.node),
         });
-        if mode == Mode::Leader && new && self.leader_terms.len() < LEADER_TERMS_MAX {
+        if mode == NodeMode::Leader && is_new && self.leader_terms.len() < LEADER_TERMS_MAX {
             self.leader_terms.push(LeaderTerm { at_us, node: state.node, term: state.term });
         }
     }

@@ -14,7 +14,7 @@ use raft_console::numbers::rounded;
 use super::clients;
 use super::history::{History, OutcomeCounts};
 use super::span::Span;
-use crate::text::{count, real};
+use crate::text::{as_float, count};
 
 /// A workload reports ten times a second. If its file stops earlier than this before the workload
 /// does, the file is incomplete.
@@ -51,8 +51,8 @@ pub(crate) fn caption(history: &History, results: &Results) -> String {
     }
     let recorded = clients::recorded(results);
     let part = count(rounded(recorded.report.map_or(0.0, |report| report.ops_per_s)));
-    let whole = count(rounded(average(results)));
-    format!("{} clients only: {part} of {whole} requests per second", recorded.name)
+    let total = count(rounded(average(results)));
+    format!("{} clients only: {part} of {total} requests per second", recorded.name)
 }
 
 /// The successful requests per second of all clients.
@@ -65,16 +65,16 @@ fn read(path: &Path, report: &LoadReport, span: Span) -> Option<Vec<OutcomeCount
     // Only a corrupt report has larger counts, and they would overflow the bins.
     u32::try_from(report.ok.max(report.failed).max(report.unknown)).ok()?;
     let mut bins = vec![OutcomeCounts::default(); span.bins()];
-    let mut rest =
+    let mut remaining =
         Some(OutcomeCounts { ok: report.ok, failed: report.failed, unknown: report.unknown });
     let mut reported_us = report.started_mono_us;
     let counts = lines::each(path, |line: BenchProgress| {
         let ok = line.writes.saturating_add(line.reads);
         let outcomes = OutcomeCounts { ok, failed: line.failed, unknown: line.unknown };
-        rest = rest.and_then(|rest| subtract(rest, outcomes));
-        if rest.is_some() {
+        remaining = remaining.and_then(|remaining| subtract(remaining, outcomes));
+        if remaining.is_some() {
             Interval { to_us: line.mono_us, length_us: line.length_us, outcomes }
-                .spread(&mut bins, span);
+                .distribute(&mut bins, span);
             reported_us = line.mono_us;
         }
     });
@@ -85,7 +85,7 @@ fn read(path: &Path, report: &LoadReport, span: Span) -> Option<Vec<OutcomeCount
     if !counts.ok()?.is_intact() || length_us > UNREPORTED_US_MAX {
         return None;
     }
-    Interval { to_us, length_us, outcomes: rest? }.spread(&mut bins, span);
+    Interval { to_us, length_us, outcomes: remaining? }.distribute(&mut bins, span);
     Some(bins)
 }
 
@@ -100,15 +100,15 @@ fn subtract(all: OutcomeCounts, part: OutcomeCounts) -> Option<OutcomeCounts> {
 impl Interval {
     /// Divides the counts among the bins that the interval overlaps. Rounding the running total,
     /// and not each share, keeps their sum exact.
-    fn spread(&self, bins: &mut [OutcomeCounts], span: Span) {
+    fn distribute(&self, bins: &mut [OutcomeCounts], span: Span) {
         let length_us = self.length_us.max(1);
         let from_us = self.to_us.saturating_sub(length_us);
         let Some(first) = span.bin(from_us.max(span.from_us)) else { return };
-        for (position, bin) in bins.iter_mut().enumerate().skip(first) {
-            let bin_from_us = span.from_us + position as u64 * span.bin_us;
+        for (index, bin) in bins.iter_mut().enumerate().skip(first) {
+            let bin_from_us = span.from_us + index as u64 * span.bin_us;
             let [before, after] = [bin_from_us, bin_from_us + span.bin_us]
-                .map(|us| (real(us.saturating_sub(from_us)) / real(length_us)).min(1.0));
-            let share = |all: u64| rounded(real(all) * after) - rounded(real(all) * before);
+                .map(|us| (as_float(us.saturating_sub(from_us)) / as_float(length_us)).min(1.0));
+            let share = |all: u64| rounded(as_float(all) * after) - rounded(as_float(all) * before);
             let OutcomeCounts { ok, failed, unknown } = self.outcomes;
             *bin += OutcomeCounts { ok: share(ok), failed: share(failed), unknown: share(unknown) };
             if after >= 1.0 {

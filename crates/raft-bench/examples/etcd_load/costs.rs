@@ -23,7 +23,7 @@ use tokio::time::{Instant, sleep};
 use crate::{Failure, MESSAGE_BYTES_MAX, call, connect, receive};
 
 /// Each operation is repeated for at least this long.
-const MEASURED_MIN: Duration = Duration::from_millis(300);
+const DURATION_MIN: Duration = Duration::from_millis(300);
 
 /// The number of concurrent requests.
 const CLIENTS: u32 = 50;
@@ -99,27 +99,29 @@ pub(crate) async fn measure(
     };
     let first = revision_of(member, FIRST_MARK).await?;
     let second = revision_of(member, SECOND_MARK).await?;
-    let cpu_before = cpu_time_at_rest(pid).await?;
-    let began = Instant::now();
+    let cpu_before = cpu_time_when_idle(pid).await?;
+    let started_at = Instant::now();
     let mut count = 0;
-    while began.elapsed() < MEASURED_MIN {
+    while started_at.elapsed() < DURATION_MIN {
         let numbers = count..count + CLIENTS;
         count += match operation {
             Operation::Prepare => unreachable!("handled above"),
             Operation::Get => {
-                all(numbers.map(|number| get(member, CHANGING.key(number), 0))).await?
+                run_all(numbers.map(|number| get(member, CHANGING.key(number), 0))).await?
             }
             Operation::GetOld => {
-                all(numbers.map(|number| get(member, CHANGING.key(number), first))).await?
+                run_all(numbers.map(|number| get(member, CHANGING.key(number), first))).await?
             }
-            Operation::List => all([list(member, SMALL, 0)]).await?,
-            Operation::ListLarge => all([list(member, LARGE, 0)]).await?,
-            Operation::ListOld => all([list(member, SMALL, second)]).await?,
-            Operation::Resume => all((0..200).map(|_| resume(member, second))).await?,
+            Operation::List => run_all([list(member, SMALL, 0)]).await?,
+            Operation::ListLarge => run_all([list(member, LARGE, 0)]).await?,
+            Operation::ListOld => run_all([list(member, SMALL, second)]).await?,
+            Operation::Resume => run_all((0..200).map(|_| resume(member, second))).await?,
             Operation::Put | Operation::PutBesideWatchers => {
-                all(numbers.map(|number| put(member, WRITTEN.put(number)))).await?
+                run_all(numbers.map(|number| put(member, WRITTEN.put(number)))).await?
             }
-            Operation::Update => 10 * all(numbers.map(|number| update(member, number, 10))).await?,
+            Operation::Update => {
+                10 * run_all(numbers.map(|number| update(member, number, 10))).await?
+            }
             Operation::Idle => sleep_seconds(2).await,
         };
     }
@@ -128,7 +130,7 @@ pub(crate) async fn measure(
 }
 
 /// Runs operations concurrently, and returns their count.
-async fn all<T>(
+async fn run_all<T>(
     operations: impl IntoIterator<Item = impl Future<Output = Result<T, Failure>>>,
 ) -> Result<u32, Failure> {
     Ok(try_join_all(operations).await?.len().try_into()?)
@@ -144,7 +146,7 @@ fn cpu_time(pid: i32) -> Result<Duration, Failure> {
 }
 
 /// Waits until the process has finished the work for earlier requests.
-async fn cpu_time_at_rest(pid: i32) -> Result<Duration, Failure> {
+async fn cpu_time_when_idle(pid: i32) -> Result<Duration, Failure> {
     const INTERVAL: Duration = Duration::from_millis(50);
     loop {
         let before = cpu_time(pid)?;
@@ -176,7 +178,7 @@ async fn fill(member: &Channel, keys: Keys, times: u32) -> Result<(), Failure> {
         txn(member, TxnRequest { success: puts.map(op).collect(), ..TxnRequest::default() })
     };
     for first in (0..times * keys.count / 100).step_by(10) {
-        all((first..first + 10).map(write)).await?;
+        run_all((first..first + 10).map(write)).await?;
     }
     Ok(())
 }
@@ -199,8 +201,8 @@ async fn txn(member: &Channel, request: TxnRequest) -> Result<TxnResponse, Failu
 
 /// Returns the revision of the key's last change up to this revision.
 async fn get(member: &Channel, key: Bytes, revision: i64) -> Result<i64, Failure> {
-    let found = range(member, RangeRequest { key, revision, ..RangeRequest::default() }).await?;
-    Ok(found.kvs.first().ok_or("key not found: run `prepare` first")?.mod_revision)
+    let current = range(member, RangeRequest { key, revision, ..RangeRequest::default() }).await?;
+    Ok(current.kvs.first().ok_or("key not found: run `prepare` first")?.mod_revision)
 }
 
 async fn revision_of(member: &Channel, mark: &'static str) -> Result<i64, Failure> {
@@ -236,8 +238,8 @@ async fn list(member: &Channel, keys: Keys, revision: i64) -> Result<(), Failure
 async fn update(member: &Channel, number: u32, times: u32) -> Result<(), Failure> {
     let key = PODS.key(number);
     let read = RangeRequest { key: key.clone(), ..RangeRequest::default() };
-    let found = range(member, read.clone()).await?;
-    let mut revision = found.kvs.first().map_or(0, |kv| kv.mod_revision);
+    let current = range(member, read.clone()).await?;
+    let mut revision = current.kvs.first().map_or(0, |kv| kv.mod_revision);
     for _ in 0..times {
         let unchanged = Compare {
             key: key.clone(),

@@ -57,7 +57,7 @@ struct Arguments {
     #[arg(long, global = true, default_value_t = 1_000, value_parser = clap::value_parser!(u32).range(1..))]
     keys: u32,
     /// The workload's duration, such as 10 or 0.5.
-    #[arg(long = "seconds", default_value = "10", value_parser = seconds)]
+    #[arg(long = "seconds", default_value = "10", value_parser = parse_seconds)]
     duration: Duration,
     /// The value size in bytes. Each value starts with its put's timestamp.
     #[arg(long, default_value_t = 256, value_parser = clap::value_parser!(u32).range(8..))]
@@ -121,7 +121,7 @@ struct Reader {
     latency: Histogram<u64>,
 }
 
-fn seconds(text: &str) -> Result<Duration, &'static str> {
+fn parse_seconds(text: &str) -> Result<Duration, &'static str> {
     let number = text.parse::<f64>().ok().filter(|number| (0.001..=1e6).contains(number));
     number.map(Duration::from_secs_f64).ok_or("expected a number from 0.001 to 1000000")
 }
@@ -187,7 +187,12 @@ impl Run {
 
     /// Opens a stream with its share of the watchers. The watchers of a key are in different
     /// streams.
-    async fn open(&self, load: WatchLoad, endpoint: &str, number: u32) -> Result<Reader, Failure> {
+    async fn open_reader(
+        &self,
+        load: WatchLoad,
+        endpoint: &str,
+        number: u32,
+    ) -> Result<Reader, Failure> {
         let WatchLoad { watchers, streams, .. } = load;
         let keys = u64::from(self.arguments.keys);
         let path = "/etcdserverpb.Watch/Watch".parse()?;
@@ -215,20 +220,20 @@ impl Run {
         load: WatchLoad,
         leader: &Channel,
     ) -> Result<(Histogram<u64>, Duration), Failure> {
-        let mut open = FuturesUnordered::new();
+        let mut in_flight = FuturesUnordered::new();
         let mut latency = histogram();
         let start = Instant::now();
         let mut next = 0;
-        while next < self.puts(load) || !open.is_empty() {
+        while next < self.puts(load) || !in_flight.is_empty() {
             let due = start + Duration::from_secs(next) / load.rate;
-            let may_send = next < self.puts(load) && open.len() < PUTS_MAX;
+            let may_send = next < self.puts(load) && in_flight.len() < PUTS_MAX;
             if may_send && due <= Instant::now() {
-                open.push(self.put(leader, next));
+                in_flight.push(self.put(leader, next));
                 next += 1;
                 continue;
             }
             tokio::select! {
-                Some(micros) = open.next() => latency.record(micros?)?,
+                Some(micros) = in_flight.next() => latency.record(micros?)?,
                 () = sleep_until(due), if may_send => (),
             }
         }
@@ -265,10 +270,10 @@ impl Run {
     async fn measure(&self) -> Result<Value, Failure> {
         let endpoints = &self.arguments.endpoints;
         let before = statuses(endpoints).await?;
-        let leads = |status: &StatusResponse| {
+        let is_leader = |status: &StatusResponse| {
             status.header.is_some_and(|head| head.member_id == status.leader)
         };
-        let at = before.iter().position(leads).ok_or("no endpoint is the leader")?;
+        let at = before.iter().position(is_leader).ok_or("no endpoint is the leader")?;
         let mut result = match self.arguments.load {
             Load::Cost { pid, operation } => costs::measure(&endpoints[at], pid, operation).await?,
             Load::Puts { clients } => self.measure_puts(clients, endpoints).await?,
@@ -280,13 +285,13 @@ impl Run {
             result["passed"] = false.into();
             result["term_changed"] = true.into();
         }
-        let clean = DeleteRangeRequest {
+        let cleanup = DeleteRangeRequest {
             key: self.prefix.clone().into(),
             range_end: prefix_end(self.prefix.as_bytes()),
             prev_kv: false,
         };
         let leader = connect(&endpoints[at]).await?;
-        call::<DeleteRangeResponse>(&leader, "/etcdserverpb.KV/DeleteRange", clean).await?;
+        call::<DeleteRangeResponse>(&leader, "/etcdserverpb.KV/DeleteRange", cleanup).await?;
         Ok(result)
     }
 
@@ -294,13 +299,13 @@ impl Run {
         let channels = try_join_all(endpoints.iter().map(|endpoint| connect(endpoint))).await?;
         let mut puts =
             channels.iter().cycle().zip(0..).map(|(channel, number)| self.put(channel, number));
-        let mut open: FuturesUnordered<_> = puts.by_ref().take(clients as usize).collect();
+        let mut in_flight: FuturesUnordered<_> = puts.by_ref().take(clients as usize).collect();
         let mut latency = histogram();
         let start = Instant::now();
-        while let Some(micros) = open.next().await {
+        while let Some(micros) = in_flight.next().await {
             latency.record(micros?)?;
             if start.elapsed() < self.arguments.duration {
-                open.extend(puts.next());
+                in_flight.extend(puts.next());
             }
         }
         Ok(json!({
@@ -316,16 +321,18 @@ impl Run {
             endpoints.iter().filter(|&endpoint| endpoint != leader || endpoints.len() == 1);
         let streams = followers.cycle().zip(0..load.streams);
         let mut readers =
-            try_join_all(streams.map(|(follower, at)| self.open(load, follower, at))).await?;
+            try_join_all(streams.map(|(follower, at)| self.open_reader(load, follower, at)))
+                .await?;
         let leader = connect(leader).await?;
-        let (put_latency, duration, ends) = self.exchange(load, &leader, &mut readers).await?;
+        let (put_latency, duration, stream_errors) =
+            self.write_and_read(load, &leader, &mut readers).await?;
         let mut latency = histogram();
         let mut missing = 0;
         for reader in readers {
             latency.add(reader.latency)?;
             missing += reader.missing;
         }
-        let errors: Vec<_> = ends.iter().map(Failure::to_string).collect();
+        let errors: Vec<_> = stream_errors.iter().map(Failure::to_string).collect();
         Ok(json!({
             "passed": missing == 0 && errors.is_empty(), "puts": self.puts(load),
             "puts_per_second": per_second(self.puts(load), duration),
@@ -335,7 +342,7 @@ impl Run {
     }
 
     /// Writes and reads concurrently. Returns the result of [`Run::write`], and any stream errors.
-    async fn exchange(
+    async fn write_and_read(
         &self,
         load: WatchLoad,
         leader: &Channel,

@@ -12,7 +12,7 @@ use tokio::time::{Instant, timeout};
 use crate::{Failure, Run, call, connect};
 
 /// The request timeout, which matches `etcdctl`'s.
-const DEADLINE: Duration = Duration::from_secs(5);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Copy, Debug, Args)]
 pub(crate) struct MemberLoad {
@@ -38,7 +38,7 @@ enum Request {
 
 /// One client's results.
 #[derive(Debug, Default)]
-struct Tally {
+struct ClientStats {
     /// Successful requests, divided by the time until the last request completed. This is exact
     /// even if the run lasts only a few round trips.
     per_second: f64,
@@ -61,34 +61,34 @@ impl Run {
         let channel = connect(endpoint).await?;
         let numbers = 0..u64::from(load.clients);
         try_join_all(numbers.clone().map(|number| self.put(&channel, number))).await?;
-        let clients = numbers.map(|number| self.repeat(&channel, load.request, number));
-        let tallies = join_all(clients).await;
-        let errors: u32 = tallies.iter().map(|tally| tally.errors).sum();
+        let clients = numbers.map(|number| self.run_client(&channel, load.request, number));
+        let results = join_all(clients).await;
+        let errors: u32 = results.iter().map(|stats| stats.errors).sum();
         Ok(json!({
             "passed": errors == 0,
-            "per_second": tallies.iter().map(|tally| tally.per_second).sum::<f64>(),
+            "per_second": results.iter().map(|stats| stats.per_second).sum::<f64>(),
             "errors": errors,
-            "first_error": tallies.iter().find_map(|tally| tally.first_error.as_ref()),
+            "first_error": results.iter().find_map(|stats| stats.first_error.as_ref()),
         }))
     }
 
     /// Runs one closed-loop client.
-    async fn repeat(&self, channel: &Channel, request: Request, number: u64) -> Tally {
+    async fn run_client(&self, channel: &Channel, request: Request, number: u64) -> ClientStats {
         let start = Instant::now();
-        let mut tally = Tally::default();
+        let mut stats = ClientStats::default();
         let mut successes = 0_u32;
         while start.elapsed() < self.arguments.duration {
-            let outcome = timeout(DEADLINE, self.send(channel, request, number)).await;
+            let outcome = timeout(REQUEST_TIMEOUT, self.send(channel, request, number)).await;
             match outcome.unwrap_or_else(|elapsed| Err(elapsed.into())) {
                 Ok(()) => successes += 1,
                 Err(error) => {
-                    tally.errors += 1;
-                    tally.first_error.get_or_insert_with(|| error.to_string());
+                    stats.errors += 1;
+                    stats.first_error.get_or_insert_with(|| error.to_string());
                 }
             }
         }
-        tally.per_second = f64::from(successes) / start.elapsed().as_secs_f64();
-        tally
+        stats.per_second = f64::from(successes) / start.elapsed().as_secs_f64();
+        stats
     }
 
     async fn send(&self, channel: &Channel, request: Request, number: u64) -> Result<(), Failure> {

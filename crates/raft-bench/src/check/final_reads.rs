@@ -7,7 +7,7 @@ use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 use crate::load::operation::{OpError, Operation};
-use crate::target::scripts::{PAUSE, Scripts};
+use crate::target::scripts::{RETRY_BACKOFF, Scripts};
 use crate::target::{OpResponse, Target};
 
 /// The per-attempt timeout is the overall timeout divided by this number, so that an unresponsive
@@ -19,7 +19,7 @@ pub(crate) const ATTEMPTS_MIN: u32 = 3;
 pub(crate) struct FinalReads<'a> {
     target: &'a Target,
     /// Timeout per key.
-    within: Duration,
+    timeout: Duration,
     stop_read_back: &'a CancellationToken,
     /// With client programs, whether each node's last read failed. Such nodes are tried last, so
     /// that an unresponsive node does not delay every key.
@@ -30,12 +30,12 @@ pub(crate) struct FinalReads<'a> {
 impl<'a> FinalReads<'a> {
     pub(crate) fn new(
         target: &'a Target,
-        within: Duration,
+        timeout: Duration,
         stop_read_back: &'a CancellationToken,
     ) -> Self {
         let nodes = target.scripts().map_or(0, |scripts| scripts.nodes);
         let is_failing = (0..nodes).map(|_| AtomicBool::new(false)).collect();
-        Self { target, within, stop_read_back, is_failing, has_given_up: AtomicBool::new(false) }
+        Self { target, timeout, stop_read_back, is_failing, has_given_up: AtomicBool::new(false) }
     }
 
     /// Whether any key could not be read in time.
@@ -43,58 +43,61 @@ impl<'a> FinalReads<'a> {
         self.has_given_up.load(Ordering::Relaxed)
     }
 
-    /// Reads a key. `turn` distributes the keys over the nodes. The nodes in `asked` have already
-    /// responded for this key, so other nodes take precedence.
+    /// Reads a key. `rotation` distributes the keys over the nodes. The nodes in `queried` have
+    /// already responded for this key, so other nodes take precedence.
     pub(crate) async fn read(
         &self,
         get: &Operation,
-        turn: usize,
-        asked: &[u64],
+        rotation: usize,
+        queried: &[u64],
     ) -> Result<OpResponse, OpError> {
-        let ended = match self.target.scripts() {
-            Some(scripts) => self.read_at_any_node(scripts, get, turn, asked).await,
+        let result = match self.target.scripts() {
+            Some(scripts) => self.read_at_any_node(scripts, get, rotation, queried).await,
             // The built-in clients try the other nodes themselves.
-            None => self.target.execute(0, get, self.within, self.stop_read_back.cancelled()).await,
+            None => {
+                self.target.execute(0, get, self.timeout, self.stop_read_back.cancelled()).await
+            }
         };
-        self.has_given_up.fetch_or(ended.is_err(), Ordering::Relaxed);
-        ended
+        self.has_given_up.fetch_or(result.is_err(), Ordering::Relaxed);
+        result
     }
 
     async fn read_at_any_node(
         &self,
         scripts: &Scripts,
         get: &Operation,
-        turn: usize,
-        asked: &[u64],
+        rotation: usize,
+        queried: &[u64],
     ) -> Result<OpResponse, OpError> {
-        let deadline = Instant::now() + self.within;
-        let attempt_timeout = self.within / ATTEMPTS_MIN;
+        let deadline = Instant::now() + self.timeout;
+        let attempt_timeout = self.timeout / ATTEMPTS_MIN;
         let mut last_error = OpError::Failed("no client could read an earlier key".to_owned());
         while !self.has_given_up() {
             let mut order: Vec<usize> = (0..scripts.nodes).collect();
-            order.rotate_left(turn % scripts.nodes);
-            order.sort_by_cached_key(|position| {
-                let is_failing = self.is_failing[*position].load(Ordering::Relaxed);
-                let is_busy = scripts.idle_client(*position).is_none();
-                (is_failing, asked.contains(&scripts.node_of(*position)), is_busy)
+            order.rotate_left(rotation % scripts.nodes);
+            order.sort_by_cached_key(|index| {
+                let is_failing = self.is_failing[*index].load(Ordering::Relaxed);
+                let is_busy = scripts.idle_client(*index).is_none();
+                (is_failing, queried.contains(&scripts.node_of(*index)), is_busy)
             });
-            for position in order {
-                let client = scripts.client_of(position);
-                let ended = self
+            for index in order {
+                let client = scripts.client_of(index);
+                let result = self
                     .target
                     .execute(client, get, attempt_timeout, self.stop_read_back.cancelled())
                     .await;
-                self.is_failing[position].store(ended.is_err(), Ordering::Relaxed);
-                match ended {
+                self.is_failing[index].store(result.is_err(), Ordering::Relaxed);
+                match result {
                     Ok(response) => return Ok(response),
                     Err(error) => last_error = error,
                 }
             }
-            let must_end = self.stop_read_back.is_cancelled() || scripts.has_protocol_violation();
-            if must_end || deadline <= Instant::now() {
+            let should_stop =
+                self.stop_read_back.is_cancelled() || scripts.has_protocol_violation();
+            if should_stop || deadline <= Instant::now() {
                 break;
             }
-            sleep(PAUSE).await;
+            sleep(RETRY_BACKOFF).await;
         }
         Err(last_error)
     }

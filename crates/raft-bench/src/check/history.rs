@@ -6,7 +6,7 @@ use std::path::Path;
 
 use bytes::Bytes;
 use lin_check::list::{ListInput, ListOperation, ListOutcome, ListOutput};
-use lin_check::{Input, Operation as Entry, Outcome as Ending, Output, Process};
+use lin_check::{Input, Operation as Entry, Outcome, Output, Process};
 use parking_lot::Mutex;
 use serde::Serialize;
 
@@ -21,7 +21,7 @@ const ERROR_BYTES_MAX: usize = 200;
 
 /// A history file in `lin-check`'s JSON Lines format.
 #[derive(Debug)]
-pub(crate) struct Journal {
+pub(crate) struct HistoryWriter {
     file: Mutex<HistoryFile>,
 }
 
@@ -58,7 +58,7 @@ pub(crate) struct CallSpan {
     pub(crate) returned: u64,
 }
 
-impl Journal {
+impl HistoryWriter {
     /// Creates the file, and replaces an older history. Fails if another run is writing to the
     /// file.
     pub(crate) fn create(path: &Path) -> io::Result<Self> {
@@ -77,25 +77,25 @@ impl Journal {
         &self,
         workload: &Workload,
         record: &HistoryRecord<'_>,
-        ended: &Result<OpResponse, OpError>,
+        result: &Result<OpResponse, OpError>,
     ) {
         let HistoryRecord { worker, task, span, node } = *record;
         if let Operation::Append { data, .. } = &task.operation
             && workload.is_text
         {
             let input = ListInput::Append { value: String::from_utf8_lossy(data).into_owned() };
-            let ended = ended.as_ref().map(|_| ListOutput::Done).map_err(OpError::clone);
-            self.write(&list_line(worker, node, input, span, ended));
+            let result = result.as_ref().map(|_| ListOutput::Done).map_err(OpError::clone);
+            self.write(&list_line(worker, node, input, span, result));
             return;
         }
 
         let Some((key, input)) = key_and_input(workload, &task.operation) else { return };
-        let outcome = match ended {
-            Ok(response) => Ending::Ok(to_output(workload, &response.outcome)),
-            Err(OpError::Rejected(_) | OpError::Denied(_) | OpError::Failed(_)) => Ending::Fail,
-            Err(OpError::Unknown(_)) => Ending::Unknown,
+        let outcome = match result {
+            Ok(response) => Outcome::Ok(to_output(workload, &response.outcome)),
+            Err(OpError::Rejected(_) | OpError::Denied(_) | OpError::Failed(_)) => Outcome::Fail,
+            Err(OpError::Unknown(_)) => Outcome::Unknown,
         };
-        let response = ended.as_ref().ok();
+        let response = result.as_ref().ok();
         let index = response.and_then(|response| response.index);
         let term =
             response.and_then(|response| response.leader_term).map(|leader_term| leader_term.term);
@@ -110,8 +110,10 @@ impl Journal {
             node: response.and_then(|response| response.node).or(node),
             term,
         };
-        match ended {
-            Err(error) if workload.is_text => self.write(&Line { entry, error: short_text(error) }),
+        match result {
+            Err(error) if workload.is_text => {
+                self.write(&Line { entry, error: truncated_message(error) });
+            }
             _ => self.write(&entry),
         }
     }
@@ -122,10 +124,10 @@ impl Journal {
         process: usize,
         node: u64,
         span: CallSpan,
-        ended: Result<Vec<String>, OpError>,
+        result: Result<Vec<String>, OpError>,
     ) {
-        let ended = ended.map(ListOutput::Values);
-        self.write(&list_line(process, Some(node), ListInput::List, span, ended));
+        let result = result.map(ListOutput::Values);
+        self.write(&list_line(process, Some(node), ListInput::List, span, result));
     }
 
     fn write(&self, line: &impl Serialize) {
@@ -151,10 +153,10 @@ fn list_line(
     node: Option<u64>,
     input: ListInput,
     span: CallSpan,
-    ended: Result<ListOutput, OpError>,
+    result: Result<ListOutput, OpError>,
 ) -> ListOperation {
-    let error = ended.as_ref().err().map(short_text);
-    let outcome = match ended {
+    let error = result.as_ref().err().map(truncated_message);
+    let outcome = match result {
         Ok(output) => ListOutcome::Ok(output),
         Err(OpError::Rejected(_) | OpError::Denied(_) | OpError::Failed(_)) => ListOutcome::Fail,
         Err(OpError::Unknown(_)) => ListOutcome::Unknown,
@@ -170,13 +172,13 @@ fn list_line(
     }
 }
 
-fn short_text(error: &OpError) -> String {
+fn truncated_message(error: &OpError) -> String {
     let text = error.text();
     text[..text.floor_char_boundary(ERROR_BYTES_MAX)].to_owned()
 }
 
 fn key_and_input(workload: &Workload, operation: &Operation) -> Option<(String, Input)> {
-    let name = |value: &Bytes| name_of(workload, value);
+    let name = |value: &Bytes| value_label(workload, value);
     let (key, input) = match operation {
         Operation::Put { key, value } => (key, Input::Put { value: name(value) }),
         Operation::Get { key } => (key, Input::Get),
@@ -193,23 +195,23 @@ fn to_output(workload: &Workload, outcome: &OpResult) -> Output {
     match outcome {
         OpResult::Written => Output::Done,
         OpResult::Value(value) => {
-            Output::Value(value.as_ref().map(|value| name_of(workload, value)))
+            Output::Value(value.as_ref().map(|value| value_label(workload, value)))
         }
         OpResult::Swapped => Output::Swapped,
         OpResult::Differs => Output::Differs,
-        OpResult::Mismatch(there) => {
-            Output::DiffersFrom(there.as_ref().map(|value| name_of(workload, value)))
+        OpResult::Mismatch(actual) => {
+            Output::DiffersFrom(actual.as_ref().map(|value| value_label(workload, value)))
         }
     }
 }
 
 /// A short name for a value: the worker that wrote it, and the number of this write. Values with
 /// equal names are equal.
-fn name_of(workload: &Workload, value: &Bytes) -> String {
-    let author = workload
-        .author(value)
+fn value_label(workload: &Workload, value: &Bytes) -> String {
+    let writer = workload
+        .parse_writer(value)
         .filter(|(worker, number)| workload.payload(*worker, *number) == *value);
-    match author {
+    match writer {
         Some((worker, number)) => format!("{worker}:{number}"),
         None if workload.is_text => format!("\"{}\"", value.escape_ascii()),
         None => value.iter().fold("0x".to_owned(), |name, byte| format!("{name}{byte:02x}")),

@@ -7,10 +7,10 @@ use chaos_files::load_report::{Verification, VerifyResult};
 use lin_check::list::{ListFindings, ListHistory, ListInput};
 use raft_console::numbers::counted;
 
-use super::Losses;
+use super::LostWriteTimes;
 
-pub(crate) fn verify(path: &Path) -> (Verification, Losses) {
-    let inconclusive = |why| (Verification::Undone(why), Losses::default());
+pub(crate) fn verify(path: &Path) -> (Verification, LostWriteTimes) {
+    let inconclusive = |reason| (Verification::Undone(reason), LostWriteTimes::default());
     if !path.is_file() {
         return inconclusive(
             "the history is not a regular file, so it cannot be read back".to_owned(),
@@ -18,7 +18,7 @@ pub(crate) fn verify(path: &Path) -> (Verification, Losses) {
     }
     let history = match ListHistory::load(path) {
         Ok(history) => history,
-        Err(why) => return inconclusive(why),
+        Err(reason) => return inconclusive(reason),
     };
     let findings = history.check();
     let ListFindings { lost, twice, invented, misplaced, diverged, .. } = &findings;
@@ -34,9 +34,9 @@ pub(crate) fn verify(path: &Path) -> (Verification, Losses) {
         ..VerifyResult::default()
     };
     if result.is_clean()
-        && let Some(why) = why_inconclusive(&history, &findings)
+        && let Some(reason) = inconclusive_reason(&history, &findings)
     {
-        return inconclusive(why);
+        return inconclusive(reason);
     }
 
     let anomalies = [lost, twice, invented, misplaced, diverged];
@@ -52,7 +52,7 @@ pub(crate) fn verify(path: &Path) -> (Verification, Losses) {
 }
 
 /// Why anomaly-free lists are still inconclusive, if they are.
-fn why_inconclusive(history: &ListHistory, findings: &ListFindings) -> Option<String> {
+fn inconclusive_reason(history: &ListHistory, findings: &ListFindings) -> Option<String> {
     if findings.lengths.is_empty() {
         let error =
             findings.unread.first().and_then(|op| history.operations()[op.0].error.as_deref());

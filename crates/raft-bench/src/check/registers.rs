@@ -38,12 +38,12 @@ pub(crate) enum ReadCheck {
 
 impl Registers {
     /// Records an acknowledged write.
-    pub(crate) fn wrote(&mut self, key: u64, number: u64) {
+    pub(crate) fn record_write(&mut self, key: u64, number: u64) {
         self.by_key.entry(key).or_default().last = Some(number);
     }
 
     /// Records a write with unknown outcome.
-    pub(crate) fn may_have_written(&mut self, key: u64, number: u64) {
+    pub(crate) fn record_unknown_write(&mut self, key: u64, number: u64) {
         self.by_key.entry(key).or_default().unknown_writes.push(number);
     }
 
@@ -54,7 +54,7 @@ impl Registers {
     }
 
     /// Checks the result of a read.
-    pub(crate) fn judge(
+    pub(crate) fn check_read(
         &mut self,
         workload: &Workload,
         worker: usize,
@@ -76,13 +76,13 @@ impl Registers {
             register.last = Some(register.unknown_writes.remove(index));
             return ReadCheck::UnknownApplied;
         }
-        let actual = match workload.author(found) {
+        let actual = match workload.parse_writer(found) {
             Some((author, number)) if author == worker => format!("write {number}"),
             Some((author, number)) => format!("write {number} of worker {author}"),
             None => "an unknown value".to_owned(),
         };
-        let wanted = register.last.map_or("nothing".to_owned(), |last| format!("write {last}"));
-        ReadCheck::Wrong(format!("worker {worker}, key {key}: {actual} instead of {wanted}"))
+        let expected = register.last.map_or("nothing".to_owned(), |last| format!("write {last}"));
+        ReadCheck::Wrong(format!("worker {worker}, key {key}: {actual} instead of {expected}"))
     }
 
     /// All keys with acknowledged writes or writes with unknown outcome.
@@ -103,7 +103,7 @@ mod tests {
         let choice = KeyChoice::Uniform;
         let mix = Mix::only(Kind::Put);
         let shape = Shape { mix, sizes, keys: 1, choice, key_size: 16, seed: 3 };
-        Workload::new(shape, 1, Sharing::Nobody, 9)
+        Workload::new(shape, 1, Sharing::Exclusive, 9)
     }
 
     #[test]
@@ -111,13 +111,13 @@ mod tests {
         let workload = workload();
         let mut registers = Registers::default();
         let value = |number| workload.payload(0, number);
-        assert_eq!(registers.judge(&workload, 0, 5, None), ReadCheck::Expected);
-        registers.wrote(5, 1);
-        registers.wrote(5, 2);
-        assert_eq!(registers.judge(&workload, 0, 5, Some(&value(2))), ReadCheck::Expected);
+        assert_eq!(registers.check_read(&workload, 0, 5, None), ReadCheck::Expected);
+        registers.record_write(5, 1);
+        registers.record_write(5, 2);
+        assert_eq!(registers.check_read(&workload, 0, 5, Some(&value(2))), ReadCheck::Expected);
         let wrong = |found: Option<&Bytes>, text: &str| {
             assert_eq!(
-                registers.clone().judge(&workload, 0, 5, found),
+                registers.clone().check_read(&workload, 0, 5, found),
                 ReadCheck::Wrong(text.to_owned())
             );
         };
@@ -139,13 +139,19 @@ mod tests {
         let workload = workload();
         let mut registers = Registers::default();
         let value = |number| workload.payload(0, number);
-        registers.wrote(5, 1);
-        registers.may_have_written(5, 2);
-        assert_eq!(registers.judge(&workload, 0, 5, Some(&value(1))), ReadCheck::Expected);
-        assert_eq!(registers.judge(&workload, 0, 5, Some(&value(2))), ReadCheck::UnknownApplied);
-        assert!(matches!(registers.judge(&workload, 0, 5, Some(&value(1))), ReadCheck::Wrong(_)));
-        registers.may_have_written(6, 3);
-        assert_eq!(registers.judge(&workload, 0, 6, None), ReadCheck::Expected);
+        registers.record_write(5, 1);
+        registers.record_unknown_write(5, 2);
+        assert_eq!(registers.check_read(&workload, 0, 5, Some(&value(1))), ReadCheck::Expected);
+        assert_eq!(
+            registers.check_read(&workload, 0, 5, Some(&value(2))),
+            ReadCheck::UnknownApplied
+        );
+        assert!(matches!(
+            registers.check_read(&workload, 0, 5, Some(&value(1))),
+            ReadCheck::Wrong(_)
+        ));
+        registers.record_unknown_write(6, 3);
+        assert_eq!(registers.check_read(&workload, 0, 6, None), ReadCheck::Expected);
         assert_eq!(registers.keys().collect::<Vec<_>>(), [5, 6]);
     }
 }

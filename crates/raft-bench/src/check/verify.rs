@@ -19,19 +19,19 @@ use crate::load::workload::{Workload, frames};
 use raft_sdk::{Client, ClientError, Consistency};
 
 /// Number of workers whose writes are read back in parallel.
-const READERS: usize = 8;
+const READ_CONCURRENCY: usize = 8;
 
 /// A worker's appends.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct AppendRecord {
     /// Number of appends. They are numbered from 0.
-    pub(crate) made: u64,
+    pub(crate) count: u64,
     /// The appends that were not acknowledged.
-    pub(crate) doubtful: BTreeMap<u64, Doubt>,
+    pub(crate) unacked: BTreeMap<u64, UnackedOutcome>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Doubt {
+pub(crate) enum UnackedOutcome {
     /// The client reported that the write has no effect.
     Failed,
     /// The write may have taken effect.
@@ -46,15 +46,15 @@ pub(crate) async fn verify(
 ) -> Result<VerifyResult, ClientError> {
     let mut verdicts = stream::iter(workers)
         .map(|worker| verify_worker(client, workload, worker))
-        .buffered(READERS);
+        .buffered(READ_CONCURRENCY);
     let mut all = VerifyResult::default();
     while let Some(verdict) = verdicts.next().await {
-        add(&mut all, verdict?);
+        merge(&mut all, verdict?);
     }
     Ok(all)
 }
 
-fn add(sum: &mut VerifyResult, other: VerifyResult) {
+fn merge(sum: &mut VerifyResult, other: VerifyResult) {
     sum.checked += other.checked;
     sum.lost += other.lost;
     sum.applied_twice += other.applied_twice;
@@ -88,7 +88,7 @@ async fn verify_worker(
             }
         }
         match page.pairs.last() {
-            Some((last, _)) if page.more => start = just_after(last),
+            Some((last, _)) if page.more => start = next_key(last),
             Some(_) | None => break,
         }
     }
@@ -108,24 +108,24 @@ fn verify_keys(
     let written: std::collections::BTreeSet<u64> = written.collect();
     for key in written {
         verdict.checked += u64::from(worker.registers.last(key).is_some());
-        match worker.registers.judge(workload, worker.id, key, keys.get(&key)) {
+        match worker.registers.check_read(workload, worker.id, key, keys.get(&key)) {
             ReadCheck::Expected => (),
             ReadCheck::UnknownApplied => verdict.unknown_applied += 1,
-            ReadCheck::Wrong(what) => {
+            ReadCheck::Wrong(description) => {
                 // If no write to the key was acknowledged, none can be lost.
                 if worker.registers.last(key).is_some() {
                     verdict.lost += 1;
                 } else {
                     verdict.unexpected += 1;
                 }
-                verdict.find(|| what);
+                verdict.find(|| description);
             }
         }
     }
 }
 
 /// The smallest key that is greater than `key`.
-fn just_after(key: &[u8]) -> Bytes {
+fn next_key(key: &[u8]) -> Bytes {
     let mut next = BytesMut::with_capacity(key.len() + 1);
     next.put_slice(key);
     next.put_u8(0);
@@ -170,7 +170,7 @@ impl<'a> ListChecker<'a> {
     }
 
     fn finish(mut self) -> VerifyResult {
-        self.check_absent_until(self.record.made.div_ceil(self.workload.list_len()));
+        self.check_absent_until(self.record.count.div_ceil(self.workload.list_len()));
         self.verdict
     }
 
@@ -184,11 +184,11 @@ impl<'a> ListChecker<'a> {
 
     fn check_content(&mut self, list: u64, content: &Bytes) {
         let Self { workload, worker, .. } = *self;
-        let mut times: BTreeMap<u64, u64> = BTreeMap::new();
+        let mut occurrences: BTreeMap<u64, u64> = BTreeMap::new();
         let mut last_acknowledged = None;
         for frame in frames(content) {
             let valid_frame = frame.filter(|(number, payload)| {
-                *number < self.record.made
+                *number < self.record.count
                     && workload.list_of(*number) == list
                     && *payload == workload.payload(worker, *number)
             });
@@ -197,9 +197,9 @@ impl<'a> ListChecker<'a> {
                 self.verdict.find(|| format!("worker {worker}: list {list} is corrupt"));
                 continue;
             };
-            let repeated = times.contains_key(&number);
-            *times.entry(number).or_default() += 1;
-            if !self.record.doubtful.contains_key(&number) && !repeated {
+            let is_duplicate = occurrences.contains_key(&number);
+            *occurrences.entry(number).or_default() += 1;
+            if !self.record.unacked.contains_key(&number) && !is_duplicate {
                 if last_acknowledged.is_some_and(|last| number < last) {
                     self.verdict.unexpected += 1;
                     self.verdict
@@ -209,32 +209,34 @@ impl<'a> ListChecker<'a> {
             }
         }
         let first = list * workload.list_len();
-        for number in first..self.record.made.min(first + workload.list_len()) {
-            self.check_write(number, times.get(&number).copied().unwrap_or(0));
+        for number in first..self.record.count.min(first + workload.list_len()) {
+            self.check_write(number, occurrences.get(&number).copied().unwrap_or(0));
         }
     }
 
-    /// Checks the append `number`, which occurs `times` times in its list.
-    fn check_write(&mut self, number: u64, times: u64) {
+    /// Checks the append `number`, which appears `occurrences` times in its list.
+    fn check_write(&mut self, number: u64, occurrences: u64) {
         let worker = self.worker;
         let verdict = &mut self.verdict;
-        let doubt = self.record.doubtful.get(&number);
-        verdict.checked += u64::from(doubt.is_none());
-        match (doubt, times) {
+        let outcome = self.record.unacked.get(&number);
+        verdict.checked += u64::from(outcome.is_none());
+        match (outcome, occurrences) {
             (None, 0) => {
                 verdict.lost += 1;
                 verdict.find(|| format!("worker {worker}: acknowledged write {number} is lost"));
             }
-            (Some(Doubt::Failed), 1..) => {
+            (Some(UnackedOutcome::Failed), 1..) => {
                 verdict.unexpected += 1;
                 verdict.find(|| format!("worker {worker}: write {number} failed, but was applied"));
             }
-            (Some(Doubt::Unknown), 1..) => verdict.unknown_applied += 1,
+            (Some(UnackedOutcome::Unknown), 1..) => verdict.unknown_applied += 1,
             (None, 1..) | (Some(_), 0) => (),
         }
-        if times > 1 {
-            verdict.applied_twice += times - 1;
-            verdict.find(|| format!("worker {worker}: write {number} was applied {times} times"));
+        if occurrences > 1 {
+            verdict.applied_twice += occurrences - 1;
+            verdict.find(|| {
+                format!("worker {worker}: write {number} was applied {occurrences} times")
+            });
         }
     }
 }
@@ -253,11 +255,14 @@ mod tests {
         let choice = KeyChoice::Uniform;
         let mix = Mix::only(Kind::Append);
         let shape = Shape { mix, sizes, keys: 1, choice, key_size: 16, seed: 1 };
-        Workload::new(shape, 1, Sharing::Nobody, 9)
+        Workload::new(shape, 1, Sharing::Exclusive, 9)
     }
 
     /// Applies these writes of worker 0, and checks the result for a worker that made 50 writes.
-    fn judged(writes: impl IntoIterator<Item = u64>, doubtful: &[(u64, Doubt)]) -> VerifyResult {
+    fn judged(
+        writes: impl IntoIterator<Item = u64>,
+        unacked: &[(u64, UnackedOutcome)],
+    ) -> VerifyResult {
         let workload = workload();
         let mut store = Store::new();
         for number in writes {
@@ -265,7 +270,7 @@ mod tests {
             let data = workload.frame(0, number);
             store.apply(&Command::Append { key, data });
         }
-        let record = AppendRecord { made: 50, doubtful: doubtful.iter().copied().collect() };
+        let record = AppendRecord { count: 50, unacked: unacked.iter().copied().collect() };
         let verdict = VerifyResult::default();
         let mut checker =
             ListChecker { workload: &workload, worker: 0, record: &record, next_list: 0, verdict };
@@ -281,9 +286,9 @@ mod tests {
         let workload = workload();
         let mut worker = Worker::new(0);
         for (key, number) in [(1, 0), (1, 1), (2, 2)] {
-            worker.registers.wrote(key, number);
+            worker.registers.record_write(key, number);
         }
-        worker.registers.may_have_written(3, 3);
+        worker.registers.record_unknown_write(3, 3);
         let shown = |pairs: &[(u64, u64)]| {
             let held = |(key, number): &(u64, u64)| (*key, workload.payload(0, *number));
             let mut verdict = VerifyResult::default();
@@ -318,14 +323,15 @@ mod tests {
     fn duplicate_write_is_detected() {
         for again in [&[7, 7][..], &[7, 8, 9, 7]] {
             let writes = (0..7).chain(again.iter().copied()).chain(10..50);
-            let verdict = judged(writes, &[(8, Doubt::Unknown), (9, Doubt::Unknown)]);
+            let verdict =
+                judged(writes, &[(8, UnackedOutcome::Unknown), (9, UnackedOutcome::Unknown)]);
             assert_eq!((verdict.applied_twice, verdict.lost), (1, 0));
         }
     }
 
     #[test]
     fn an_unknown_write_may_be_there_or_not_but_not_twice() {
-        let unknown = [(49, Doubt::Unknown)];
+        let unknown = [(49, UnackedOutcome::Unknown)];
         let verdict = judged(0..50, &unknown);
         assert_eq!((verdict.checked, verdict.unknown_applied), (49, 1));
         assert!(verdict.is_clean());
@@ -335,8 +341,8 @@ mod tests {
 
     #[test]
     fn a_failed_write_that_is_there_is_unexpected() {
-        assert!(judged(0..49, &[(49, Doubt::Failed)]).is_clean());
-        assert_eq!(judged(0..50, &[(49, Doubt::Failed)]).unexpected, 1);
+        assert!(judged(0..49, &[(49, UnackedOutcome::Failed)]).is_clean());
+        assert_eq!(judged(0..50, &[(49, UnackedOutcome::Failed)]).unexpected, 1);
     }
 
     #[test]

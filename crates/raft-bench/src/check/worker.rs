@@ -8,7 +8,7 @@ use tokio::time::Instant;
 use chaos_files::load_report::VerifyResult;
 
 use super::registers::{ReadCheck, Registers};
-use super::verify::{AppendRecord, Doubt, ListChecker};
+use super::verify::{AppendRecord, ListChecker, UnackedOutcome};
 use crate::load::operation::{Kind, OpResult, Operation};
 use crate::load::workload::Workload;
 
@@ -17,7 +17,7 @@ use crate::load::workload::Workload;
 pub(crate) struct Worker {
     pub(crate) id: usize,
     /// Number of operations started.
-    turns: u64,
+    op_count: u64,
     /// Number of puts, swaps and proposals started.
     writes: u64,
     /// The appends and their outcomes.
@@ -25,7 +25,7 @@ pub(crate) struct Worker {
     /// The expected content of the worker's own keys.
     pub(crate) registers: Registers,
     /// The last known content of shared keys, for the next swap.
-    seen: BTreeMap<u64, LastSeen>,
+    last_seen: BTreeMap<u64, LastSeen>,
     /// With client programs: the key of the last operation and its value, if that is known. A
     /// failed swap does not return the value, so a swap of any other key would rarely succeed.
     latest: Option<(u64, Bytes)>,
@@ -87,11 +87,11 @@ impl Worker {
     pub(crate) fn new(id: usize) -> Self {
         Self {
             id,
-            turns: 0,
+            op_count: 0,
             writes: 0,
             record: AppendRecord::default(),
             registers: Registers::default(),
-            seen: BTreeMap::new(),
+            last_seen: BTreeMap::new(),
             latest: None,
             acknowledged: Vec::new(),
             deleted: Vec::new(),
@@ -103,20 +103,20 @@ impl Worker {
 
     /// Whether the worker has started an operation.
     pub(crate) fn has_sent(&self) -> bool {
-        self.turns > 0
+        self.op_count > 0
     }
 
     /// Records the end of the warm-up.
     pub(crate) fn end_warmup(&mut self) {
-        self.appends_in_warmup = self.record.made;
+        self.appends_in_warmup = self.record.count;
         self.writes_in_warmup = self.writes;
     }
 
     /// Number of acknowledged warm-up writes that can be read back: all appends, and the last write
     /// to each key.
     pub(crate) fn warmup_writes(&self) -> u64 {
-        let doubtful = self.record.doubtful.range(..self.appends_in_warmup).count() as u64;
-        let appends = self.appends_in_warmup - doubtful;
+        let unacked = self.record.unacked.range(..self.appends_in_warmup).count() as u64;
+        let appends = self.appends_in_warmup - unacked;
         let last = self.registers.keys().filter_map(|key| self.registers.last(key));
         let last = last.chain(self.acknowledged.iter().map(|(number, _)| *number));
         appends + last.filter(|number| *number < self.writes_in_warmup).count() as u64
@@ -125,12 +125,12 @@ impl Worker {
     /// Chooses the next operation.
     pub(crate) fn next(&mut self, workload: &Workload) -> Task {
         let worker = self.id;
-        let turn = self.turns;
-        self.turns += 1;
-        let kind = workload.kind(worker, turn);
+        let op_number = self.op_count;
+        self.op_count += 1;
+        let kind = workload.kind(worker, op_number);
         if kind == Kind::Append {
-            let number = self.record.made;
-            self.record.made += 1;
+            let number = self.record.count;
+            self.record.count += 1;
             let list = workload.list_of(number);
             let key = workload.list_key(worker, list);
             let operation = Operation::Append { key, data: workload.frame(worker, number) };
@@ -138,11 +138,11 @@ impl Worker {
         }
         if kind == Kind::Get && workload.shape.mix.has(Kind::Append) {
             // Read the list that the worker is currently appending to.
-            let list = workload.list_of(self.record.made.saturating_sub(1));
+            let list = workload.list_of(self.record.count.saturating_sub(1));
             let operation = Operation::Get { key: workload.list_key(worker, list) };
             return Task { operation, key: list, number: 0 };
         }
-        if let Some(index) = workload.key_to_delete(worker, turn, self.acknowledged.len()) {
+        if let Some(index) = workload.key_to_delete(worker, op_number, self.acknowledged.len()) {
             let (number, _) = self.acknowledged.swap_remove(index);
             let operation = Operation::Delete { key: workload.key(worker, number) };
             return Task { operation, key: number, number };
@@ -154,25 +154,25 @@ impl Worker {
             Some(latest) if kind == Kind::Cas => Some(latest),
             _ => None,
         };
-        let chosen = match &latest {
+        let key_number = match &latest {
             Some((key, _)) => *key,
             None if workload.writes_once() => number,
-            None => workload.choose(worker, turn, kind),
+            None => workload.choose(worker, op_number, kind),
         };
-        let key = workload.key(worker, chosen);
+        let key = workload.key(worker, key_number);
         let value = || workload.payload(worker, number);
         let operation = match kind {
             // A client program swaps only an existing value.
             Kind::Cas if latest.is_some() || !workload.is_text => {
                 let expected = latest.map(|(_, value)| value);
-                let expected = expected.or_else(|| self.expected(workload, chosen));
+                let expected = expected.or_else(|| self.expected(workload, key_number));
                 Operation::Cas { key, expected, value: value() }
             }
             Kind::Put | Kind::Cas => Operation::Put { key, value: value() },
             Kind::Propose => Operation::Propose { data: value() },
             Kind::Get | Kind::Append => Operation::Get { key },
         };
-        Task { operation, key: chosen, number }
+        Task { operation, key: key_number, number }
     }
 
     /// The value that a compare-and-swap expects.
@@ -181,7 +181,7 @@ impl Worker {
             let last = self.registers.last(key)?;
             return Some(workload.payload(self.id, last));
         }
-        match self.seen.get(&key)? {
+        match self.last_seen.get(&key)? {
             LastSeen::Nothing => None,
             LastSeen::Payload(worker, number) => Some(workload.payload(*worker, *number)),
             LastSeen::Other(value) => Some(value.clone()),
@@ -189,7 +189,7 @@ impl Worker {
     }
 
     /// Records a successful operation, and checks its result.
-    pub(crate) fn done(&mut self, workload: &Workload, task: &Task, outcome: &OpResult) {
+    pub(crate) fn record_success(&mut self, workload: &Workload, task: &Task, outcome: &OpResult) {
         if matches!(task.operation, Operation::Delete { .. }) {
             self.deleted.push((task.number, Instant::now()));
             return;
@@ -204,57 +204,61 @@ impl Worker {
         }
         match (task.kind(), outcome) {
             (Kind::Get, OpResult::Value(found)) if workload.is_owned() => {
-                self.judge_get(workload, task, found.as_ref());
+                self.check_get(workload, task, found.as_ref());
             }
-            (Kind::Put, _) if workload.is_owned() => self.registers.wrote(task.key, task.number),
-            (Kind::Cas, OpResult::Swapped) if workload.is_owned() => {
-                self.registers.wrote(task.key, task.number);
+            (Kind::Put, _) | (Kind::Cas, OpResult::Swapped) if workload.is_owned() => {
+                self.registers.record_write(task.key, task.number);
             }
             (Kind::Cas, OpResult::Mismatch(found)) if workload.is_owned() => {
-                self.judge_mismatch(workload, task, found.as_ref());
+                self.check_mismatch(workload, task, found.as_ref());
             }
-            (Kind::Cas, outcome) => self.remember(workload, task, outcome),
+            (Kind::Cas, outcome) => self.record_last_seen(workload, task, outcome),
             (Kind::Put | Kind::Get | Kind::Append | Kind::Propose, _) => (),
         }
     }
 
     /// Records a write that failed or has an unknown outcome.
-    pub(crate) fn doubt(&mut self, workload: &Workload, task: &Task, doubt: Doubt) {
+    pub(crate) fn record_error(
+        &mut self,
+        workload: &Workload,
+        task: &Task,
+        outcome: UnackedOutcome,
+    ) {
         match task.kind() {
             Kind::Append => {
-                self.record.doubtful.insert(task.number, doubt);
+                self.record.unacked.insert(task.number, outcome);
             }
-            Kind::Put | Kind::Cas if workload.is_owned() && doubt == Doubt::Unknown => {
-                self.registers.may_have_written(task.key, task.number);
+            Kind::Put | Kind::Cas if workload.is_owned() && outcome == UnackedOutcome::Unknown => {
+                self.registers.record_unknown_write(task.key, task.number);
             }
             Kind::Put | Kind::Cas | Kind::Get | Kind::Propose => (),
         }
     }
 
-    fn judge_get(&mut self, workload: &Workload, task: &Task, found: Option<&Bytes>) {
+    fn check_get(&mut self, workload: &Workload, task: &Task, found: Option<&Bytes>) {
         self.verdict.reads += 1;
         if workload.shape.mix.has(Kind::Append) {
             // This counts as one wrong read, however many writes are missing from the list.
             let content = found.cloned().unwrap_or_default();
-            let shown =
+            let result =
                 ListChecker::check_read(workload, self.id, &self.record, task.key, &content);
-            self.verdict.wrong_reads += u64::from(!shown.is_clean());
-            self.verdict.note(shown.findings);
+            self.verdict.wrong_reads += u64::from(!result.is_clean());
+            self.verdict.note(result.findings);
             return;
         }
-        match self.registers.judge(workload, self.id, task.key, found) {
+        match self.registers.check_read(workload, self.id, task.key, found) {
             ReadCheck::Expected => (),
             ReadCheck::UnknownApplied => self.verdict.unknown_applied += 1,
-            ReadCheck::Wrong(what) => {
+            ReadCheck::Wrong(description) => {
                 self.verdict.wrong_reads += 1;
-                self.verdict.note([format!("a get returned {what}")]);
+                self.verdict.note([format!("a get returned {description}")]);
             }
         }
     }
 
     /// Checks a compare-and-swap mismatch. The returned value must differ from the expected one,
     /// and must be valid for the key.
-    fn judge_mismatch(&mut self, workload: &Workload, task: &Task, found: Option<&Bytes>) {
+    fn check_mismatch(&mut self, workload: &Workload, task: &Task, found: Option<&Bytes>) {
         let Operation::Cas { expected, .. } = &task.operation else { return };
         if expected.as_ref() == found {
             self.verdict.wrong_reads += 1;
@@ -264,13 +268,13 @@ impl Worker {
             )]);
             return;
         }
-        self.judge_get(workload, task, found);
+        self.check_get(workload, task, found);
     }
 
-    fn remember(&mut self, workload: &Workload, task: &Task, outcome: &OpResult) {
-        let seen = match outcome {
+    fn record_last_seen(&mut self, workload: &Workload, task: &Task, outcome: &OpResult) {
+        let last_seen = match outcome {
             OpResult::Mismatch(None) => LastSeen::Nothing,
-            OpResult::Mismatch(Some(value)) => match workload.author(value) {
+            OpResult::Mismatch(Some(value)) => match workload.parse_writer(value) {
                 Some((worker, number)) if workload.payload(worker, number) == *value => {
                     LastSeen::Payload(worker, number)
                 }
@@ -278,7 +282,7 @@ impl Worker {
             },
             _ => LastSeen::Payload(self.id, task.number),
         };
-        self.seen.insert(task.key, seen);
+        self.last_seen.insert(task.key, last_seen);
     }
 }
 
@@ -303,8 +307,8 @@ mod tests {
         let mut held: Option<Bytes> = None;
         let mut workers = [Worker::new(0), Worker::new(1)];
         let mut swapped = Vec::new();
-        for turn in [0, 0, 1, 1, 0, 0] {
-            let task = workers[turn].next(&workload);
+        for op_number in [0, 0, 1, 1, 0, 0] {
+            let task = workers[op_number].next(&workload);
             let Operation::Cas { expected, value, .. } = &task.operation else { panic!() };
             let outcome = if *expected == held {
                 held = Some(value.clone());
@@ -313,20 +317,20 @@ mod tests {
                 OpResult::Mismatch(held.clone())
             };
             swapped.push(outcome == OpResult::Swapped);
-            workers[turn].done(&workload, &task, &outcome);
+            workers[op_number].record_success(&workload, &task, &outcome);
         }
         assert_eq!(swapped, [true, true, false, true, false, true]);
     }
 
     #[test]
     fn owned_key_read_is_checked_immediately() {
-        let workload = workload("put=1,get=1", Sharing::Nobody);
+        let workload = workload("put=1,get=1", Sharing::Exclusive);
         let mut worker = Worker::new(0);
         let mut old = None;
         loop {
             let task = worker.next(&workload);
             if let Operation::Put { value, .. } = &task.operation {
-                worker.done(&workload, &task, &OpResult::Written);
+                worker.record_success(&workload, &task, &OpResult::Written);
                 old.get_or_insert(value.clone());
                 if worker.writes == 2 {
                     break;
@@ -336,8 +340,8 @@ mod tests {
         while worker.verdict.reads == 0 {
             let task = worker.next(&workload);
             match task.kind() {
-                Kind::Get => worker.done(&workload, &task, &OpResult::Value(old.clone())),
-                _ => worker.doubt(&workload, &task, Doubt::Failed),
+                Kind::Get => worker.record_success(&workload, &task, &OpResult::Value(old.clone())),
+                _ => worker.record_error(&workload, &task, UnackedOutcome::Failed),
             }
         }
         assert_eq!(worker.verdict.wrong_reads, 1);
@@ -351,15 +355,15 @@ mod tests {
     #[test]
     fn writes_of_the_warm_up_are_counted() {
         for (mix, left) in [("put", 0), ("append", 2)] {
-            let workload = workload(mix, Sharing::Nobody);
+            let workload = workload(mix, Sharing::Exclusive);
             let mut worker = Worker::new(0);
             let write = |worker: &mut Worker| {
                 let task = worker.next(&workload);
-                worker.done(&workload, &task, &OpResult::Written);
+                worker.record_success(&workload, &task, &OpResult::Written);
             };
             (0..2).for_each(|_| write(&mut worker));
             let task = worker.next(&workload);
-            worker.doubt(&workload, &task, Doubt::Unknown);
+            worker.record_error(&workload, &task, UnackedOutcome::Unknown);
             worker.end_warmup();
             assert_eq!(worker.warmup_writes(), left.max(1), "{mix}");
             write(&mut worker);
@@ -369,11 +373,11 @@ mod tests {
 
     #[test]
     fn owned_list_read_is_checked_immediately() {
-        let workload = workload("append=1,get=1", Sharing::Nobody);
+        let workload = workload("append=1,get=1", Sharing::Exclusive);
         let mut worker = Worker::new(0);
-        while worker.record.made < 3 {
+        while worker.record.count < 3 {
             let task = worker.next(&workload);
-            worker.done(&workload, &task, &OpResult::Value(None));
+            worker.record_success(&workload, &task, &OpResult::Value(None));
         }
         worker.verdict = VerifyResult::default();
         let task = loop {
@@ -387,10 +391,10 @@ mod tests {
                 numbers.iter().flat_map(|number| workload.frame(0, *number)).collect();
             OpResult::Value(Some(all.into()))
         };
-        let made: Vec<u64> = (0..worker.record.made).collect();
-        worker.done(&workload, &task, &frames(&made));
+        let count: Vec<u64> = (0..worker.record.count).collect();
+        worker.record_success(&workload, &task, &frames(&count));
         assert_eq!((worker.verdict.reads, worker.verdict.wrong_reads), (1, 0));
-        worker.done(&workload, &task, &frames(&made[1..]));
+        worker.record_success(&workload, &task, &frames(&count[1..]));
         assert_eq!((worker.verdict.reads, worker.verdict.wrong_reads), (2, 1));
     }
 }

@@ -15,7 +15,7 @@ use futures_util::stream::{self, StreamExt as _};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use super::Losses;
+use super::LostWriteTimes;
 use super::final_reads::{ATTEMPTS_MIN, FinalReads};
 use super::worker::Worker;
 use crate::load::operation::{OpResult, Operation};
@@ -25,10 +25,10 @@ use crate::target::{OpResponse, Target};
 
 /// Number of reads that must miss a lost key, and the pause between them.
 const ROUNDS: usize = 3;
-const ROUND_PAUSE: Duration = Duration::from_secs(1);
+const ROUND_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Read concurrency for the built-in clients.
-const PARALLEL_READS: usize = 128;
+const READ_CONCURRENCY: usize = 128;
 
 /// Number of keys that the final reads request from every node.
 const SAMPLE_KEYS: usize = 100;
@@ -45,7 +45,7 @@ struct AcknowledgedWrite {
 }
 
 impl AcknowledgedWrite {
-    fn all_of(worker: &Worker) -> impl Iterator<Item = Self> {
+    fn from_worker(worker: &Worker) -> impl Iterator<Item = Self> {
         let puts = worker.acknowledged.iter().map(|write| (write, false));
         let deletions = worker.deleted.iter().map(|write| (write, true));
         puts.chain(deletions).map(|(&(number, acknowledged), is_deletion)| Self {
@@ -71,7 +71,7 @@ pub(crate) struct KeyCheck<'a> {
     /// The start of the measurement.
     pub(crate) started: Instant,
     /// Timeout for reading a key.
-    pub(crate) wait: Duration,
+    pub(crate) read_timeout: Duration,
     pub(crate) stop_read_back: &'a CancellationToken,
     /// Whether every key must be visible on every node.
     pub(crate) has_final_reads: bool,
@@ -82,38 +82,38 @@ pub(crate) struct KeyCheck<'a> {
 struct Findings {
     result: VerifyResult,
     /// The reason why a key could not be read.
-    why_unread: String,
+    read_error: String,
     /// The keys that a read has found, if there are final reads.
     present: Vec<AcknowledgedWrite>,
 }
 
 impl KeyCheck<'_> {
-    pub(crate) async fn verify(&self, workers: &[Worker]) -> (Verification, Losses) {
-        let all = workers.iter().flat_map(AcknowledgedWrite::all_of).count() as u64;
-        let writes = workers.iter().flat_map(AcknowledgedWrite::all_of);
-        let parallel = self.target.scripts().map_or(PARALLEL_READS, Scripts::running);
+    pub(crate) async fn verify(&self, workers: &[Worker]) -> (Verification, LostWriteTimes) {
+        let total = workers.iter().flat_map(AcknowledgedWrite::from_worker).count() as u64;
+        let writes = workers.iter().flat_map(AcknowledgedWrite::from_worker);
+        let concurrency = self.target.scripts().map_or(READ_CONCURRENCY, Scripts::running);
         let mut findings = Findings::default();
-        let mut missing = self.round(writes, parallel, &mut findings).await;
+        let mut missing = self.read_round(writes, concurrency, &mut findings).await;
         for _ in 1..ROUNDS {
             if !missing.is_empty() {
-                sleep(ROUND_PAUSE).await;
-                missing = self.round(missing.into_iter(), parallel, &mut findings).await;
+                sleep(ROUND_INTERVAL).await;
+                missing = self.read_round(missing.into_iter(), concurrency, &mut findings).await;
             }
         }
 
-        let Findings { mut result, why_unread, mut present } = findings;
+        let Findings { mut result, read_error, mut present } = findings;
         self.read_at_every_node(&mut present).await;
         present.retain(|key| !key.missed_by.is_empty());
         result.wrong_reads = present.iter().map(|key| key.missed_by.len() as u64).sum();
         result.lost = missing.len() as u64;
         result.checked += result.lost;
-        let unread = (result.checked < all).then(|| {
-            format!("{} of {all} keys could not be read: {why_unread}", all - result.checked)
+        let unread = (result.checked < total).then(|| {
+            format!("{} of {total} keys could not be read: {read_error}", total - result.checked)
         });
         if result.is_clean()
             && let Some(unread) = unread
         {
-            return (Verification::Undone(unread), Losses::default());
+            return (Verification::Undone(unread), LostWriteTimes::default());
         }
 
         missing.sort_by_key(|write| write.acknowledged);
@@ -132,22 +132,22 @@ impl KeyCheck<'_> {
     }
 
     /// Reads each key once, and returns the missing keys. Stops early if a key cannot be read.
-    async fn round(
+    async fn read_round(
         &self,
         keys: impl Iterator<Item = AcknowledgedWrite>,
-        parallel: usize,
+        concurrency: usize,
         findings: &mut Findings,
     ) -> Vec<AcknowledgedWrite> {
-        let reads = &FinalReads::new(self.target, self.wait, self.stop_read_back);
+        let reads = &FinalReads::new(self.target, self.read_timeout, self.stop_read_back);
         let mut responses = stream::iter(keys.enumerate().take_while(|_| !reads.has_given_up()))
             .map(async |(turn, write)| {
                 let get = Operation::Get { key: self.workload.key(write.worker, write.number) };
                 (reads.read(&get, turn, &write.missed_by).await, write)
             })
-            .buffer_unordered(parallel.max(1));
+            .buffer_unordered(concurrency.max(1));
         let mut missing = Vec::new();
-        while let Some((ended, mut write)) = responses.next().await {
-            match ended {
+        while let Some((response, mut write)) = responses.next().await {
+            match response {
                 Ok(OpResponse { outcome: OpResult::Value(value), .. })
                     if value == write.content(self.workload) =>
                 {
@@ -161,15 +161,17 @@ impl KeyCheck<'_> {
                 {
                     findings.result.checked += 1;
                     findings.result.unexpected += 1;
-                    let shown = value[..value.len().min(40)].escape_ascii();
-                    findings.result.find(|| format!("{} holds \"{shown}\"", self.describe(&write)));
+                    let excerpt = value[..value.len().min(40)].escape_ascii();
+                    findings
+                        .result
+                        .find(|| format!("{} holds \"{excerpt}\"", self.describe(&write)));
                 }
                 Ok(OpResponse { node, .. }) => {
                     write.missed_by.extend(node);
                     missing.push(write);
                 }
-                Err(error) if findings.why_unread.is_empty() => {
-                    error.text().clone_into(&mut findings.why_unread);
+                Err(error) if findings.read_error.is_empty() => {
+                    error.text().clone_into(&mut findings.read_error);
                 }
                 Err(_) => (),
             }
@@ -189,10 +191,10 @@ impl KeyCheck<'_> {
             for (index, key) in sample.clone().filter(|(_, key)| !key.missed_by.contains(&node)) {
                 let get = Operation::Get { key: self.workload.key(key.worker, key.number) };
                 let client = scripts.client_of(position);
-                let within = self.wait / ATTEMPTS_MIN;
+                let timeout = self.read_timeout / ATTEMPTS_MIN;
                 let Ok(response) = self
                     .target
-                    .execute(client, &get, within, self.stop_read_back.cancelled())
+                    .execute(client, &get, timeout, self.stop_read_back.cancelled())
                     .await
                 else {
                     break;
@@ -216,7 +218,7 @@ impl KeyCheck<'_> {
             Some(since) => format!("at {:.2} s", since.as_secs_f64()),
             None => "during the warm-up".to_owned(),
         };
-        let what = if write.is_deletion { "the deletion of key" } else { "key" };
-        format!("{what} {}, acknowledged{by} {when},", key.escape_ascii())
+        let subject = if write.is_deletion { "the deletion of key" } else { "key" };
+        format!("{subject} {}, acknowledged{by} {when},", key.escape_ascii())
     }
 }

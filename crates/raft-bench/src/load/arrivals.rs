@@ -56,7 +56,7 @@ pub struct ArrivalRate {
 pub(crate) struct Schedule {
     pace: ArrivalRate,
     /// Number of operations before the next operation.
-    passed: u64,
+    position: u64,
     /// Due time of the next operation.
     at: Duration,
     rng: SmallRng,
@@ -64,7 +64,7 @@ pub(crate) struct Schedule {
 
 impl Schedule {
     pub(crate) fn new(pace: ArrivalRate, seed: u64) -> Self {
-        Self { pace, passed: 0, at: Duration::ZERO, rng: SmallRng::seed_from_u64(seed) }
+        Self { pace, position: 0, at: Duration::ZERO, rng: SmallRng::seed_from_u64(seed) }
     }
 
     /// Due time of the next operation.
@@ -74,9 +74,9 @@ impl Schedule {
 
     /// Advances to the next operation.
     pub(crate) fn advance(&mut self) {
-        self.passed += 1;
+        self.position += 1;
         self.at = match self.pace.arrivals {
-            Arrivals::Constant => self.constant(self.passed),
+            Arrivals::Constant => self.constant_due_time(self.position),
             Arrivals::Poisson => self.at + self.inter_arrival(),
         };
     }
@@ -87,34 +87,35 @@ impl Schedule {
         if until <= self.at {
             return 0;
         }
-        let before = self.passed;
+        let before = self.position;
         match self.pace.arrivals {
             Arrivals::Constant => {
-                self.passed = as_count(until.as_secs_f64() * self.pace.rate);
+                self.position = as_count(until.as_secs_f64() * self.pace.rate);
                 // Rounding may make the product too large or too small by 1.
-                while before < self.passed && until <= self.constant(self.passed - 1) {
-                    self.passed -= 1;
+                while before < self.position && until <= self.constant_due_time(self.position - 1) {
+                    self.position -= 1;
                 }
-                while self.constant(self.passed) < until {
-                    self.passed += 1;
+                while self.constant_due_time(self.position) < until {
+                    self.position += 1;
                 }
-                self.at = self.constant(self.passed);
+                self.at = self.constant_due_time(self.position);
             }
             Arrivals::Poisson => {
                 // The number of arrivals in this period is Poisson-distributed, and the time to the
                 // next arrival is independent of it.
                 let mean = until.saturating_sub(self.at).as_secs_f64() * self.pace.rate;
-                let others = Poisson::new(mean).map_or(0.0, |many| many.sample(&mut self.rng));
-                self.passed += 1 + as_count(others);
+                let others =
+                    Poisson::new(mean).map_or(0.0, |poisson| poisson.sample(&mut self.rng));
+                self.position += 1 + as_count(others);
                 self.at = until + self.inter_arrival();
             }
         }
-        self.passed - before
+        self.position - before
     }
 
     /// Due time of the operation with this zero-based number, for constant arrivals.
     #[expect(clippy::cast_precision_loss, reason = "exact for 2^53 operations")]
-    fn constant(&self, number: u64) -> Duration {
+    fn constant_due_time(&self, number: u64) -> Duration {
         Duration::from_secs_f64(number as f64 / self.pace.rate)
     }
 
@@ -148,18 +149,18 @@ impl Timer {
         Ok(Self(AsyncFd::new(timer)?))
     }
 
-    /// Waits until `moment`. Returns immediately if it has passed.
-    pub(crate) async fn at(&self, moment: Instant) -> io::Result<()> {
+    /// Waits until `deadline`. Returns immediately if it has passed.
+    pub(crate) async fn sleep_until(&self, deadline: Instant) -> io::Result<()> {
         loop {
-            let left = moment.saturating_duration_since(Instant::now());
-            if left.is_zero() {
+            let remaining = deadline.saturating_duration_since(Instant::now());
+            if remaining.is_zero() {
                 return Ok(());
             }
             let span = |tv_sec, tv_nsec| Timespec { tv_sec, tv_nsec };
-            let seconds = i64::try_from(left.as_secs()).unwrap_or(i64::MAX);
+            let seconds = i64::try_from(remaining.as_secs()).unwrap_or(i64::MAX);
             let once = Itimerspec {
                 it_interval: span(0, 0),
-                it_value: span(seconds, i64::from(left.subsec_nanos())),
+                it_value: span(seconds, i64::from(remaining.subsec_nanos())),
             };
             timerfd_settime(self.0.get_ref(), TimerfdTimerFlags::empty(), &once)?;
             // A cancelled wait may have left a stale timer event, so the loop rechecks the time.
@@ -212,7 +213,8 @@ mod tests {
                 let mut skipping = Schedule::new(ArrivalRate { rate, ..CONSTANT }, 1);
                 (0..2).for_each(|_| skipping.advance());
                 let skipped = skipping.skip(until);
-                let is_next = until <= skipping.at() && skipping.constant(1 + skipped) < until;
+                let is_next =
+                    until <= skipping.at() && skipping.constant_due_time(1 + skipped) < until;
                 assert!(is_next || skipped == 0, "{rate} a second until {until:?}: {skipped}");
                 assert_eq!(skipping.skip(until), 0);
             }

@@ -30,7 +30,7 @@ impl fmt::Display for KeyChoice {
 }
 
 /// The default exponent for `zipf`, as in YCSB.
-const ZIPF: f64 = 0.99;
+const DEFAULT_ZIPF_EXPONENT: f64 = 0.99;
 
 impl FromStr for KeyChoice {
     type Err = String;
@@ -40,7 +40,7 @@ impl FromStr for KeyChoice {
         match (name.unwrap_or(text), exponent) {
             ("uniform", None) => Ok(Self::Uniform),
             ("seq", None) => Ok(Self::Sequential),
-            ("zipf", None) => Ok(Self::Zipf(ZIPF)),
+            ("zipf", None) => Ok(Self::Zipf(DEFAULT_ZIPF_EXPONENT)),
             ("zipf", Some(exponent)) => match exponent.parse() {
                 Ok(exponent) if (0.0..=10.0).contains(&exponent) => Ok(Self::Zipf(exponent)),
                 _ => Err(format!("invalid exponent `{exponent}`: use a number from 0 to 10")),
@@ -71,21 +71,21 @@ impl KeySpace {
         Self { keys, choice, zipf }
     }
 
-    /// Chooses a key, and returns its number, counted from 0. `word` is a random number, and `turn`
-    /// is the number of the operation.
+    /// Chooses a key, and returns its number, counted from 0. `random` is a random number, and
+    /// `op_number` is the number of the operation.
     #[expect(
         clippy::cast_possible_truncation,
         clippy::cast_sign_loss,
         reason = "the distribution yields whole numbers from 1 to the number of keys"
     )]
-    pub(crate) fn choose(&self, word: u64, turn: u64) -> u64 {
+    pub(crate) fn choose(&self, random: u64, op_number: u64) -> u64 {
         match (self.choice, &self.zipf) {
-            (KeyChoice::Sequential, _) => turn % self.keys,
+            (KeyChoice::Sequential, _) => op_number % self.keys,
             (_, Some(zipf)) => {
-                let rank = zipf.sample(&mut SmallRng::seed_from_u64(word));
+                let rank = zipf.sample(&mut SmallRng::seed_from_u64(random));
                 (rank as u64 - 1).min(self.keys - 1)
             }
-            _ => word % self.keys,
+            _ => random % self.keys,
         }
     }
 }
@@ -106,9 +106,9 @@ pub struct Sizes {
 
 impl Sizes {
     /// Chooses a size with a random number.
-    pub(crate) fn choose(self, word: u64) -> usize {
+    pub(crate) fn choose(self, random: u64) -> usize {
         let span = (self.max - self.min) as u64 + 1;
-        self.min + usize::try_from(word % span).expect("fits in a usize")
+        self.min + usize::try_from(random % span).expect("fits in a usize")
     }
 }
 
@@ -149,7 +149,7 @@ mod tests {
     fn drawn(choice: &str) -> (usize, usize) {
         let space = KeySpace::new(100, choice.parse().unwrap());
         let keys: Vec<u64> = (0..10_000_u64)
-            .map(|turn| space.choose(turn.wrapping_mul(0x9e37_79b9_7f4a_7c15), turn))
+            .map(|op_number| space.choose(op_number.wrapping_mul(0x9e37_79b9_7f4a_7c15), op_number))
             .collect();
         assert!(keys.iter().all(|key| *key < 100));
         let count = |wanted| keys.iter().filter(|key| **key == wanted).count();
@@ -181,7 +181,7 @@ mod tests {
             text.parse::<Sizes>().unwrap_err();
         }
         let sizes: Sizes = "3-5".parse().unwrap();
-        let drawn: Vec<usize> = (0..6).map(|word| sizes.choose(word)).collect();
+        let drawn: Vec<usize> = (0..6).map(|random| sizes.choose(random)).collect();
         assert_eq!(drawn, [3, 4, 5, 3, 4, 5]);
     }
 }

@@ -112,9 +112,9 @@ impl Mix {
     }
 
     /// Maps a random number to an operation type, by weight.
-    pub(crate) fn draw(&self, word: u64) -> Kind {
+    pub(crate) fn choose(&self, random: u64) -> Kind {
         let total: u64 = self.0.iter().map(|(_, weight)| u64::from(*weight)).sum();
-        let mut index = word % total.max(1);
+        let mut index = random % total.max(1);
         for (kind, weight) in &self.0 {
             match index.checked_sub(u64::from(*weight)) {
                 Some(rest) => index = rest,
@@ -228,7 +228,7 @@ mod tests {
     #[test]
     fn operations_are_drawn_by_weight() {
         let mix: Mix = "put=3,get=1".parse().unwrap();
-        let drawn: Vec<Kind> = (0..8).map(|word| mix.draw(word)).collect();
+        let drawn: Vec<Kind> = (0..8).map(|random| mix.choose(random)).collect();
         assert_eq!(drawn.iter().filter(|kind| **kind == Kind::Put).count(), 6);
         assert_eq!(drawn.iter().filter(|kind| **kind == Kind::Get).count(), 2);
     }

@@ -46,7 +46,7 @@ pub(crate) struct Queue {
     stopped_at: OnceLock<Instant>,
     /// Held by the worker waiting for the next operation. The other workers queue for the lock in
     /// FIFO order.
-    next: Mutex<Cursor>,
+    cursor: Mutex<Cursor>,
 }
 
 #[derive(Debug)]
@@ -54,7 +54,7 @@ struct Cursor {
     schedule: Schedule,
     timer: Timer,
     /// Number of operations that were taken or dropped.
-    passed: u64,
+    consumed: u64,
     /// Number of operations that were dropped since a worker last took an operation.
     dropped: u64,
 }
@@ -75,8 +75,14 @@ impl Queue {
         stop: CancellationToken,
     ) -> io::Result<Self> {
         let schedule = Schedule::new(settings.pace, settings.seed);
-        let next = Cursor { schedule, timer: Timer::new()?, passed: 0, dropped: 0 };
-        Ok(Self { started, settings, stop, stopped_at: OnceLock::new(), next: Mutex::new(next) })
+        let cursor = Cursor { schedule, timer: Timer::new()?, consumed: 0, dropped: 0 };
+        Ok(Self {
+            started,
+            settings,
+            stop,
+            stopped_at: OnceLock::new(),
+            cursor: Mutex::new(cursor),
+        })
     }
 
     /// Waits until the next operation is due. Returns `None` if there are no more operations.
@@ -85,90 +91,90 @@ impl Queue {
         &self,
         longest_gap: impl Fn() -> Duration,
     ) -> io::Result<Option<DueOperation>> {
-        let asked_at = Instant::now();
-        let mut next = self.next.lock().await;
+        let called_at = Instant::now();
+        let mut cursor = self.cursor.lock().await;
         if self.stop.is_cancelled() {
-            self.note_stop();
+            self.record_stop();
             return Ok(None);
         }
         if let Some(duration) = self.settings.duration
-            && self.started + duration <= asked_at
+            && self.started + duration <= called_at
         {
-            if self.started + duration + self.settings.grace <= asked_at {
+            if self.started + duration + self.settings.grace <= called_at {
                 return Ok(None);
             }
             // During the grace period, drain only the backlog that a cluster pause can explain.
             // Older operations are late because the rate is too high.
-            let explained = BACKLOG_MIN.max(2 * longest_gap());
-            self.drop_until(&mut next, duration.saturating_sub(explained));
+            let backlog = BACKLOG_MIN.max(2 * longest_gap());
+            self.drop_until(&mut cursor, duration.saturating_sub(backlog));
         }
         let elapsed = Instant::now().saturating_duration_since(self.started);
-        self.drop_until(&mut next, elapsed.saturating_sub(self.settings.timeout));
-        if self.left(&next) == 0 {
+        self.drop_until(&mut cursor, elapsed.saturating_sub(self.settings.timeout));
+        if self.remaining(&cursor) == 0 {
             return Ok(None);
         }
 
-        let at = next.schedule.at();
+        let at = cursor.schedule.at();
         if let Some(duration) = self.settings.duration
             && duration <= at
         {
             // The run lasts its full duration, even if no more operations are due.
-            self.wait(&next, self.started + duration).await?;
+            self.wait(&cursor, self.started + duration).await?;
             return Ok(None);
         }
         let due_at = self.started + at;
-        if !self.wait(&next, due_at).await? {
+        if !self.wait(&cursor, due_at).await? {
             return Ok(None);
         }
-        next.schedule.advance();
-        next.passed += 1;
-        Ok(Some(DueOperation { due_at, dropped: std::mem::take(&mut next.dropped) }))
+        cursor.schedule.advance();
+        cursor.consumed += 1;
+        Ok(Some(DueOperation { due_at, dropped: std::mem::take(&mut cursor.dropped) }))
     }
 
     /// Waits until this moment. Returns `false` if the run was stopped first.
-    async fn wait(&self, next: &Cursor, moment: Instant) -> io::Result<bool> {
+    async fn wait(&self, cursor: &Cursor, deadline: Instant) -> io::Result<bool> {
         tokio::select! {
             biased;
             () = self.stop.cancelled() => {
-                self.note_stop();
+                self.record_stop();
                 Ok(false)
             }
-            waited = next.timer.at(moment) => waited.map(|()| true),
+            waited = cursor.timer.sleep_until(deadline) => waited.map(|()| true),
         }
     }
 
     /// Records the time at which the run is stopped, even if all workers are busy then.
     pub(crate) async fn watch_stop(&self) {
         self.stop.cancelled().await;
-        self.note_stop();
+        self.record_stop();
     }
 
     /// Closes the queue. Returns the number of dropped operations that [`Queue::take`] has not
     /// reported.
     pub(crate) async fn finish(&self) -> u64 {
-        let mut next = self.next.lock().await;
+        let mut cursor = self.cursor.lock().await;
         let end = match self.stopped_at.get() {
             Some(stopped_at) => (*stopped_at - self.started).saturating_sub(self.settings.grace),
             None => self.started.elapsed(),
         };
-        self.drop_until(&mut next, end);
-        std::mem::take(&mut next.dropped)
+        self.drop_until(&mut cursor, end);
+        std::mem::take(&mut cursor.dropped)
     }
 
-    fn note_stop(&self) {
+    fn record_stop(&self) {
         self.stopped_at.get_or_init(Instant::now);
     }
 
     /// Drops the operations that were due before this time, counted from the start.
-    fn drop_until(&self, next: &mut Cursor, until: Duration) {
+    fn drop_until(&self, cursor: &mut Cursor, until: Duration) {
         let until = self.settings.duration.map_or(until, |duration| duration.min(until));
-        let dropped = next.schedule.skip(until).min(self.left(next));
-        next.passed += dropped;
-        next.dropped += dropped;
+        let dropped = cursor.schedule.skip(until).min(self.remaining(cursor));
+        cursor.consumed += dropped;
+        cursor.dropped += dropped;
     }
 
-    fn left(&self, next: &Cursor) -> u64 {
-        self.settings.requests.map_or(u64::MAX, |requests| requests.saturating_sub(next.passed))
+    fn remaining(&self, cursor: &Cursor) -> u64 {
+        self.settings.requests.map_or(u64::MAX, |requests| requests.saturating_sub(cursor.consumed))
     }
 }
 

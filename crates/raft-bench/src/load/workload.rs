@@ -80,22 +80,22 @@ pub(crate) enum Sharing {
     /// The workers of a single run.
     Workers,
     /// Only a single worker. It can check the content of its keys.
-    Nobody,
+    Exclusive,
     /// Each key is written only once, and is numbered after its write.
-    Once,
+    WriteOnce,
 }
 
 /// In a workload with deletions, one in this many operations is a deletion.
-const DELETION_TURNS: u64 = 5;
+const DELETE_ONE_IN: u64 = 5;
 
 /// Size of the number and the length in a frame.
-const FRAME_HEAD: usize = 12;
+const FRAME_HEADER_BYTES: usize = 12;
 
 /// Size of the worker, the number and the check in a payload.
-const IDENTITY: usize = 16;
+const PAYLOAD_HEADER_BYTES: usize = 16;
 
 /// The alphabet for text payloads.
-const SYMBOLS: &[u8] = b"0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+const ALPHABET: &[u8] = b"0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 /// Maximum number of frames in a list, and maximum size of a list in bytes. The store copies the
 /// whole list for each append. A larger frame gets a list of its own.
@@ -106,8 +106,8 @@ impl Workload {
     pub(crate) fn new(shape: Shape, workers: usize, sharing: Sharing, run: u32) -> Self {
         // The workers share the configured number of keys equally.
         let keys = match sharing {
-            Sharing::Nobody => (shape.keys / workers.max(1) as u64).max(1),
-            Sharing::Runs | Sharing::Workers | Sharing::Once => shape.keys,
+            Sharing::Exclusive => (shape.keys / workers.max(1) as u64).max(1),
+            Sharing::Runs | Sharing::Workers | Sharing::WriteOnce => shape.keys,
         };
         let space = KeySpace::new(keys, shape.choice);
         let chosen = Default::default();
@@ -126,16 +126,21 @@ impl Workload {
 
     /// Whether each write has its own key.
     pub(crate) fn writes_once(&self) -> bool {
-        self.sharing == Sharing::Once
+        self.sharing == Sharing::WriteOnce
     }
 
-    /// The position of the key that a worker deletes in this turn, if any. `present` is the number
-    /// of keys that the worker can delete.
-    pub(crate) fn key_to_delete(&self, worker: usize, turn: u64, present: usize) -> Option<usize> {
-        if !self.has_deletions || !turn.is_multiple_of(DELETION_TURNS) {
+    /// The position of the key that a worker deletes in this turn, if any. `key_count` is the
+    /// number of keys that the worker can delete.
+    pub(crate) fn key_to_delete(
+        &self,
+        worker: usize,
+        op_number: u64,
+        key_count: usize,
+    ) -> Option<usize> {
+        if !self.has_deletions || !op_number.is_multiple_of(DELETE_ONE_IN) {
             return None;
         }
-        let index = mixed(self.shape.seed, worker, turn).checked_rem(present as u64)?;
+        let index = hash_op(self.shape.seed, worker, op_number).checked_rem(key_count as u64)?;
         usize::try_from(index).ok()
     }
 
@@ -151,22 +156,23 @@ impl Workload {
 
     /// Whether each key belongs to a single worker, which can then check its content.
     pub(crate) fn is_owned(&self) -> bool {
-        self.sharing == Sharing::Nobody
+        self.sharing == Sharing::Exclusive
     }
 
-    /// The type of the worker's operation number `turn`.
-    pub(crate) fn kind(&self, worker: usize, turn: u64) -> Kind {
+    /// The type of the worker's operation number `op_number`.
+    pub(crate) fn kind(&self, worker: usize, op_number: u64) -> Kind {
         if self.is_reader(worker) {
             return Kind::Get;
         }
-        self.shape.mix.draw(mixed(self.shape.seed, worker, turn))
+        self.shape.mix.choose(hash_op(self.shape.seed, worker, op_number))
     }
 
     /// The key number for this operation.
-    pub(crate) fn choose(&self, worker: usize, turn: u64, kind: Kind) -> u64 {
-        let word = avalanche(mixed(self.shape.seed, worker, turn).wrapping_add(GOLDEN));
+    pub(crate) fn choose(&self, worker: usize, op_number: u64, kind: Kind) -> u64 {
+        let word =
+            avalanche(hash_op(self.shape.seed, worker, op_number).wrapping_add(GOLDEN_GAMMA));
         if self.is_owned() {
-            return self.space.choose(word, turn);
+            return self.space.choose(word, op_number);
         }
         self.space.choose(word, self.chosen[kind as usize].fetch_add(1, Ordering::Relaxed))
     }
@@ -199,7 +205,7 @@ impl Workload {
         match self.sharing {
             Sharing::Runs => b"bench/".to_vec(),
             Sharing::Workers => format!("bench/{:08x}/", self.run).into_bytes(),
-            Sharing::Nobody | Sharing::Once => self.own_prefix(worker),
+            Sharing::Exclusive | Sharing::WriteOnce => self.own_prefix(worker),
         }
     }
 
@@ -209,7 +215,7 @@ impl Workload {
         if self.is_text {
             return payload;
         }
-        let mut data = BytesMut::with_capacity(FRAME_HEAD + payload.len());
+        let mut data = BytesMut::with_capacity(FRAME_HEADER_BYTES + payload.len());
         data.put_u64_le(number);
         data.put_u32_le(u32::try_from(payload.len()).expect("the size is below 8 MiB"));
         data.put_slice(&payload);
@@ -223,7 +229,7 @@ impl Workload {
 
     /// Number of writes in a list.
     pub(crate) fn list_len(&self) -> u64 {
-        let fit = LIST_BYTES_MAX / (FRAME_HEAD + self.shape.sizes.max);
+        let fit = LIST_BYTES_MAX / (FRAME_HEADER_BYTES + self.shape.sizes.max);
         fit.clamp(1, LIST_FRAMES_MAX) as u64
     }
 
@@ -251,26 +257,26 @@ impl Workload {
 
     /// A write's payload: deterministic pseudo-random bytes.
     pub(crate) fn payload(&self, worker: usize, number: u64) -> Bytes {
-        let word = mixed(self.shape.seed, worker, number);
+        let word = hash_op(self.shape.seed, worker, number);
         let size = self.shape.sizes.choose(avalanche(!word));
         let mut payload = random_bytes(word, size);
         if self.is_text {
             let mut text = format!("{:08x}-{worker}-{number}-", self.run).into_bytes();
-            let symbol = |byte: &u8| SYMBOLS[usize::from(*byte) % SYMBOLS.len()];
+            let symbol = |byte: &u8| ALPHABET[usize::from(*byte) % ALPHABET.len()];
             text.extend(payload.iter().skip(text.len()).map(symbol));
             return text.into();
         }
-        if let Some(mut identity) = payload.get_mut(..IDENTITY) {
-            identity.put_u32_le(u32::try_from(worker).expect("worker IDs fit in 16 bits"));
-            identity.put_u64_le(number);
-            identity.put_u32_le(check_of(word));
+        if let Some(mut header) = payload.get_mut(..PAYLOAD_HEADER_BYTES) {
+            header.put_u32_le(u32::try_from(worker).expect("worker IDs fit in 16 bits"));
+            header.put_u64_le(number);
+            header.put_u32_le(checksum(word));
         }
         payload.freeze()
     }
 
     /// The worker and the number of the write that created this value, if a run with the same seed
     /// wrote it.
-    pub(crate) fn author(&self, value: &[u8]) -> Option<(usize, u64)> {
+    pub(crate) fn parse_writer(&self, value: &[u8]) -> Option<(usize, u64)> {
         if self.is_text {
             let mut parts = str::from_utf8(value).ok()?.split('-').skip(1);
             return Some((parts.next()?.parse().ok()?, parts.next()?.parse().ok()?));
@@ -280,15 +286,15 @@ impl Workload {
         let (check, _) = rest.split_first_chunk()?;
         let worker = usize::try_from(u32::from_le_bytes(*worker)).ok()?;
         let number = u64::from_le_bytes(*number);
-        let word = mixed(self.shape.seed, worker, number);
-        (u32::from_le_bytes(*check) == check_of(word)).then_some((worker, number))
+        let word = hash_op(self.shape.seed, worker, number);
+        (u32::from_le_bytes(*check) == checksum(word)).then_some((worker, number))
     }
 }
 
 fn random_bytes(seed: u64, size: usize) -> BytesMut {
     let mut state = seed;
     let mut next = || {
-        state = state.wrapping_add(GOLDEN);
+        state = state.wrapping_add(GOLDEN_GAMMA);
         avalanche(state).to_le_bytes()
     };
     let mut bytes = BytesMut::zeroed(size);
@@ -299,7 +305,7 @@ fn random_bytes(seed: u64, size: usize) -> BytesMut {
 }
 
 #[expect(clippy::cast_possible_truncation, reason = "half of a random word is still random")]
-fn check_of(word: u64) -> u32 {
+fn checksum(word: u64) -> u32 {
     avalanche(word) as u32
 }
 
@@ -323,17 +329,17 @@ fn take_frame(rest: &mut Bytes) -> Option<(u64, Bytes)> {
     let (number, after) = rest.split_first_chunk()?;
     let (len, _) = after.split_first_chunk()?;
     let number = u64::from_le_bytes(*number);
-    let end = usize::try_from(u32::from_le_bytes(*len)).ok()?.checked_add(FRAME_HEAD)?;
+    let end = usize::try_from(u32::from_le_bytes(*len)).ok()?.checked_add(FRAME_HEADER_BYTES)?;
     if rest.len() < end {
         return None;
     }
     let frame = rest.split_to(end);
-    Some((number, frame.slice(FRAME_HEAD..)))
+    Some((number, frame.slice(FRAME_HEADER_BYTES..)))
 }
 
 /// The increment of Steele, Lea and Flood's `SplitMix64` generator. `avalanche` is its output
 /// function.
-const GOLDEN: u64 = 0x9e37_79b9_7f4a_7c15;
+const GOLDEN_GAMMA: u64 = 0x9e37_79b9_7f4a_7c15;
 
 fn avalanche(mut word: u64) -> u64 {
     word = (word ^ (word >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -341,10 +347,10 @@ fn avalanche(mut word: u64) -> u64 {
     word ^ (word >> 31)
 }
 
-fn mixed(seed: u64, worker: usize, number: u64) -> u64 {
+fn hash_op(seed: u64, worker: usize, number: u64) -> u64 {
     [worker as u64, number]
         .into_iter()
-        .fold(avalanche(seed), |state, word| avalanche(state.wrapping_add(GOLDEN) ^ word))
+        .fold(avalanche(seed), |state, word| avalanche(state.wrapping_add(GOLDEN_GAMMA) ^ word))
 }
 
 #[cfg(test)]
@@ -356,7 +362,7 @@ mod tests {
         let mix = Mix::only(Kind::Append);
         let shape =
             Shape { mix, sizes, keys: 10, choice: KeyChoice::Uniform, key_size: 16, seed: 7 };
-        Workload::new(shape, 5, Sharing::Nobody, 0xab)
+        Workload::new(shape, 5, Sharing::Exclusive, 0xab)
     }
 
     #[test]
@@ -379,9 +385,9 @@ mod tests {
     #[test]
     fn value_names_its_writer() {
         let workload = workload(16);
-        assert_eq!(workload.author(&workload.payload(4, 99)), Some((4, 99)));
-        assert_eq!(workload.author(b"something else of some length"), None);
-        assert_eq!(workload.author(b"short"), None);
+        assert_eq!(workload.parse_writer(&workload.payload(4, 99)), Some((4, 99)));
+        assert_eq!(workload.parse_writer(b"something else of some length"), None);
+        assert_eq!(workload.parse_writer(b"short"), None);
     }
 
     #[test]
@@ -390,7 +396,7 @@ mod tests {
             let workload = Workload { is_text: true, ..workload(size) };
             let value = workload.payload(4, 99);
             assert!(value.starts_with(b"000000ab-4-99-") && value.len() == length, "{value:?}");
-            assert_eq!(workload.author(&value), Some((4, 99)));
+            assert_eq!(workload.parse_writer(&value), Some((4, 99)));
             assert_eq!(workload.key(3, 1), "bench-000000ab-0003-1");
         }
     }
@@ -413,7 +419,7 @@ mod tests {
         assert_eq!(owned.number_of_key(3, &owned.key(3, 1)), Some(1));
         assert_eq!(owned.number_of_key(2, &owned.key(3, 1)), None);
         assert!(
-            (0..100).all(|turn| owned.choose(3, turn, Kind::Put) < 2),
+            (0..100).all(|op_number| owned.choose(3, op_number, Kind::Put) < 2),
             "ten keys for five workers"
         );
         let shared = Workload::new(owned.shape, 5, Sharing::Runs, 0xab);

@@ -137,7 +137,7 @@ fn failover(change: &Gap, events: &[FaultEvent]) -> Failover {
     // The last successful operation may have ended shortly before or after the recorded time of the
     // fault.
     let lost_at = fault.map_or(change.at, |fault| fault.at);
-    let failed_at = change.first_fault.map(|at| at.max(lost_at));
+    let failed_at = change.first_failure.map(|at| at.max(lost_at));
     let detected_at = failed_at.unwrap_or(lost_at);
     // The election ends with the first response in the new term, clamped between detection and the
     // end of the gap.
@@ -153,7 +153,7 @@ fn failover(change: &Gap, events: &[FaultEvent]) -> Failover {
         elect_us: micros(elected_at.saturating_sub(detected_at)),
         redirect_us: micros(end.saturating_sub(elected_at)),
         outage: change.length,
-        retries: change.faults,
+        retries: change.failed_attempts,
     }
 }
 
@@ -173,9 +173,9 @@ mod tests {
             length: ms(300),
             before: Some(LeaderTerm { leader: 1, term: 1 }),
             after: Some(LeaderTerm { leader: 2, term: 4 }),
-            first_fault: Some(ms(1020)),
+            first_failure: Some(ms(1020)),
             first_new_term: Some(ms(1270)),
-            faults: 12,
+            failed_attempts: 12,
         }
     }
 
@@ -199,7 +199,7 @@ mod tests {
         assert_eq!((found.at, found.fault), (ms(990), Some("partition".to_owned())));
         let found = failover(&change(), &[event(1005, 3)]);
         assert_eq!(found.fault, Some("kill".to_owned()), "the client may not have seen n3 lead");
-        let quiet = Gap { first_fault: None, first_new_term: None, ..change() };
+        let quiet = Gap { first_failure: None, first_new_term: None, ..change() };
         let found = failover(&quiet, &[]);
         assert_eq!((found.detect_us, found.elect_us, found.redirect_us), (None, 300_000, 0));
     }

@@ -83,13 +83,13 @@ impl PackedLatencies {
 /// The completed intervals, and the current interval.
 #[derive(Debug)]
 pub(crate) struct Intervals {
-    pub(crate) every: Duration,
+    pub(crate) interval: Duration,
     pub(crate) kinds: Vec<Kind>,
     pub(crate) done: Vec<Interval>,
     /// The latencies of the completed intervals, except those in `unpacked`.
     pub(crate) packed: Vec<PackedLatencies>,
     /// The remaining memory budget for per-interval histograms.
-    detailed_bytes_left: usize,
+    detailed_budget_bytes: usize,
     /// For each operation type, the latencies of the intervals completed since `packed_until`.
     unpacked: Vec<Histogram<u64>>,
     packed_until: Duration,
@@ -99,15 +99,15 @@ pub(crate) struct Intervals {
 }
 
 impl Intervals {
-    pub(crate) fn new(every: Duration, kinds: Vec<Kind>) -> Self {
+    pub(crate) fn new(interval: Duration, kinds: Vec<Kind>) -> Self {
         let rows = kinds.iter().map(|_| (IntervalRow::default(), histogram())).collect();
         let unpacked = vec![histogram(); kinds.len()];
         Self {
-            every,
+            interval,
             kinds,
             done: Vec::new(),
             packed: Vec::new(),
-            detailed_bytes_left: DETAILED_BYTES_MAX,
+            detailed_budget_bytes: DETAILED_BYTES_MAX,
             unpacked,
             packed_until: Duration::ZERO,
             at: Duration::ZERO,
@@ -117,10 +117,10 @@ impl Intervals {
 
     /// Completes all intervals that end before `now`, including those without operations.
     pub(crate) fn roll(&mut self, now: Duration, in_flight: u64, leader_term: Option<LeaderTerm>) {
-        while self.at + self.every <= now {
-            self.close(self.every, in_flight, leader_term);
-            let count = if self.detailed_bytes_left > 0 { 1 } else { MERGED_INTERVALS };
-            if self.packed_until + count * self.every <= self.at {
+        while self.at + self.interval <= now {
+            self.close(self.interval, in_flight, leader_term);
+            let count = if self.detailed_budget_bytes > 0 { 1 } else { MERGED_INTERVALS };
+            if self.packed_until + count * self.interval <= self.at {
                 self.pack();
             }
         }
@@ -190,7 +190,7 @@ impl Intervals {
                 latencies.reset();
             }
             let size = bytes.len().max(HISTOGRAM_BYTES_MIN);
-            self.detailed_bytes_left = self.detailed_bytes_left.saturating_sub(size);
+            self.detailed_budget_bytes = self.detailed_budget_bytes.saturating_sub(size);
             histograms.push(bytes);
         }
         self.packed.push(PackedLatencies { at, length: self.at.saturating_sub(at), histograms });
@@ -200,11 +200,11 @@ impl Intervals {
     pub(crate) fn sum(
         &self,
         kind: Kind,
-        chosen: impl Fn(&PackedLatencies) -> bool,
+        filter: impl Fn(&PackedLatencies) -> bool,
     ) -> Histogram<u64> {
         let mut sum = histogram();
         let Some(index) = self.kinds.iter().position(|other| *other == kind) else { return sum };
-        for packed in self.packed.iter().filter(|packed| chosen(packed)) {
+        for packed in self.packed.iter().filter(|packed| filter(packed)) {
             if !packed.histograms[index].is_empty() {
                 sum.add(packed.unpack(index)).expect("both have the same bounds");
             }
@@ -220,7 +220,7 @@ mod tests {
     #[test]
     fn long_run_merges_its_later_histograms_and_loses_no_latency() {
         let mut intervals = Intervals::new(Duration::from_secs(1), vec![Kind::Put]);
-        intervals.detailed_bytes_left = 3 * HISTOGRAM_BYTES_MIN;
+        intervals.detailed_budget_bytes = 3 * HISTOGRAM_BYTES_MIN;
         let mut whole = histogram();
         for second in 0..130 {
             intervals.roll(Duration::from_secs(second), 0, None);

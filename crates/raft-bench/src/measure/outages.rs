@@ -20,7 +20,7 @@ use tokio::time::Instant;
 const GAPS_MAX: usize = 50_000;
 
 /// Nanoseconds in an hour.
-const HOUR: u64 = 3_600_000_000_000;
+const NANOS_PER_HOUR: u64 = 3_600_000_000_000;
 
 /// A period in which operations were pending and none succeeded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,11 +33,11 @@ pub(crate) struct Gap {
     /// The leader that served the operation at the end of the gap. `None` if the run ended first.
     pub(crate) after: Option<LeaderTerm>,
     /// Time of the first failed attempt in the gap, since the start of the run.
-    pub(crate) first_fault: Option<Duration>,
+    pub(crate) first_failure: Option<Duration>,
     /// Time of the first response with a later term, since the start of the run.
     pub(crate) first_new_term: Option<Duration>,
     /// Number of failed attempts in the gap.
-    pub(crate) faults: u64,
+    pub(crate) failed_attempts: u64,
 }
 
 impl From<Gap> for GapSummary {
@@ -81,7 +81,7 @@ enum SinceOk {
     /// The cluster rejected every operation.
     OnlyRejections,
     /// At least one operation failed or has an unknown outcome.
-    Trouble,
+    Errors,
 }
 
 /// Tracks outages for one class of operations: writes or reads.
@@ -92,16 +92,16 @@ pub(crate) struct OutageTracker {
     pub(crate) gap_min: Duration,
     pub(crate) ok: u64,
     /// Number of operations in flight.
-    waiting: u64,
+    in_flight: u64,
     /// Start of the current wait. Since then, operations have been sent and none has succeeded.
     /// `None` while idle.
     since: Option<Instant>,
     since_ok: SinceOk,
-    first_fault: Option<Instant>,
+    first_failure: Option<Instant>,
     first_new_term: Option<Instant>,
-    faults: u64,
+    failed_attempts: u64,
     /// Times between two successful operations while operations were pending, in nanoseconds.
-    between: Histogram<u64>,
+    success_intervals: Histogram<u64>,
     /// Whether any operation was ever sent.
     has_sent: bool,
     /// Start of the current idle period. `None` during a wait.
@@ -109,14 +109,14 @@ pub(crate) struct OutageTracker {
     /// Lengths of all idle periods, in nanoseconds.
     idle: Histogram<u64>,
     /// Start and length of each idle period of at least `gap_min`.
-    pub(crate) idles: Vec<(Duration, Duration)>,
+    pub(crate) idle_periods: Vec<(Duration, Duration)>,
     pub(crate) leader_term: Option<LeaderTerm>,
     pub(crate) longest: Duration,
     pub(crate) gaps: Vec<Gap>,
     /// Number of gaps that were not recorded because there were too many.
     pub(crate) gaps_left_out: u64,
     /// The lowest latency of a successful operation.
-    fastest: Option<Duration>,
+    latency_min: Option<Duration>,
     /// All waits, however short, after which another node was leader or the leader had a new term.
     pub(crate) changes: Vec<Gap>,
     /// Whether the last of `gaps` lasted until the end of the run.
@@ -134,20 +134,22 @@ impl OutageTracker {
             started,
             gap_min,
             ok: 0,
-            waiting: 0,
+            in_flight: 0,
             since: None,
             since_ok: SinceOk::default(),
-            first_fault: None,
+            first_failure: None,
             first_new_term: None,
-            faults: 0,
-            between: Histogram::new_with_max(HOUR, 2).expect("bounds and precision are valid"),
+            failed_attempts: 0,
+            success_intervals: Histogram::new_with_max(NANOS_PER_HOUR, 2)
+                .expect("bounds and precision are valid"),
             has_sent: false,
             idle_since: Some(started),
-            idle: Histogram::new_with_max(HOUR, 2).expect("bounds and precision are valid"),
-            idles: Vec::new(),
+            idle: Histogram::new_with_max(NANOS_PER_HOUR, 2)
+                .expect("bounds and precision are valid"),
+            idle_periods: Vec::new(),
             leader_term,
             longest: Duration::ZERO,
-            fastest: None,
+            latency_min: None,
             gaps: Vec::new(),
             gaps_left_out: 0,
             changes: Vec::new(),
@@ -156,8 +158,8 @@ impl OutageTracker {
     }
 
     /// Records that an operation was sent.
-    pub(crate) fn begin(&mut self, now: Instant) {
-        self.waiting += 1;
+    pub(crate) fn record_start(&mut self, now: Instant) {
+        self.in_flight += 1;
         self.has_sent = true;
         self.since.get_or_insert(now);
         self.end_idle(now);
@@ -168,8 +170,8 @@ impl OutageTracker {
         let Some(since) = self.idle_since.take() else { return };
         let length = now.saturating_duration_since(since);
         self.idle.saturating_record(u64::try_from(length.as_nanos()).unwrap_or(u64::MAX));
-        if self.gap_min <= length && self.idles.len() < GAPS_MAX {
-            self.idles.push((since.saturating_duration_since(self.started), length));
+        if self.gap_min <= length && self.idle_periods.len() < GAPS_MAX {
+            self.idle_periods.push((since.saturating_duration_since(self.started), length));
         }
     }
 
@@ -182,9 +184,9 @@ impl OutageTracker {
 
     /// Records a failed attempt. `term` is the responding node's term, or 0 if there was no
     /// response.
-    pub(crate) fn fault(&mut self, now: Instant, term: u64) {
-        self.faults += 1;
-        self.first_fault.get_or_insert(now);
+    pub(crate) fn record_failed_attempt(&mut self, now: Instant, term: u64) {
+        self.failed_attempts += 1;
+        self.first_failure.get_or_insert(now);
         if self.leader_term.is_some_and(|leader_term| leader_term.term < term) {
             self.first_new_term.get_or_insert(now);
         }
@@ -192,9 +194,9 @@ impl OutageTracker {
 
     /// Records a successful operation. `leader_term` is the leader reported in the response, if
     /// any.
-    pub(crate) fn done(&mut self, now: Instant, leader_term: Option<LeaderTerm>) {
-        if let Some(named) = leader_term.filter(LeaderTerm::has_leader) {
-            self.backfill_leader(named);
+    pub(crate) fn record_success(&mut self, now: Instant, leader_term: Option<LeaderTerm>) {
+        if let Some(identified) = leader_term.filter(LeaderTerm::has_leader) {
+            self.backfill_leader(identified);
         }
         let before = self.leader_term;
         if let Some(leader_term) = leader_term
@@ -206,8 +208,8 @@ impl OutageTracker {
         self.end_wait(now, before, self.leader_term, true);
 
         self.ok += 1;
-        self.waiting = self.waiting.saturating_sub(1);
-        if self.waiting > 0 {
+        self.in_flight = self.in_flight.saturating_sub(1);
+        if self.in_flight > 0 {
             self.since = Some(now);
             self.idle_since = None;
         } else {
@@ -215,42 +217,43 @@ impl OutageTracker {
             self.idle_since = Some(now);
         }
         self.since_ok = SinceOk::Nothing;
-        self.first_fault = None;
+        self.first_failure = None;
         self.first_new_term = None;
-        self.faults = 0;
+        self.failed_attempts = 0;
     }
 
     /// Records the latency of a successful operation.
-    pub(crate) fn took(&mut self, latency: Duration) {
-        self.fastest = Some(self.fastest.map_or(latency, |fastest| fastest.min(latency)));
+    pub(crate) fn record_latency(&mut self, latency: Duration) {
+        self.latency_min =
+            Some(self.latency_min.map_or(latency, |latency_min| latency_min.min(latency)));
     }
 
     /// Backfills the leader in its term's records, if the term's first response did not identify
     /// it.
-    fn backfill_leader(&mut self, named: LeaderTerm) {
-        let unnamed = Some(LeaderTerm { leader: 0, ..named });
-        if self.leader_term == unnamed {
+    fn backfill_leader(&mut self, identified: LeaderTerm) {
+        let unidentified = Some(LeaderTerm { leader: 0, ..identified });
+        if self.leader_term == unidentified {
             let gaps = self.gaps.iter_mut().chain(&mut self.changes);
             let records = gaps.flat_map(|gap| [&mut gap.before, &mut gap.after]);
-            for record in records.filter(|record| **record == unnamed) {
-                *record = Some(named);
+            for record in records.filter(|record| **record == unidentified) {
+                *record = Some(identified);
             }
-            self.leader_term = Some(named);
+            self.leader_term = Some(identified);
         }
     }
 
     /// Records that the cluster rejected an operation.
-    pub(crate) fn rejected(&mut self) {
+    pub(crate) fn record_rejection(&mut self) {
         if self.since_ok == SinceOk::Nothing {
             self.since_ok = SinceOk::OnlyRejections;
         }
-        self.waiting = self.waiting.saturating_sub(1);
+        self.in_flight = self.in_flight.saturating_sub(1);
     }
 
     /// Records an operation that failed or has an unknown outcome.
-    pub(crate) fn missed(&mut self) {
-        self.since_ok = SinceOk::Trouble;
-        self.waiting = self.waiting.saturating_sub(1);
+    pub(crate) fn record_error(&mut self) {
+        self.since_ok = SinceOk::Errors;
+        self.in_flight = self.in_flight.saturating_sub(1);
     }
 
     /// Ends the run. A wait that lasts until the end of the run is a gap, too.
@@ -259,21 +262,22 @@ impl OutageTracker {
         self.end_wait(now, self.leader_term, None, false);
     }
 
-    /// Records the current wait. `done` is true if a success ends the wait, and false if the end of
-    /// the run does.
+    /// Records the current wait. `is_success` is true if a success ends the wait, and false if the
+    /// end of the run does.
     fn end_wait(
         &mut self,
         now: Instant,
         before: Option<LeaderTerm>,
         after: Option<LeaderTerm>,
-        done: bool,
+        is_success: bool,
     ) {
         let Some(since) = self.since else { return };
         let length = now.saturating_duration_since(since);
         self.longest = self.longest.max(length);
-        let between_two = self.ok > 0 && done;
-        if between_two {
-            self.between.saturating_record(u64::try_from(length.as_nanos()).unwrap_or(u64::MAX));
+        let is_between_successes = self.ok > 0 && is_success;
+        if is_between_successes {
+            self.success_intervals
+                .saturating_record(u64::try_from(length.as_nanos()).unwrap_or(u64::MAX));
         } else if self.since_ok == SinceOk::OnlyRejections {
             return; // The cluster was available throughout.
         }
@@ -283,12 +287,12 @@ impl OutageTracker {
             at: offset(since),
             length,
             before,
-            after: if done { after } else { None },
-            first_fault: self.first_fault.map(offset),
+            after: if is_success { after } else { None },
+            first_failure: self.first_failure.map(offset),
             first_new_term: self.first_new_term.map(offset),
-            faults: self.faults,
+            failed_attempts: self.failed_attempts,
         };
-        if done && before != after && self.changes.len() < GAPS_MAX {
+        if is_success && before != after && self.changes.len() < GAPS_MAX {
             self.changes.push(gap);
         }
         if length < self.gap_min {
@@ -296,7 +300,7 @@ impl OutageTracker {
         }
         if self.gaps.len() < GAPS_MAX {
             self.gaps.push(gap);
-            self.ends_in_gap = !done;
+            self.ends_in_gap = !is_success;
         } else {
             self.gaps_left_out += 1;
         }
@@ -313,12 +317,12 @@ impl OutageTracker {
     /// The outage threshold. It exceeds both this workload's normal gap between operations and the
     /// round-trip time, which matters over a WAN.
     pub(crate) fn outage_min(&self) -> Duration {
-        let round_trip = self.fastest.unwrap_or_default();
-        self.unusual_from(self.between.value_at_quantile(0.5)).max(2 * round_trip)
+        let round_trip = self.latency_min.unwrap_or_default();
+        self.pause_threshold(self.success_intervals.value_at_quantile(0.5)).max(2 * round_trip)
     }
 
     /// The threshold for an unusual pause, given a median pause of `median_ns`.
-    fn unusual_from(&self, median_ns: u64) -> Duration {
+    fn pause_threshold(&self, median_ns: u64) -> Duration {
         Duration::from_micros(outage_min_us(median_ns / 1000, micros(self.gap_min)))
     }
 
@@ -338,8 +342,8 @@ impl OutageTracker {
         self.gaps.iter().filter(move |gap| min <= gap.length)
     }
 
-    /// The availability. `watched` is the run's duration, excluding stalls of this process.
-    pub(crate) fn service(&self, watched: Duration) -> Service {
+    /// The availability. `duration` is the run's duration, excluding stalls of this process.
+    pub(crate) fn service(&self, duration: Duration) -> Service {
         let lengths: Vec<Duration> = self.outages().map(|gap| gap.length).collect();
         let total: Duration = lengths.iter().sum();
         let mut total_idle = Duration::ZERO;
@@ -348,11 +352,11 @@ impl OutageTracker {
             total_idle += length;
             longest_idle = longest_idle.max(length);
         }
-        let observed_time = watched.saturating_sub(total_idle);
+        let observed_time = duration.saturating_sub(total_idle);
         let down = total.as_secs_f64() / observed_time.as_secs_f64();
-        let known = self.has_sent && !observed_time.is_zero();
+        let is_known = self.has_sent && !observed_time.is_zero();
         Service {
-            available: known.then(|| (1.0 - down).clamp(0.0, 1.0)),
+            available: is_known.then(|| (1.0 - down).clamp(0.0, 1.0)),
             outages: lengths.len() as u64,
             outage_min: self.outage_min(),
             longest: lengths.into_iter().max().unwrap_or_default(),
@@ -365,9 +369,9 @@ impl OutageTracker {
 
     /// Idle periods that are unusually long for this workload. Availability during them is unknown.
     fn long_idle_times(&self) -> impl Iterator<Item = Duration> {
-        let is_known = self.idle.len() >= IDLES_MIN;
-        let min = self.unusual_from(if is_known { self.idle.value_at_quantile(0.5) } else { 0 });
-        self.idles.iter().map(|(_, length)| *length).filter(move |length| min <= *length)
+        let is_known = self.idle.len() >= IDLE_SAMPLES_MIN;
+        let min = self.pause_threshold(if is_known { self.idle.value_at_quantile(0.5) } else { 0 });
+        self.idle_periods.iter().map(|(_, length)| *length).filter(move |length| min <= *length)
     }
 
     /// Length of the current wait.
@@ -377,7 +381,7 @@ impl OutageTracker {
 }
 
 /// Minimum number of idle periods needed to estimate their normal length.
-const IDLES_MIN: u64 = 4;
+const IDLE_SAMPLES_MIN: u64 = 4;
 
 #[cfg(test)]
 mod tests {
@@ -403,8 +407,8 @@ mod tests {
         let gaps = |ends: &[bool]| {
             let (start, mut tracker) = tracker();
             for rejected in ends {
-                tracker.begin(start);
-                if *rejected { tracker.rejected() } else { tracker.missed() }
+                tracker.record_start(start);
+                if *rejected { tracker.record_rejection() } else { tracker.record_error() }
             }
             tracker.finish(start + ms(400));
             (tracker.gaps.len(), tracker.longest)
@@ -414,46 +418,46 @@ mod tests {
         assert_eq!(gaps(&[false, true]), (1, ms(400)));
 
         let (start, mut tracker) = tracker();
-        tracker.begin(start);
-        tracker.begin(start);
-        tracker.done(start + ms(10), Some(FIRST));
-        tracker.rejected();
-        tracker.begin(start + ms(20));
-        tracker.done(start + ms(210), Some(FIRST));
+        tracker.record_start(start);
+        tracker.record_start(start);
+        tracker.record_success(start + ms(10), Some(FIRST));
+        tracker.record_rejection();
+        tracker.record_start(start + ms(20));
+        tracker.record_success(start + ms(210), Some(FIRST));
         assert_eq!(tracker.longest, ms(200), "it counts between two successes");
     }
 
     #[test]
     fn gap_has_its_times_and_leaders() {
         let (start, mut tracker) = tracker();
-        tracker.begin(start);
-        tracker.begin(start);
-        tracker.done(start + ms(10), Some(FIRST));
-        tracker.fault(start + ms(30), 0);
-        tracker.fault(start + ms(200), 4);
-        tracker.done(start + ms(330), Some(SECOND));
-        tracker.begin(start + ms(330));
-        tracker.done(start + ms(340), Some(SECOND));
-        tracker.begin(start + ms(340));
-        tracker.missed();
+        tracker.record_start(start);
+        tracker.record_start(start);
+        tracker.record_success(start + ms(10), Some(FIRST));
+        tracker.record_failed_attempt(start + ms(30), 0);
+        tracker.record_failed_attempt(start + ms(200), 4);
+        tracker.record_success(start + ms(330), Some(SECOND));
+        tracker.record_start(start + ms(330));
+        tracker.record_success(start + ms(340), Some(SECOND));
+        tracker.record_start(start + ms(340));
+        tracker.record_error();
         tracker.finish(start + ms(500));
         let gap = Gap {
             at: ms(10),
             length: ms(320),
             before: Some(FIRST),
             after: Some(SECOND),
-            first_fault: Some(ms(30)),
+            first_failure: Some(ms(30)),
             first_new_term: Some(ms(200)),
-            faults: 2,
+            failed_attempts: 2,
         };
         let last = Gap {
             at: ms(340),
             length: ms(160),
             before: Some(SECOND),
             after: None,
-            first_fault: None,
+            first_failure: None,
             first_new_term: None,
-            faults: 0,
+            failed_attempts: 0,
         };
         assert_eq!(tracker.gaps, [gap, last]);
         assert_eq!(tracker.changes, [gap]);
@@ -466,8 +470,8 @@ mod tests {
         let (start, mut tracker) = tracker();
         for second in 0..3 {
             let at = start + ms(1000 * second);
-            tracker.begin(at);
-            tracker.done(at + ms(2), Some(FIRST));
+            tracker.record_start(at);
+            tracker.record_success(at + ms(2), Some(FIRST));
         }
         tracker.finish(start + ms(5000));
         assert_eq!((tracker.gaps.len(), tracker.longest), (0, ms(2)));
@@ -481,8 +485,8 @@ mod tests {
             let (start, mut tracker) = tracker();
             let mut now = start;
             for idle in lengths {
-                tracker.begin(now);
-                tracker.done(now + ms(2), Some(FIRST));
+                tracker.record_start(now);
+                tracker.record_success(now + ms(2), Some(FIRST));
                 now += ms(2 + idle);
             }
             tracker.exclude_stall(ms(50));
@@ -501,12 +505,12 @@ mod tests {
     #[test]
     fn outage_is_longer_than_the_usual_pauses() {
         let (start, mut tracker) = tracker();
-        tracker.begin(start);
+        tracker.record_start(start);
         let mut now = start;
         for length in [50, 50, 50, 300, 50, 1500, 50] {
-            tracker.begin(start);
+            tracker.record_start(start);
             now += ms(length);
-            tracker.done(now, Some(FIRST));
+            tracker.record_success(now, Some(FIRST));
         }
         assert_eq!(tracker.gaps.len(), 2);
         let lengths: Vec<Duration> = tracker.outages().map(|gap| gap.length).collect();
@@ -518,10 +522,10 @@ mod tests {
     fn wan_latency_is_not_an_outage() {
         let (mut now, mut tracker) = tracker();
         for latency in [200, 200, 500, 200].map(ms) {
-            (0..10).for_each(|_| tracker.begin(now));
+            (0..10).for_each(|_| tracker.record_start(now));
             now += latency;
-            (0..10).for_each(|_| tracker.done(now, Some(FIRST)));
-            tracker.took(latency);
+            (0..10).for_each(|_| tracker.record_success(now, Some(FIRST)));
+            tracker.record_latency(latency);
         }
         let lengths: Vec<Duration> = tracker.outages().map(|gap| gap.length).collect();
         assert_eq!(lengths, [ms(500)]);
@@ -530,10 +534,10 @@ mod tests {
     #[test]
     fn failover_ends_with_the_new_term_even_if_its_leader_is_named_later() {
         let (start, mut tracker) = tracker();
-        tracker.begin(start);
-        tracker.begin(start);
-        tracker.done(start + ms(900), Some(LeaderTerm { leader: 0, ..SECOND }));
-        tracker.done(start + ms(930), Some(SECOND));
+        tracker.record_start(start);
+        tracker.record_start(start);
+        tracker.record_success(start + ms(900), Some(LeaderTerm { leader: 0, ..SECOND }));
+        tracker.record_success(start + ms(930), Some(SECOND));
         let changes: Vec<_> = tracker.changes.iter().map(|gap| (gap.length, gap.after)).collect();
         assert_eq!(changes, [(ms(900), Some(SECOND))]);
         assert_eq!((&tracker.gaps, tracker.leader_changes()), (&tracker.changes, 1));
@@ -544,8 +548,8 @@ mod tests {
     fn stale_term_response_is_not_a_leader_change() {
         let (start, mut tracker) = tracker();
         for (leader, term) in [(2, 2), (1, 1), (2, 2)] {
-            tracker.begin(start);
-            tracker.done(start, Some(LeaderTerm { leader, term }));
+            tracker.record_start(start);
+            tracker.record_success(start, Some(LeaderTerm { leader, term }));
         }
         assert_eq!(tracker.leader_changes(), 1);
     }

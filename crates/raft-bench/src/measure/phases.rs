@@ -45,7 +45,7 @@ pub(crate) enum Phase {
 }
 
 impl Phase {
-    fn of(health: Option<Health>) -> Self {
+    fn from_health(health: Option<Health>) -> Self {
         match health {
             Some(Health::Healthy) => Self::Healthy,
             Some(Health::NodeDown) => Self::NodeDown,
@@ -113,21 +113,21 @@ pub(crate) struct PhaseReport {
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-struct Tally {
+struct PhaseStats {
     duration: Duration,
     ok: u64,
     /// Those of `ok` that succeeded after their phase.
-    late: u64,
+    delayed: u64,
     errors: u64,
     latency_sum: Duration,
     latency_max: Duration,
 }
 
-impl Tally {
+impl PhaseStats {
     fn add(&mut self, other: Self) {
         self.duration += other.duration;
         self.ok += other.ok;
-        self.late += other.late;
+        self.delayed += other.delayed;
         self.errors += other.errors;
         self.latency_sum += other.latency_sum;
         self.latency_max = self.latency_max.max(other.latency_max);
@@ -135,13 +135,14 @@ impl Tally {
 
     fn summary(&self, phase: Phase) -> PhaseSummary {
         let seconds = self.duration.as_secs_f64();
-        let ops_per_s = if seconds > 0.0 { as_float(self.ok - self.late) / seconds } else { 0.0 };
+        let ops_per_s =
+            if seconds > 0.0 { as_float(self.ok - self.delayed) / seconds } else { 0.0 };
         PhaseSummary {
             phase,
             duration: self.duration,
             ok: self.ok,
             errors: self.errors,
-            delayed: self.late,
+            delayed: self.delayed,
             ops_per_s: (ops_per_s * 10.0).round() / 10.0,
             mean_us: micros(self.latency_sum).checked_div(self.ok),
             max_us: (self.ok > 0).then(|| micros(self.latency_max)),
@@ -163,11 +164,11 @@ enum Wait {
 /// Assigns time and requests to phases. Times are relative to the start of the run.
 #[derive(Debug, Default)]
 pub(crate) struct PhaseTracker {
-    tallies: BTreeMap<(Phase, Wait), Tally>,
+    totals: BTreeMap<(Phase, Wait), PhaseStats>,
     /// The phase while requests succeed.
     current: Phase,
     /// Results not yet assigned to a phase.
-    pending: Tally,
+    pending: PhaseStats,
     /// The time until which the run has been tallied.
     assigned: Duration,
     /// The ends of earlier waits. Each wait is less severe than the one before it, so the first
@@ -180,15 +181,15 @@ pub(crate) struct PhaseTracker {
 impl PhaseTracker {
     /// Records the health from this time on. `None` if the supervisor has gone.
     pub(crate) fn set_health(&mut self, health: Option<Health>, since: Duration) {
-        let phase = Phase::of(health);
+        let phase = Phase::from_health(health);
         if self.current == Phase::Before {
             if health.is_none() {
                 return;
             }
             // The first update arrives a moment after the start, and also describes that moment.
             if since.is_zero() {
-                let tallies = std::mem::take(&mut self.tallies).into_iter();
-                self.tallies = tallies.map(|((_, wait), tally)| ((phase, wait), tally)).collect();
+                let totals = std::mem::take(&mut self.totals).into_iter();
+                self.totals = totals.map(|((_, wait), stats)| ((phase, wait), stats)).collect();
             }
         }
         self.current = phase;
@@ -214,7 +215,7 @@ impl PhaseTracker {
         let wait =
             if is_failover { Wait::Failover } else { Wait::Long { millis: length.as_millis() } };
         // A stall of this process is not part of the wait.
-        self.assign(Wait::Short, now.saturating_sub(length), Tally::default());
+        self.assign(Wait::Short, now.saturating_sub(length), PhaseStats::default());
         let pending = std::mem::take(&mut self.pending);
         self.assign(wait, now, pending);
         self.waits.retain(|(_, earlier)| wait < *earlier);
@@ -222,21 +223,24 @@ impl PhaseTracker {
     }
 
     /// Records that the client has observed a failover or an outage.
-    pub(crate) fn note_interruption(&mut self) {
+    pub(crate) fn record_interruption(&mut self) {
         if self.current == Phase::Before {
             self.current = Phase::After;
         }
     }
 
-    fn assign(&mut self, wait: Wait, until: Duration, results: Tally) {
+    fn assign(&mut self, wait: Wait, until: Duration, results: PhaseStats) {
         let duration = until.saturating_sub(self.assigned);
         self.assigned += duration;
-        self.tallies.entry((self.current, wait)).or_default().add(Tally { duration, ..results });
+        self.totals
+            .entry((self.current, wait))
+            .or_default()
+            .add(PhaseStats { duration, ..results });
     }
 
     /// Records a request that was due at this time. `latency` is `None` if it did not succeed.
     pub(crate) fn record(&mut self, due: Duration, latency: Option<Duration>) {
-        let mut request = Tally::default();
+        let mut request = PhaseStats::default();
         match latency {
             Some(latency) => {
                 request.ok = 1;
@@ -247,7 +251,7 @@ impl PhaseTracker {
         }
         match self.waits.iter().find(|(end, _)| due < *end) {
             Some(&(_, wait)) => {
-                self.assign(wait, self.assigned, Tally { late: request.ok, ..request });
+                self.assign(wait, self.assigned, PhaseStats { delayed: request.ok, ..request });
             }
             None => self.pending.add(request),
         }
@@ -264,16 +268,16 @@ impl PhaseTracker {
     /// The phases of the finished run. A machine can stall even without a fault, so an outage
     /// counts as a fault only if attempts also failed.
     pub(crate) fn report(&self, outage_min: Duration, has_failed_attempts: bool) -> PhaseReport {
-        let mut tallies: BTreeMap<Phase, Tally> = BTreeMap::new();
-        for (&(phase, wait), &tally) in &self.tallies {
-            let (phase, late) = match wait {
-                Wait::Failover => (Phase::Failover, tally.late),
+        let mut totals: BTreeMap<Phase, PhaseStats> = BTreeMap::new();
+        for (&(phase, wait), &stats) in &self.totals {
+            let (phase, delayed) = match wait {
+                Wait::Failover => (Phase::Failover, stats.delayed),
                 Wait::Long { millis } if outage_min.as_millis() <= millis => {
-                    (Phase::Outage, tally.late)
+                    (Phase::Outage, stats.delayed)
                 }
                 Wait::Long { .. } | Wait::Short => (phase, 0),
             };
-            tallies.entry(phase).or_default().add(Tally { late, ..tally });
+            totals.entry(phase).or_default().add(PhaseStats { delayed, ..stats });
         }
 
         let is_fault = |phase: &Phase| match phase {
@@ -281,10 +285,10 @@ impl PhaseTracker {
             Phase::Outage => has_failed_attempts,
             other => other.is_degraded(),
         };
-        if !tallies.keys().any(is_fault) && self.recoveries.is_empty() {
+        if !totals.keys().any(is_fault) && self.recoveries.is_empty() {
             return PhaseReport::default();
         }
-        let phases = tallies.iter().map(|(phase, tally)| tally.summary(*phase));
+        let phases = totals.iter().map(|(phase, stats)| stats.summary(*phase));
         PhaseReport {
             phases: phases
                 .filter(|row| !row.duration.is_zero() || row.ok + row.errors > 0)

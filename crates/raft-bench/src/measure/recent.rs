@@ -47,7 +47,13 @@ impl RecentLoad {
     }
 
     /// Records a successful operation. `gap` is the time without an acknowledged write until now.
-    pub(crate) fn done(&mut self, now: Instant, kind: Kind, latency_ns: u64, gap: Duration) {
+    pub(crate) fn record_success(
+        &mut self,
+        now: Instant,
+        kind: Kind,
+        latency_ns: u64,
+        gap: Duration,
+    ) {
         self.latencies.saturating_record(latency_ns);
         if kind.is_read() {
             self.reads += 1;
@@ -61,12 +67,12 @@ impl RecentLoad {
     }
 
     /// Records that a write gap ended with a new leader or term.
-    pub(crate) fn failover(&mut self, now: Instant, gap: Duration) {
+    pub(crate) fn record_failover(&mut self, now: Instant, gap: Duration) {
         self.failover = self.failover.max(Some((gap, now)));
     }
 
     /// Records an operation that did not succeed.
-    pub(crate) fn missed(&mut self, is_unknown: bool) {
+    pub(crate) fn record_error(&mut self, is_unknown: bool) {
         if is_unknown {
             self.unknown += 1;
         } else {
@@ -116,16 +122,16 @@ mod tests {
         let start = Instant::now();
         let ms = Duration::from_millis;
         let mut recent = RecentLoad::new(start);
-        recent.done(start + ms(10), Kind::Put, 2_000_000, ms(3));
-        recent.done(start + ms(58), Kind::Put, 48_000_000, ms(48));
-        recent.done(start + ms(60), Kind::Put, 2_000_000, ms(1));
-        recent.done(start + ms(90), Kind::Get, 2_000_000, ms(500));
-        recent.missed(true);
-        recent.missed(false);
+        recent.record_success(start + ms(10), Kind::Put, 2_000_000, ms(3));
+        recent.record_success(start + ms(58), Kind::Put, 48_000_000, ms(48));
+        recent.record_success(start + ms(60), Kind::Put, 2_000_000, ms(1));
+        recent.record_success(start + ms(90), Kind::Get, 2_000_000, ms(500));
+        recent.record_error(true);
+        recent.record_error(false);
         let mono_us = |at: Instant| 7_000_000 + micros(at - start);
-        recent.failover(start + ms(10), ms(3));
+        recent.record_failover(start + ms(10), ms(3));
         let mut writes = OutageTracker::new(start, None, ms(100));
-        writes.begin(start + ms(60));
+        writes.record_start(start + ms(60));
         let line = recent.progress(start + ms(100), &writes, mono_us);
         assert_eq!(line.failover, Some(Window { from_us: 7_007_000, to_us: 7_010_000 }));
         assert_eq!(line.pauses_us, Some(vec![(7_010_000, 3000), (7_058_000, 48_000)]));

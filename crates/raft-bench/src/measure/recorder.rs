@@ -14,7 +14,7 @@ use super::intervals::{Intervals, histogram};
 use super::outages::{LeaderTerm, OutageTracker};
 use super::phases::PhaseTracker;
 use super::recent::RecentLoad;
-use super::stall::{StallDetector, machine_slept};
+use super::stall::{StallDetector, total_suspend_time};
 use crate::load::operation::{Kind, Mix, OpError};
 
 /// Maximum number of different error messages that are kept.
@@ -40,7 +40,7 @@ pub(crate) struct Success {
 
 /// The results for one operation type over the whole run.
 #[derive(Clone, Debug)]
-pub(crate) struct KindTally {
+pub(crate) struct OpStats {
     pub(crate) kind: Kind,
     pub(crate) ok: u64,
     pub(crate) failed: u64,
@@ -53,13 +53,13 @@ pub(crate) struct KindTally {
     pub(crate) service: Option<Histogram<u64>>,
     /// How long operations without a response waited, in nanoseconds. Recorded only in a closed
     /// loop. Each represents all the operations that its worker could have sent meanwhile.
-    pub(crate) unanswered: Option<Histogram<u64>>,
+    pub(crate) no_response: Option<Histogram<u64>>,
 }
 
 #[derive(Debug)]
 pub(crate) struct Recorder {
     pub(crate) started: Instant,
-    pub(crate) tallies: Vec<KindTally>,
+    pub(crate) op_stats: Vec<OpStats>,
     pub(crate) intervals: Intervals,
     pub(crate) writes: OutageTracker,
     pub(crate) reads: OutageTracker,
@@ -77,16 +77,16 @@ pub(crate) struct Recorder {
     /// Number of retries of successful operations.
     pub(crate) retries: u64,
     /// The longest time from the first attempt of an operation to its success.
-    pub(crate) slowest: Duration,
+    pub(crate) latency_max: Duration,
     /// The highest log index in a linearizable response.
     pub(crate) highest_index: u64,
     /// Descriptions of responses that prove data loss.
     pub(crate) forgotten: Vec<String>,
     last_end: Instant,
     /// The run lasts at least until this time, even if its last operation ended before.
-    pub(crate) lasts_until: Instant,
+    pub(crate) earliest_end: Instant,
     /// Whether all operations have completed.
-    is_over: bool,
+    is_finished: bool,
     /// Detects stalls of this process.
     pub(crate) stall_detector: StallDetector,
     /// The first error messages.
@@ -114,7 +114,7 @@ impl Recorder {
     pub(crate) fn new(settings: RecorderSettings) -> Self {
         let RecorderSettings { started, leader_term, mix, gap_min, interval, open_loop } = settings;
         let kinds: Vec<Kind> = mix.kinds().collect();
-        let tally = |kind: &Kind| KindTally {
+        let stats = |kind: &Kind| OpStats {
             kind: *kind,
             ok: 0,
             failed: 0,
@@ -122,12 +122,12 @@ impl Recorder {
             denied: 0,
             misses: 0,
             service: open_loop.then(histogram),
-            unanswered: (!open_loop).then(histogram),
+            no_response: (!open_loop).then(histogram),
         };
         let tracker = OutageTracker::new(started, leader_term, gap_min);
         Self {
             started,
-            tallies: kinds.iter().map(tally).collect(),
+            op_stats: kinds.iter().map(stats).collect(),
             intervals: Intervals::new(interval, kinds),
             writes: tracker.clone(),
             reads: tracker,
@@ -138,13 +138,13 @@ impl Recorder {
             dropped: 0,
             lag: open_loop.then(histogram),
             retries: 0,
-            slowest: Duration::ZERO,
+            latency_max: Duration::ZERO,
             highest_index: 0,
             forgotten: Vec::new(),
             last_end: started,
-            lasts_until: started,
-            is_over: false,
-            stall_detector: StallDetector::new(started, machine_slept()),
+            earliest_end: started,
+            is_finished: false,
+            stall_detector: StallDetector::new(started, total_suspend_time()),
             messages: Vec::new(),
             gave_up: false,
             recent: None,
@@ -152,26 +152,27 @@ impl Recorder {
     }
 
     /// Records that this process is running. A preceding stall does not count as waiting time.
-    pub(crate) fn beat(&mut self, now: Instant) {
-        if let Some(stall) = self.stall_detector.beat(now) {
+    pub(crate) fn tick(&mut self, now: Instant) {
+        if let Some(stall) = self.stall_detector.tick(now) {
             self.writes.exclude_stall(stall);
             self.reads.exclude_stall(stall);
         }
     }
 
-    /// Records a periodic clock reading. `slept` is the machine's total suspend time since boot.
-    pub(crate) fn record_clocks(&mut self, now: Instant, slept: Duration) {
-        self.beat(now);
-        self.stall_detector.slept(now, slept);
+    /// Records a periodic clock reading. `suspend_time` is the machine's total suspend time since
+    /// boot.
+    pub(crate) fn record_clocks(&mut self, now: Instant, suspend_time: Duration) {
+        self.tick(now);
+        self.stall_detector.record_suspend_time(now, suspend_time);
     }
 
     /// Records that an operation due at `due_at` was sent. Any delay so far was in this process,
     /// not in the cluster.
-    pub(crate) fn begin(&mut self, kind: Kind, due_at: Instant, now: Instant) {
-        self.beat(now);
+    pub(crate) fn record_start(&mut self, kind: Kind, due_at: Instant, now: Instant) {
+        self.tick(now);
         self.advance_idle_phase(now);
         self.in_flight += 1;
-        self.class(kind).begin(now);
+        self.tracker_mut(kind).record_start(now);
         if let Some(lag) = &mut self.lag {
             lag.saturating_record(nanos(now.saturating_duration_since(due_at)));
         }
@@ -179,7 +180,7 @@ impl Recorder {
 
     /// Records the health reported by the supervisor. `since` is relative to the start of the run.
     pub(crate) fn set_health(&mut self, now: Instant, health: Option<Health>, since: Duration) {
-        self.beat(now);
+        self.tick(now);
         self.advance_idle_phase(now);
         self.phases.set_health(health, since);
     }
@@ -193,19 +194,19 @@ impl Recorder {
 
     /// Records a failed attempt. `term` is the responding node's term, or 0 if there was no
     /// response.
-    pub(crate) fn fault(&mut self, now: Instant, write: bool, term: u64) {
-        self.beat(now);
+    pub(crate) fn record_failed_attempt(&mut self, now: Instant, write: bool, term: u64) {
+        self.tick(now);
         if write {
-            self.writes.fault(now, term);
+            self.writes.record_failed_attempt(now, term);
         } else {
-            self.reads.fault(now, term);
+            self.reads.record_failed_attempt(now, term);
         }
     }
 
     /// Records the log index of a linearizable response. `before` is the highest index known when
     /// the request was sent. A lower index proves that the cluster has started a new log. `index`
     /// is 0 if the response has none.
-    pub(crate) fn index(&mut self, now: Instant, before: u64, index: u64) {
+    pub(crate) fn record_index(&mut self, now: Instant, before: u64, index: u64) {
         if index > 0 && index < before && self.forgotten.len() < MESSAGES_MAX {
             let at = now.saturating_duration_since(self.started).as_secs_f64();
             self.forgotten
@@ -214,30 +215,30 @@ impl Recorder {
         self.highest_index = self.highest_index.max(index);
     }
 
-    pub(crate) fn done(&mut self, now: Instant, kind: Kind, success: &Success) {
+    pub(crate) fn record_success(&mut self, now: Instant, kind: Kind, success: &Success) {
         let Success { due_at, sent, attempts, leader_term, is_miss } = *success;
         let at = self.end_operation(now);
-        let took = |from: Instant| nanos(self.stall_detector.awake(from, now));
-        let since_due = took(due_at);
-        let since_sent = took(sent);
+        let elapsed_since = |from: Instant| nanos(self.stall_detector.active_time(from, now));
+        let since_due = elapsed_since(due_at);
+        let since_sent = elapsed_since(sent);
         self.intervals.record(kind, since_due);
-        self.slowest = self.slowest.max(Duration::from_nanos(since_sent));
+        self.latency_max = self.latency_max.max(Duration::from_nanos(since_sent));
         let retries = u64::from(attempts.saturating_sub(1));
         self.intervals.row(kind).retries += retries;
         self.retries += retries;
 
-        let class = self.class(kind);
-        let gap = class.current_wait(now);
-        let failovers_before = class.changes.len();
-        class.done(now, leader_term);
-        class.took(Duration::from_nanos(since_sent));
-        let is_failover = class.changes.len() > failovers_before;
+        let tracker = self.tracker_mut(kind);
+        let gap = tracker.current_wait(now);
+        let failovers_before = tracker.changes.len();
+        tracker.record_success(now, leader_term);
+        tracker.record_latency(Duration::from_nanos(since_sent));
+        let is_failover = tracker.changes.len() > failovers_before;
 
         let is_primary = kind.is_read() == self.has_only_reads();
         if is_primary && (is_failover || self.primary().gap_min <= gap) {
             self.phases.end_wait(at, gap, is_failover);
             if is_failover || self.primary().is_outage(gap) {
-                self.phases.note_interruption();
+                self.phases.record_interruption();
             }
         }
         self.phases.record(due_at - self.started, Some(Duration::from_nanos(since_due)));
@@ -246,47 +247,53 @@ impl Recorder {
         }
 
         if let Some(recent) = &mut self.recent {
-            recent.done(now, kind, since_due, gap);
+            recent.record_success(now, kind, since_due, gap);
             if is_failover && !kind.is_read() {
-                recent.failover(now, gap);
+                recent.record_failover(now, gap);
             }
         }
 
-        let tally = self.tally(kind);
-        tally.ok += 1;
-        tally.misses += u64::from(is_miss);
-        if let Some(service) = &mut tally.service {
+        let stats = self.stats_mut(kind);
+        stats.ok += 1;
+        stats.misses += u64::from(is_miss);
+        if let Some(service) = &mut stats.service {
             service.saturating_record(since_sent);
         }
         let slot = usize::try_from(at.as_millis() / SLOT.as_millis()).unwrap_or(usize::MAX);
-        count_in(&mut self.slots, slot);
+        increment_slot(&mut self.slots, slot);
         if kind.is_read() {
-            count_in(&mut self.read_slots, slot);
+            increment_slot(&mut self.read_slots, slot);
         }
     }
 
     /// Records the end of an operation that did not succeed. `sent` is the time of its first
     /// attempt.
-    pub(crate) fn missed(&mut self, now: Instant, kind: Kind, sent: Instant, error: &OpError) {
+    pub(crate) fn record_error(
+        &mut self,
+        now: Instant,
+        kind: Kind,
+        sent: Instant,
+        error: &OpError,
+    ) {
         self.end_operation(now);
         self.phases.record(sent - self.started, None);
-        let waited = nanos(self.stall_detector.awake(sent, now));
-        let is_refusal = matches!(error, OpError::Rejected(_) | OpError::Denied(_));
-        if is_refusal {
-            self.class(kind).rejected();
+        let waited = nanos(self.stall_detector.active_time(sent, now));
+        let is_rejection = matches!(error, OpError::Rejected(_) | OpError::Denied(_));
+        if is_rejection {
+            self.tracker_mut(kind).record_rejection();
         } else {
-            self.class(kind).missed();
+            self.tracker_mut(kind).record_error();
         }
 
         let is_unknown = matches!(error, OpError::Unknown(_));
         if let Some(recent) = &mut self.recent {
-            recent.missed(is_unknown);
+            recent.record_error(is_unknown);
         }
-        let tally = self.tally(kind);
-        tally.unknown += u64::from(is_unknown);
-        tally.failed += u64::from(!is_unknown);
-        tally.denied += u64::from(matches!(error, OpError::Denied(_)));
-        if !is_refusal && let Some(times) = &mut tally.unanswered {
+        let stats = self.stats_mut(kind);
+        stats.unknown += u64::from(is_unknown);
+        stats.failed += u64::from(!is_unknown);
+        stats.denied += u64::from(matches!(error, OpError::Denied(_)));
+        if !is_rejection && let Some(times) = &mut stats.no_response {
             times.saturating_record(waited);
         }
         let row = self.intervals.row(kind);
@@ -302,7 +309,7 @@ impl Recorder {
 
     /// Whether some operation type was denied permission and has never succeeded.
     pub(crate) fn is_permission_denied(&self) -> bool {
-        self.tallies.iter().any(|tally| tally.denied > 0 && tally.ok == 0)
+        self.op_stats.iter().any(|stats| stats.denied > 0 && stats.ok == 0)
     }
 
     /// Completes the records at the end of the run.
@@ -315,13 +322,13 @@ impl Recorder {
         self.phases.finish(self.elapsed(), is_outage);
         let leader_term = self.leader_term();
         self.intervals.finish(self.elapsed(), leader_term);
-        self.is_over = true;
+        self.is_finished = true;
     }
 
     /// How long operations have been pending without any success.
     pub(crate) fn pending_for(&mut self, now: Instant) -> Duration {
-        self.beat(now);
-        if self.is_over {
+        self.tick(now);
+        if self.is_finished {
             return Duration::ZERO;
         }
         match (self.writes.current_wait(now), self.reads.current_wait(now)) {
@@ -334,24 +341,24 @@ impl Recorder {
 
     /// The longest time in which writes or reads were pending without any success.
     pub(crate) fn longest_gap(&self, now: Instant) -> Duration {
-        let longest = |class: &OutageTracker| class.longest.max(class.current_wait(now));
+        let longest = |tracker: &OutageTracker| tracker.longest.max(tracker.current_wait(now));
         longest(&self.writes).max(longest(&self.reads))
     }
 
     /// Time from the start until now. It stops growing when all operations have ended, although the
     /// run may still be completing its history.
     pub(crate) fn elapsed_until(&self, now: Instant) -> Duration {
-        if self.is_over { self.elapsed() } else { now.saturating_duration_since(self.started) }
+        if self.is_finished { self.elapsed() } else { now.saturating_duration_since(self.started) }
     }
 
     /// Duration of the run.
     pub(crate) fn elapsed(&self) -> Duration {
-        self.last_end.max(self.lasts_until).saturating_duration_since(self.started)
+        self.last_end.max(self.earliest_end).saturating_duration_since(self.started)
     }
 
     /// Time from the start until the last operation completed, excluding stalls of this process.
-    pub(crate) fn awake(&self) -> Duration {
-        self.stall_detector.awake(self.started, self.last_end)
+    pub(crate) fn active_time(&self) -> Duration {
+        self.stall_detector.active_time(self.started, self.last_end)
     }
 
     fn has_only_reads(&self) -> bool {
@@ -372,8 +379,8 @@ impl Recorder {
             .max_by_key(|leader_term| leader_term.term)
     }
 
-    pub(crate) fn sum(&self, count: impl Fn(&KindTally) -> u64) -> u64 {
-        self.tallies.iter().map(count).sum()
+    pub(crate) fn sum(&self, count: impl Fn(&OpStats) -> u64) -> u64 {
+        self.op_stats.iter().map(count).sum()
     }
 
     /// Closes the intervals that end before this time.
@@ -384,24 +391,24 @@ impl Recorder {
 
     /// Records the end of an operation. Returns the time since the start of the run.
     fn end_operation(&mut self, now: Instant) -> Duration {
-        self.beat(now);
+        self.tick(now);
         self.roll(now);
         self.in_flight = self.in_flight.saturating_sub(1);
         self.last_end = self.last_end.max(now);
         now.saturating_duration_since(self.started)
     }
 
-    fn class(&mut self, kind: Kind) -> &mut OutageTracker {
+    fn tracker_mut(&mut self, kind: Kind) -> &mut OutageTracker {
         if kind.is_read() { &mut self.reads } else { &mut self.writes }
     }
 
-    fn tally(&mut self, kind: Kind) -> &mut KindTally {
-        let tally = self.tallies.iter_mut().find(|tally| tally.kind == kind);
-        tally.expect("the operation type is in the mix")
+    fn stats_mut(&mut self, kind: Kind) -> &mut OpStats {
+        let stats = self.op_stats.iter_mut().find(|stats| stats.kind == kind);
+        stats.expect("the operation type is in the mix")
     }
 }
 
-fn count_in(slots: &mut Vec<u32>, slot: usize) {
+fn increment_slot(slots: &mut Vec<u32>, slot: usize) {
     if slots.len() <= slot {
         slots.resize(slot + 1, 0);
     }
@@ -436,12 +443,12 @@ mod tests {
         let (started, mut recorder) = recorder(true);
         for second in 1..5 {
             let due = started + ms(1000 * second - 900);
-            (0..18).for_each(|tick| recorder.beat(due + ms(50 * tick)));
+            (0..18).for_each(|tick| recorder.tick(due + ms(50 * tick)));
             let sent = due + ms(900);
-            recorder.begin(Kind::Get, due, sent);
+            recorder.record_start(Kind::Get, due, sent);
             let success =
                 Success { due_at: due, sent, attempts: 1, leader_term: None, is_miss: false };
-            recorder.done(sent + ms(2), Kind::Get, &success);
+            recorder.record_success(sent + ms(2), Kind::Get, &success);
         }
         recorder.finish();
         assert_eq!((recorder.reads.gaps.len(), recorder.reads.longest), (0, ms(2)));
@@ -454,20 +461,20 @@ mod tests {
     fn client_stall_is_not_an_outage() {
         let (started, mut recorder) = recorder(true);
         let sent = started + ms(10);
-        recorder.begin(Kind::Put, sent, sent);
-        recorder.beat(started + ms(50));
+        recorder.record_start(Kind::Put, sent, sent);
+        recorder.tick(started + ms(50));
         let woken = started + ms(3050);
         let success =
             Success { due_at: sent, sent, attempts: 1, leader_term: None, is_miss: false };
-        recorder.done(woken, Kind::Put, &success);
-        recorder.begin(Kind::Get, started + ms(1000), woken);
+        recorder.record_success(woken, Kind::Put, &success);
+        recorder.record_start(Kind::Get, started + ms(1000), woken);
         let due_at = started + ms(1000);
         let success =
             Success { due_at, sent: woken, attempts: 1, leader_term: None, is_miss: false };
-        recorder.done(woken + ms(5), Kind::Get, &success);
+        recorder.record_success(woken + ms(5), Kind::Get, &success);
         recorder.finish();
         assert_eq!(recorder.stall_detector.stalls.len(), 1);
-        assert_eq!(recorder.awake(), ms(55));
+        assert_eq!(recorder.active_time(), ms(55));
         assert_eq!((recorder.writes.gaps.len(), recorder.writes.longest), (0, ms(40)));
         let longest = |kind| recorder.intervals.sum(kind, |_| true).max() / 1_000_000;
         assert_eq!([longest(Kind::Put), longest(Kind::Get)], [40, 5]);
@@ -478,13 +485,13 @@ mod tests {
     #[test]
     fn log_index_regression_is_detected() {
         let (started, mut recorder) = recorder(false);
-        recorder.index(started, 0, 9);
-        recorder.index(started, 0, 8);
-        recorder.index(started, 9, 10);
-        recorder.index(started, 9, 0);
+        recorder.record_index(started, 0, 9);
+        recorder.record_index(started, 0, 8);
+        recorder.record_index(started, 9, 10);
+        recorder.record_index(started, 9, 0);
         assert_eq!(recorder.forgotten, [""; 0]);
         let before = recorder.highest_index;
-        recorder.index(started + ms(3000), before, 4);
+        recorder.record_index(started + ms(3000), before, 4);
         assert_eq!(recorder.forgotten, ["at 3.0 s the log was at index 4, after index 10"]);
     }
 
@@ -493,27 +500,32 @@ mod tests {
         let (started, mut recorder) = recorder(true);
         let due = started + ms(10);
         let sent = due + ms(5);
-        recorder.begin(Kind::Put, due, sent);
+        recorder.record_start(Kind::Put, due, sent);
         let success = Success { due_at: due, sent, attempts: 3, leader_term: None, is_miss: false };
-        recorder.done(sent + ms(2), Kind::Put, &success);
-        recorder.begin(Kind::Get, due, sent);
-        (1..30).for_each(|tick| recorder.beat(sent + ms(50 * tick)));
-        recorder.missed(sent + ms(1500), Kind::Get, sent, &OpError::Failed("no leader".into()));
+        recorder.record_success(sent + ms(2), Kind::Put, &success);
+        recorder.record_start(Kind::Get, due, sent);
+        (1..30).for_each(|tick| recorder.tick(sent + ms(50 * tick)));
+        recorder.record_error(
+            sent + ms(1500),
+            Kind::Get,
+            sent,
+            &OpError::Failed("no leader".into()),
+        );
         let later = sent + ms(9000);
         assert!(ms(9000) <= recorder.elapsed_until(later));
         recorder.finish();
         let live = (recorder.elapsed_until(later), recorder.pending_for(later));
         assert_eq!(live, (recorder.elapsed(), Duration::ZERO), "the history is being completed");
         let counts: Vec<_> = recorder
-            .tallies
+            .op_stats
             .iter()
-            .map(|tally| (tally.kind, tally.ok, tally.failed, tally.unknown))
+            .map(|stats| (stats.kind, stats.ok, stats.failed, stats.unknown))
             .collect();
         assert_eq!(counts, [(Kind::Put, 1, 0, 0), (Kind::Get, 0, 1, 0)]);
         let close = |value: u64, ms: u64| value.abs_diff(ms * 1_000_000) < 10_000;
         let put = recorder.intervals.sum(Kind::Put, |_| true);
         assert!(close(put.max(), 7), "counted from when it was due: {}", put.max());
-        let service = recorder.tallies[0].service.as_ref().unwrap();
+        let service = recorder.op_stats[0].service.as_ref().unwrap();
         assert!(close(service.max(), 2), "counted from when it was sent: {}", service.max());
         assert!(close(recorder.lag.as_ref().unwrap().max(), 5));
         assert_eq!(recorder.retries, 2);

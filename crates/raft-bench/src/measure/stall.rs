@@ -28,48 +28,48 @@ pub(crate) struct StallDetector {
     /// When the process was last seen running.
     last: Instant,
     /// The machine's total suspend time since boot, as of then.
-    slept: Duration,
+    suspend_time: Duration,
     pub(crate) stalls: Vec<Stall>,
     /// Total length of the stalls visible to the monotonic clock.
     pub(crate) total: Duration,
 }
 
 impl StallDetector {
-    pub(crate) fn new(started: Instant, slept: Duration) -> Self {
-        Self { started, last: started, slept, stalls: Vec::new(), total: Duration::ZERO }
+    pub(crate) fn new(started: Instant, suspend_time: Duration) -> Self {
+        Self { started, last: started, suspend_time, stalls: Vec::new(), total: Duration::ZERO }
     }
 
     /// Records that the process is running. Returns the length of the preceding stall, if any.
-    pub(crate) fn beat(&mut self, now: Instant) -> Option<Duration> {
-        let late = now.saturating_duration_since(self.last);
-        let began = self.last;
+    pub(crate) fn tick(&mut self, now: Instant) -> Option<Duration> {
+        let delay = now.saturating_duration_since(self.last);
+        let started_at = self.last;
         self.last = self.last.max(now);
-        if late < STALL_MIN {
+        if delay < STALL_MIN {
             return None;
         }
-        self.total += late;
-        self.note(began, late, false);
-        Some(late)
+        self.total += delay;
+        self.record_stall(started_at, delay, false);
+        Some(delay)
     }
 
     /// Records the machine's total suspend time since boot.
-    pub(crate) fn slept(&mut self, now: Instant, slept: Duration) {
-        let more = slept.saturating_sub(self.slept);
-        self.slept = slept;
-        if more >= STALL_MIN {
-            self.note(now, more, true);
+    pub(crate) fn record_suspend_time(&mut self, now: Instant, suspend_time: Duration) {
+        let delta = suspend_time.saturating_sub(self.suspend_time);
+        self.suspend_time = suspend_time;
+        if delta >= STALL_MIN {
+            self.record_stall(now, delta, true);
         }
     }
 
-    fn note(&mut self, began: Instant, length: Duration, asleep: bool) {
+    fn record_stall(&mut self, started_at: Instant, length: Duration, asleep: bool) {
         if self.stalls.len() < STALLS_MAX {
-            let at = began.saturating_duration_since(self.started);
+            let at = started_at.saturating_duration_since(self.started);
             self.stalls.push(Stall { at, length, asleep });
         }
     }
 
     /// The time between two instants, excluding stalls.
-    pub(crate) fn awake(&self, from: Instant, to: Instant) -> Duration {
+    pub(crate) fn active_time(&self, from: Instant, to: Instant) -> Duration {
         let span = to.saturating_duration_since(from);
         if self.stalls.is_empty() {
             return span;
@@ -89,7 +89,7 @@ impl StallDetector {
 }
 
 /// The machine's total suspend time since boot.
-pub(crate) fn machine_slept() -> Duration {
+pub(crate) fn total_suspend_time() -> Duration {
     let read = |clock| clock_gettime(clock).map(Duration::from).unwrap_or_default();
     // The clocks are read in this order so that a pause between the two readings does not count as
     // suspension.
@@ -110,19 +110,19 @@ mod tests {
         let start = Instant::now();
         let at = |millis| start + ms(millis);
         let mut stall_detector = StallDetector::new(start, ms(7));
-        assert_eq!([50, 100, 340].map(|now| stall_detector.beat(at(now))), [None; 3]);
-        assert_eq!(stall_detector.beat(at(3340)), Some(ms(3000)));
-        stall_detector.slept(at(3350), ms(7));
-        assert_eq!(stall_detector.beat(at(3390)), None);
-        stall_detector.slept(at(3400), ms(9007));
+        assert_eq!([50, 100, 340].map(|now| stall_detector.tick(at(now))), [None; 3]);
+        assert_eq!(stall_detector.tick(at(3340)), Some(ms(3000)));
+        stall_detector.record_suspend_time(at(3350), ms(7));
+        assert_eq!(stall_detector.tick(at(3390)), None);
+        stall_detector.record_suspend_time(at(3400), ms(9007));
         let stalls =
             stall_detector.stalls.iter().map(|stall| (stall.at, stall.length, stall.asleep));
         let expected = [(ms(340), ms(3000), false), (ms(3400), ms(9000), true)];
         assert_eq!(stalls.collect::<Vec<_>>(), expected);
         assert_eq!(stall_detector.total, ms(3000), "the monotonic clock excludes suspend time");
-        assert_eq!(stall_detector.awake(at(300), at(3345)), ms(45));
-        assert_eq!(stall_detector.awake(at(1000), at(2000)), ms(0));
-        assert_eq!(stall_detector.awake(at(3340), at(3345)), ms(5));
-        assert_eq!(stall_detector.awake(at(10), at(340)), ms(330));
+        assert_eq!(stall_detector.active_time(at(300), at(3345)), ms(45));
+        assert_eq!(stall_detector.active_time(at(1000), at(2000)), ms(0));
+        assert_eq!(stall_detector.active_time(at(3340), at(3345)), ms(5));
+        assert_eq!(stall_detector.active_time(at(10), at(340)), ms(330));
     }
 }

@@ -14,17 +14,17 @@ use super::latency::percentiles;
 /// run's.
 pub(crate) fn variation(intervals: &Intervals) -> Variation {
     let count =
-        intervals.done.iter().take_while(|interval| interval.length == intervals.every).count();
+        intervals.done.iter().take_while(|interval| interval.length == intervals.interval).count();
     if count < SAMPLES {
         return Variation::new();
     }
-    let part = |number: usize| number * count / SAMPLES..(number + 1) * count / SAMPLES;
-    let parts: Vec<_> =
-        (0..SAMPLES).filter_map(|number| metrics(intervals, part(number))).collect();
+    let batch = |number: usize| number * count / SAMPLES..(number + 1) * count / SAMPLES;
+    let batches: Vec<_> =
+        (0..SAMPLES).filter_map(|number| metrics(intervals, batch(number))).collect();
     let mut ranges = Variation::new();
-    for (name, whole) in metrics(intervals, 0..count).unwrap_or_default() {
-        if whole > 0.0 {
-            let range = statistics::variation(whole, parts.iter().map(|part| part[&name]));
+    for (name, overall) in metrics(intervals, 0..count).unwrap_or_default() {
+        if overall > 0.0 {
+            let range = statistics::variation(overall, batches.iter().map(|batch| batch[&name]));
             ranges.insert(name, range);
         }
     }
@@ -32,7 +32,7 @@ pub(crate) fn variation(intervals: &Intervals) -> Variation {
 }
 
 /// Throughput and latencies over consecutive intervals. `None` if no histogram starts in them.
-fn metrics(intervals: &Intervals, part: Range<usize>) -> Option<BTreeMap<String, f64>> {
+fn metrics(intervals: &Intervals, batch: Range<usize>) -> Option<BTreeMap<String, f64>> {
     let mut metrics = BTreeMap::new();
     let mut add = |prefix: &str, nanos: &Histogram<u64>| {
         let latency = percentiles(nanos);
@@ -41,16 +41,16 @@ fn metrics(intervals: &Intervals, part: Range<usize>) -> Option<BTreeMap<String,
             metrics.insert(format!("{prefix}{name}"), as_float(us));
         }
     };
-    let starts = intervals.done[part.start].at..=intervals.done[part.end - 1].at;
-    let is_in_part = |packed: &PackedLatencies| starts.contains(&packed.at);
+    let starts = intervals.done[batch.start].at..=intervals.done[batch.end - 1].at;
+    let is_in_batch = |packed: &PackedLatencies| starts.contains(&packed.at);
     let mut all = histogram();
     for kind in &intervals.kinds {
-        let nanos = intervals.sum(*kind, is_in_part);
+        let nanos = intervals.sum(*kind, is_in_batch);
         add(&format!("{} ", kind.name()), &nanos);
         all.add(nanos).expect("all have the same bounds");
     }
     add("", &all);
-    let packed = intervals.packed.iter().filter(|packed| is_in_part(packed));
+    let packed = intervals.packed.iter().filter(|packed| is_in_batch(packed));
     let seconds: f64 = packed.map(|packed| packed.length.as_secs_f64()).sum();
     metrics.insert(RATE.to_owned(), as_float(all.len()) / seconds);
     (seconds > 0.0).then_some(metrics)

@@ -4,31 +4,31 @@
 use std::fmt;
 
 use super::summary::Summary;
-use super::{COLUMNS, chart, ending, folded, heading, phases, problems};
+use super::{COLUMNS, chart, heading, phases, write_footer, write_problems, write_wrapped};
 
 /// A terminal has 24 rows. The command, two rows of warnings and the next prompt take the others.
 const ROWS_MAX: usize = 20;
 
-/// Internal to `raft-client`. Formats the report without details. `remarks` are lines to show
+/// Internal to `raft-client`. Formats the report without details. `notes` are lines to show
 /// before the headline results.
 #[doc(hidden)]
-pub fn brief(summary: &Summary, remarks: &str) -> String {
-    let mut out = report(summary, remarks).expect("writing to a String cannot fail");
+pub fn brief(summary: &Summary, notes: &str) -> String {
+    let mut out = report(summary, notes).expect("writing to a String cannot fail");
     phases::write(&mut out, &summary.phases, summary.failovers.len())
         .expect("writing to a String cannot fail");
     out
 }
 
 /// Problems are never omitted. The availability map uses the remaining rows.
-fn report(summary: &Summary, remarks: &str) -> Result<String, fmt::Error> {
+fn report(summary: &Summary, notes: &str) -> Result<String, fmt::Error> {
     let mut top = String::new();
     let mut end = String::new();
-    folded(&mut top, 4, |out| heading::write(out, summary))?;
-    folded(&mut top, 4, |out| problems(out, summary))?;
-    ending(&mut end, summary, remarks)?;
+    write_wrapped(&mut top, 4, |out| heading::write(out, summary))?;
+    write_wrapped(&mut top, 4, |out| write_problems(out, summary))?;
+    write_footer(&mut end, summary, notes)?;
     for faults_max in (0..=chart::FAULTS_MAX).rev() {
         let mut out = top.clone();
-        chart::availability_in_a_line(&mut out, summary, faults_max)?;
+        chart::availability_line(&mut out, summary, faults_max)?;
         out.push_str(&end);
         if rows(&out) <= ROWS_MAX {
             return Ok(out);
@@ -63,8 +63,8 @@ mod tests {
         Summary { interrupted: false, unknown: 0, verify, messages: Vec::new(), ..run }
     }
 
-    fn fitting(summary: &Summary, remarks: &str) -> String {
-        let shown = brief(summary, remarks);
+    fn fitting(summary: &Summary, notes: &str) -> String {
+        let shown = brief(summary, notes);
         assert!(shown.lines().count() <= ROWS_MAX, "{shown}");
         assert!(shown.lines().all(|line| line.chars().count() <= COLUMNS), "{shown}");
         shown

@@ -6,7 +6,7 @@ use std::time::Duration;
 use chaos_files::load_report::{GapSummary, Latency, Service};
 
 use super::COLUMNS;
-use super::summary::{Slices, Summary};
+use super::summary::{Summary, TimeSeries};
 use crate::measure::failover::FaultEvent;
 use crate::measure::latency::Bin;
 use crate::measure::recorder::SLOT;
@@ -14,7 +14,7 @@ use raft_console::fold::fold;
 use raft_console::numbers::{as_float, grouped, rounded, seconds};
 
 /// Length of the longest bar in columns.
-const BAR: u64 = 32;
+const BAR_COLUMNS: u64 = 32;
 
 /// Smaller percentages are shown only as being below this limit.
 const PERCENT_MIN: f64 = 0.1;
@@ -25,30 +25,30 @@ const MARKS_MAX: usize = 4;
 /// Draws the latencies in bins of increasing width, and labels each bin with its percentiles.
 pub(super) fn histogram(out: &mut String, bins: &[Bin], latency: &Latency) -> fmt::Result {
     let all: u64 = bins.iter().map(|bin| bin.count).sum();
-    let most = bins.iter().map(|bin| bin.count).max().unwrap_or(0);
+    let count_max = bins.iter().map(|bin| bin.count).max().unwrap_or(0);
     if all < 100 {
         return Ok(()); // Too few values to show a distribution.
     }
     writeln!(out)?;
     for (row, bin) in bins.iter().enumerate() {
         let title = if row == 0 { "up to ms" } else { "" };
-        let bar = "#".repeat(usize::try_from(bin.count * BAR / most).unwrap_or(0));
+        let bar = "#".repeat(usize::try_from(bin.count * BAR_COLUMNS / count_max).unwrap_or(0));
         let percent = as_float(bin.count) * 100.0 / as_float(all);
         let part = match bin.count {
             0 => String::new(),
             _ if percent < PERCENT_MIN => format!("<{PERCENT_MIN}%"),
             _ => format!("{percent:.1}%"),
         };
-        let holds = |value: u64| bin.from_us <= value && value < bin.to_us;
-        let marks = latency.quantiles().into_iter().filter(|(_, value, _)| holds(*value));
+        let contains = |value: u64| bin.from_us <= value && value < bin.to_us;
+        let marks = latency.quantiles().into_iter().filter(|(_, value, _)| contains(*value));
         let mut marks: Vec<&str> = marks.map(|(name, ..)| name).collect();
-        if holds(latency.max) {
+        if contains(latency.max) {
             marks.push("max");
         }
         if marks.len() > MARKS_MAX {
             marks = vec![marks[0], "to", marks[marks.len() - 1]];
         }
-        let to = bound(bin.to_us);
+        let to = format_bound(bin.to_us);
         let line = format!("  {title:<8}{to:>6} |{bar:<32}{part:>7}  {}", marks.join(" "));
         writeln!(out, "{}", line.trim_end())?;
     }
@@ -56,7 +56,7 @@ pub(super) fn histogram(out: &mut String, bins: &[Bin], latency: &Latency) -> fm
 }
 
 /// Formats a bin boundary in milliseconds.
-fn bound(micros: u64) -> String {
+fn format_bound(micros: u64) -> String {
     let millis = as_float(micros) / 1000.0;
     if millis < 10.0 { format!("{millis}") } else { grouped(rounded(millis)) }
 }
@@ -66,10 +66,10 @@ const BARS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█']
 
 /// Draws a bar for each value. A zero is drawn as a blank.
 pub fn sparkline(values: &[u64]) -> String {
-    let most = values.iter().copied().max().unwrap_or(0).max(1);
+    let count_max = values.iter().copied().max().unwrap_or(0).max(1);
     let bar = |value: &u64| match value {
         0 => ' ',
-        value => BARS[usize::try_from((value * 8).div_ceil(most) - 1).unwrap_or(0).min(7)],
+        value => BARS[usize::try_from((value * 8).div_ceil(count_max) - 1).unwrap_or(0).min(7)],
     };
     values.iter().map(bar).collect()
 }
@@ -82,23 +82,23 @@ fn cells(slots: &[u32], width: usize) -> Vec<u64> {
 
 /// Draws the throughput over time in a single line.
 pub(super) fn throughput(out: &mut String, summary: &Summary) -> fmt::Result {
-    let slots = &summary.slices.slots;
+    let slots = &summary.series.slots;
     let width = cell_slots(summary.elapsed, 50);
     let cell = SLOT * u32::try_from(width).unwrap_or(u32::MAX);
     // The last cell is incomplete and left out. Cells after the last successful operation are added
     // with a value of 0.
-    let whole = summary.elapsed.as_millis() / cell.as_millis();
-    let whole = usize::try_from(whole).unwrap_or(usize::MAX);
+    let full_cells = summary.elapsed.as_millis() / cell.as_millis();
+    let full_cells = usize::try_from(full_cells).unwrap_or(usize::MAX);
     let mut cells = cells(slots, width);
-    cells.resize(whole, 0);
+    cells.resize(full_cells, 0);
     if cells.len() < 4 {
         return Ok(());
     }
     let rate = |count: u64| as_float(count) / (SLOT.as_secs_f64() * as_float(width as u64));
     let min = grouped(rounded(rate(cells.iter().min().copied().unwrap_or(0))));
     let max = grouped(rounded(rate(cells.iter().max().copied().unwrap_or(0))));
-    let every = seconds_short(cell);
-    writeln!(out, "\n  op/s, {every}/bar  {}  min {min}  max {max}", sparkline(&cells))
+    let interval = seconds_short(cell);
+    writeln!(out, "\n  op/s, {interval}/bar  {}  min {min}  max {max}", sparkline(&cells))
 }
 
 fn seconds_short(span: Duration) -> String {
@@ -127,10 +127,10 @@ fn cell_slots(elapsed: Duration, cells_max: usize) -> usize {
 }
 
 /// Number of cells in a line of the map.
-const LINE: usize = 40;
+const CELLS_PER_LINE: usize = 40;
 
 /// Maximum number of lines of the map.
-const LINES: usize = 6;
+const MAP_LINES_MAX: usize = 6;
 
 /// Maximum number of faults listed next to a line of the map.
 pub(super) const FAULTS_MAX: usize = 4;
@@ -159,32 +159,32 @@ struct MapSize {
 /// Draws an availability map, with the faults in the margin. Only runs with an outage or a fault
 /// have one. In a mixed workload, reads have a separate map if they had an outage.
 pub(super) fn availability(out: &mut String, summary: &Summary) -> fmt::Result {
-    let size = MapSize { lines_max: LINES, faults_max: FAULTS_MAX };
-    first_map(out, summary, size)?;
+    let size = MapSize { lines_max: MAP_LINES_MAX, faults_max: FAULTS_MAX };
+    draw_primary_map(out, summary, size)?;
     let reads = outages(&summary.read_gaps, summary.reads);
     if summary.writes.is_none() || reads.is_empty() {
         return Ok(());
     }
-    let slots = &summary.slices.read_slots;
-    map(out, summary, &MappedOperations { title: "reads", slots, outages: &reads }, size)
+    let slots = &summary.series.read_slots;
+    draw_map(out, summary, &MappedOperations { title: "reads", slots, outages: &reads }, size)
 }
 
 /// Draws the first map of [`availability`] in a single line.
-pub(super) fn availability_in_a_line(
+pub(super) fn availability_line(
     out: &mut String,
     summary: &Summary,
     faults_max: usize,
 ) -> fmt::Result {
-    first_map(out, summary, MapSize { lines_max: 1, faults_max })
+    draw_primary_map(out, summary, MapSize { lines_max: 1, faults_max })
 }
 
 /// Draws the map of the writes, or of the reads in a run without writes.
-fn first_map(out: &mut String, summary: &Summary, size: MapSize) -> fmt::Result {
+fn draw_primary_map(out: &mut String, summary: &Summary, size: MapSize) -> fmt::Result {
     let all = outages(&summary.gaps, summary.writes.or(summary.reads));
     if all.is_empty() && summary.events.is_empty() {
         return Ok(());
     }
-    let Slices { slots, read_slots, .. } = &*summary.slices;
+    let TimeSeries { slots, read_slots, .. } = &*summary.series;
     let mut slots = slots.clone();
     if summary.writes.is_some() {
         for (all, reads) in slots.iter_mut().zip(read_slots) {
@@ -192,7 +192,7 @@ fn first_map(out: &mut String, summary: &Summary, size: MapSize) -> fmt::Result 
         }
     }
     let title = if summary.writes.is_some() { "writes" } else { "reads" };
-    map(out, summary, &MappedOperations { title, slots: &slots, outages: &all }, size)
+    draw_map(out, summary, &MappedOperations { title, slots: &slots, outages: &all }, size)
 }
 
 /// The operations that one map shows.
@@ -205,13 +205,13 @@ struct MappedOperations<'a> {
 }
 
 /// Draws the map of a class of operations.
-fn map(
+fn draw_map(
     out: &mut String,
     summary: &Summary,
     operations: &MappedOperations<'_>,
     size: MapSize,
 ) -> fmt::Result {
-    let width = cell_slots(summary.elapsed, LINE * size.lines_max);
+    let width = cell_slots(summary.elapsed, CELLS_PER_LINE * size.lines_max);
     let cell = SLOT * u32::try_from(width).unwrap_or(u32::MAX);
     let marks = marks(summary, operations, width);
     let used = LEGEND.iter().filter(|(mark, _)| marks.contains(mark));
@@ -224,16 +224,16 @@ fn map(
     );
     writeln!(out, "\n{}", fold(&title, COLUMNS, 4))?;
 
-    for (row, line) in marks.chunks(LINE).enumerate() {
-        let start = cell * u32::try_from(row * LINE).unwrap_or(u32::MAX);
-        let end = start + cell * u32::try_from(LINE).unwrap_or(u32::MAX);
+    for (row, line) in marks.chunks(CELLS_PER_LINE).enumerate() {
+        let start = cell * u32::try_from(row * CELLS_PER_LINE).unwrap_or(u32::MAX);
+        let end = start + cell * u32::try_from(CELLS_PER_LINE).unwrap_or(u32::MAX);
         let events = summary.events.iter().filter(|event| start <= event.at && event.at < end);
-        let mut aside = aside(events, size.faults_max).into_iter();
-        let first = aside.next().unwrap_or_default();
+        let mut labels = fault_labels(events, size.faults_max).into_iter();
+        let first = labels.next().unwrap_or_default();
         let line: String = line.iter().collect();
         let line = format!("  {:>4.0}s {line:<40}  {first}", start.as_secs_f64());
         writeln!(out, "{}", line.trim_end())?;
-        for more in aside {
+        for more in labels {
             writeln!(out, "{:50}{more}", "")?;
         }
     }
@@ -249,7 +249,7 @@ fn marks(summary: &Summary, operations: &MappedOperations<'_>, width: usize) -> 
     counts.resize(cells.unwrap_or(counts.len()).max(counts.len()), 0);
     let mut sorted = counts.clone();
     sorted.sort_unstable();
-    let usual = sorted.get(sorted.len() / 2).copied().unwrap_or(0);
+    let median = sorted.get(sorted.len() / 2).copied().unwrap_or(0);
     let mark = |(index, count): (u32, u64)| {
         let from = cell * index;
         let overlaps = |at: Duration, length: Duration| at < from + cell && from < at + length;
@@ -262,7 +262,7 @@ fn marks(summary: &Summary, operations: &MappedOperations<'_>, width: usize) -> 
             (0, false) => '-',
             (_, true) => '.',
             // The last cell can be shorter than the others.
-            (count, false) if count * 2 < usual && from + cell <= summary.elapsed => '+',
+            (count, false) if count * 2 < median && from + cell <= summary.elapsed => '+',
             _ => '#',
         }
     };
@@ -271,14 +271,17 @@ fn marks(summary: &Summary, operations: &MappedOperations<'_>, width: usize) -> 
 
 /// The fault labels for one line of the map. If there are more than `faults_max`, leader faults
 /// take precedence.
-fn aside<'a>(faults: impl Iterator<Item = &'a FaultEvent>, faults_max: usize) -> Vec<String> {
-    let mut named: Vec<&FaultEvent> = faults.collect();
-    named.sort_by_key(|fault| fault.role != "leader");
-    let others = named.split_off(faults_max.min(named.len()));
-    named.sort_by_key(|fault| fault.at);
+fn fault_labels<'a>(
+    faults: impl Iterator<Item = &'a FaultEvent>,
+    faults_max: usize,
+) -> Vec<String> {
+    let mut listed: Vec<&FaultEvent> = faults.collect();
+    listed.sort_by_key(|fault| fault.role != "leader");
+    let others = listed.split_off(faults_max.min(listed.len()));
+    listed.sort_by_key(|fault| fault.at);
 
     let mut lines = Vec::new();
-    for fault in named {
+    for fault in listed {
         let mut line = format!("at {}", seconds(fault.at));
         for word in fault.label().split(' ').chain(fault.role.split_whitespace()) {
             if line.len() + word.len() >= MARGIN_COLUMNS {

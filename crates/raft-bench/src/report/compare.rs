@@ -17,8 +17,8 @@ use serde_json::{Value, json};
 
 use self::row::{ComparisonRow, Totals, Unit};
 use super::summary::Load;
-use super::verdict::show_lost_entries;
-use super::{COLUMNS, VALUES_ABOVE_MIN};
+use super::verdict::proves_data_loss;
+use super::{COLUMNS, TAIL_SAMPLES_MIN};
 use crate::target::extras::Extras;
 use crate::target::plan::{Plan, SMALL_VALUE_BYTES_MAX};
 
@@ -33,7 +33,7 @@ pub struct Run {
 #[derive(Debug, thiserror::Error)]
 pub enum CompareError {
     /// A file cannot be read.
-    #[error("could not read {path}: {why}", path = .0.display(), why = .1)]
+    #[error("could not read {path}: {reason}", path = .0.display(), reason = .1)]
     Unreadable(PathBuf, String),
     /// The workloads, clusters or builds differ.
     #[error("the runs cannot be compared, because these values differ: {0}")]
@@ -46,7 +46,7 @@ const REPORT_BYTES_MAX: u64 = 256 << 20;
 /// One factor each for p50, p90, p99 and p99.9. If a percentile looks worse by at least its factor,
 /// the comparison does not pass, even if noise may explain the difference. Higher percentiles vary
 /// more between identical runs. For p99.99, no factor would be large enough.
-const DOUBT_FACTORS: [f64; 4] = [1.0, 3.0, 5.0, 20.0];
+const INCONCLUSIVE_FACTORS: [f64; 4] = [1.0, 3.0, 5.0, 20.0];
 
 /// Why a comparison is inconclusive if a run ended because of `--give-up`.
 const ENDED_EARLY: &str = "ended early, because the cluster stopped acknowledging requests";
@@ -55,7 +55,7 @@ impl Run {
     /// Reads a `bench.json`. `path` is this file or its directory.
     pub fn load(path: &Path) -> Result<Self, CompareError> {
         let file = if path.is_dir() { path.join("bench.json") } else { path.to_owned() };
-        let unreadable = |why: String| CompareError::Unreadable(file.clone(), why);
+        let unreadable = |reason: String| CompareError::Unreadable(file.clone(), reason);
         let metadata = std::fs::metadata(&file).map_err(|error| unreadable(error.to_string()))?;
         if !metadata.is_file() {
             return Err(unreadable("it is not a file".to_owned()));
@@ -81,13 +81,17 @@ impl Run {
         extras: &Extras,
         connections: usize,
     ) -> Result<(), CompareError> {
-        let load = Load::of(plan, extras, connections).json();
-        let own = &real_load(&self.report);
-        let mut unlike = load_differences(own, load.as_object().unwrap_or(own));
+        let load = Load::from_plan(plan, extras, connections).json();
+        let baseline = &effective_load(&self.report);
+        let mut mismatches = load_differences(baseline, load.as_object().unwrap_or(baseline));
         if self.report.client_debug_build != cfg!(debug_assertions) {
-            unlike.push("the client builds".to_owned());
+            mismatches.push("the client builds".to_owned());
         }
-        if unlike.is_empty() { Ok(()) } else { Err(CompareError::Unlike(unlike.join(", "))) }
+        if mismatches.is_empty() {
+            Ok(())
+        } else {
+            Err(CompareError::Unlike(mismatches.join(", ")))
+        }
     }
 }
 
@@ -102,7 +106,7 @@ pub struct Comparison {
     /// Remarks about the runs.
     notes: Vec<String>,
     /// The reasons why the comparison is inconclusive, if there are any.
-    doubts: Vec<String>,
+    inconclusive_reasons: Vec<String>,
     /// Whether the second run lost data or read wrong data.
     is_unsafe: bool,
 }
@@ -126,26 +130,27 @@ impl Comparison {
     pub fn of(before: &Run, after: &Run, noise: f64) -> Result<Self, CompareError> {
         let before = &before.report;
         let after = &after.report;
-        let unlike = differences(before, after);
-        if !unlike.is_empty() {
-            return Err(CompareError::Unlike(unlike.join(", ")));
+        let mismatches = differences(before, after);
+        if !mismatches.is_empty() {
+            return Err(CompareError::Unlike(mismatches.join(", ")));
         }
 
-        let both = [before, after];
-        let rates = both.map(|run| Estimate::rate(run.ops_per_s, measured(run), &run.variation));
+        let runs = [before, after];
+        let rates =
+            runs.map(|run| Estimate::rate(run.ops_per_s, sample_count(run), &run.variation));
         let rate = ComparisonRow::new(RATE, Unit::Rate, rates, noise);
         let mut rows = vec![ComparisonRow { label: "requests per second".to_owned(), ..rate }];
-        rows.extend(outages(both, noise));
-        rows.extend(counts(both, noise));
-        rows.extend(latencies(both, noise));
-        rows.extend(failovers(both, noise));
+        rows.extend(outages(runs, noise));
+        rows.extend(counts(runs, noise));
+        rows.extend(latencies(runs, noise));
+        rows.extend(failovers(runs, noise));
 
         let named = [("first", before), ("second", after)];
-        let mut doubts = Vec::new();
+        let mut inconclusive_reasons = Vec::new();
         let mut notes = Vec::new();
         for (name, run) in named {
-            if let Some(doubt) = doubt(run) {
-                doubts.push(format!("the {name} run {doubt}"));
+            if let Some(reason) = inconclusive_reason(run) {
+                inconclusive_reasons.push(format!("the {name} run {reason}"));
             }
             let unsuccessful = run.failed + run.unknown + run.dropped;
             if unsuccessful > 0 {
@@ -160,19 +165,19 @@ impl Comparison {
         // A busy machine can explain why the second run is worse.
         let is_worse = rows.iter().any(|row| row.trend == Trend::Worse);
         if is_worse && let Some(percent) = after.busy_percent {
-            doubts.push(format!("in the second run, {}", BusyMachine { percent }));
+            inconclusive_reasons.push(format!("in the second run, {}", BusyMachine { percent }));
         }
 
         let is_unsafe =
-            verification_errors(after).unwrap_or(0) > 0 || show_lost_entries(&after.forgotten);
-        Ok(Self { systems: both.map(system), rows, noise, notes, doubts, is_unsafe })
+            verification_errors(after).unwrap_or(0) > 0 || proves_data_loss(&after.forgotten);
+        Ok(Self { systems: runs.map(system), rows, noise, notes, inconclusive_reasons, is_unsafe })
     }
 
     /// The result of the comparison.
     pub fn ending(&self) -> Ending {
         if self.is_unsafe {
             Ending::Unsafe
-        } else if !self.doubts.is_empty() {
+        } else if !self.inconclusive_reasons.is_empty() {
             Ending::Inconclusive
         } else if self.is_worse() {
             Ending::Worse
@@ -204,7 +209,7 @@ impl Comparison {
         };
         let mut out = format!("{:<24}{first:>12}{second:>12}{:>10}\n", "", "change");
         for row in &self.rows {
-            let word = match row.trend {
+            let suffix = match row.trend {
                 Trend::Same if row.change() != Some(0.0) => "  within noise",
                 Trend::Same | Trend::NotCompared => "",
                 Trend::TooFew => "  may be noise",
@@ -214,7 +219,7 @@ impl Comparison {
             let change =
                 row.change().map_or("new".to_owned(), |ratio| format!("{:+.1}%", ratio * 100.0));
             let [before, after] = row.cells();
-            writeln!(out, "{:<24}{before:>12}{after:>12}{change:>10}{word}", row.label)
+            writeln!(out, "{:<24}{before:>12}{after:>12}{change:>10}{suffix}", row.label)
                 .expect("writing to a String cannot fail");
         }
         writeln!(
@@ -232,10 +237,10 @@ impl Comparison {
             writeln!(out, "{}", fold(&format!("note: {note}"), COLUMNS, 4))
                 .expect("writing to a String cannot fail");
         }
-        for doubt in &self.doubts {
-            writeln!(out, "INCONCLUSIVE: {doubt}").expect("writing to a String cannot fail");
+        for reason in &self.inconclusive_reasons {
+            writeln!(out, "INCONCLUSIVE: {reason}").expect("writing to a String cannot fail");
         }
-        if self.ending() == Ending::Inconclusive && self.doubts.is_empty() {
+        if self.ending() == Ending::Inconclusive && self.inconclusive_reasons.is_empty() {
             let rows = self.rows.iter().filter(|row| row.may_be_worse);
             let labels = rows.map(|row| row.label.as_str()).collect::<Vec<_>>().join(", ");
             let line = format!("INCONCLUSIVE: {labels} may be worse; compare longer runs (-z 30s)");
@@ -266,32 +271,32 @@ impl Serialize for Comparison {
                 },
             })
         };
-        let whole = json!({
+        let object = json!({
             "schema": "raft-bench-compare/1",
             "systems": self.systems,
             "is_worse": self.is_worse(),
             "noise": self.noise,
             "rows": self.rows.iter().map(row).collect::<Vec<_>>(),
             "notes": self.notes,
-            "doubts": self.doubts,
+            "doubts": self.inconclusive_reasons,
             "is_unsafe": self.is_unsafe,
         });
-        whole.serialize(serializer)
+        object.serialize(serializer)
     }
 }
 
 /// Why a run's measurement is invalid, if it is.
-fn doubt(run: &LoadReport) -> Option<String> {
+fn inconclusive_reason(run: &LoadReport) -> Option<String> {
     if run.gave_up {
         Some(ENDED_EARLY.to_owned())
     } else if run.interrupted {
         Some("was interrupted".to_owned())
-    } else if run.ops_per_s <= 0.0 || measured(run) == 0 {
+    } else if run.ops_per_s <= 0.0 || sample_count(run) == 0 {
         Some("measured nothing".to_owned())
-    } else if let Some(sign) = run.forgotten.first() {
-        Some(format!("found that the cluster had lost data: {sign}"))
-    } else if let Some(Verification::Undone(why)) = &run.verify {
-        Some(format!("could not be verified: {why}"))
+    } else if let Some(symptom) = run.forgotten.first() {
+        Some(format!("found that the cluster had lost data: {symptom}"))
+    } else if let Some(Verification::Undone(reason)) = &run.verify {
+        Some(format!("could not be verified: {reason}"))
     } else {
         None
     }
@@ -302,37 +307,37 @@ fn system(run: &LoadReport) -> String {
 }
 
 /// Number of measured latencies.
-fn measured(run: &LoadReport) -> u64 {
+fn sample_count(run: &LoadReport) -> u64 {
     run.ops.iter().map(|op| op.latency_us.count).sum()
 }
 
 /// Number of lost, duplicated and unexpected writes, plus wrong reads. `None` if the writes were
 /// not read back.
 fn verification_errors(run: &LoadReport) -> Option<u64> {
-    let Some(Verification::Done(found)) = &run.verify else { return None };
-    Some(found.lost + found.applied_twice + found.unexpected + found.wrong_reads)
+    let Some(Verification::Done(result)) = &run.verify else { return None };
+    Some(result.lost + result.applied_twice + result.unexpected + result.wrong_reads)
 }
 
 /// Compares the fraction of time spent in outages, and the longest outages.
-fn outages(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
-    let classes = [("write", both.map(|run| run.writes)), ("read", both.map(|run| run.reads))];
+fn outages(runs: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
+    let classes = [("write", runs.map(|run| run.writes)), ("read", runs.map(|run| run.reads))];
     let mut rows = Vec::new();
     for (class, services) in classes {
         let [Some(before), Some(after)] = services else { continue };
         // A run without outages may have had a pause of almost this length.
-        let least = micros(before.outage_min.max(after.outage_min));
+        let floor_us = micros(before.outage_min.max(after.outage_min));
 
         let totals = Totals {
-            parts: [before.total, after.total].map(micros),
-            wholes: both.map(|run| run.elapsed_us),
-            resolution: least,
+            numerators: [before.total, after.total].map(micros),
+            denominators: runs.map(|run| run.elapsed_us),
+            resolution: floor_us,
         };
         let row =
             ComparisonRow::from_shares(&format!("{class}s away"), Unit::Micros, totals, noise);
         rows.push(ComparisonRow { label: format!("time in {class} outages"), ..row });
 
         let longest = [before.longest, after.longest].map(micros);
-        let estimates = longest.map(|length| Estimate::single(as_float(length.max(least))));
+        let estimates = longest.map(|length| Estimate::single(as_float(length.max(floor_us))));
         let row = ComparisonRow::new(&format!("{class}s longest"), Unit::Micros, estimates, noise);
         let [before, after] = longest.map(as_float);
         let label = format!("{class} outages (longest)");
@@ -342,22 +347,22 @@ fn outages(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
 }
 
 /// Compares error rates, and the number of verification errors.
-fn counts(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
-    let wholes = both.map(|run| run.ok + run.failed + run.unknown + run.dropped);
-    let share = |name, parts| {
+fn counts(runs: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
+    let denominators = runs.map(|run| run.ok + run.failed + run.unknown + run.dropped);
+    let share = |name, numerators| {
         ComparisonRow::from_shares(
             name,
             Unit::Count,
-            Totals { parts, wholes, resolution: 0 },
+            Totals { numerators, denominators, resolution: 0 },
             noise,
         )
     };
     let mut rows = vec![
-        share("failed", both.map(|run| run.failed)),
-        share("unknown", both.map(|run| run.unknown)),
-        share("dropped", both.map(|run| run.dropped)),
+        share("failed", runs.map(|run| run.failed)),
+        share("unknown", runs.map(|run| run.unknown)),
+        share("dropped", runs.map(|run| run.dropped)),
     ];
-    if let [Some(before), Some(after)] = both.map(verification_errors) {
+    if let [Some(before), Some(after)] = runs.map(verification_errors) {
         let estimates = [before, after].map(as_float).map(Estimate::single);
         rows.push(ComparisonRow::new("lost or wrong", Unit::Count, estimates, noise));
     }
@@ -366,13 +371,13 @@ fn counts(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
 
 /// Shows the failovers, if a run has any. These rows have no verdict, because the outage rows
 /// already cover their impact.
-fn failovers(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
-    let counts = both.map(|run| run.failovers.len() as u64);
+fn failovers(runs: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
+    let counts = runs.map(|run| run.failovers.len() as u64);
     if counts == [0, 0] {
         return Vec::new();
     }
     let longest =
-        both.map(|run| run.failovers.iter().map(|failover| failover.outage_us).max().unwrap_or(0));
+        runs.map(|run| run.failovers.iter().map(|failover| failover.outage_us).max().unwrap_or(0));
     let row = |name, unit, values: [u64; 2]| {
         let row = ComparisonRow::new(name, unit, values.map(as_float).map(Estimate::single), noise);
         ComparisonRow { trend: Trend::NotCompared, may_be_worse: false, ..row }
@@ -381,34 +386,40 @@ fn failovers(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
 }
 
 /// Compares the latencies of each operation type.
-fn latencies(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
-    let [before, after] = both;
+fn latencies(runs: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
+    let [before, after] = runs;
     let mut rows = Vec::new();
     for op in &before.ops {
         let Some(other) = after.ops.iter().find(|other| other.op == op.op) else { continue };
         let old = op.latency_us;
         let new = other.latency_us;
-        let fewer = old.count.min(new.count);
-        if fewer == 0 {
+        let samples = old.count.min(new.count);
+        if samples == 0 {
             continue;
         }
-        let row = |metric: &str, values: [u64; 2], above: f64| {
+        let row = |metric: &str, values: [u64; 2], tail_fraction: f64| {
             let name = format!("{} {metric}", op.op);
             let estimates = [0, 1].map(|run| {
-                Estimate::latency(values[run], fewer, above, both[run].variation.get(&name))
+                Estimate::latency(
+                    values[run],
+                    samples,
+                    tail_fraction,
+                    runs[run].variation.get(&name),
+                )
             });
             ComparisonRow::new(&name, Unit::Micros, estimates, noise)
         };
-        let percentiles = old.quantiles().into_iter().zip(new.quantiles()).zip(DOUBT_FACTORS);
-        for (((name, old, above), (_, new, _)), factor) in percentiles {
-            let mut row = row(name, [old, new], above);
+        let percentiles =
+            old.quantiles().into_iter().zip(new.quantiles()).zip(INCONCLUSIVE_FACTORS);
+        for (((name, old, tail_fraction), (_, new, _)), factor) in percentiles {
+            let mut row = row(name, [old, new], tail_fraction);
             if as_float(new) < as_float(old) * factor {
                 row.may_be_worse = false;
             }
-            let values_above = as_float(fewer) * above;
-            let is_alarming = row.may_be_worse && values_above >= 1.0;
+            let tail_samples = as_float(samples) * tail_fraction;
+            let is_suspect = row.may_be_worse && tail_samples >= 1.0;
             // With few operations, p99 is the maximum, and represents the whole tail.
-            if values_above >= VALUES_ABOVE_MIN || is_alarming || name == "p99" {
+            if tail_samples >= TAIL_SAMPLES_MIN || is_suspect || name == "p99" {
                 rows.push(row);
             }
         }
@@ -420,7 +431,7 @@ fn latencies(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
 
 /// The workload that a run actually sent. Versions without `connections_used` sent all small values
 /// over one connection, however many they had opened.
-fn real_load(run: &LoadReport) -> serde_json::Map<String, Value> {
+fn effective_load(run: &LoadReport) -> serde_json::Map<String, Value> {
     let number = |name: &str| run.load.get(name).and_then(Value::as_u64).unwrap_or(0);
     let is_small = number("value_bytes_max") <= SMALL_VALUE_BYTES_MAX as u64;
     let mut load = run.load.clone();
@@ -435,37 +446,41 @@ fn load_differences(
     before: &serde_json::Map<String, Value>,
     after: &serde_json::Map<String, Value>,
 ) -> Vec<String> {
-    let mut unlike = Vec::new();
+    let mut mismatches = Vec::new();
     let keys: std::collections::BTreeSet<&String> = before.keys().chain(after.keys()).collect();
     let has_rate = before.get("rate_per_s").is_some_and(Value::is_number);
-    let matters = |key: &&String| match key.as_str() {
+    let is_relevant = |key: &&String| match key.as_str() {
         "seed" | "warmup_us" | "system" => false,
         // With a rate, the number of workers is only an upper limit.
         "concurrency" => !has_rate,
         _ => true,
     };
-    for key in keys.into_iter().filter(matters) {
+    for key in keys.into_iter().filter(is_relevant) {
         let [old, new] = [before, after].map(|load| load.get(key).cloned().unwrap_or_default());
         if old != new {
-            unlike.push(format!("{key} {old} and {new}"));
+            mismatches.push(format!("{key} {old} and {new}"));
         }
     }
-    unlike
+    mismatches
 }
 
 /// Lists the differences that make two runs incomparable.
 fn differences(before: &LoadReport, after: &LoadReport) -> Vec<String> {
-    let mut unlike = load_differences(&real_load(before), &real_load(after));
-    let mut differ = |name: &str, old: String, new: String| {
+    let mut mismatches = load_differences(&effective_load(before), &effective_load(after));
+    let mut compare = |name: &str, old: String, new: String| {
         if old != new {
-            unlike.push(format!("{name} {old} and {new}"));
+            mismatches.push(format!("{name} {old} and {new}"));
         }
     };
-    differ("nodes", before.cluster.nodes.to_string(), after.cluster.nodes.to_string());
+    compare("nodes", before.cluster.nodes.to_string(), after.cluster.nodes.to_string());
     let build = |debug: bool| if debug { "debug" } else { "release" }.to_owned();
-    differ("client build", build(before.client_debug_build), build(after.client_debug_build));
+    compare("client build", build(before.client_debug_build), build(after.client_debug_build));
     if system(before) == system(after) {
-        differ("server build", build(before.cluster.debug_build), build(after.cluster.debug_build));
+        compare(
+            "server build",
+            build(before.cluster.debug_build),
+            build(after.cluster.debug_build),
+        );
     }
-    unlike
+    mismatches
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use chaos_files::load_report::Cluster;
 
-use super::summary::{Load, Slices};
+use super::summary::{Load, TimeSeries};
 use super::*;
 use crate::load::operation::Kind;
 use crate::measure::failover::FaultEvent;
@@ -87,7 +87,7 @@ fn bins() -> Vec<Bin> {
 }
 
 /// The latencies of the puts and the gets, with the percentiles of [`latency`] up to p99.
-fn slices(slots: Vec<u32>) -> Slices {
+fn series(slots: Vec<u32>) -> TimeSeries {
     let mut intervals = Intervals::new(MS(20_000), vec![Kind::Put, Kind::Get]);
     for (kind, count) in [(Kind::Put, 9_644), (Kind::Get, 2_000)] {
         for number in 0..count {
@@ -100,12 +100,12 @@ fn slices(slots: Vec<u32>) -> Slices {
         }
     }
     intervals.finish(MS(12_010), None);
-    Slices {
+    TimeSeries {
         kinds: intervals.kinds,
         intervals: intervals.done,
         packed: intervals.packed,
         slots,
-        ..Slices::default()
+        ..TimeSeries::default()
     }
 }
 
@@ -206,7 +206,7 @@ pub(in super::super) fn summary() -> Summary {
         history_error: None,
         expectations: Vec::new(),
         warnings: Vec::new(),
-        slices: Arc::new(slices(slots)),
+        series: Arc::new(series(slots)),
         wrong_client: None,
     }
 }

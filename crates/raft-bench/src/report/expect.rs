@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use chaos_files::load_report::{Service, Verification};
 
-use super::VALUES_ABOVE_MIN;
+use super::TAIL_SAMPLES_MIN;
 use super::summary::Summary;
 use crate::load::operation::Kind;
 use crate::measure::latency::NANOS_PER_MICRO;
@@ -28,7 +28,7 @@ pub struct Expectation {
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Metric {
     /// The latency of this operation type, or of all operations.
-    Latency(Option<Kind>, Point),
+    Latency(Option<Kind>, Statistic),
     /// Total write or read outage time, depending on the operation type. Without a type, the higher
     /// total is used. The same applies to `Longest` and `Outages`.
     Unavailable(Option<Kind>),
@@ -45,7 +45,7 @@ enum Metric {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Point {
+enum Statistic {
     /// A percentile, between 0 and 100.
     Percentile(f64),
     Max,
@@ -56,7 +56,7 @@ enum Point {
 enum Relation {
     Less,
     AtMost,
-    More,
+    Greater,
     AtLeast,
     Equal,
 }
@@ -111,30 +111,30 @@ impl Expectation {
 
     /// Checks the expectation for a run.
     pub fn judge(&self, summary: &Summary) -> Kept {
-        match (self.judge_metric(summary), summary.class_without_success()) {
+        match (self.evaluate_metric(summary), summary.class_without_success()) {
             (Kept::Yes(_), Some(class)) => Kept::Untold(format!("no {class} succeeded")),
             (verdict, _) => verdict,
         }
     }
 
-    fn judge_metric(&self, summary: &Summary) -> Kept {
+    fn evaluate_metric(&self, summary: &Summary) -> Kept {
         let time = |micros: u64| (as_float(micros), span(Duration::from_micros(micros)));
         let number = |count: u64| (as_float(count), grouped(count));
-        let (value, shown) = match self.metric {
-            Metric::Latency(kind, point) => match latency(summary, kind, point) {
+        let (value, formatted) = match self.metric {
+            Metric::Latency(kind, statistic) => match latency(summary, kind, statistic) {
                 Ok(value) => time(value),
                 Err(verdict) => return verdict,
             },
             Metric::Unavailable(kind) | Metric::Longest(kind) | Metric::Outages(kind) => {
-                return self.judge_outages(summary, kind);
+                return self.evaluate_outages(summary, kind);
             }
             Metric::Lost => match &summary.verify {
                 Some(Verification::Done(result)) if result.checked == 0 => {
                     return Kept::Untold("no write was acknowledged".into());
                 }
                 Some(Verification::Done(result)) => number(result.lost),
-                Some(Verification::Undone(why_unverified)) => {
-                    return Kept::Untold(why_unverified.clone());
+                Some(Verification::Undone(reason)) => {
+                    return Kept::Untold(reason.clone());
                 }
                 None => return Kept::Untold("the writes were not read back".to_owned()),
             },
@@ -142,13 +142,13 @@ impl Expectation {
             Metric::Unknown => number(summary.unknown),
             Metric::Dropped => number(summary.dropped),
             Metric::Errors => {
-                let bad = summary.unsuccessful();
-                let percent = as_float(bad) * 100.0 / as_float((summary.ok + bad).max(1));
+                let errors = summary.unsuccessful();
+                let percent = as_float(errors) * 100.0 / as_float((summary.ok + errors).max(1));
                 (percent, format!("{percent:.3}%"))
             }
             Metric::Rate => (summary.ops_per_s, format!("{:.0}", summary.ops_per_s)),
         };
-        if self.holds(value) { Kept::Yes(shown) } else { Kept::No(shown) }
+        if self.holds(value) { Kept::Yes(formatted) } else { Kept::No(formatted) }
     }
 
     fn holds(&self, value: f64) -> bool {
@@ -161,7 +161,7 @@ impl Expectation {
 
     /// Checks an outage expectation. Without an operation type, uses the worse of writes and reads.
     /// The cluster may also have been unavailable while the run was not observing it.
-    fn judge_outages(&self, summary: &Summary, kind: Option<Kind>) -> Kept {
+    fn evaluate_outages(&self, summary: &Summary, kind: Option<Kind>) -> Kept {
         let (writes, reads) = match kind {
             None => (summary.writes, summary.reads),
             Some(kind) if kind.is_read() => (None, summary.reads),
@@ -182,8 +182,12 @@ impl Expectation {
         }
         if let Metric::Outages(_) = self.metric {
             let outages = services.iter().map(|service| service.outages).max().unwrap_or_default();
-            let shown = grouped(outages);
-            return if self.holds(as_float(outages)) { Kept::Yes(shown) } else { Kept::No(shown) };
+            let formatted = grouped(outages);
+            return if self.holds(as_float(outages)) {
+                Kept::Yes(formatted)
+            } else {
+                Kept::No(formatted)
+            };
         }
         let holds = |length: Duration| self.holds(as_float(micros(length)));
         if !holds(worst) {
@@ -218,7 +222,7 @@ impl Expectation {
 
 /// The latency at this point, in microseconds. Unsuccessful operations count as slower than all
 /// successful ones. If the run has no such latency, the error is the verdict on the expectation.
-fn latency(summary: &Summary, kind: Option<Kind>, point: Point) -> Result<u64, Kept> {
+fn latency(summary: &Summary, kind: Option<Kind>, statistic: Statistic) -> Result<u64, Kept> {
     let (latency, unsuccessful) = match kind {
         None => (summary.latency_us, summary.unsuccessful()),
         Some(kind) => {
@@ -232,22 +236,22 @@ fn latency(summary: &Summary, kind: Option<Kind>, point: Point) -> Result<u64, K
         return Err(Kept::Untold("no operation succeeded".to_owned()));
     }
     let not_met = || Kept::No(format!("{} did not succeed", counted(unsuccessful, "operation")));
-    match point {
-        Point::Max | Point::Mean if unsuccessful > 0 => Err(not_met()),
-        Point::Max => Ok(latency.max),
-        Point::Mean => Ok(latency.mean),
-        Point::Percentile(percent) => {
-            let above = fraction_above(percent);
-            if !has_percentile(latency.count, unsuccessful, above) {
+    match statistic {
+        Statistic::Max | Statistic::Mean if unsuccessful > 0 => Err(not_met()),
+        Statistic::Max => Ok(latency.max),
+        Statistic::Mean => Ok(latency.mean),
+        Statistic::Percentile(percent) => {
+            let tail_fraction = fraction_above(percent);
+            if !has_percentile(latency.count, unsuccessful, tail_fraction) {
                 return Err(not_met());
             }
-            if as_float(latency.count) * above < VALUES_ABOVE_MIN {
+            if as_float(latency.count) * tail_fraction < TAIL_SAMPLES_MIN {
                 let count = counted(latency.count, "operation");
                 let verb = if latency.count == 1 { "is" } else { "are" };
-                let why = format!("{count} {verb} too few for a p{percent}");
-                return Err(Kept::Untold(why));
+                let reason = format!("{count} {verb} too few for a p{percent}");
+                return Err(Kept::Untold(reason));
             }
-            Ok(percentile(summary, kind, unsuccessful, above))
+            Ok(percentile(summary, kind, unsuccessful, tail_fraction))
         }
     }
 }
@@ -261,16 +265,16 @@ fn fraction_above(percent: f64) -> f64 {
 }
 
 /// Whether a percentile falls on a successful operation, if unsuccessful operations count as the
-/// slowest. `above` is the fraction of the operations above the percentile: 0.01 for p99.
-pub(crate) fn has_percentile(successful: u64, unsuccessful: u64, above: f64) -> bool {
-    as_float(unsuccessful) <= as_float(successful + unsuccessful) * above
+/// slowest. `tail_fraction` is the fraction of the operations above the percentile: 0.01 for p99.
+pub(crate) fn has_percentile(successful: u64, unsuccessful: u64, tail_fraction: f64) -> bool {
+    as_float(unsuccessful) <= as_float(successful + unsuccessful) * tail_fraction
 }
 
 /// A percentile of all operations, in microseconds. Unsuccessful operations count as the slowest.
-fn percentile(summary: &Summary, kind: Option<Kind>, unsuccessful: u64, above: f64) -> u64 {
-    let successful = summary.slices.latencies(kind);
+fn percentile(summary: &Summary, kind: Option<Kind>, unsuccessful: u64, tail_fraction: f64) -> u64 {
+    let successful = summary.series.latencies(kind);
     let all = as_float(successful.len() + unsuccessful);
-    let rank = (1.0 - above) * all;
+    let rank = (1.0 - tail_fraction) * all;
     successful.value_at_quantile(rank / as_float(successful.len())) / NANOS_PER_MICRO
 }
 
@@ -279,7 +283,7 @@ impl Relation {
         match self {
             Self::Less => value < bound,
             Self::AtMost => value <= bound,
-            Self::More => bound < value,
+            Self::Greater => bound < value,
             Self::AtLeast => bound <= value,
             Self::Equal => (value - bound).abs() < f64::EPSILON,
         }
@@ -304,18 +308,18 @@ impl FromStr for Expectation {
             ("<=", Relation::AtMost),
             (">=", Relation::AtLeast),
             ("<", Relation::Less),
-            (">", Relation::More),
+            (">", Relation::Greater),
             ("=", Relation::Equal),
         ];
-        let split = relations.iter().find_map(|(sign, relation)| {
-            let (name, bound) = text.split_once(sign)?;
+        let split = relations.iter().find_map(|(operator, relation)| {
+            let (name, bound) = text.split_once(operator)?;
             Some((name.trim(), *relation, bound.trim()))
         });
         let (name, relation, bound) = split.ok_or(
             "expected a metric, a comparison (< <= > >= =) and a limit, for example p99<50ms",
         )?;
         let metric =
-            metric(name).ok_or_else(|| format!("unknown metric `{name}`: use {METRICS}"))?;
+            parse_metric(name).ok_or_else(|| format!("unknown metric `{name}`: use {METRICS}"))?;
         let bound = match metric {
             Metric::Latency(..) | Metric::Unavailable(_) | Metric::Longest(_) => {
                 let time = bound.parse::<HumanDuration>().map_err(|error| error.to_string())?;
@@ -337,24 +341,24 @@ impl FromStr for Expectation {
     }
 }
 
-fn metric(name: &str) -> Option<Metric> {
-    let of_kind = Kind::ALL
+fn parse_metric(name: &str) -> Option<Metric> {
+    let prefixed = Kind::ALL
         .into_iter()
         .find_map(|kind| Some((kind, name.strip_prefix(kind.name())?.strip_prefix('.')?)));
-    let kind = of_kind.map(|(kind, _)| kind);
-    let point = match of_kind.map_or(name, |(_, rest)| rest) {
-        "max" => Some(Point::Max),
-        "mean" | "average" => Some(Point::Mean),
-        "median" => Some(Point::Percentile(50.0)),
+    let kind = prefixed.map(|(kind, _)| kind);
+    let statistic = match prefixed.map_or(name, |(_, rest)| rest) {
+        "max" => Some(Statistic::Max),
+        "mean" | "average" => Some(Statistic::Mean),
+        "median" => Some(Statistic::Percentile(50.0)),
         other => {
             let percent = other.strip_prefix('p').and_then(|number| number.parse().ok());
-            percent.filter(|percent| 0.0 < *percent && *percent < 100.0).map(Point::Percentile)
+            percent.filter(|percent| 0.0 < *percent && *percent < 100.0).map(Statistic::Percentile)
         }
     };
-    if let Some(point) = point {
-        return Some(Metric::Latency(kind, point));
+    if let Some(statistic) = statistic {
+        return Some(Metric::Latency(kind, statistic));
     }
-    match of_kind.map_or(name, |(_, rest)| rest) {
+    match prefixed.map_or(name, |(_, rest)| rest) {
         "unavail" => return Some(Metric::Unavailable(kind)),
         "longest" => return Some(Metric::Longest(kind)),
         "outages" => return Some(Metric::Outages(kind)),
@@ -386,8 +390,8 @@ mod tests {
     #[test]
     fn expectations_are_checked_against_results() {
         let mut summary = example::summary();
-        let yes = |shown: &str| Kept::Yes(shown.to_owned());
-        let no = |shown: &str| Kept::No(shown.to_owned());
+        let yes = |formatted: &str| Kept::Yes(formatted.to_owned());
+        let no = |formatted: &str| Kept::No(formatted.to_owned());
         let table = [
             ("p99<50ms", yes("34.4 ms")),
             ("put.p99 < 34ms", no("34.4 ms")),
@@ -439,7 +443,7 @@ mod tests {
         reads.total = MS(8_000);
         reads.longest_gap = MS(7_000);
         reads.outages = 3;
-        let no = |shown: &str| Kept::No(shown.to_owned());
+        let no = |formatted: &str| Kept::No(formatted.to_owned());
         assert_eq!(judged("unavail<2s", &summary), no("8.00 s"));
         assert_eq!(judged("longest<2s", &summary), no("7.00 s"));
         assert_eq!(judged("outages<=2", &summary), no("3"));
@@ -461,8 +465,8 @@ mod tests {
         let reads = summary.reads.as_mut().unwrap();
         reads.unasked = MS(3_000);
         reads.longest_unasked = MS(1_500);
-        let why = "511 ms, but the benchmark did not observe the cluster for 3.00 s".to_owned();
-        assert_eq!(judged("unavail<2s", &summary), Kept::Untold(why));
+        let reason = "511 ms, but the benchmark did not observe the cluster for 3.00 s".to_owned();
+        assert_eq!(judged("unavail<2s", &summary), Kept::Untold(reason));
         assert!(matches!(judged("unavail<4s", &summary), Kept::Yes(_)));
         assert!(matches!(judged("longest<2s", &summary), Kept::Yes(_)));
         assert!(matches!(judged("longest<1s", &summary), Kept::Untold(_)));

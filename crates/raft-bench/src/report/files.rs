@@ -41,7 +41,7 @@ impl Summary {
         }
         let mut entries = fs::read_dir(dir).map_err(|error| error.to_string())?;
         let Some(Ok(entry)) = entries.next() else { return Ok(()) };
-        if is_run(dir) {
+        if is_run_dir(dir) {
             return Ok(());
         }
         let name = entry.file_name().to_string_lossy().into_owned();
@@ -54,26 +54,26 @@ impl Summary {
         fs::create_dir_all(dir)?;
         let locked = File::open(dir)?;
         lock(&locked)?;
-        if is_run(dir) {
+        if is_run_dir(dir) {
             remove_run(dir)?;
         }
         let mut json = serde_json::to_vec_pretty(self)?;
         json.push(b'\n');
-        write_whole(&dir.join(REPORT), &json)?;
+        write_whole(&dir.join(REPORT_FILE), &json)?;
         write_whole_with(&dir.join("intervals.csv"), |file| self.write_csv(file))?;
         write_whole(&dir.join("events.jsonl"), self.events_jsonl().as_bytes())?;
-        for (index, kind) in self.slices.kinds.iter().enumerate() {
+        for (index, kind) in self.series.kinds.iter().enumerate() {
             let name = kind.name();
             // An unpacked histogram takes 0.3 MiB, so only one may exist at a time.
-            let mut whole = histogram();
-            let latencies = self.slices.packed.iter().map(|packed| {
+            let mut total = histogram();
+            let latencies = self.series.packed.iter().map(|packed| {
                 let latencies = packed.unpack(index);
-                whole.add(&latencies).expect("all have the same bounds");
+                total.add(&latencies).expect("all have the same bounds");
                 (packed, latencies)
             });
             let log = dir.join(format!("{name}.hlog"));
             write_whole_with(&log, |file| write_hlog(file, latencies, self.started_at))?;
-            write_whole(&dir.join(format!("{name}.hgrm")), &hgrm(&whole)?)?;
+            write_whole(&dir.join(format!("{name}.hgrm")), &hgrm(&total)?)?;
         }
         drop(locked);
         Ok(())
@@ -82,17 +82,17 @@ impl Summary {
     fn write_csv(&self, csv: &mut dyn Write) -> io::Result<()> {
         write!(csv, "t_s,length_s,op,ok,failed,unknown,retries,")?;
         writeln!(csv, "p50_us,p90_us,p99_us,max_us,inflight,leader,term")?;
-        for slice in &self.slices.intervals {
-            let at = slice.at.as_secs_f64();
-            let length = slice.length.as_secs_f64();
-            let LeaderTerm { leader, term } = slice.leader_term.unwrap_or(LeaderTerm::UNKNOWN);
-            for (kind, row) in self.slices.kinds.iter().zip(&slice.rows) {
+        for interval in &self.series.intervals {
+            let at = interval.at.as_secs_f64();
+            let length = interval.length.as_secs_f64();
+            let LeaderTerm { leader, term } = interval.leader_term.unwrap_or(LeaderTerm::UNKNOWN);
+            for (kind, row) in self.series.kinds.iter().zip(&interval.rows) {
                 let [p50, p90, p99, max] =
                     [row.p50, row.p90, row.p99, row.max].map(|nanos| nanos / 1000);
                 let cells = [row.ok, row.failed, row.unknown, row.retries, p50, p90, p99, max];
                 let cells = cells.map(|cell| cell.to_string()).join(",");
                 let name = kind.name();
-                let in_flight = slice.in_flight;
+                let in_flight = interval.in_flight;
                 writeln!(csv, "{at:.3},{length:.3},{name},{cells},{in_flight},{leader},{term}")?;
             }
         }
@@ -138,11 +138,11 @@ impl Summary {
     }
 }
 
-const REPORT: &str = "bench.json";
+const REPORT_FILE: &str = "bench.json";
 
 /// Whether the directory contains a run.
-fn is_run(dir: &Path) -> bool {
-    let text = fs::read_to_string(dir.join(REPORT)).unwrap_or_default();
+fn is_run_dir(dir: &Path) -> bool {
+    let text = fs::read_to_string(dir.join(REPORT_FILE)).unwrap_or_default();
     let json: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
     json["schema"].as_str().is_some_and(|schema| schema.starts_with("raft-bench/"))
 }
@@ -150,10 +150,10 @@ fn is_run(dir: &Path) -> bool {
 /// Removes the files of a run, and no other files. The report goes last, because without it the
 /// directory would no longer count as a run.
 fn remove_run(dir: &Path) -> io::Result<()> {
-    let of_kind = |kind: Kind| ["hlog", "hgrm"].map(|end| format!("{}.{end}", kind.name()));
-    let of_kinds = Kind::ALL.into_iter().flat_map(of_kind);
-    let others = ["intervals.csv", "events.jsonl", REPORT].map(str::to_owned);
-    for name in of_kinds.chain(others) {
+    let file_names = |kind: Kind| ["hlog", "hgrm"].map(|end| format!("{}.{end}", kind.name()));
+    let histogram_files = Kind::ALL.into_iter().flat_map(file_names);
+    let others = ["intervals.csv", "events.jsonl", REPORT_FILE].map(str::to_owned);
+    for name in histogram_files.chain(others) {
         match fs::remove_file(dir.join(name)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             Ok(()) | Err(_) => (),
@@ -163,21 +163,21 @@ fn remove_run(dir: &Path) -> io::Result<()> {
 }
 
 /// The histograms contain nanoseconds. This divisor converts them to the milliseconds in the files.
-const DIVISOR: f64 = 1_000_000.0;
+const NANOS_PER_MILLI: f64 = 1_000_000.0;
 
 /// Writes the log without tags, because the file name already identifies the operation type.
 /// HdrHistogram's log processor ignores tagged lines unless that tag is requested.
 fn write_hlog<'a>(
     mut file: &mut dyn Write,
     intervals: impl Iterator<Item = (&'a PackedLatencies, Histogram<u64>)>,
-    began: SystemTime,
+    started_at: SystemTime,
 ) -> io::Result<()> {
     let mut serializer = V2DeflateSerializer::new();
     let mut log = IntervalLogWriterBuilder::new()
         .add_comment("[Histogram log format version 1.3]")
-        .with_base_time(began)
-        .with_start_time(began)
-        .with_max_value_divisor(DIVISOR)
+        .with_base_time(started_at)
+        .with_start_time(started_at)
+        .with_max_value_divisor(NANOS_PER_MILLI)
         .begin_log_with(&mut file, &mut serializer)?;
     for (interval, latencies) in intervals {
         match log.write_histogram(&latencies, interval.at, interval.length, None) {
@@ -199,21 +199,21 @@ fn hgrm(latencies: &Histogram<u64>) -> io::Result<Vec<u8>> {
     let title = ["Value", "Percentile", "TotalCount", "1/(1-Percentile)"];
     let [value, percentile, count, inverse] = title;
     writeln!(file, "{value:>12} {percentile:>14} {count:>10} {inverse:>14}\n")?;
-    let millis = |nanos: u64| as_float(nanos) / DIVISOR;
-    let mut so_far = 0;
+    let millis = |nanos: u64| as_float(nanos) / NANOS_PER_MILLI;
+    let mut cumulative = 0;
     for step in latencies.iter_quantiles(TICKS) {
-        so_far += step.count_since_last_iteration();
+        cumulative += step.count_since_last_iteration();
         let value = millis(step.value_iterated_to());
-        let part = step.quantile_iterated_to();
-        if part < 1.0 {
-            let inverse = 1.0 / (1.0 - part);
-            writeln!(file, "{value:12.3} {part:14.12} {so_far:10} {inverse:14.2}")?;
+        let quantile = step.quantile_iterated_to();
+        if quantile < 1.0 {
+            let inverse = 1.0 / (1.0 - quantile);
+            writeln!(file, "{value:12.3} {quantile:14.12} {cumulative:10} {inverse:14.2}")?;
         } else {
-            writeln!(file, "{value:12.3} {part:14.12} {so_far:10} {:>14}", "inf")?;
+            writeln!(file, "{value:12.3} {quantile:14.12} {cumulative:10} {:>14}", "inf")?;
         }
     }
-    let mean = latencies.mean() / DIVISOR;
-    let deviation = latencies.stdev() / DIVISOR;
+    let mean = latencies.mean() / NANOS_PER_MILLI;
+    let deviation = latencies.stdev() / NANOS_PER_MILLI;
     writeln!(file, "#[Mean    = {mean:12.3}, StdDeviation   = {deviation:12.3}]")?;
     let max = millis(latencies.max());
     let count = latencies.len();

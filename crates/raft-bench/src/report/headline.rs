@@ -6,11 +6,11 @@ use chaos_files::load_report::{Latency, Service};
 
 use super::expect::has_percentile;
 use super::summary::Summary;
-use super::{VALUES_ABOVE_MIN, describe_outages};
+use super::{TAIL_SAMPLES_MIN, describe_outages};
 use raft_console::numbers::{as_float, grouped, rounded, span, three_digits};
 
 /// The fraction of values above p99.
-const ABOVE_P99: f64 = 0.01;
+const P99_TAIL_FRACTION: f64 = 0.01;
 
 /// The width of the label column.
 pub(super) const NAME_COLUMNS: usize = 21;
@@ -58,13 +58,13 @@ fn successes(summary: &Summary) -> String {
     ];
     let others = others.iter().filter(|(count, _)| *count > 0);
     let others: Vec<String> =
-        others.map(|(count, what)| format!("{} {what}", grouped(*count))).collect();
+        others.map(|(count, label)| format!("{} {label}", grouped(*count))).collect();
     if others.is_empty() { all } else { format!("{all} ({})", others.join(", ")) }
 }
 
 /// Whether p99 falls on a successful request. Unsuccessful requests count as the slowest.
 fn has_p99(summary: &Summary) -> bool {
-    has_percentile(summary.latency_us.count, summary.unsuccessful(), ABOVE_P99)
+    has_percentile(summary.latency_us.count, summary.unsuccessful(), P99_TAIL_FRACTION)
 }
 
 fn average(summary: &Summary) -> String {
@@ -84,7 +84,7 @@ fn p99(summary: &Summary) -> String {
         "-".to_owned()
     } else if !has_p99(summary) {
         "unknown: more than 1 % of the requests did not succeed".to_owned()
-    } else if as_float(count) * ABOVE_P99 < VALUES_ABOVE_MIN {
+    } else if as_float(count) * P99_TAIL_FRACTION < TAIL_SAMPLES_MIN {
         format!("{p99} ms (uncertain with so few requests)")
     } else {
         format!("{p99} ms (99 % of requests completed within this time)")

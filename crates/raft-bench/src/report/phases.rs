@@ -5,17 +5,17 @@ use std::time::Duration;
 
 use raft_console::numbers::{counted, grouped, milliseconds, rounded, seconds, span};
 
-use super::folded;
+use super::write_wrapped;
 use crate::measure::phases::{Phase, PhaseReport, PhaseSummary, Recovery};
 
 /// Writes nothing for a run without faults.
 pub(super) fn write(out: &mut String, report: &PhaseReport, failovers: usize) -> fmt::Result {
     let Some(last) = report.last_phase else { return Ok(()) };
-    table(out, &report.phases)?;
+    write_table(out, &report.phases)?;
     writeln!(out)?;
-    folded(out, 4, |out| {
-        cost(out, &report.phases, failovers)?;
-        recovery(out, &report.recoveries, last)
+    write_wrapped(out, 4, |out| {
+        write_impact(out, &report.phases, failovers)?;
+        write_recovery(out, &report.recoveries, last)
     })
 }
 
@@ -32,7 +32,7 @@ fn name(phase: Phase) -> &'static str {
     }
 }
 
-fn table(out: &mut String, phases: &[PhaseSummary]) -> fmt::Result {
+fn write_table(out: &mut String, phases: &[PhaseSummary]) -> fmt::Result {
     writeln!(out)?;
     let has_errors = phases.iter().any(|row| row.errors > 0);
     let mut line = |[phase, duration, requests, throughput, average, max, errors]: [&str; 7]| {
@@ -62,7 +62,7 @@ fn table(out: &mut String, phases: &[PhaseSummary]) -> fmt::Result {
     Ok(())
 }
 
-fn cost(out: &mut String, phases: &[PhaseSummary], failovers: usize) -> fmt::Result {
+fn write_impact(out: &mut String, phases: &[PhaseSummary], failovers: usize) -> fmt::Result {
     let find = |phase| phases.iter().find(|row| row.phase == phase);
     if let Some(failover) = find(Phase::Failover) {
         let requests = counted(failover.delayed + failover.errors, "request");
@@ -71,11 +71,11 @@ fn cost(out: &mut String, phases: &[PhaseSummary], failovers: usize) -> fmt::Res
             errors => format!("{} did not succeed", grouped(errors)),
         };
         let time = span(failover.duration);
-        let took = match failovers {
+        let duration = match failovers {
             1 => format!("the failover took {time}"),
             _ => format!("{failovers} failovers took {time} in total"),
         };
-        writeln!(out, "{took} and delayed {requests}; {outcome}")?;
+        writeln!(out, "{duration} and delayed {requests}; {outcome}")?;
     }
     let mean = |phase| find(phase)?.mean_us;
     if let Some((down, healthy)) = mean(Phase::NodeDown).zip(mean(Phase::Healthy))
@@ -89,17 +89,17 @@ fn cost(out: &mut String, phases: &[PhaseSummary], failovers: usize) -> fmt::Res
     Ok(())
 }
 
-fn recovery(out: &mut String, recoveries: &[Recovery], last: Phase) -> fmt::Result {
-    let took = |recovery: &Recovery| recovery.healthy_at.saturating_sub(recovery.fault_at);
+fn write_recovery(out: &mut String, recoveries: &[Recovery], last: Phase) -> fmt::Result {
+    let duration = |recovery: &Recovery| recovery.healthy_at.saturating_sub(recovery.fault_at);
     if let Some(latest) = recoveries.last() {
         write!(out, "the cluster had fully recovered at {}", seconds(latest.healthy_at))?;
         if recoveries.len() > 1 {
-            let longest = span(recoveries.iter().map(took).max().unwrap_or_default());
+            let longest = span(recoveries.iter().map(duration).max().unwrap_or_default());
             writeln!(out, "; longest of {} recoveries: {longest}", recoveries.len())?;
         } else if latest.fault_at.is_zero() {
             writeln!(out, ", from a fault before the run")?;
         } else {
-            writeln!(out, ", {} after the fault", span(took(latest)))?;
+            writeln!(out, ", {} after the fault", span(duration(latest)))?;
         }
     }
     let fault = if recoveries.is_empty() { "" } else { " from a later fault" };

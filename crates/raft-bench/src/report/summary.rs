@@ -211,7 +211,7 @@ pub struct Summary {
     pub(crate) warnings: Vec<String>,
     /// The per-interval results.
     #[serde(skip)]
-    pub(crate) slices: Arc<Slices>,
+    pub(crate) series: Arc<TimeSeries>,
     /// The client program's protocol violation that aborted the run.
     #[serde(skip)]
     pub(crate) wrong_client: Option<chaos_protocol::ClientError>,
@@ -219,7 +219,7 @@ pub struct Summary {
 
 /// The per-interval results.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Slices {
+pub(crate) struct TimeSeries {
     pub(crate) kinds: Vec<Kind>,
     pub(crate) intervals: Vec<Interval>,
     pub(crate) packed: Vec<PackedLatencies>,
@@ -231,7 +231,7 @@ pub(crate) struct Slices {
     pub(crate) ends_in_gap: bool,
 }
 
-impl Slices {
+impl TimeSeries {
     /// The latencies of this operation type, or of all operations.
     pub(crate) fn latencies(&self, kind: Option<Kind>) -> Histogram<u64> {
         let mut all = histogram();
@@ -272,9 +272,9 @@ impl Summary {
     /// Number of unsuccessful operations of this type. Dropped operations have no type yet, so they
     /// are split proportionally.
     pub(crate) fn unsuccessful_of(&self, op: &OpSummary) -> u64 {
-        let tried = |op: &OpSummary| op.ok + op.failed + op.unknown;
-        let all: u64 = self.ops.iter().map(tried).sum();
-        let part = u128::from(self.dropped) * u128::from(tried(op));
+        let attempted = |op: &OpSummary| op.ok + op.failed + op.unknown;
+        let all: u64 = self.ops.iter().map(attempted).sum();
+        let part = u128::from(self.dropped) * u128::from(attempted(op));
         let dropped = part.div_ceil(u128::from(all.max(1)));
         op.failed + op.unknown + u64::try_from(dropped).unwrap_or(u64::MAX)
     }
@@ -312,7 +312,7 @@ pub struct OpSummary {
 
 impl Load {
     /// Describes a plan's workload.
-    pub(crate) fn of(plan: &Plan, extras: &Extras, connections: usize) -> Self {
+    pub(crate) fn from_plan(plan: &Plan, extras: &Extras, connections: usize) -> Self {
         let shape = &plan.shape;
         let mut load = Self {
             system: plan.system,

@@ -7,17 +7,18 @@ use super::summary::Summary;
 
 /// The [`Summary::forgotten`] entry for an unknown session. This does not prove data loss, because
 /// the cluster may have evicted the session. Saved reports are matched against this exact text.
-pub(crate) const SESSION_GONE: &str = "the cluster did not know the session of this run any more";
+pub(crate) const SESSION_LOST: &str = "the cluster did not know the session of this run any more";
 
 /// The same sign in the reports of older versions.
-const SESSION_GONE_BEFORE: &str = "it did not know the session any more that this run was using";
+const SESSION_LOST_LEGACY: &str = "it did not know the session any more that this run was using";
 
 impl Summary {
     /// The most serious result of the run, without its expectations.
     pub fn verdict(&self) -> ProgramExit {
-        let is_wrong = matches!(&self.verify, Some(Verification::Done(found)) if !found.is_clean());
+        let has_violation =
+            matches!(&self.verify, Some(Verification::Done(result)) if !result.is_clean());
         let has_verified_nothing = match &self.verify {
-            Some(Verification::Done(found)) => found.checked + found.reads == 0,
+            Some(Verification::Done(result)) => result.checked + result.reads == 0,
             Some(Verification::Undone(_)) => true,
             None => false, // Verification was not requested.
         };
@@ -25,7 +26,7 @@ impl Summary {
         let is_inconclusive =
             has_verified_nothing || !self.forgotten.is_empty() || self.history_error.is_some();
         let verdicts = [
-            (ProgramExit::Unsafe, is_wrong || show_lost_entries(&self.forgotten)),
+            (ProgramExit::Unsafe, has_violation || proves_data_loss(&self.forgotten)),
             (ProgramExit::Interrupted, self.interrupted),
             (ProgramExit::Inconclusive, is_inconclusive),
             (ProgramExit::NotAllDone, self.unsuccessful() > 0),
@@ -37,8 +38,8 @@ impl Summary {
 
 /// Whether these entries of [`Summary::forgotten`] show that the cluster's log has lost an
 /// acknowledged entry.
-pub(crate) fn show_lost_entries(signs: &[String]) -> bool {
-    signs.iter().any(|sign| ![SESSION_GONE, SESSION_GONE_BEFORE].contains(&sign.as_str()))
+pub(crate) fn proves_data_loss(symptoms: &[String]) -> bool {
+    symptoms.iter().any(|symptom| ![SESSION_LOST, SESSION_LOST_LEGACY].contains(&symptom.as_str()))
 }
 
 #[cfg(test)]
@@ -72,7 +73,7 @@ mod tests {
                 run.history_error = Some("no space left".to_owned());
             }),
             ("the cluster evicted the run's session", 10, |run| {
-                run.forgotten.push(SESSION_GONE.to_owned());
+                run.forgotten.push(SESSION_LOST.to_owned());
             }),
             ("somebody pressed Ctrl-C", 130, |run| run.interrupted = true),
             ("an acknowledged write is lost", 5, |run| {

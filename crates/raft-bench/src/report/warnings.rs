@@ -13,7 +13,7 @@ use crate::load::operation::Kind;
 const THREAD_BUSY_MIN: f64 = 0.9;
 
 /// In a shorter run, the client's CPU time does not show whether it is the bottleneck.
-const THREAD_RUN_MIN: Duration = Duration::from_millis(250);
+const RUN_DURATION_MIN: Duration = Duration::from_millis(250);
 
 /// A run has missed its rate if less than this fraction of the due operations completed.
 const RATE_REACHED_MIN: f64 = 0.9;
@@ -28,17 +28,17 @@ pub(crate) struct Conditions {
 }
 
 pub(crate) fn warnings(summary: &Summary, conditions: Conditions) -> Vec<String> {
-    let limit = busy_thread(summary).or_else(|| missed_rate(summary, conditions));
-    let without_effect = summary.ops.iter().filter_map(|op| without_effect(summary, op));
+    let bottleneck = client_bottleneck(summary).or_else(|| missed_rate(summary, conditions));
+    let misses = summary.ops.iter().filter_map(|op| high_miss_rate(summary, op));
     let needs_leader = summary.writes.is_some() || summary.load.consistency == "linearizable";
     let is_forwarded = needs_leader && !conditions.reaches_leader && summary.cluster.nodes > 1;
-    let forwarded = is_forwarded.then(|| forwarded(summary));
-    limit.into_iter().chain(busy_machine(summary)).chain(without_effect).chain(forwarded).collect()
+    let forwarded = is_forwarded.then(|| forwarding_warning(summary));
+    bottleneck.into_iter().chain(busy_machine(summary)).chain(misses).chain(forwarded).collect()
 }
 
-fn busy_thread(summary: &Summary) -> Option<String> {
+fn client_bottleneck(summary: &Summary) -> Option<String> {
     let busy = summary.cpu.client.as_secs_f64() / summary.elapsed.as_secs_f64();
-    (THREAD_RUN_MIN <= summary.elapsed && THREAD_BUSY_MIN <= busy).then(|| {
+    (RUN_DURATION_MIN <= summary.elapsed && THREAD_BUSY_MIN <= busy).then(|| {
         format!(
             "the benchmark itself was the bottleneck, because its single thread was busy for {} % \
              of the run; split the load across several processes",
@@ -76,8 +76,8 @@ fn missed_rate(summary: &Summary, conditions: Conditions) -> Option<String> {
         ));
     }
 
-    let ended = as_float(summary.ok + summary.failed + summary.unknown);
-    let is_behind = ended < RATE_REACHED_MIN * rate * summary.elapsed.as_secs_f64();
+    let completed = as_float(summary.ok + summary.failed + summary.unknown);
+    let is_behind = completed < RATE_REACHED_MIN * rate * summary.elapsed.as_secs_f64();
     let has_backlog = Duration::from_micros(summary.latency_us.p50) > 2 * summary.longest_gap;
     (is_behind && has_backlog).then(|| {
         format!(
@@ -92,29 +92,29 @@ fn busy_machine(summary: &Summary) -> Option<String> {
     Some(format!("the machine was busy, because {busy}; repeat the run without them"))
 }
 
-fn without_effect(summary: &Summary, op: &OpSummary) -> Option<String> {
+fn high_miss_rate(summary: &Summary, op: &OpSummary) -> Option<String> {
     if op.in_vain <= op.ok / 2 {
         return None;
     }
     let noun = if op.op == Kind::Get.name() { "get" } else { "swap" };
-    let most = format!("{} of {}", grouped(op.in_vain), counted(op.ok, noun));
+    let ratio = format!("{} of {}", grouped(op.in_vain), counted(op.ok, noun));
     Some(if op.op != Kind::Get.name() {
         format!(
-            "{most} found another value and wrote nothing, because a client knows only the values that it has \
+            "{ratio} found another value and wrote nothing, because a client knows only the values that it has \
              seen; use -c 1 and fewer --keys"
         )
     } else if summary.writes.is_some() {
-        format!("{most} found no key, so they read no value; use fewer --keys, or run longer")
+        format!("{ratio} found no key, so they read no value; use fewer --keys, or run longer")
     } else {
         format!(
-            "{most} found no key, so they read no value; first write the keys with \
+            "{ratio} found no key, so they read no value; first write the keys with \
              `bench --key-dist seq --keys {keys} -n {keys}`",
             keys = summary.load.keys
         )
     })
 }
 
-fn forwarded(summary: &Summary) -> String {
+fn forwarding_warning(summary: &Summary) -> String {
     let is_leader_unknown = summary.cluster.leader == 0;
     let text = if is_leader_unknown {
         "a follower may have forwarded each request, because etcd reports the leader only to \

@@ -12,83 +12,85 @@ use crate::check::final_reads::ATTEMPTS_MIN;
 use crate::check::history::HistoryRecord;
 use crate::check::worker::Worker;
 use crate::load::operation::Operation;
-use crate::target::scripts::{PAUSE, Scripts, values};
+use crate::target::scripts::{RETRY_BACKOFF, Scripts, values};
 
 impl RunState {
     /// Records the last append, and one list for each node. They belong to new processes in the
     /// history, which are numbered from `first_process`.
     pub(super) async fn read_lists(&self, scripts: &Scripts, first_process: usize) {
-        let last = self.append_last(scripts, first_process).await;
+        let sentinel = self.append_sentinel(scripts, first_process).await;
         scripts.abandon_requests().await;
         let read = |position| {
-            self.read_list(scripts, position, first_process + 1 + position, last.as_deref())
+            self.read_list(scripts, position, first_process + 1 + position, sentinel.as_deref())
         };
         self.stop_read_back.run_until_cancelled(join_all((0..scripts.nodes).map(read))).await;
     }
 
     /// Appends new values round-robin across the nodes, and returns the first acknowledged one.
-    async fn append_last(&self, scripts: &Scripts, process: usize) -> Option<String> {
+    async fn append_sentinel(&self, scripts: &Scripts, process: usize) -> Option<String> {
         let mut worker = Worker::new(process);
         let deadline = Instant::now() + self.wait;
         loop {
             for client in 0..scripts.nodes {
                 let task = worker.next(&self.workload);
                 let called = Instant::now();
-                let within = self.wait / ATTEMPTS_MIN;
-                let ended = self
+                let timeout = self.wait / ATTEMPTS_MIN;
+                let result = self
                     .target
-                    .execute(client, &task.operation, within, self.stop_read_back.cancelled())
+                    .execute(client, &task.operation, timeout, self.stop_read_back.cancelled())
                     .await;
                 let span = self.span(called, Instant::now());
                 let node = Some(scripts.node_of(client));
-                self.record(&HistoryRecord { worker: process, task: &task, span, node }, &ended);
-                if ended.is_ok()
+                self.record(&HistoryRecord { worker: process, task: &task, span, node }, &result);
+                if result.is_ok()
                     && let Operation::Append { data, .. } = &task.operation
                 {
                     return Some(String::from_utf8_lossy(data).into_owned());
                 }
             }
-            if self.must_end(scripts, deadline) {
+            if self.should_stop(scripts, deadline) {
                 return None;
             }
-            sleep(PAUSE).await;
+            sleep(RETRY_BACKOFF).await;
         }
     }
 
-    /// Polls a node until its list contains `last`. Records its last list, or else its last error.
+    /// Polls a node until its list contains `sentinel`. Records its last list, or else its last
+    /// error.
     async fn read_list(
         &self,
         scripts: &Scripts,
         client: usize,
         process: usize,
-        last: Option<&str>,
+        sentinel: Option<&str>,
     ) {
         let deadline = Instant::now() + self.wait;
-        let ask = async || {
+        let poll = async || {
             let called = Instant::now();
-            let ended = scripts.ask(client, &Request::List, self.wait).await.map(values);
-            (self.span(called, Instant::now()), ended)
+            let result = scripts.send(client, &Request::List, self.wait).await.map(values);
+            (self.span(called, Instant::now()), result)
         };
-        let is_complete =
-            |list: &Vec<String>| last.is_none_or(|last| list.iter().any(|value| value == last));
-        let (mut span, mut ended) = ask().await;
-        while !ended.as_ref().is_ok_and(is_complete) && !self.must_end(scripts, deadline) {
-            sleep(PAUSE).await;
-            let (next_span, next_ended) = ask().await;
-            if next_ended.is_ok() || ended.is_err() {
+        let is_complete = |list: &Vec<String>| {
+            sentinel.is_none_or(|sentinel| list.iter().any(|value| value == sentinel))
+        };
+        let (mut span, mut result) = poll().await;
+        while !result.as_ref().is_ok_and(is_complete) && !self.should_stop(scripts, deadline) {
+            sleep(RETRY_BACKOFF).await;
+            let (next_span, next_result) = poll().await;
+            if next_result.is_ok() || result.is_err() {
                 span = next_span;
-                ended = next_ended;
+                result = next_result;
             }
         }
-        if let Ok(list) = &mut ended {
+        if let Ok(list) = &mut result {
             list.retain(|value| !scripts.earlier_values.contains(value));
         }
-        if let Some(journal) = &self.journal {
-            journal.add_list(process, scripts.node_of(client), span, ended);
+        if let Some(history_writer) = &self.history_writer {
+            history_writer.add_list(process, scripts.node_of(client), span, result);
         }
     }
 
-    fn must_end(&self, scripts: &Scripts, deadline: Instant) -> bool {
+    fn should_stop(&self, scripts: &Scripts, deadline: Instant) -> bool {
         deadline <= Instant::now()
             || self.stop_read_back.is_cancelled()
             || scripts.has_protocol_violation()

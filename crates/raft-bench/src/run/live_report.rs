@@ -24,18 +24,18 @@ use crate::run::RunState;
 use raft_console::numbers::micros;
 
 /// Interval between progress updates.
-const INTERVAL: Duration = Duration::from_millis(100);
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Interval between attempts to connect to a supervisor.
-const SEARCH: Duration = Duration::from_secs(1);
+const RECONNECT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// After this many consecutive missed heartbeats, the health is unknown. Counting them, instead of
 /// measuring time, keeps a stall of this process from looking like an unresponsive supervisor.
-const MISSED_MAX: u64 = 6;
+const MISSED_HEARTBEATS_MAX: u64 = 6;
 
 /// Reports progress whenever a supervisor is listening, for as long as this future is polled.
 pub(crate) async fn send(run: &RunState) -> Infallible {
-    let Some(home) = run.plan.events.as_deref().and_then(Path::parent) else {
+    let Some(run_dir) = run.plan.events.as_deref().and_then(Path::parent) else {
         return std::future::pending().await;
     };
     let set_health = |update: Option<HealthUpdate>| {
@@ -44,7 +44,7 @@ pub(crate) async fn send(run: &RunState) -> Infallible {
         run.recorder().set_health(Instant::now(), update.map(|update| update.health), since);
     };
     loop {
-        if let Ok(mut supervisor) = connect(home).await {
+        if let Ok(mut supervisor) = connect(run_dir).await {
             run.recorder().recent = Some(RecentLoad::new(Instant::now()));
             let (reader, writer) = supervisor.split();
             let result = tokio::select! {
@@ -55,13 +55,13 @@ pub(crate) async fn send(run: &RunState) -> Infallible {
             run.recorder().recent = None;
             tracing::debug!(?result, "supervisor connection closed");
         }
-        sleep(SEARCH).await;
+        sleep(RECONNECT_INTERVAL).await;
     }
 }
 
 /// Connects to the supervisor without waiting for it.
-async fn connect(home: &Path) -> io::Result<UnixStream> {
-    let addresses = SocketAddresses::of(&home.join(SOCKET))?;
+async fn connect(run_dir: &Path) -> io::Result<UnixStream> {
+    let addresses = SocketAddresses::of(&run_dir.join(SOCKET))?;
     let stream = match UnixStream::connect(&addresses.file).await {
         Ok(stream) => stream,
         Err(_) => UnixStream::connect(&addresses.abstract_name).await?,
@@ -82,7 +82,7 @@ async fn receive_health(
     loop {
         let Ok(read) = timeout(HEARTBEAT, supervisor.read_until(b'\n', &mut line)).await else {
             missed += 1;
-            if missed == MISSED_MAX {
+            if missed == MISSED_HEARTBEATS_MAX {
                 set_health(None);
             }
             continue;
@@ -101,7 +101,7 @@ async fn receive_health(
 async fn report(run: &RunState, mut supervisor: WriteHalf<'_>) -> io::Result<()> {
     let mono_us =
         |at: Instant| run.started_mono_us + micros(at.saturating_duration_since(run.started));
-    let mut ticks = interval(INTERVAL);
+    let mut ticks = interval(PROGRESS_INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     ticks.tick().await;
     loop {
@@ -109,7 +109,7 @@ async fn report(run: &RunState, mut supervisor: WriteHalf<'_>) -> io::Result<()>
         let now = Instant::now();
         let progress = {
             let mut recorder = run.recorder();
-            recorder.beat(now);
+            recorder.tick(now);
             let recent = recorder.recent.replace(RecentLoad::new(now));
             recent.map(|recent| recent.progress(now, &recorder.writes, mono_us))
         };
@@ -142,12 +142,12 @@ mod tests {
     #[tokio::test]
     async fn supervisor_is_found_at_either_address() {
         for has_file in [true, false] {
-            let home = tempfile::tempdir().unwrap();
-            connect(home.path()).await.unwrap_err();
-            let addresses = SocketAddresses::of(&home.path().join(SOCKET)).unwrap();
+            let run_dir = tempfile::tempdir().unwrap();
+            connect(run_dir.path()).await.unwrap_err();
+            let addresses = SocketAddresses::of(&run_dir.path().join(SOCKET)).unwrap();
             let address = if has_file { &addresses.file } else { &addresses.abstract_name };
             let _listener = UnixListener::bind(address).unwrap();
-            connect(home.path()).await.unwrap();
+            connect(run_dir.path()).await.unwrap();
         }
     }
 }

@@ -28,7 +28,7 @@ use crate::target::scripts::Scripts;
 use crate::target::{Raft, Target};
 
 /// The warm-up may exceed its planned duration by this time without a message.
-const OVERRUN: Duration = Duration::from_millis(100);
+const OVERRUN_TOLERANCE: Duration = Duration::from_millis(100);
 
 /// The parts of a run that do not depend on the system.
 struct Setup {
@@ -83,7 +83,7 @@ impl Bench {
         let reads = setup.plan.reads;
         let observer = Observer::new(move |attempt| {
             if attempt.fault.is_some() {
-                recorder.lock().fault(Instant::now(), attempt.write, attempt.term);
+                recorder.lock().record_failed_attempt(Instant::now(), attempt.write, attempt.term);
             }
         });
         let (cluster, target) = match setup.plan.system {
@@ -141,7 +141,7 @@ impl Setup {
             workload: workload(&plan, &extras),
             target,
             round_trips,
-            journal: None,
+            history_writer: None,
             recorder,
             started: settings.started,
             started_mono_us: 0,
@@ -162,10 +162,10 @@ impl Setup {
         if !warmup.is_zero() {
             let arc = Arc::new(shared);
             let stage = Arc::new(Stage::warmup(&arc));
-            workers = Bench::work(&arc, &stage, workers).await;
+            workers = Bench::run_workers(&arc, &stage, workers).await;
             workers.iter_mut().for_each(Worker::end_warmup);
-            let took = stage.started.elapsed();
-            overrun = (warmup + OVERRUN < took).then_some((warmup, took));
+            let elapsed = stage.started.elapsed();
+            overrun = (warmup + OVERRUN_TOLERANCE < elapsed).then_some((warmup, elapsed));
             shared = Arc::into_inner(arc).expect("the workers have finished");
             settings.leader_term = shared.recorder().leader_term().or(settings.leader_term);
         }
@@ -193,9 +193,9 @@ impl Setup {
 
 fn workload(plan: &Plan, extras: &Extras) -> Workload {
     let sharing = if extras.write_once {
-        Sharing::Once
+        Sharing::WriteOnce
     } else if plan.verify.is_some() {
-        Sharing::Nobody
+        Sharing::Exclusive
     } else if plan.history.is_some() {
         Sharing::Workers
     } else {

@@ -63,9 +63,9 @@ impl RunState {
             } else {
                 recorder.elapsed_until(now)
             },
-            ok: recorder.sum(|tally| tally.ok),
-            failed: recorder.sum(|tally| tally.failed),
-            unknown: recorder.sum(|tally| tally.unknown),
+            ok: recorder.sum(|stats| stats.ok),
+            failed: recorder.sum(|stats| stats.failed),
+            unknown: recorder.sum(|stats| stats.unknown),
             dropped: recorder.dropped,
             retries: recorder.retries,
             in_flight: recorder.in_flight,

@@ -12,7 +12,7 @@ use crate::check::final_reads::FinalReads;
 use crate::check::history::HistoryRecord;
 use crate::check::worker::{Task, Worker};
 use crate::check::write_once::KeyCheck;
-use crate::check::{Losses, lists, verify};
+use crate::check::{LostWriteTimes, lists, verify};
 use crate::report::summary::Summary;
 use crate::target::{Reads, Target};
 
@@ -40,17 +40,17 @@ impl RunState {
             }
             summary.interrupted |= self.stop_read_back.is_cancelled();
         }
-        if let Some(journal) = &self.journal {
-            summary.history_error = journal.finish().err().map(|error| error.to_string());
+        if let Some(history_writer) = &self.history_writer {
+            summary.history_error = history_writer.finish().err().map(|error| error.to_string());
         }
 
         if is_verified {
             summary.warmup_writes = workers.iter().map(Worker::warmup_writes).sum();
-            let (verification, Losses(lost_at_us)) = tokio::select! {
+            let (verification, LostWriteTimes(lost_at_us)) = tokio::select! {
                 biased;
                 () = self.stop_read_back.cancelled() => {
                     summary.interrupted = true;
-                    (Verification::Undone("interrupted".to_owned()), Losses::default())
+                    (Verification::Undone("interrupted".to_owned()), LostWriteTimes::default())
                 }
                 verified = self.verify(workers) => verified,
             };
@@ -60,15 +60,15 @@ impl RunState {
         summary.wrong_client = scripts.and_then(|scripts| scripts.violation.get().cloned());
     }
 
-    async fn verify(&self, workers: Vec<Worker>) -> (Verification, Losses) {
+    async fn verify(&self, workers: Vec<Worker>) -> (Verification, LostWriteTimes) {
         let workload = &self.workload;
         if self.extras.write_once {
-            let target = &self.target.reading(Reads::default());
+            let target = &self.target.with_reads(Reads::default());
             let check = KeyCheck {
                 target,
                 workload,
                 started: self.started,
-                wait: self.wait,
+                read_timeout: self.wait,
                 stop_read_back: &self.stop_read_back,
                 has_final_reads: self.plan.final_reads,
             };
@@ -86,7 +86,7 @@ impl RunState {
             }
             _ => Verification::Undone("verification is not supported for this system".to_owned()),
         };
-        (verification, Losses::default())
+        (verification, LostWriteTimes::default())
     }
 
     /// Reads every key, and adds these reads to the history. With a built-in client they are
@@ -95,20 +95,20 @@ impl RunState {
     async fn read_all(&self, workers: usize) {
         let keys = self.workload.keys();
         let owners = if self.workload.is_owned() { workers } else { 1 };
-        let numbers = (0..owners).flat_map(|owner| (0..keys).map(move |key| (owner, key)));
-        let tasks = numbers.map(|(owner, key)| Task::read(&self.workload, owner, key));
+        let owned_keys = (0..owners).flat_map(|owner| (0..keys).map(move |key| (owner, key)));
+        let tasks = owned_keys.map(|(owner, key)| Task::read(&self.workload, owner, key));
         let readers = Mutex::new((workers..workers + FINAL_READERS).collect::<Vec<_>>());
-        let target = self.target.reading(Reads::default());
-        let within =
+        let target = self.target.with_reads(Reads::default());
+        let timeout =
             if target.scripts().is_some() { self.wait } else { self.plan.operation_timeout };
         // Stopping or aborting the workload does not cancel these reads.
-        let final_reads = FinalReads::new(&target, within, &self.stop_read_back);
+        let final_reads = FinalReads::new(&target, timeout, &self.stop_read_back);
         let reads = tasks.enumerate().map(async |(turn, task)| {
             let worker = readers.lock().pop().expect("there is one reader per concurrent read");
             let called = Instant::now();
-            let ended = final_reads.read(&task.operation, turn, &[]).await;
+            let result = final_reads.read(&task.operation, turn, &[]).await;
             let span = self.span(called, Instant::now());
-            self.record(&HistoryRecord { worker, task: &task, span, node: None }, &ended);
+            self.record(&HistoryRecord { worker, task: &task, span, node: None }, &result);
             readers.lock().push(worker);
         });
         stream::iter(reads).buffer_unordered(FINAL_READERS).for_each(async |()| ()).await;

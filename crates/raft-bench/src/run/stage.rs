@@ -25,12 +25,12 @@ pub(super) struct Stage {
     pub(super) duration: Option<Duration>,
     pub(super) requests: Option<u64>,
     /// Counts the operations that the workers of a closed loop have claimed.
-    pub(super) begun: AtomicU64,
+    pub(super) claimed: AtomicU64,
     /// The open-loop queues. Read-only workers use the second, so that they keep their share of the
     /// rate whatever happens to the writes.
     pub(super) queues: Vec<Queue>,
     /// Cancelled when the first worker runs out of operations.
-    pub(super) ending: CancellationToken,
+    pub(super) draining: CancellationToken,
 }
 
 impl Stage {
@@ -83,9 +83,9 @@ impl Stage {
             started,
             duration,
             requests,
-            begun: AtomicU64::new(0),
+            claimed: AtomicU64::new(0),
             queues,
-            ending: CancellationToken::new(),
+            draining: CancellationToken::new(),
         }
     }
 

@@ -14,10 +14,10 @@ use crate::check::worker::Worker;
 use crate::measure::failover::{FaultEvent, failovers};
 use crate::measure::intervals::{PackedLatencies, histogram};
 use crate::measure::latency::{bins, percentiles};
-use crate::measure::recorder::{KindTally, Recorder};
+use crate::measure::recorder::{OpStats, Recorder};
 use crate::measure::variation::variation;
-use crate::report::summary::{Load, OpSummary, Slices, Summary};
-use crate::report::verdict::SESSION_GONE;
+use crate::report::summary::{Load, OpSummary, Summary, TimeSeries};
+use crate::report::verdict::SESSION_LOST;
 use crate::report::warnings::{Conditions, warnings};
 use crate::target::cpu::Cpu;
 use crate::target::scripts::Scripts;
@@ -37,11 +37,11 @@ impl Bench {
         let errors = errors_since(before, faults);
         let elapsed = recorder.elapsed();
         let primary = recorder.primary();
-        let unsteady = unsteady(&recorder, &events);
-        let all = whole(&recorder);
-        let ok = recorder.sum(|tally| tally.ok);
-        let has_writes = recorder.tallies.iter().any(|tally| !tally.kind.is_read());
-        let has_reads = recorder.tallies.iter().any(|tally| tally.kind.is_read());
+        let unsteady = unsteady_periods(&recorder, &events);
+        let all = all_latencies(&recorder);
+        let ok = recorder.sum(|stats| stats.ok);
+        let has_writes = recorder.op_stats.iter().any(|stats| !stats.kind.is_read());
+        let has_reads = recorder.op_stats.iter().any(|stats| stats.kind.is_read());
         let stopped_itself = recorder.gave_up || shared.saw_faults.load(Ordering::Relaxed);
         let mut summary = Summary {
             schema: SCHEMA,
@@ -53,8 +53,8 @@ impl Bench {
             gave_up: recorder.gave_up,
             is_permission_denied: recorder.is_permission_denied(),
             ok,
-            failed: recorder.sum(|tally| tally.failed),
-            unknown: recorder.sum(|tally| tally.unknown),
+            failed: recorder.sum(|stats| stats.failed),
+            unknown: recorder.sum(|stats| stats.unknown),
             dropped: recorder.dropped,
             retries: retries - before.retries,
             duplicates: duplicates - before.duplicates,
@@ -63,15 +63,15 @@ impl Bench {
             elapsed,
             ops_per_s: if elapsed.is_zero() { 0.0 } else { per_second(ok, elapsed) },
             latency_us: percentiles(&all),
-            ops: recorder.tallies.iter().map(|tally| op(tally, &recorder, &unsteady)).collect(),
+            ops: recorder.op_stats.iter().map(|op| op_summary(op, &recorder, &unsteady)).collect(),
             variation: variation(&recorder.intervals),
             histogram: bins(&all),
             empty_trip_us: shared.round_trips.as_ref().map(percentiles),
             busy_percent: busy.map(|busy| busy.percent),
             cpu: cpu.with_leader(recorder.leader_term()),
             schedule_lag_us: recorder.lag.as_ref().map(percentiles),
-            writes: has_writes.then(|| recorder.writes.service(recorder.awake())),
-            reads: has_reads.then(|| recorder.reads.service(recorder.awake())),
+            writes: has_writes.then(|| recorder.writes.service(recorder.active_time())),
+            reads: has_reads.then(|| recorder.reads.service(recorder.active_time())),
             longest_gap: primary.longest,
             gap_min: shared.plan.gap_min,
             gaps: primary.gaps.iter().copied().map(GapSummary::from).collect(),
@@ -83,7 +83,7 @@ impl Bench {
             phases: recorder.phases.report(primary.outage_min(), has_errors(&recorder, &errors)),
             stalls: recorder.stall_detector.stalls.clone(),
             events,
-            forgotten: forgotten(&recorder, &errors),
+            forgotten: data_loss_symptoms(&recorder, &errors),
             errors,
             messages: recorder.messages.clone(),
             verify: None,
@@ -93,10 +93,10 @@ impl Bench {
             history_error: None,
             expectations: Vec::new(),
             warnings: Vec::new(),
-            slices: Arc::default(),
+            series: Arc::default(),
             wrong_client: None,
         };
-        summary.slices = Arc::new(take_slices(&mut recorder));
+        summary.series = Arc::new(take_series(&mut recorder));
         summary.warnings = warnings(&summary, self.conditions());
         summary
     }
@@ -116,7 +116,7 @@ impl Bench {
     }
 
     fn load(&self) -> Load {
-        Load::of(&self.shared.plan, &self.shared.extras, self.shared.target.connections())
+        Load::from_plan(&self.shared.plan, &self.shared.extras, self.shared.target.connections())
     }
 }
 
@@ -129,11 +129,11 @@ fn errors_since(before: &Counters, faults: Vec<(FaultKind, u64)>) -> BTreeMap<&'
 
 /// Whether an attempt or a request has failed.
 fn has_errors(recorder: &Recorder, attempts: &BTreeMap<&'static str, u64>) -> bool {
-    !attempts.is_empty() || recorder.sum(|tally| tally.failed + tally.unknown) > 0
+    !attempts.is_empty() || recorder.sum(|stats| stats.failed + stats.unknown) > 0
 }
 
-fn take_slices(recorder: &mut Recorder) -> Slices {
-    Slices {
+fn take_series(recorder: &mut Recorder) -> TimeSeries {
+    TimeSeries {
         kinds: recorder.intervals.kinds.clone(),
         intervals: std::mem::take(&mut recorder.intervals.done),
         packed: std::mem::take(&mut recorder.intervals.packed),
@@ -145,16 +145,16 @@ fn take_slices(recorder: &mut Recorder) -> Slices {
 }
 
 /// Lists the signs that the cluster lost data.
-fn forgotten(recorder: &Recorder, errors: &BTreeMap<&'static str, u64>) -> Vec<String> {
-    let mut signs = recorder.forgotten.clone();
+fn data_loss_symptoms(recorder: &Recorder, errors: &BTreeMap<&'static str, u64>) -> Vec<String> {
+    let mut symptoms = recorder.forgotten.clone();
     if errors.contains_key(FaultKind::SessionUnknown.name()) {
-        signs.push(SESSION_GONE.to_owned());
+        symptoms.push(SESSION_LOST.to_owned());
     }
-    signs
+    symptoms
 }
 
 /// The latencies of all operation types.
-fn whole(recorder: &Recorder) -> Histogram<u64> {
+fn all_latencies(recorder: &Recorder) -> Histogram<u64> {
     let mut all = histogram();
     for kind in &recorder.intervals.kinds {
         let one = recorder.intervals.sum(*kind, |_| true);
@@ -164,48 +164,54 @@ fn whole(recorder: &Recorder) -> Histogram<u64> {
 }
 
 /// The margin around an outage or a fault that is excluded from the steady state.
-const UNSTEADY: Duration = Duration::from_secs(2);
+const UNSTEADY_MARGIN: Duration = Duration::from_secs(2);
 
 /// The periods excluded from the steady state.
-fn unsteady(recorder: &Recorder, events: &[FaultEvent]) -> Vec<(Duration, Duration)> {
+fn unsteady_periods(recorder: &Recorder, events: &[FaultEvent]) -> Vec<(Duration, Duration)> {
     let outages = recorder.writes.outages().chain(recorder.reads.outages());
     let outages = outages.map(|gap| (gap.at, gap.at + gap.length));
     let faults = events.iter().map(|event| (event.at, event.at));
-    let spread = |(from, to): (Duration, Duration)| (from.saturating_sub(UNSTEADY), to + UNSTEADY);
-    outages.chain(faults).map(spread).collect()
+    let widen = |(from, to): (Duration, Duration)| {
+        (from.saturating_sub(UNSTEADY_MARGIN), to + UNSTEADY_MARGIN)
+    };
+    outages.chain(faults).map(widen).collect()
 }
 
-fn op(tally: &KindTally, recorder: &Recorder, unsteady: &[(Duration, Duration)]) -> OpSummary {
-    let raw = recorder.intervals.sum(tally.kind, |_| true);
+fn op_summary(
+    stats: &OpStats,
+    recorder: &Recorder,
+    unsteady: &[(Duration, Duration)],
+) -> OpSummary {
+    let raw = recorder.intervals.sum(stats.kind, |_| true);
     let latency_us = percentiles(&raw);
-    let usual = raw.value_at_quantile(0.5);
-    let is_closed_loop = tally.service.is_none();
-    let is_correctable = is_closed_loop && usual > 0;
-    let is_steady = |slice: &PackedLatencies| {
-        unsteady.iter().all(|(from, to)| slice.at + slice.length <= *from || *to <= slice.at)
+    let median = raw.value_at_quantile(0.5);
+    let is_closed_loop = stats.service.is_none();
+    let is_correctable = is_closed_loop && median > 0;
+    let is_steady = |packed: &PackedLatencies| {
+        unsteady.iter().all(|(from, to)| packed.at + packed.length <= *from || *to <= packed.at)
     };
-    let steady = || percentiles(&recorder.intervals.sum(tally.kind, is_steady));
+    let steady = || percentiles(&recorder.intervals.sum(stats.kind, is_steady));
     OpSummary {
-        op: tally.kind.name(),
-        ok: tally.ok,
-        failed: tally.failed,
-        unknown: tally.unknown,
-        in_vain: tally.misses,
+        op: stats.kind.name(),
+        ok: stats.ok,
+        failed: stats.failed,
+        unknown: stats.unknown,
+        in_vain: stats.misses,
         latency_us,
-        corrected_us: is_correctable.then(|| percentiles(&corrected(&raw, tally, usual))),
+        corrected_us: is_correctable.then(|| percentiles(&corrected(&raw, stats, median))),
         steady_us: (!unsteady.is_empty()).then(steady),
-        service_us: tally.service.as_ref().map(percentiles),
+        service_us: stats.service.as_ref().map(percentiles),
     }
 }
 
 /// Corrects the latencies for coordinated omission. Operations without a response contribute the
 /// time that they waited, although they would have waited even longer.
-fn corrected(done: &Histogram<u64>, tally: &KindTally, usual: u64) -> Histogram<u64> {
+fn corrected(done: &Histogram<u64>, stats: &OpStats, median: u64) -> Histogram<u64> {
     let mut all = done.clone();
-    if let Some(unanswered) = &tally.unanswered {
-        all.add(unanswered).expect("both have the same bounds");
+    if let Some(no_response) = &stats.no_response {
+        all.add(no_response).expect("both have the same bounds");
     }
-    all.clone_correct(usual)
+    all.clone_correct(median)
 }
 
 #[expect(clippy::cast_precision_loss, reason = "a rate is shown to a few digits")]
@@ -243,16 +249,16 @@ mod tests {
             let mut recorder = Recorder::new(settings.clone());
             for number in 0..100 {
                 let sent = at(number);
-                recorder.begin(Kind::Put, sent, sent);
+                recorder.record_start(Kind::Put, sent, sent);
                 let success =
                     Success { due_at: sent, sent, attempts: 1, leader_term: None, is_miss: false };
-                recorder.done(at(number + 1), Kind::Put, &success);
+                recorder.record_success(at(number + 1), Kind::Put, &success);
             }
-            recorder.begin(Kind::Put, at(100), at(100));
-            (1..100).for_each(|tick| recorder.beat(at(100 + 50 * tick)));
-            recorder.missed(at(5100), Kind::Put, at(100), &error);
+            recorder.record_start(Kind::Put, at(100), at(100));
+            (1..100).for_each(|tick| recorder.tick(at(100 + 50 * tick)));
+            recorder.record_error(at(5100), Kind::Put, at(100), &error);
             recorder.finish();
-            let put = op(&recorder.tallies[0], &recorder, &[]);
+            let put = op_summary(&recorder.op_stats[0], &recorder, &[]);
             (put.latency_us.max, put.corrected_us.unwrap())
         };
         let (raw, corrected) = shown(OpError::Unknown("no answer".into()));

@@ -20,18 +20,18 @@ pub(crate) async fn calibrate(
         return None;
     }
     let deadline = Instant::now() + duration;
-    let trips = Mutex::new(histogram());
+    let round_trips = Mutex::new(histogram());
     let worker = async || {
         while Instant::now() < deadline {
             let sent = Instant::now();
             if target.round_trip().await.is_ok() {
                 let nanos = u64::try_from(sent.elapsed().as_nanos()).unwrap_or(u64::MAX);
-                trips.lock().saturating_record(nanos);
+                round_trips.lock().saturating_record(nanos);
             } else {
                 tokio::time::sleep(Duration::from_millis(10)).await;
             }
         }
     };
     futures_util::future::join_all((0..workers).map(|_| worker())).await;
-    Some(trips.into_inner())
+    Some(round_trips.into_inner())
 }

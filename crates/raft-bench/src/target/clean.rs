@@ -17,7 +17,7 @@ use crate::target::plan::System;
 use crate::target::{OpResponse, Reads};
 
 /// Number of concurrent deletions.
-const DELETERS: usize = 64;
+const DELETE_CONCURRENCY: usize = 64;
 
 /// The keys that a run may have written, each with the number of such writes. Clones share them.
 /// Internal.
@@ -27,16 +27,20 @@ pub struct WrittenKeys(Arc<Mutex<BTreeMap<Bytes, u64>>>);
 impl WrittenKeys {
     /// Counts a write before it is sent, because the run may be dropped while awaiting the
     /// response.
-    pub(crate) fn begin(&self, operation: &Operation) {
+    pub(crate) fn record_start(&self, operation: &Operation) {
         if let Some(key) = written_key(operation) {
             *self.0.lock().entry(key.clone()).or_default() += 1;
         }
     }
 
     /// Decrements the count if the write definitely had no effect.
-    pub(crate) fn end(&self, operation: &Operation, ended: &Result<OpResponse, OpError>) {
+    pub(crate) fn record_result(
+        &self,
+        operation: &Operation,
+        result: &Result<OpResponse, OpError>,
+    ) {
         let had_no_effect = matches!(
-            ended,
+            result,
             Ok(OpResponse { outcome: OpResult::Mismatch(_), .. })
                 | Err(OpError::Rejected(_) | OpError::Denied(_) | OpError::Failed(_))
         );
@@ -63,11 +67,11 @@ impl WrittenKeys {
                 let delete = async |key| {
                     client.delete(key).await.map(drop).map_err(|error| error.to_string())
                 };
-                keys.try_for_each_concurrent(DELETERS, delete).await?;
+                keys.try_for_each_concurrent(DELETE_CONCURRENCY, delete).await?;
             }
             System::Etcd => {
                 let etcd = Etcd::new(options, certificate, login, Reads::default());
-                keys.try_for_each_concurrent(DELETERS, |key| etcd.delete(key)).await?;
+                keys.try_for_each_concurrent(DELETE_CONCURRENCY, |key| etcd.delete(key)).await?;
             }
         }
         Ok(count)

@@ -47,7 +47,7 @@ impl Cpu {
 
 /// CPU time used before the run.
 #[derive(Debug)]
-pub(crate) struct Meter {
+pub(crate) struct CpuMeter {
     client: Duration,
     nodes: Vec<(u64, Process)>,
     pub(crate) other_processes: OtherProcesses,
@@ -55,12 +55,12 @@ pub(crate) struct Meter {
 
 impl Target {
     /// Starts the measurement.
-    pub(crate) async fn meter(&self) -> Meter {
+    pub(crate) async fn meter(&self) -> CpuMeter {
         let mut nodes = Vec::new();
         if let Self::Raft(raft) = self {
             for status in raft.client().status_all().await {
                 let Ok(report) = status.status else { continue };
-                let process = Process::of(report.pid).filter(|process| {
+                let process = Process::from_pid(report.pid).filter(|process| {
                     is_loopback(&status.addr)
                         && process.has_age(Duration::from_millis(report.uptime_ms))
                 });
@@ -73,19 +73,19 @@ impl Target {
                 OtherProcesses::during_load(nodes.iter().map(|(_, process)| process.pid).collect())
             }
         };
-        Meter { client: own_time(), nodes, other_processes }
+        CpuMeter { client: own_cpu_time(), nodes, other_processes }
     }
 }
 
-impl Meter {
+impl CpuMeter {
     /// CPU time used since the measurement started.
     pub(crate) fn read(&self) -> Cpu {
         let nodes = self.nodes.iter().filter_map(|(node, before)| {
-            let now = Process::of(before.pid).filter(|now| now.is(before))?;
-            let cpu = now.used.saturating_sub(before.used);
+            let now = Process::from_pid(before.pid).filter(|now| now.is_same(before))?;
+            let cpu = now.cpu_time.saturating_sub(before.cpu_time);
             Some(NodeCpu { node: *node, leads: false, cpu })
         });
-        Cpu { client: own_time().saturating_sub(self.client), nodes: nodes.collect() }
+        Cpu { client: own_cpu_time().saturating_sub(self.client), nodes: nodes.collect() }
     }
 }
 
@@ -96,7 +96,7 @@ fn is_loopback(addr: &str) -> bool {
 }
 
 /// This process's CPU time so far.
-fn own_time() -> Duration {
+fn own_cpu_time() -> Duration {
     let Ok(usage) = getrusage(UsageWho::RUSAGE_SELF) else { return Duration::ZERO };
     let micros = [usage.user_time(), usage.system_time()]
         .map(|time| i128::from(time.tv_sec()) * 1_000_000 + i128::from(time.tv_usec()));

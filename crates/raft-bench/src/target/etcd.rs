@@ -27,14 +27,14 @@ use raft_sdk::internal::{Authenticator, Tally};
 use raft_sdk::{ClientCertificate, Consistency, Counters, FaultCause, Login, Options, ReadFrom};
 use tokio::time::{Instant, sleep};
 
-use self::endpoint::{Access, Endpoint};
+use self::endpoint::{Credentials, Endpoint};
 use self::errors::{EtcdError, is_request_error};
 use self::leader::KnownLeader;
 use crate::load::operation::{OpError, Operation};
 use crate::target::{OpResponse, Reads};
 
 /// Backoff between attempts.
-const PAUSE: Duration = Duration::from_millis(10);
+const RETRY_BACKOFF: Duration = Duration::from_millis(10);
 
 /// An etcd cluster. Clones share the connections and the known leader.
 #[derive(Clone, Debug)]
@@ -52,7 +52,7 @@ struct Shared {
     reader: AtomicUsize,
     known: Mutex<KnownLeader>,
     options: Options,
-    tally: Tally,
+    counters: Tally,
 }
 
 impl Etcd {
@@ -63,66 +63,66 @@ impl Etcd {
         reads: Reads,
     ) -> Self {
         let authenticator = login.map(Authenticator::new);
-        let access = Arc::new(Access { certificate, authenticator });
-        let endpoint = |addr: &String| Endpoint::new(addr, &options, Arc::clone(&access));
+        let credentials = Arc::new(Credentials { certificate, authenticator });
+        let endpoint = |addr: &String| Endpoint::new(addr, &options, Arc::clone(&credentials));
         let shared = Shared {
             endpoints: options.endpoints.iter().map(endpoint).collect(),
             current: AtomicUsize::new(0),
             reader: AtomicUsize::new(0),
             known: Mutex::new(KnownLeader::new(options.endpoints.len())),
             options,
-            tally: Tally::default(),
+            counters: Tally::default(),
         };
         Self { shared: Arc::new(shared), reads }
     }
 
     /// The same client with other settings for reads.
-    pub(crate) fn reading(&self, reads: Reads) -> Self {
+    pub(crate) fn with_reads(&self, reads: Reads) -> Self {
         Self { reads, ..self.clone() }
     }
 
     pub(crate) fn counters(&self) -> Counters {
-        self.shared.tally.read()
+        self.shared.counters.read()
     }
 
     pub(crate) fn connections(&self) -> usize {
         self.shared.options.connections
     }
 
-    /// Runs an operation, retrying if necessary until `within` elapses.
+    /// Runs an operation, retrying if necessary until `timeout` elapses.
     pub(crate) async fn execute(
         &self,
         client: usize,
         operation: &Operation,
-        within: Duration,
+        timeout: Duration,
     ) -> Result<OpResponse, OpError> {
-        let Shared { endpoints, options, tally, .. } = &*self.shared;
-        let deadline = Instant::now() + within;
+        let Shared { endpoints, options, counters, .. } = &*self.shared;
+        let deadline = Instant::now() + timeout;
         let is_read = operation.kind().is_read();
         let serializable = self.reads.consistency == Consistency::Stale;
-        let mut reader = if is_read { self.reader() } else { None };
+        let mut reader = if is_read { self.next_read_endpoint() } else { None };
         let mut attempts = 0;
         loop {
             let position = reader.unwrap_or_else(|| self.current());
             let endpoint = &endpoints[position];
             attempts += 1;
             if attempts > 1 {
-                tally.retry();
+                counters.retry();
             }
             let attempt_deadline = deadline.min(Instant::now() + options.attempt_timeout);
             let attempt =
                 endpoint.execute(client, operation.clone(), serializable, attempt_deadline);
-            let EtcdError { fault, may_have_effect } = match attempt.await {
+            let EtcdError { fault, maybe_applied } = match attempt.await {
                 Ok((outcome, header)) => {
                     let index = header.as_ref().and_then(|header| header.revision.try_into().ok());
-                    let leader_term = self.follow(header).await;
+                    let leader_term = self.leader_for(header).await;
                     let node = Some(position as u64 + 1);
                     return Ok(OpResponse { outcome, leader_term, attempts, index, node });
                 }
                 Err(error) => error,
             };
 
-            tally.fault(fault.kind);
+            counters.fault(fault.kind);
             let message = format!("{}: {}", endpoint.addr, *fault);
             if fault.cause == Some(FaultCause::Denied) {
                 return Err(OpError::Denied(message));
@@ -134,18 +134,18 @@ impl Etcd {
                 Some(reader) => *reader = (position + 1) % endpoints.len(),
                 None => self.move_to_next_endpoint(position),
             }
-            if may_have_effect && !is_read {
+            if maybe_applied && !is_read {
                 return Err(OpError::Unknown(format!(
                     "the write may or may not have been applied ({message})"
                 )));
             }
             // If a write starts too late, its outcome can only be unknown.
-            if deadline <= Instant::now() + 2 * PAUSE {
+            if deadline <= Instant::now() + 2 * RETRY_BACKOFF {
                 return Err(OpError::Failed(format!(
                     "no node served the request in time ({message})"
                 )));
             }
-            sleep(PAUSE).await;
+            sleep(RETRY_BACKOFF).await;
         }
     }
 
@@ -162,7 +162,7 @@ impl Etcd {
                 return Err(format!("{}: {}", endpoint.addr, *fault));
             }
             self.move_to_next_endpoint(position);
-            sleep(PAUSE).await;
+            sleep(RETRY_BACKOFF).await;
         }
     }
 
@@ -179,14 +179,14 @@ impl Etcd {
     }
 
     /// The endpoint for the next read. `None` if reads go to the leader.
-    fn reader(&self) -> Option<usize> {
+    fn next_read_endpoint(&self) -> Option<usize> {
         let count = self.shared.endpoints.len();
-        let turn = self.shared.reader.fetch_add(1, Ordering::Relaxed) % count;
+        let index = self.shared.reader.fetch_add(1, Ordering::Relaxed) % count;
         let leader = self.shared.known.lock().position();
         match self.reads.from {
             ReadFrom::Leader => None,
-            ReadFrom::Followers if leader == Some(turn) => Some((turn + 1) % count),
-            ReadFrom::Followers | ReadFrom::Any => Some(turn),
+            ReadFrom::Followers if leader == Some(index) => Some((index + 1) % count),
+            ReadFrom::Followers | ReadFrom::Any => Some(index),
         }
     }
 }

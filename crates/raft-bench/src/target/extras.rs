@@ -63,7 +63,7 @@ impl Extras {
                 "--readers must be less than --concurrency",
             ),
         ];
-        if let Some((_, conflict)) = conflicts.into_iter().find(|(is_made, _)| *is_made) {
+        if let Some((_, conflict)) = conflicts.into_iter().find(|(applies, _)| *applies) {
             return Err(conflict.to_owned());
         }
         // With client programs, the history can contain appends, under the same conditions as puts.

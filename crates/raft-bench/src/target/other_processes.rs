@@ -13,10 +13,10 @@ use super::process::Process;
 const PARTICIPANTS: [&str; 4] = ["raft-server", "etcd", "raft-client", "chaos-ctl"];
 
 /// The kernel accounts per-process CPU time in 10 ms ticks, so a shorter run cannot be measured.
-const RUN_MIN: Duration = Duration::from_millis(500);
+const RUN_DURATION_MIN: Duration = Duration::from_millis(500);
 
 /// Duration of the sample taken before the workload.
-const SAMPLE: Duration = Duration::from_millis(200);
+const SAMPLE_DURATION: Duration = Duration::from_millis(200);
 
 #[derive(Debug)]
 pub(crate) enum OtherProcesses {
@@ -39,7 +39,7 @@ impl OtherProcesses {
     /// Samples while the system is idle. Used when the system's processes cannot be identified.
     pub(crate) async fn before_load() -> Self {
         let start = Snapshot::now(&[]);
-        sleep(SAMPLE).await;
+        sleep(SAMPLE_DURATION).await;
         Self::Sampled(start.and_then(|start| Snapshot::now(&[])?.busy_since(&start)))
     }
 
@@ -53,7 +53,8 @@ impl OtherProcesses {
         match self {
             Self::Sampled(busy) => *busy,
             Self::Running { servers, start } => {
-                let start = start.as_ref().filter(|start| RUN_MIN <= start.at.elapsed())?;
+                let start =
+                    start.as_ref().filter(|start| RUN_DURATION_MIN <= start.at.elapsed())?;
                 Snapshot::now(servers)?.busy_since(start)
             }
         }
@@ -62,19 +63,22 @@ impl OtherProcesses {
 
 impl Snapshot {
     fn now(servers: &[u64]) -> Option<Self> {
-        let takes_part = |process: &Process| {
+        let is_participant = |process: &Process| {
             let is_known = PARTICIPANTS.contains(&&*process.name) || servers.contains(&process.pid);
             is_known && process.pid != u64::from(std::process::id())
         };
-        let participants: Vec<Process> = Process::all().filter(takes_part).collect();
-        let used = participants.iter().map(|process| process.used + process.used_by_children).sum();
-        Some(Self { at: Instant::now(), time: CpuTime::now()?.including(used), participants })
+        let participants: Vec<Process> = Process::all().filter(is_participant).collect();
+        let cpu_time =
+            participants.iter().map(|process| process.cpu_time + process.children_cpu_time).sum();
+        Some(Self { at: Instant::now(), time: CpuTime::now()?.including(cpu_time), participants })
     }
 
     fn busy_since(&self, start: &Self) -> Option<BusyMachine> {
         // An exited process's CPU time is only visible through its parent.
         let is_counted = |old: &Process| {
-            self.participants.iter().any(|process| process.is(old) || process.pid == old.parent)
+            self.participants
+                .iter()
+                .any(|process| process.is_same(old) || process.pid == old.parent)
         };
         if !start.participants.iter().all(is_counted) {
             return None;

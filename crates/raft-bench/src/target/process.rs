@@ -14,14 +14,14 @@ pub(super) struct Process {
     pub(super) parent: u64,
     /// The start time in ticks since boot, which guards against PID reuse.
     start_ticks: u64,
-    pub(super) used: Duration,
+    pub(super) cpu_time: Duration,
     /// The CPU time of its terminated children.
-    pub(super) used_by_children: Duration,
+    pub(super) children_cpu_time: Duration,
 }
 
 impl Process {
     /// Reads the data of a process. Returns `None` if the process or `/proc` does not exist.
-    pub(super) fn of(pid: u64) -> Option<Self> {
+    pub(super) fn from_pid(pid: u64) -> Option<Self> {
         let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
         // The process name is in parentheses and may contain any character.
         let (_pid, rest) = text.split_once('(')?;
@@ -34,18 +34,18 @@ impl Process {
             name: name.to_owned(),
             parent: field(4)?,
             start_ticks: field(22)?,
-            used: ticks(field(14)? + field(15)?),
-            used_by_children: ticks(field(16)? + field(17)?),
+            cpu_time: ticks(field(14)? + field(15)?),
+            children_cpu_time: ticks(field(16)? + field(17)?),
         })
     }
 
     pub(super) fn all() -> impl Iterator<Item = Self> {
         let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
-        entries.filter_map(|entry| Self::of(entry.file_name().to_str()?.parse().ok()?))
+        entries.filter_map(|entry| Self::from_pid(entry.file_name().to_str()?.parse().ok()?))
     }
 
     /// Whether both describe the same process.
-    pub(super) fn is(&self, other: &Self) -> bool {
+    pub(super) fn is_same(&self, other: &Self) -> bool {
         self.pid == other.pid && self.start_ticks == other.start_ticks
     }
 
@@ -70,13 +70,15 @@ mod tests {
 
     #[test]
     fn this_process_is_among_all() {
-        let me = Process::of(u64::from(std::process::id())).expect("it is running");
+        let me = Process::from_pid(u64::from(std::process::id())).expect("it is running");
         assert_eq!(me.parent, u64::from(std::os::unix::process::parent_id()));
         let listed_process =
-            Process::all().find(|process| process.is(&me)).expect("it is still running");
+            Process::all().find(|process| process.is_same(&me)).expect("it is still running");
         assert!(
-            me.start_ticks > 0 && me.used <= listed_process.used && me.name == listed_process.name
+            me.start_ticks > 0
+                && me.cpu_time <= listed_process.cpu_time
+                && me.name == listed_process.name
         );
-        assert!(Process::of(u64::MAX).is_none());
+        assert!(Process::from_pid(u64::MAX).is_none());
     }
 }

@@ -16,7 +16,7 @@ use lin_check::list::PROBE_PREFIX;
 use raft_console::exit::{Failure, ProgramExit};
 use raft_console::units::HumanDuration;
 use tokio::sync::{Mutex, Notify, watch};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{self, Instant, sleep};
 
 use super::OpResponse;
 use super::extras::Extras;
@@ -25,14 +25,14 @@ use crate::load::operation::{Kind, OpError, OpResult, Operation};
 
 /// Backoff after an unsuccessful request. Without it, an outage would fill the history with more
 /// unknown writes than a checker can handle.
-pub(crate) const PAUSE: Duration = Duration::from_millis(100);
+pub(crate) const RETRY_BACKOFF: Duration = Duration::from_millis(100);
 
 /// Number of clients that start concurrently. With more, an interpreter could miss the deadline for
 /// its first response.
-const STARTS_MAX: usize = 6;
+const START_CONCURRENCY: usize = 6;
 
 /// Startup timeout for a spare client, which starts only when all others are busy.
-const START_MAX: Duration = Duration::from_mins(1);
+const STARTUP_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// The client programs of a run.
 #[derive(Debug)]
@@ -79,42 +79,44 @@ impl Scripts {
     }
 
     /// Starts all but the spare clients. Waits until each has responded, at least one with `ok`.
-    /// The `within` timeout starts after the first round of responses.
-    pub(crate) async fn ready(&mut self, within: Duration) -> Result<Cluster, Failure> {
+    /// The timeout starts after the first round of responses.
+    pub(crate) async fn ready(&mut self, timeout: Duration) -> Result<Cluster, Failure> {
         let request = &self.probe;
         let mut up = BTreeSet::new();
-        let mut why = String::new();
+        let mut last_error = String::new();
         let mut deadline = None;
         loop {
             let is_first_round = deadline.is_none();
-            let asked = if is_first_round { self.running() } else { self.nodes };
-            let mut responses = stream::iter(self.clients.iter_mut().take(asked).enumerate())
+            let count = if is_first_round { self.running() } else { self.nodes };
+            let mut responses = stream::iter(self.clients.iter_mut().take(count).enumerate())
                 .map(async |(index, client)| {
                     (index, first_response(client.get_mut(), request).await)
                 })
-                .buffer_unordered(STARTS_MAX);
+                .buffer_unordered(START_CONCURRENCY);
             while let Some((index, response)) = responses.next().await {
-                match outcome(request, response.map_err(|error| usage(&error))?) {
+                match to_result(request, response.map_err(|error| usage(&error))?) {
                     Ok(reply) => {
                         up.insert(index % self.nodes);
                         let values = values(reply).into_iter();
                         self.earlier_values
                             .extend(values.filter(|value| !value.starts_with(PROBE_PREFIX)));
                     }
-                    Err(error) => error.text().clone_into(&mut why),
+                    Err(error) => error.text().clone_into(&mut last_error),
                 }
             }
             if !up.is_empty() {
                 let name = "clients".to_owned();
                 return Ok(Cluster { name, nodes: self.nodes, up: up.len(), ..Cluster::default() });
             }
-            if *deadline.get_or_insert(Instant::now() + within) <= Instant::now() {
-                let error =
-                    format!("no client returned `ok` within {}: {why}", HumanDuration(within));
+            if *deadline.get_or_insert(Instant::now() + timeout) <= Instant::now() {
+                let error = format!(
+                    "no client returned `ok` within {}: {last_error}",
+                    HumanDuration(timeout)
+                );
                 let hint = "check that the system is running, or allow more time with --wait";
                 return Err(Failure::new(ProgramExit::NotReady, error).hint(hint));
             }
-            sleep(PAUSE).await;
+            sleep(RETRY_BACKOFF).await;
         }
     }
 
@@ -135,8 +137,9 @@ impl Scripts {
         self.running.subscribe().wait_for(|running| client <= *running).await.ok();
         if client == self.running() {
             self.all_busy.notified().await;
-            let spares = client..self.clients.len().min(client + STARTS_MAX);
-            join_all(spares.clone().map(|spare| self.ask(spare, &self.probe, START_MAX))).await;
+            let spares = client..self.clients.len().min(client + START_CONCURRENCY);
+            join_all(spares.clone().map(|spare| self.send(spare, &self.probe, STARTUP_TIMEOUT)))
+                .await;
             self.running.send_replace(spares.end);
         }
     }
@@ -178,36 +181,38 @@ impl Scripts {
         }
     }
 
-    pub(crate) async fn ask(
+    pub(crate) async fn send(
         &self,
         client: usize,
         request: &Request,
-        within: Duration,
+        timeout: Duration,
     ) -> Result<Reply, OpError> {
-        if let Some(wrong) = self.violation.get() {
-            return Err(OpError::Failed(wrong.to_string()));
+        if let Some(violation) = self.violation.get() {
+            return Err(OpError::Failed(violation.to_string()));
         }
-        let asking = async { self.clients[client].lock().await.ask(request).await };
-        let response = match timeout(within, asking).await {
+        let call = async { self.clients[client].lock().await.ask(request).await };
+        let response = match time::timeout(timeout, call).await {
             Ok(Ok(response)) => response,
-            Ok(Err(wrong)) => Answer::Unknown(self.violation.get_or_init(|| wrong).to_string()),
+            Ok(Err(violation)) => {
+                Answer::Unknown(self.violation.get_or_init(|| violation).to_string())
+            }
             Err(_elapsed) => Answer::Unknown("the client did not respond in time".to_owned()),
         };
-        outcome(request, response)
+        to_result(request, response)
     }
 
     pub(crate) async fn execute(
         &self,
         client: usize,
         operation: &Operation,
-        within: Duration,
+        timeout: Duration,
     ) -> Result<OpResponse, OpError> {
         let idle = self.clients[..self.running()].iter().filter(|slot| slot.try_lock().is_ok());
         // This operation takes the last idle client.
         if idle.count() <= 1 {
             self.all_busy.notify_one();
         }
-        let outcome = match self.ask(client, &request(operation), within).await? {
+        let outcome = match self.send(client, &to_request(operation), timeout).await? {
             Reply::Value(value) => OpResult::Value(value.map(Bytes::from)),
             Reply::Swapped(true) => OpResult::Swapped,
             Reply::Swapped(false) => OpResult::Differs,
@@ -229,7 +234,7 @@ async fn first_response(client: &mut Client, request: &Request) -> Result<Answer
     }
 }
 
-fn request(operation: &Operation) -> Request {
+fn to_request(operation: &Operation) -> Request {
     let text = |bytes: &Bytes| String::from_utf8_lossy(bytes).into_owned();
     match operation {
         Operation::Put { key, value } => Request::Put { key: text(key), value: text(value) },
@@ -246,7 +251,7 @@ fn request(operation: &Operation) -> Request {
 }
 
 /// A read has no effect, so its outcome is never unknown.
-fn outcome(request: &Request, response: Answer) -> Result<Reply, OpError> {
+fn to_result(request: &Request, response: Answer) -> Result<Reply, OpError> {
     let message = |text: String, result: &str| {
         if text.is_empty() { format!("the client returned `{result}`") } else { text }
     };
@@ -265,6 +270,6 @@ pub(crate) fn values(reply: Reply) -> Vec<String> {
     if let Reply::Values(values) = reply { values } else { Vec::new() }
 }
 
-pub(crate) fn usage(wrong: &ClientError) -> Failure {
-    Failure::usage(&wrong.error).maybe_hint(wrong.hint.clone())
+pub(crate) fn usage(violation: &ClientError) -> Failure {
+    Failure::usage(&violation.error).maybe_hint(violation.hint.clone())
 }

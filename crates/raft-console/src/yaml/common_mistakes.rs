@@ -13,7 +13,7 @@ pub(super) struct Mistake {
     pub(super) line: usize,
     /// The one-based column, in characters.
     pub(super) column: usize,
-    pub(super) what: String,
+    pub(super) message: String,
     pub(super) hint: String,
 }
 
@@ -28,111 +28,113 @@ pub(super) const QUOTES: [char; 7] = ['“', '”', '„', '‘', '’', '«', '
 const DASHES: [char; 5] = ['–', '—', '−', '•', '·'];
 
 /// Finds the cause of a parse error on this line: the nearest mistake on or before it.
-pub(super) fn before(lines: &[&str], line: usize) -> Option<Mistake> {
+pub(super) fn find_before(lines: &[&str], line: usize) -> Option<Mistake> {
     let lines = lines.iter().enumerate().take(line).rev();
-    let lines = lines.map(|(index, text)| (index + 1, syntax_only(text)));
+    let lines = lines.map(|(index, text)| (index + 1, mask_strings(text)));
     let mut lines = lines.filter(|(_, text)| !text.trim().is_empty()).take(LINES_MAX);
     lines.find_map(|(line, text)| {
-        tab(line, &text).or_else(|| comment(line, &text)).or_else(|| misread(line, &text))
+        check_tab(line, &text)
+            .or_else(|| check_comment(line, &text))
+            .or_else(|| check_misread(line, &text))
     })
 }
 
-fn comment(line: usize, text: &str) -> Option<Mistake> {
-    let begin = text.len() - text.trim_start().len();
+fn check_comment(line: usize, text: &str) -> Option<Mistake> {
+    let start = text.len() - text.trim_start().len();
     let hint = "start a comment with `#`".to_owned();
-    let is_foreign = text[begin..].starts_with("//") || text[begin..].starts_with("/*");
-    is_foreign.then(|| mistake(line, text, begin, "this does not start a comment in YAML", hint))
+    let is_foreign = text[start..].starts_with("//") || text[start..].starts_with("/*");
+    is_foreign.then(|| mistake(line, text, start, "this does not start a comment in YAML", hint))
 }
 
 /// Finds the mistake that gives a value on this line an unexpected type.
-pub(super) fn within(lines: &[&str], line: usize) -> Option<Mistake> {
-    let text = syntax_only(lines.get(line.checked_sub(1)?)?);
-    misread(line, &text).or_else(|| wrong_first_character(line, &text))
+pub(super) fn find_in_line(lines: &[&str], line: usize) -> Option<Mistake> {
+    let text = mask_strings(lines.get(line.checked_sub(1)?)?);
+    check_misread(line, &text).or_else(|| check_first_character(line, &text))
 }
 
 /// Finds a wrong character at the beginning of a line.
-fn wrong_first_character(line: usize, text: &str) -> Option<Mistake> {
-    let begin = text.len() - text.trim_start().len();
-    let mut signs = text[begin..].chars();
-    let first = signs.next()?;
-    let second = signs.next()?;
-    let reported =
-        |what: String, hint: &str| Some(mistake(line, text, begin, &what, hint.to_owned()));
+fn check_first_character(line: usize, text: &str) -> Option<Mistake> {
+    let start = text.len() - text.trim_start().len();
+    let mut chars = text[start..].chars();
+    let first = chars.next()?;
+    let second = chars.next()?;
+    let report =
+        |message: String, hint: &str| Some(mistake(line, text, start, &message, hint.to_owned()));
     if DASHES.contains(&first) {
-        return reported(
+        return report(
             format!("`{first}` does not start a list item"),
             "start it with a hyphen and a space",
         );
     }
     if first == '-' && second.is_alphabetic() {
-        return reported("a `-` without a space after it".to_owned(), "put a space between them");
+        return report("a `-` without a space after it".to_owned(), "put a space between them");
     }
     None
 }
 
 /// Returns the line without its comment, and with an `x` for each character in quotes, so that only
 /// YAML's own syntax remains.
-fn syntax_only(line: &str) -> String {
-    let mut bare = String::with_capacity(line.len());
+fn mask_strings(line: &str) -> String {
+    let mut masked = String::with_capacity(line.len());
     let mut quote = None;
-    let mut symbols = line.chars().peekable();
-    while let Some(symbol) = symbols.next() {
-        let is_word_start = bare
+    let mut chars = line.chars().peekable();
+    while let Some(ch) = chars.next() {
+        let is_word_start = masked
             .chars()
             .next_back()
             .is_none_or(|last| last.is_whitespace() || "[{,".contains(last));
         match quote {
-            Some('"') if symbol == '\\' => {
-                bare.push('x');
-                bare.extend(symbols.next().map(|_| 'x'));
+            Some('"') if ch == '\\' => {
+                masked.push('x');
+                masked.extend(chars.next().map(|_| 'x'));
             }
             // In a single-quoted string, a quote is escaped by doubling it.
-            Some('\'') if symbol == '\'' && symbols.peek() == Some(&'\'') => {
-                symbols.next();
-                bare.push_str("xx");
+            Some('\'') if ch == '\'' && chars.peek() == Some(&'\'') => {
+                chars.next();
+                masked.push_str("xx");
             }
-            Some(open) if symbol == open => {
+            Some(open) if ch == open => {
                 quote = None;
-                bare.push(symbol);
+                masked.push(ch);
             }
-            Some(_) => bare.push('x'),
-            None if symbol == '#' && is_word_start => break,
+            Some(_) => masked.push('x'),
+            None if ch == '#' && is_word_start => break,
             None => {
-                if is_word_start && ['"', '\''].contains(&symbol) {
-                    quote = Some(symbol);
+                if is_word_start && ['"', '\''].contains(&ch) {
+                    quote = Some(ch);
                 }
-                bare.push(symbol);
+                masked.push(ch);
             }
         }
     }
-    bare
+    masked
 }
 
 /// Returns a mistake at byte `offset` in this line.
-fn mistake(line: usize, text: &str, offset: usize, what: &str, hint: String) -> Mistake {
+fn mistake(line: usize, text: &str, offset: usize, message: &str, hint: String) -> Mistake {
     let column = text[..offset].chars().count() + 1;
-    Mistake { line, column, what: what.to_owned(), hint }
+    Mistake { line, column, message: message.to_owned(), hint }
 }
 
-fn tab(line: usize, text: &str) -> Option<Mistake> {
-    let indent = text.find(|symbol| symbol != ' ').filter(|at| text[*at..].starts_with('\t'))?;
+fn check_tab(line: usize, text: &str) -> Option<Mistake> {
+    let indent = text.find(|ch| ch != ' ').filter(|at| text[*at..].starts_with('\t'))?;
     let hint = "replace leading tabs with spaces".to_owned();
     Some(mistake(line, text, indent, "a tab: YAML must be indented with spaces", hint))
 }
 
-fn misread(line: usize, text: &str) -> Option<Mistake> {
+fn check_misread(line: usize, text: &str) -> Option<Mistake> {
     if let Some((offset, name)) = space_lookalike(text) {
-        let what = format!("{name}: it looks like a space, but YAML does not treat it as one");
-        return Some(mistake(line, text, offset, &what, "replace it with a space".to_owned()));
+        let message = format!("{name}: it looks like a space, but YAML does not treat it as one");
+        return Some(mistake(line, text, offset, &message, "replace it with a space".to_owned()));
     }
     let mut offset = 0;
     for word in text.split_inclusive(char::is_whitespace) {
         let (skipped, value) = strip_brackets(word.trim_end());
-        if let Some(what) = misread_value(&text[..offset + skipped], value) {
+        if let Some(message) = misread_value(&text[..offset + skipped], value) {
             // In double quotes, a backslash starts an escape sequence.
             let quote = if value.contains('\\') { '\'' } else { '"' };
             let hint = format!("put it in quotes: {quote}{value}{quote}");
-            return Some(mistake(line, text, offset + skipped, what, hint));
+            return Some(mistake(line, text, offset + skipped, message, hint));
         }
         offset += word.len();
     }
@@ -142,7 +144,7 @@ fn misread(line: usize, text: &str) -> Option<Mistake> {
 /// Describes the mistake in a word that follows `before` on its line. YAML's special characters
 /// have no meaning within a plain scalar outside brackets.
 fn misread_value(before: &str, value: &str) -> Option<&'static str> {
-    let count = |signs: [char; 2]| before.matches(signs).count();
+    let count = |chars: [char; 2]| before.matches(chars).count();
     let is_in_brackets = count(CLOSE) < count(OPEN);
     let before = before.trim_end();
     let is_value_start = before.is_empty() || before.ends_with([':', '-', ',', '[', '{']);
@@ -164,7 +166,7 @@ const CLOSE: [char; 2] = [']', '}'];
 fn strip_brackets(word: &str) -> (usize, &str) {
     let mut value = word.trim_end_matches(',');
     loop {
-        let [opened, closed] = [OPEN, CLOSE].map(|signs| value.matches(signs).count());
+        let [opened, closed] = [OPEN, CLOSE].map(|chars| value.matches(chars).count());
         let inner = match opened.cmp(&closed) {
             Ordering::Less => value.strip_suffix(CLOSE),
             Ordering::Greater => value.strip_prefix(OPEN),
@@ -186,8 +188,8 @@ fn is_ipv6(value: &str) -> bool {
 /// Returns the first space lookalike where YAML needs a real space: next to a special character, or
 /// at either end of the line. Within a scalar, it is an ordinary character.
 fn space_lookalike(line: &str) -> Option<(usize, &'static str)> {
-    line.char_indices().find_map(|(offset, symbol)| {
-        let name = name_of_space(symbol)?;
+    line.char_indices().find_map(|(offset, ch)| {
+        let name = lookalike_name(ch)?;
         let after = line[offset..].trim_start_matches(is_space);
         let before = line[..offset].trim_end_matches(is_space);
         let is_edge = before.is_empty() || before.ends_with([':', '-', ',', '[', '{', '?']);
@@ -197,20 +199,20 @@ fn space_lookalike(line: &str) -> Option<(usize, &'static str)> {
 }
 
 /// Whether the character is a space of any kind.
-pub(super) fn is_space(symbol: char) -> bool {
-    symbol.is_whitespace() || name_of_space(symbol).is_some()
+pub(super) fn is_space(ch: char) -> bool {
+    ch.is_whitespace() || lookalike_name(ch).is_some()
 }
 
 /// Returns the name of a character that looks like a space or is invisible, but is not a space for
 /// YAML.
-pub(super) fn name_of_space(symbol: char) -> Option<&'static str> {
-    match symbol {
+pub(super) fn lookalike_name(ch: char) -> Option<&'static str> {
+    match ch {
         '\u{a0}' => Some("a no-break space"),
         '\u{202f}' => Some("a narrow no-break space"),
         '\u{3000}' => Some("an ideographic space"),
         '\u{200b}'..='\u{200d}' | '\u{2060}' => Some("an invisible character"),
         '\u{feff}' => Some("a byte-order mark"),
-        _ if !symbol.is_ascii() && symbol.is_whitespace() => Some("an unusual space"),
+        _ if !ch.is_ascii() && ch.is_whitespace() => Some("an unusual space"),
         _ => None,
     }
 }
@@ -229,13 +231,13 @@ mod tests {
             ("a: \"\\\"[é\", b", "a: \"xxxx\", b"),
             ("a: 'it''s', b: don't #", "a: 'xxxxx', b: don't "),
         ] {
-            assert_eq!(syntax_only(line), left, "{line}");
+            assert_eq!(mask_strings(line), left, "{line}");
         }
     }
 
     #[test]
     fn mistakes_are_found_at_their_position() {
-        for (lines, offset, what) in [
+        for (lines, offset, message) in [
             (&["a:", "\tb: 1"][..], (2, 1), "a tab"),
             (&["a: 1", "  \tb: 1"], (2, 3), "a tab"),
             (&["a:\u{a0}1", "", "# x", "b: 2"], (1, 3), "a no-break space"),
@@ -246,16 +248,16 @@ mod tests {
             (&["storage: {dir: data/n{id}}"], (1, 16), "a placeholder"),
             (&["// all", "a: 1"], (1, 1), "this does not start a comment"),
         ] {
-            let mistake = before(lines, lines.len()).unwrap_or_else(|| panic!("{lines:?}"));
+            let mistake = find_before(lines, lines.len()).unwrap_or_else(|| panic!("{lines:?}"));
             assert_eq!((mistake.line, mistake.column), offset, "{lines:?}");
-            assert!(mistake.what.starts_with(what), "{}", mistake.what);
+            assert!(mistake.message.starts_with(message), "{}", mistake.message);
         }
-        let hint = within(&["storage: {dir: data/n{id}}"], 1).unwrap().hint;
+        let hint = find_in_line(&["storage: {dir: data/n{id}}"], 1).unwrap().hint;
         assert_eq!(hint, "put it in quotes: \"data/n{id}\"");
-        let hint = within(&["storage: {dir: D:\\n{id}}"], 1).unwrap().hint;
+        let hint = find_in_line(&["storage: {dir: D:\\n{id}}"], 1).unwrap().hint;
         assert_eq!(hint, "put it in quotes: 'D:\\n{id}'");
         for line in ["  – id: 1", "  -id: 1"] {
-            assert_eq!(within(&[line], 1).unwrap().column, 3);
+            assert_eq!(find_in_line(&[line], 1).unwrap().column, 3);
         }
     }
 
@@ -273,7 +275,7 @@ mod tests {
             "a:\t1",
             "peer: \"[::1]:7001\"",
         ] {
-            assert_eq!(before(&[line], 1), None, "{line}");
+            assert_eq!(find_before(&[line], 1), None, "{line}");
         }
     }
 }

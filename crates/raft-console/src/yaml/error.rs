@@ -5,7 +5,7 @@ use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::{MIB_MAX, links};
+use super::{FILE_MIB_MAX, links};
 
 /// An error in a configuration file.
 ///
@@ -15,7 +15,7 @@ pub struct ConfigError {
     /// The path of the file, as given by the user.
     path: PathBuf,
     position: Option<Position>,
-    what: String,
+    message: String,
     hint: Option<String>,
     source: Option<io::Error>,
 }
@@ -43,13 +43,13 @@ pub(crate) struct Position {
 }
 
 /// Maximum length of the source snippet, in characters.
-const SHOWN_MAX: usize = 100;
+const SNIPPET_CHARS_MAX: usize = 100;
 
 impl ConfigError {
-    pub(crate) fn new(path: &Path, position: Option<Position>, what: &str) -> Self {
+    pub(crate) fn new(path: &Path, position: Option<Position>, message: &str) -> Self {
         // A quoted value may contain a line break, which must not break the line of the message.
-        let what = what.replace(char::is_control, "\u{fffd}");
-        Self { path: path.to_owned(), position, what, hint: None, source: None }
+        let message = message.replace(char::is_control, "\u{fffd}");
+        Self { path: path.to_owned(), position, message, hint: None, source: None }
     }
 
     /// Adds a hint that says what to do about the error.
@@ -63,17 +63,17 @@ impl ConfigError {
     #[doc(hidden)]
     pub fn unreadable(path: &Path, source: io::Error) -> Self {
         let source = crate::owners::name_owner(path, source);
-        let what = match source.kind() {
+        let message = match source.kind() {
             io::ErrorKind::FileTooLarge => {
-                format!("is larger than {MIB_MAX} MiB, so it is not the right file")
+                format!("is larger than {FILE_MIB_MAX} MiB, so it is not the right file")
             }
             kind => match links::describe_broken(path) {
-                Some(what) => what,
+                Some(message) => message,
                 None if kind == io::ErrorKind::NotFound => "no such file".to_owned(),
                 None => format!("could not be read: {source}"),
             },
         };
-        Self { source: Some(source), ..Self::new(path, None, &what) }
+        Self { source: Some(source), ..Self::new(path, None, &message) }
     }
 
     /// Returns the error for a cluster file that was not found at any of the tried paths.
@@ -84,14 +84,14 @@ impl ConfigError {
         let link = tried.iter().find(|path| links::describe_broken(path).is_some());
         let path = link.map_or(path, PathBuf::as_path);
         let error = Self::unreadable(path, io::ErrorKind::NotFound.into());
-        let what = format!("{}{}", error.what, origin(variable));
-        let error = Self { what, ..error };
+        let message = format!("{}{}", error.message, origin_suffix(variable));
+        let error = Self { message, ..error };
         if link.is_some() {
             return error;
         }
         let tried: Vec<_> = tried.iter().map(|path| path.display().to_string()).collect();
-        let step = "`chaos-ctl init > cluster.yaml` writes a cluster file";
-        error.with_hint(format!("tried {}; {step}", tried.join(" and ")))
+        let tip = "`chaos-ctl init > cluster.yaml` writes a cluster file";
+        error.with_hint(format!("tried {}; {tip}", tried.join(" and ")))
     }
 
     /// Returns the error for a directory at the path of the file. `variable` has the same meaning
@@ -99,14 +99,14 @@ impl ConfigError {
     #[doc(hidden)]
     pub fn directory(path: &Path, variable: Option<&str>) -> Self {
         let file = path.join("cluster.yaml");
-        Self::new(path, None, &format!("is a directory, not a file{}", origin(variable)))
+        Self::new(path, None, &format!("is a directory, not a file{}", origin_suffix(variable)))
             .with_hint(format!("specify the file itself, such as {}", file.display()))
     }
 
     /// Returns the cause without the file and the position, for values that do not come from the
     /// file.
     pub fn reason(&self) -> &str {
-        &self.what
+        &self.message
     }
 
     /// Returns what to do about the error in one line, if that is known.
@@ -126,7 +126,7 @@ impl ConfigError {
 }
 
 /// Says that the path of the file comes from this environment variable.
-fn origin(variable: Option<&str>) -> String {
+fn origin_suffix(variable: Option<&str>) -> String {
     variable.map(|variable| format!(" (the name comes from {variable})")).unwrap_or_default()
 }
 
@@ -135,9 +135,9 @@ impl fmt::Display for ConfigError {
         write!(f, "{}:", self.path.display())?;
         match &self.position {
             Some(position) => {
-                write!(f, "{}:{}: {}\n{position}", position.line, position.column, self.what)
+                write!(f, "{}:{}: {}\n{position}", position.line, position.column, self.message)
             }
-            None => write!(f, " {}", self.what),
+            None => write!(f, " {}", self.message),
         }
     }
 }
@@ -146,14 +146,14 @@ impl fmt::Display for Position {
     /// Prints the line, and a caret below the position.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let before = self.column.saturating_sub(1);
-        let skipped = before.saturating_sub(SHOWN_MAX / 2);
-        let shown: String = self.text.chars().skip(skipped).take(SHOWN_MAX).collect();
+        let skipped = before.saturating_sub(SNIPPET_CHARS_MAX / 2);
+        let snippet: String = self.text.chars().skip(skipped).take(SNIPPET_CHARS_MAX).collect();
         // Tabs are kept, so that the caret is at the right position.
-        let indent = shown.chars().map(|symbol| if symbol == '\t' { '\t' } else { ' ' });
+        let indent = snippet.chars().map(|ch| if ch == '\t' { '\t' } else { ' ' });
         let indent: String = indent.chain(std::iter::repeat(' ')).take(before - skipped).collect();
         let number = self.line.to_string();
         let margin = " ".repeat(number.len());
-        write!(f, " {margin} |\n {number} | {}\n {margin} | {indent}^", shown.trim_end())
+        write!(f, " {margin} |\n {number} | {}\n {margin} | {indent}^", snippet.trim_end())
     }
 }
 

@@ -4,17 +4,17 @@ use super::error::Position;
 
 /// Returns the parser's message without the position, which the error already contains.
 pub(super) fn without_position(error: &serde_yaml::Error) -> String {
-    let what = error.to_string();
+    let message = error.to_string();
     match error.location() {
-        Some(at) => what.replace(&format!(" at line {} column {}", at.line(), at.column()), ""),
-        None => what,
+        Some(at) => message.replace(&format!(" at line {} column {}", at.line(), at.column()), ""),
+        None => message,
     }
 }
 
 /// Returns where an unterminated element starts. The parser reports the error at a later position.
-pub(super) fn start_of_unfinished(what: &str) -> Option<(usize, usize)> {
-    let (_, begun) = what.split_once("while scanning a ")?;
-    let (kind, position) = begun.split_once(" at line ")?;
+pub(super) fn unterminated_start(message: &str) -> Option<(usize, usize)> {
+    let (_, context) = message.split_once("while scanning a ")?;
+    let (kind, position) = context.split_once(" at line ")?;
     let (line, column) = position.split_once(" column ")?;
     if !["simple key", "quoted scalar"].contains(&kind) {
         return None;
@@ -23,7 +23,7 @@ pub(super) fn start_of_unfinished(what: &str) -> Option<(usize, usize)> {
 }
 
 /// Prefixes of the parser's syntax errors, with our replacement messages and hints.
-const SYNTAX: [(&str, &str, &str); 9] = [
+const SYNTAX_ERRORS: [(&str, &str, &str); 9] = [
     (
         "unknown anchor",
         "`*` refers to an anchor that does not exist",
@@ -69,23 +69,26 @@ const SYNTAX: [(&str, &str, &str); 9] = [
 
 /// Returns a message and a hint for invalid YAML, if the parser's message or the character at this
 /// position explains the error.
-pub(super) fn syntax(what: &str, position: Option<&Position>) -> Option<(String, &'static str)> {
+pub(super) fn explain_syntax(
+    message: &str,
+    position: Option<&Position>,
+) -> Option<(String, &'static str)> {
     if position.is_some_and(|position| position.text.trim_start().starts_with("```")) {
-        let what = "a Markdown fence, which does not belong in the file".to_owned();
-        return Some((what, "remove the lines that start with ```"));
+        let message = "a Markdown fence, which does not belong in the file".to_owned();
+        return Some((message, "remove the lines that start with ```"));
     }
-    if what.starts_with("found character that cannot start any token") {
-        let symbol =
-            position.and_then(|position| position.text.chars().nth(position.column - 1))?;
-        return Some((format!("a value cannot start with `{symbol}`"), "put the value in quotes"));
+    if message.starts_with("found character that cannot start any token") {
+        let ch = position.and_then(|position| position.text.chars().nth(position.column - 1))?;
+        return Some((format!("a value cannot start with `{ch}`"), "put the value in quotes"));
     }
-    let (_, ours, hint) = SYNTAX.iter().find(|(theirs, ..)| what.starts_with(theirs))?;
-    Some(((*ours).to_owned(), *hint))
+    let (_, replacement, hint) =
+        SYNTAX_ERRORS.iter().find(|(prefix, ..)| message.starts_with(prefix))?;
+    Some(((*replacement).to_owned(), *hint))
 }
 
 /// Returns a hint for a value of the wrong type, if the mistake is obvious.
-pub(super) fn value_hint(plain: &str) -> Option<String> {
-    let (_, rest) = plain.split_once("this is the text \"")?;
+pub(super) fn value_hint(message: &str) -> Option<String> {
+    let (_, rest) = message.split_once("this is the text \"")?;
     let (text, rest) = rest.split_once('"')?;
     let is_number = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     if is_number && rest.contains(" number") {
@@ -98,15 +101,15 @@ pub(super) fn value_hint(plain: &str) -> Option<String> {
 }
 
 /// Returns the message about an unknown key, and a hint with the key that was probably meant.
-pub(super) fn unknown_key(what: &str) -> Option<(String, String)> {
+pub(super) fn unknown_key(message: &str) -> Option<(String, String)> {
     // serde's message looks like this: raft: unknown field `hartbeat`, expected one of `heartbeat`,
     // `snapshot`
-    let (section, rest) = what.split_once("unknown field `")?;
+    let (section, rest) = message.split_once("unknown field `")?;
     let (unknown, rest) = rest.split_once('`')?;
     // The names between backticks are at the odd positions.
     let known: Vec<&str> = rest.split('`').skip(1).step_by(2).collect();
     let hint = match nearest(unknown, &known) {
-        Some(near) => format!("did you mean `{near}`?"),
+        Some(suggestion) => format!("did you mean `{suggestion}`?"),
         None => format!("valid keys: {}", known.join(", ")),
     };
     Some((format!("{section}unknown key `{unknown}`"), hint))
@@ -122,7 +125,7 @@ fn nearest<'a>(unknown: &str, known: &[&'a str]) -> Option<&'a str> {
 }
 
 /// serde's names for types, and the names that this module uses.
-const KINDS: [(&str, &str); 8] = [
+const TYPE_NAMES: [(&str, &str); 8] = [
     ("f32", "a number"),
     ("f64", "a number"),
     ("a string", "text"),
@@ -134,7 +137,7 @@ const KINDS: [(&str, &str); 8] = [
 ];
 
 /// serde's names for integer types, and their bounds.
-const WHOLE: [(&str, &str, &str); 10] = [
+const INTEGER_TYPES: [(&str, &str, &str); 10] = [
     ("u8", "0", "255"),
     ("u16", "0", "65535"),
     ("u32", "0", "4294967295"),
@@ -148,21 +151,21 @@ const WHOLE: [(&str, &str, &str); 10] = [
 ];
 
 /// Rewrites a type mismatch error without Rust type names.
-pub(super) fn plain(what: &str) -> String {
-    let (found, expected) = match what.rsplit_once(", expected ") {
+pub(super) fn humanise(message: &str) -> String {
+    let (found, expected) = match message.rsplit_once(", expected ") {
         Some((found, expected)) => (found, Some(expected)),
-        None => (what, None),
+        None => (message, None),
     };
-    let whole = WHOLE.iter().find(|(name, ..)| Some(*name) == expected);
-    if let Some((_, min, max)) = whole {
+    let integer_type = INTEGER_TYPES.iter().find(|(name, ..)| Some(*name) == expected);
+    if let Some((_, min, max)) = integer_type {
         // If the value is an integer, it is outside the bounds of the type.
         let bounds =
             if found.contains("integer") { format!(" from {min} to {max}") } else { String::new() };
-        return format!("{}, expected a whole number{bounds}", plain_found(found));
+        return format!("{}, expected a whole number{bounds}", humanise_found(found));
     }
-    let found = plain_found(found);
+    let found = humanise_found(found);
     let Some(expected) = expected else { return found };
-    let kind = KINDS.iter().find(|(name, _)| *name == expected).map(|(_, kind)| *kind);
+    let kind = TYPE_NAMES.iter().find(|(name, _)| *name == expected).map(|(_, kind)| *kind);
     // All other types are mappings with certain keys.
     let kind = kind.or_else(|| {
         let is_named = ["struct ", "enum ", "tuple ", "variant "]
@@ -173,7 +176,7 @@ pub(super) fn plain(what: &str) -> String {
     format!("{found}, expected {}", kind.unwrap_or(expected))
 }
 
-fn plain_found(found: &str) -> String {
+fn humanise_found(found: &str) -> String {
     found
         .replace(" as u128", "")
         .replace(" as i128", "")
@@ -195,7 +198,7 @@ mod tests {
 
     #[test]
     fn yaml_values_have_plain_names() {
-        for (serde, ours) in [
+        for (serde, replacement) in [
             (
                 "rounds: invalid type: string \"1k\", expected u32",
                 "rounds: this is the text \"1k\", expected a whole number",
@@ -221,13 +224,13 @@ mod tests {
             ),
             ("`50` is not a duration: it needs a unit", "`50` is not a duration: it needs a unit"),
         ] {
-            assert_eq!(plain(serde), ours);
+            assert_eq!(humanise(serde), replacement);
         }
-        let quoted = plain("invalid type: string \"1\", expected u64");
+        let quoted = humanise("invalid type: string \"1\", expected u64");
         assert_eq!(value_hint(&quoted).as_deref(), Some("write it without quotes"));
-        let joined = plain("invalid type: string \"name:demo\", expected struct Cluster");
+        let joined = humanise("invalid type: string \"name:demo\", expected struct Cluster");
         let hint = value_hint(&joined).unwrap();
         assert_eq!(hint, "if `name` is a key, write `name: ` with a space after the `:`");
-        assert_eq!(value_hint(&plain("invalid type: string \"1k\", expected u64")), None);
+        assert_eq!(value_hint(&humanise("invalid type: string \"1k\", expected u64")), None);
     }
 }

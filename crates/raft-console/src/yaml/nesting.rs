@@ -14,7 +14,7 @@ pub(super) const NESTING_MAX: usize = 200;
 /// Returns the one-based line and column of the first list or map that is nested too deeply. Like
 /// the deserializer, stops at a syntax error.
 #[expect(unsafe_code, reason = "the event parser has no safe interface")]
-pub(super) fn find_excess(text: &str) -> Option<(usize, usize)> {
+pub(super) fn find_too_deep(text: &str) -> Option<(usize, usize)> {
     let mut parser = MaybeUninit::<yaml::yaml_parser_t>::uninit();
     let mut event = MaybeUninit::<yaml::yaml_event_t>::uninit();
     let parser = parser.as_mut_ptr();
@@ -43,6 +43,6 @@ pub(super) fn find_excess(text: &str) -> Option<(usize, usize)> {
         }
         yaml::yaml_parser_delete(parser);
     }
-    let from_one = |number: u64| usize::try_from(number + 1).unwrap_or(usize::MAX);
-    excess.map(|start| (from_one(start.line), from_one(start.column)))
+    let one_based = |number: u64| usize::try_from(number + 1).unwrap_or(usize::MAX);
+    excess.map(|start| (one_based(start.line), one_based(start.column)))
 }

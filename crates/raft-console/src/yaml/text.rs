@@ -5,7 +5,7 @@
 pub(super) struct EncodingError {
     /// The text before the first invalid byte.
     pub(super) before: String,
-    pub(super) what: String,
+    pub(super) message: String,
     pub(super) hint: String,
 }
 
@@ -15,9 +15,9 @@ pub(super) struct EncodingError {
 pub(super) fn decode(bytes: &[u8]) -> Result<String, EncodingError> {
     let text = match bytes {
         [0xef, 0xbb, 0xbf, rest @ ..] => utf8(rest)?,
-        [0, 0, 0, 0, ..] => return Err(unreadable("starts with null bytes: not a text file")),
+        [0, 0, 0, 0, ..] => return Err(encoding_error("starts with null bytes: not a text file")),
         [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] | [_, 0, 0, 0, ..] | [0, 0, 0, ..] => {
-            return Err(unreadable("is in UTF-32"));
+            return Err(encoding_error("is in UTF-32"));
         }
         [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes)?,
         [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes)?,
@@ -26,14 +26,13 @@ pub(super) fn decode(bytes: &[u8]) -> Result<String, EncodingError> {
         _ => utf8(bytes)?,
     };
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
-    let is_strange =
-        |symbol: char| symbol.is_control() && !['\t', '\n', '\u{85}'].contains(&symbol);
-    match text.find(is_strange) {
+    let is_forbidden = |ch: char| ch.is_control() && !['\t', '\n', '\u{85}'].contains(&ch);
+    match text.find(is_forbidden) {
         Some(offset) => {
             let code = text[offset..].chars().next().map_or(0, u32::from);
             Err(EncodingError {
                 before: text[..offset].to_owned(),
-                what: format!("an invisible control character ({code:#04x})"),
+                message: format!("an invisible control character ({code:#04x})"),
                 hint: "remove it".to_owned(),
             })
         }
@@ -41,17 +40,17 @@ pub(super) fn decode(bytes: &[u8]) -> Result<String, EncodingError> {
     }
 }
 
-fn unreadable(what: &str) -> EncodingError {
+fn encoding_error(message: &str) -> EncodingError {
     let hint = "save the file in UTF-8".to_owned();
-    EncodingError { before: String::new(), what: what.to_owned(), hint }
+    EncodingError { before: String::new(), message: message.to_owned(), hint }
 }
 
 fn utf8(bytes: &[u8]) -> Result<String, EncodingError> {
     let Err(error) = str::from_utf8(bytes) else {
         return Ok(String::from_utf8_lossy(bytes).into_owned());
     };
-    let (good, rest) = bytes.split_at(error.valid_up_to());
-    let before = String::from_utf8_lossy(good).into_owned();
+    let (valid, rest) = bytes.split_at(error.valid_up_to());
+    let before = String::from_utf8_lossy(valid).into_owned();
     let byte = rest.first().copied().unwrap_or_default();
     let mut hint = "save the file in UTF-8".to_owned();
     // The bytes from 0x80 to 0x9f are control characters in Latin-1.
@@ -60,7 +59,7 @@ fn utf8(bytes: &[u8]) -> Result<String, EncodingError> {
         hint.push(char::from(byte));
         hint.push('`');
     }
-    Err(EncodingError { before, what: format!("the byte {byte:#04x} is not valid UTF-8"), hint })
+    Err(EncodingError { before, message: format!("the byte {byte:#04x} is not valid UTF-8"), hint })
 }
 
 fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, EncodingError> {
@@ -70,14 +69,14 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, EncodingError
         match character {
             Ok(character) => text.push(character),
             Err(error) => {
-                let what = format!("{:#06x} is not valid UTF-16", error.unpaired_surrogate());
-                return Err(EncodingError { before: text, ..unreadable(&what) });
+                let message = format!("{:#06x} is not valid UTF-16", error.unpaired_surrogate());
+                return Err(EncodingError { before: text, ..encoding_error(&message) });
             }
         }
     }
     if !rest.is_empty() {
-        let what = "the file ends in the middle of a UTF-16 character";
-        return Err(EncodingError { before: text, ..unreadable(what) });
+        let message = "the file ends in the middle of a UTF-16 character";
+        return Err(EncodingError { before: text, ..encoding_error(message) });
     }
     Ok(text)
 }
@@ -113,8 +112,8 @@ mod tests {
     #[test]
     fn invalid_encoding_is_reported_with_its_position() {
         let reported = |bytes: &[u8]| {
-            let EncodingError { before, what, hint } = decode(bytes).unwrap_err();
-            format!("{before}|{what}|{hint}")
+            let EncodingError { before, message, hint } = decode(bytes).unwrap_err();
+            format!("{before}|{message}|{hint}")
         };
         let latin = "a: |the byte 0xe9 is not valid UTF-8|save the file in UTF-8; it may be in \
                      Latin-1 or Windows-1252, where this is `é`";
@@ -123,8 +122,7 @@ mod tests {
             reported(&[0; 100]),
             "|starts with null bytes: not a text file|save the file in UTF-8"
         );
-        let utf32: Vec<u8> =
-            TEXT.chars().flat_map(|symbol| u32::from(symbol).to_le_bytes()).collect();
+        let utf32: Vec<u8> = TEXT.chars().flat_map(|ch| u32::from(ch).to_le_bytes()).collect();
         assert_eq!(reported(&utf32), "|is in UTF-32|save the file in UTF-8");
         assert_eq!(reported(b"a: b\0\n"), "a: b|an invisible control character (0x00)|remove it");
         let half = [&utf16_of("ab", u16::to_le_bytes)[..], b"c"].concat();

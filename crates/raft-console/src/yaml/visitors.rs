@@ -8,12 +8,12 @@ use std::fmt;
 use serde::de::{DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 
 use super::Part;
-use super::common_mistakes::{is_space, name_of_space};
+use super::common_mistakes::{is_space, lookalike_name};
 
 /// A problem that the parser would accept, although it is certainly a mistake.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Lint {
-    pub(super) what: String,
+    pub(super) message: String,
     pub(super) hint: &'static str,
 }
 
@@ -22,7 +22,7 @@ pub(super) struct Lint {
 pub(super) struct Linter<'a>(pub(super) &'a RefCell<Option<Lint>>);
 
 /// Reads a key that must differ from all previous keys of its mapping.
-struct NewKey<'a> {
+struct UniqueKey<'a> {
     linter: Linter<'a>,
     seen: &'a mut BTreeSet<String>,
 }
@@ -30,7 +30,7 @@ struct NewKey<'a> {
 /// Follows a path and returns an error at its end.
 pub(super) struct PositionFinder<'a> {
     pub(super) path: &'a [Part<'a>],
-    pub(super) arrived: &'a Cell<bool>,
+    pub(super) found: &'a Cell<bool>,
 }
 
 /// Implements the scalar methods. All share one body, except `visit_str`.
@@ -71,9 +71,9 @@ macro_rules! visit_scalars {
 }
 
 impl Linter<'_> {
-    fn complain<E: serde::de::Error>(self, what: String, hint: &'static str) -> Result<(), E> {
-        let error = E::custom(&what);
-        self.0.replace(Some(Lint { what, hint }));
+    fn report<E: serde::de::Error>(self, message: String, hint: &'static str) -> Result<(), E> {
+        let error = E::custom(&message);
+        self.0.replace(Some(Lint { message, hint }));
         Err(error)
     }
 
@@ -81,11 +81,11 @@ impl Linter<'_> {
     fn check_ends<E: serde::de::Error>(self, text: &str) -> Result<(), E> {
         let inner = text.trim_matches(is_space);
         let (before, after) = text.split_once(inner).unwrap_or_default();
-        match before.chars().chain(after.chars()).find_map(name_of_space) {
+        match before.chars().chain(after.chars()).find_map(lookalike_name) {
             Some(name) => {
-                let what =
+                let message =
                     format!("`{inner}` has {name} next to it, which becomes part of the text");
-                self.complain(what, "remove it")
+                self.report(message, "remove it")
             }
             None => Ok(()),
         }
@@ -116,14 +116,14 @@ impl<'de> Visitor<'de> for Linter<'_> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
         let mut seen = BTreeSet::new();
-        while map.next_key_seed(NewKey { linter: self, seen: &mut seen })?.is_some() {
+        while map.next_key_seed(UniqueKey { linter: self, seen: &mut seen })?.is_some() {
             map.next_value_seed(self)?;
         }
         Ok(())
     }
 }
 
-impl<'de> DeserializeSeed<'de> for NewKey<'_> {
+impl<'de> DeserializeSeed<'de> for UniqueKey<'_> {
     type Value = ();
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
@@ -131,7 +131,7 @@ impl<'de> DeserializeSeed<'de> for NewKey<'_> {
     }
 }
 
-impl Visitor<'_> for NewKey<'_> {
+impl Visitor<'_> for UniqueKey<'_> {
     type Value = ();
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -140,22 +140,22 @@ impl Visitor<'_> for NewKey<'_> {
 
     fn visit_str<E: serde::de::Error>(self, key: &str) -> Result<(), E> {
         if key == "<<" {
-            let what = "merge keys (`<<`) are not supported".to_owned();
+            let message = "merge keys (`<<`) are not supported".to_owned();
             let hint = "write out the merged keys; `key: *name` reuses a whole value";
-            return self.linter.complain(what, hint);
+            return self.linter.report(message, hint);
         }
         self.linter.check_ends(key)?;
         if self.seen.insert(key.to_owned()) {
             return Ok(());
         }
-        self.linter.complain(format!("duplicate key `{key}`"), "keep one of them")
+        self.linter.report(format!("duplicate key `{key}`"), "keep one of them")
     }
 }
 
 impl PositionFinder<'_> {
-    fn here<E: serde::de::Error>(&self) -> Result<(), E> {
+    fn stop_if_found<E: serde::de::Error>(&self) -> Result<(), E> {
         if self.path.is_empty() {
-            self.arrived.set(true);
+            self.found.set(true);
             Err(E::custom("arrived"))
         } else {
             Ok(()) // The path leads through a scalar, which contains no values.
@@ -178,19 +178,19 @@ impl<'de> Visitor<'de> for PositionFinder<'_> {
         f.write_str("plain YAML without tags")
     }
 
-    visit_scalars!(self, E => self.here(), _text => self.here());
+    visit_scalars!(self, E => self.stop_if_found(), _text => self.stop_if_found());
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<(), A::Error> {
-        self.here()?;
+        self.stop_if_found()?;
         let mut position = 0;
         loop {
-            let more = match self.path {
-                [Part::Item(wanted), path @ ..] if *wanted == position => {
+            let has_more = match self.path {
+                [Part::Item(target), path @ ..] if *target == position => {
                     items.next_element_seed(PositionFinder { path, ..self })?.is_some()
                 }
                 _ => items.next_element::<IgnoredAny>()?.is_some(),
             };
-            if !more {
+            if !has_more {
                 return Ok(());
             }
             position += 1;
@@ -198,10 +198,10 @@ impl<'de> Visitor<'de> for PositionFinder<'_> {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
-        self.here()?;
+        self.stop_if_found()?;
         while let Some(key) = map.next_key::<String>()? {
             match self.path {
-                [Part::Key(wanted), path @ ..] if *wanted == key => {
+                [Part::Key(target), path @ ..] if *target == key => {
                     map.next_value_seed(PositionFinder { path, ..self })?;
                 }
                 _ => {

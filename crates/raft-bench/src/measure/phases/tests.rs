@@ -32,19 +32,19 @@ impl Script {
     fn wait(&mut self, millis: u64) {
         for _ in 0..millis {
             self.now += MS(1);
-            self.recorder.beat(self.now);
+            self.recorder.tick(self.now);
         }
     }
 
     fn send(&mut self, kind: Kind) -> Instant {
-        self.recorder.begin(kind, self.now, self.now);
+        self.recorder.record_start(kind, self.now, self.now);
         self.now
     }
 
     fn succeed(&mut self, kind: Kind, due_at: Instant) {
         let leader_term = Some(LeaderTerm { leader: self.term, term: self.term });
         let success = Success { due_at, sent: due_at, attempts: 1, leader_term, is_miss: false };
-        self.recorder.done(self.now, kind, &success);
+        self.recorder.record_success(self.now, kind, &success);
     }
 
     /// Sequential writes with the same latency.
@@ -66,7 +66,7 @@ impl Script {
         let report = self.recorder.phases.report(self.recorder.primary().outage_min(), true);
         let rows = || report.phases.iter();
         assert_eq!(rows().map(|row| row.duration).sum::<Duration>(), self.recorder.elapsed());
-        assert_eq!(rows().map(|row| row.ok).sum::<u64>(), self.recorder.sum(|tally| tally.ok));
+        assert_eq!(rows().map(|row| row.ok).sum::<u64>(), self.recorder.sum(|stats| stats.ok));
         report
     }
 }
@@ -145,7 +145,7 @@ fn reads_and_errors_during_a_final_outage_belong_to_it() {
     run.wait(3);
     run.succeed(Kind::Get, read);
     run.wait(497);
-    run.recorder.missed(run.now, Kind::Put, write, &OpError::Unknown("timeout".into()));
+    run.recorder.record_error(run.now, Kind::Put, write, &OpError::Unknown("timeout".into()));
 
     let report = run.finish();
     assert_eq!(rows(&report), [(Phase::Healthy, 10, 10, 1), (Phase::Outage, 500, 1, 3)]);

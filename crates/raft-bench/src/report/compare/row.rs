@@ -16,9 +16,9 @@ pub(super) enum Unit {
 /// A cumulative metric in two runs, which grows with run length.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Totals {
-    pub(super) parts: [u64; 2],
+    pub(super) numerators: [u64; 2],
     /// The duration or the number of operations of each run.
-    pub(super) wholes: [u64; 2],
+    pub(super) denominators: [u64; 2],
     /// The smallest part that a run can measure.
     pub(super) resolution: u64,
 }
@@ -40,9 +40,9 @@ pub(super) struct ComparisonRow {
 }
 
 impl ComparisonRow {
-    pub(super) fn new(name: &str, unit: Unit, both: [Estimate; 2], noise: f64) -> Self {
+    pub(super) fn new(name: &str, unit: Unit, estimates: [Estimate; 2], noise: f64) -> Self {
         let prefer = if unit == Unit::Rate { Prefer::Higher } else { Prefer::Lower };
-        let [before, after] = both.map(|estimate| estimate.value);
+        let [before, after] = estimates.map(|estimate| estimate.value);
         Self {
             name: name.to_owned(),
             label: name.to_owned(),
@@ -50,24 +50,26 @@ impl ComparisonRow {
             after,
             unit,
             shares: None,
-            trend: trend(both, prefer, noise),
+            trend: trend(estimates, prefer, noise),
             may_be_worse: apparent_trend([before, after], prefer, noise) == Trend::Worse,
         }
     }
 
     /// Compares normalised totals, so that a longer run is not penalised for its length.
     pub(super) fn from_shares(name: &str, unit: Unit, totals: Totals, noise: f64) -> Self {
-        let wholes = totals.wholes.map(|whole| as_float(whole.max(1)));
-        let [before, after] = totals.parts.map(as_float);
-        let shares = [before / wholes[0], after / wholes[1]];
+        let denominators = totals.denominators.map(|denominator| as_float(denominator.max(1)));
+        let [before, after] = totals.numerators.map(as_float);
+        let shares = [before / denominators[0], after / denominators[1]];
         // A run cannot tell shares below its resolution apart.
-        let as_resolved_by = |whole: f64| {
-            let least = as_float(totals.resolution) / whole;
-            Self::new(name, unit, shares.map(|share| Estimate::single(share.max(least))), noise)
+        let as_resolved_by = |denominator: f64| {
+            let floor = as_float(totals.resolution) / denominator;
+            Self::new(name, unit, shares.map(|share| Estimate::single(share.max(floor))), noise)
         };
-        let mut row = as_resolved_by(wholes[0].min(wholes[1]));
+        let mut row = as_resolved_by(denominators[0].min(denominators[1]));
         // A difference that only the longer run can resolve is inconclusive.
-        if row.trend == Trend::Same && as_resolved_by(wholes[0].max(wholes[1])).may_be_worse {
+        if row.trend == Trend::Same
+            && as_resolved_by(denominators[0].max(denominators[1])).may_be_worse
+        {
             row.trend = Trend::TooFew;
             row.may_be_worse = true;
         }

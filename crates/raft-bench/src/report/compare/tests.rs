@@ -162,13 +162,13 @@ fn invalid_run_is_inconclusive() {
         ("measured nothing", |json| json["ops_per_s"] = 0.0.into()),
         ("could not be verified: no", |json| json["verify"] = json!({"error": "no"})),
     ];
-    for (why, change) in changes {
+    for (reason, change) in changes {
         for (name, before, after) in
             [("first", whole(change), whole(|_| ())), ("second", whole(|_| ()), whole(change))]
         {
             let comparison = Comparison::of(&before, &after, 0.03).unwrap();
-            assert_eq!(comparison.ending(), Ending::Inconclusive, "{why}");
-            let last = format!("INCONCLUSIVE: the {name} run {why}\n");
+            assert_eq!(comparison.ending(), Ending::Inconclusive, "{reason}");
+            let last = format!("INCONCLUSIVE: the {name} run {reason}\n");
             assert!(comparison.text().ends_with(&last), "{}", comparison.text());
         }
     }

@@ -28,7 +28,7 @@ const TLS_ALERT: [u8; 2] = [0x15, 3];
 
 /// The credentials that all endpoints share.
 #[derive(Debug)]
-pub(super) struct Access {
+pub(super) struct Credentials {
     pub(super) certificate: Option<ClientCertificate>,
     pub(super) authenticator: Option<Authenticator>,
 }
@@ -36,7 +36,7 @@ pub(super) struct Access {
 #[derive(Debug)]
 pub(super) struct Endpoint {
     pub(super) addr: Arc<str>,
-    access: Arc<Access>,
+    credentials: Arc<Credentials>,
     connect_timeout: Duration,
     /// The protocol of the last server at this address.
     greeting: Arc<Greeting>,
@@ -58,10 +58,10 @@ struct Connection {
 }
 
 impl Endpoint {
-    pub(super) fn new(addr: &str, options: &Options, access: Arc<Access>) -> Self {
+    pub(super) fn new(addr: &str, options: &Options, credentials: Arc<Credentials>) -> Self {
         Self {
             addr: addr.into(),
-            access,
+            credentials,
             connect_timeout: options.connect_timeout,
             greeting: Arc::default(),
             slots: (0..options.connections.max(1)).map(|_| Slot::default()).collect(),
@@ -79,7 +79,7 @@ impl Endpoint {
     ) -> Result<A, EtcdError> {
         let slot = &self.slots[client % self.slots.len()];
         let channel = &EtcdError::before_request(timeout_at(deadline, self.connect(client)).await)?;
-        let Some(authenticator) = &self.access.authenticator else {
+        let Some(authenticator) = &self.credentials.authenticator else {
             return self.send(slot, channel, path, request, deadline).await;
         };
         if authenticator.logins() == 0 {
@@ -103,19 +103,19 @@ impl Endpoint {
         request: &impl Message,
         deadline: Instant,
     ) -> Result<A, EtcdError> {
-        let asked = Instant::now();
+        let sent_at = Instant::now();
         let call = channel.unary(path.clone(), request, MESSAGE_BYTES_MAX);
         let Ok(response) = timeout_at(deadline, call).await else {
-            slot.discard_if_silent(asked);
+            slot.discard_if_silent(sent_at);
             return Err(EtcdError::timed_out());
         };
-        match response.map_err(|status| EtcdError::of(&status)) {
+        match response.map_err(|status| EtcdError::from_status(&status)) {
             Err(error) if !error.fault.kind.is_answer() => {
                 slot.discard();
                 Err(EtcdError { fault: self.greeting.fault().unwrap_or(error.fault), ..error })
             }
             response => {
-                slot.note_response();
+                slot.record_response();
                 response
             }
         }
@@ -127,15 +127,15 @@ impl Endpoint {
         if let Some(channel) = slot.channel() {
             return Ok(channel);
         }
-        let _alone = slot.connecting.lock().await;
+        let _guard = slot.connecting.lock().await;
         if let Some(channel) = slot.channel() {
             return Ok(channel);
         }
-        let certificate = self.access.certificate.as_ref();
-        let opening =
+        let certificate = self.credentials.certificate.as_ref();
+        let connecting =
             channel(&self.addr, self.connect_timeout, &self.greeting, certificate, NO_PINGS);
-        let channel = Box::pin(opening).await?;
-        if let Some(authenticator) = &self.access.authenticator {
+        let channel = Box::pin(connecting).await?;
+        if let Some(authenticator) = &self.credentials.authenticator {
             channel.use_token(&authenticator.token);
         }
         *slot.current.lock() =
@@ -148,7 +148,7 @@ impl Endpoint {
     pub(super) async fn explain(&self, fault: NodeFault) -> NodeFault {
         let is_closed =
             matches!(fault.kind, FaultKind::ConnectionClosed | FaultKind::ConnectionLost);
-        if !is_closed || self.access.certificate.is_some() {
+        if !is_closed || self.credentials.certificate.is_some() {
             return fault;
         }
         match timeout(self.connect_timeout * 2, self.probe_tls()).await {
@@ -173,16 +173,17 @@ impl Slot {
         self.current.lock().as_ref().map(|connection| connection.channel.clone())
     }
 
-    /// Logs in, unless another task has done so in the meantime. `seen` is the number of logins
-    /// that the caller knows of.
+    /// Logs in, unless another task has done so in the meantime. `known_logins` is the number of
+    /// logins that the caller knows of.
     async fn log_in(
         &self,
         authenticator: &Authenticator,
         channel: &Channel,
-        seen: u64,
+        known_logins: u64,
         deadline: Instant,
     ) -> Result<(), EtcdError> {
-        let login = timeout_at(deadline, Box::pin(authenticator.log_in(channel, seen))).await;
+        let login =
+            timeout_at(deadline, Box::pin(authenticator.log_in(channel, known_logins))).await;
         EtcdError::before_request(login).inspect_err(|error| {
             if !error.fault.kind.is_answer() {
                 self.discard();
@@ -190,7 +191,7 @@ impl Slot {
         })
     }
 
-    fn note_response(&self) {
+    fn record_response(&self) {
         if let Some(connection) = &mut *self.current.lock() {
             connection.last_response = Instant::now();
         }
@@ -200,10 +201,10 @@ impl Slot {
         *self.current.lock() = None;
     }
 
-    /// Handles a timeout of a request sent at `asked`. If the connection has been silent since
+    /// Handles a timeout of a request sent at `sent_at`. If the connection has been silent since
     /// then, the node may be gone, so the next request reconnects. In-flight requests keep the old
     /// connection.
-    fn discard_if_silent(&self, asked: Instant) {
-        self.current.lock().take_if(|connection| connection.last_response <= asked);
+    fn discard_if_silent(&self, sent_at: Instant) {
+        self.current.lock().take_if(|connection| connection.last_response <= sent_at);
     }
 }

@@ -9,13 +9,13 @@ use tonic::{Code, Status};
 pub(super) struct EtcdError {
     pub(super) fault: NodeFault,
     /// Whether the request may have taken effect.
-    pub(super) may_have_effect: bool,
+    pub(super) maybe_applied: bool,
 }
 
 impl EtcdError {
     /// The request was sent, and timed out.
     pub(super) fn timed_out() -> Self {
-        Self { fault: Fault::new(FaultKind::TimedOut, "").into(), may_have_effect: true }
+        Self { fault: Fault::new(FaultKind::TimedOut, "").into(), maybe_applied: true }
     }
 
     /// Converts the result of a step that comes before the request is sent.
@@ -23,41 +23,43 @@ impl EtcdError {
         result: Result<Result<T, NodeFault>, Elapsed>,
     ) -> Result<T, Self> {
         let result = result.unwrap_or_else(|_elapsed| Err(Self::timed_out().fault));
-        result.map_err(|fault| Self { fault, may_have_effect: false })
+        result.map_err(|fault| Self { fault, maybe_applied: false })
     }
 
     /// Interprets the status of a failed attempt.
-    pub(super) fn of(status: &Status) -> Self {
+    pub(super) fn from_status(status: &Status) -> Self {
         let message = status.message();
         if let Some(cause) = auth_error_cause(status) {
             return Self {
                 fault: NodeFault::new(FaultKind::Rejected, cause, message),
-                may_have_effect: false,
+                maybe_applied: false,
             };
         }
-        let certain =
-            |kind| Self { fault: Fault::new(kind, message).into(), may_have_effect: false };
+        let not_applied =
+            |kind| Self { fault: Fault::new(kind, message).into(), maybe_applied: false };
         // etcd returns these errors before it proposes the write, so a retry on this or another
         // node may succeed.
         match message {
             "etcdserver: no leader" | "etcdserver: too many requests" => {
-                return certain(FaultKind::Overloaded);
+                return not_applied(FaultKind::Overloaded);
             }
-            "etcdserver: rpc not supported for learner" => return certain(FaultKind::NotLeader),
+            "etcdserver: rpc not supported for learner" => {
+                return not_applied(FaultKind::NotLeader);
+            }
             _ => (),
         }
         if let Some(kind) = rejection(status) {
-            return certain(kind);
+            return not_applied(kind);
         }
         if message.starts_with("etcdserver: ") {
             return Self {
                 fault: Fault::new(FaultKind::OutcomeUnknown, message).into(),
-                may_have_effect: true,
+                maybe_applied: true,
             };
         }
         let fault = fault_of(status);
-        let may_have_effect = fault.kind != FaultKind::ConnectionClosed;
-        Self { fault: fault.into(), may_have_effect }
+        let maybe_applied = fault.kind != FaultKind::ConnectionClosed;
+        Self { fault: fault.into(), maybe_applied }
     }
 }
 

@@ -13,14 +13,14 @@ use tokio::time::{Instant, sleep};
 use super::Etcd;
 use super::endpoint::Endpoint;
 use crate::measure::outages::LeaderTerm;
-use crate::target::CONNECTS_MAX;
+use crate::target::CONNECT_CONCURRENCY;
 
 /// Interval between discovery attempts while the cluster is unavailable.
-const SEARCH_PAUSE: Duration = Duration::from_millis(100);
+const DISCOVERY_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Timeout for the first discovery attempt. It doubles each time, to allow for WAN latency and slow
 /// logins.
-const FIRST_SEARCH: Duration = Duration::from_secs(1);
+const INITIAL_DISCOVERY_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The latest known term, its leader, and the member numbering.
 #[derive(Debug)]
@@ -46,7 +46,7 @@ impl KnownLeader {
     }
 
     /// The number of the member with this ID. ID 0 means an unknown member, and maps to 0.
-    fn number(&mut self, id: u64) -> u64 {
+    fn member_number(&mut self, id: u64) -> u64 {
         if id == 0 {
             return 0;
         }
@@ -97,16 +97,16 @@ impl Endpoint {
 
 impl Etcd {
     /// Finds the leader, and opens all connections that the workload needs.
-    pub(crate) async fn ready(&self, within: Duration) -> Result<Cluster, ClientError> {
-        let mut cluster = self.find(within).await?;
+    pub(crate) async fn ready(&self, timeout: Duration) -> Result<Cluster, ClientError> {
+        let mut cluster = self.discover(timeout).await?;
         let endpoint = &self.shared.endpoints[self.current()];
-        if let Ok(list) = endpoint.members(Instant::now() + within).await {
+        if let Ok(list) = endpoint.members(Instant::now() + timeout).await {
             cluster.nodes = list.members.len();
         }
         self.check_readers()?;
         self.connect_all()
             .await
-            .map_err(|reasons| failed(FailedKind::NoCluster, within, reasons))?;
+            .map_err(|reasons| failed(FailedKind::NoCluster, timeout, reasons))?;
         Ok(cluster)
     }
 
@@ -115,36 +115,37 @@ impl Etcd {
         self.shared.known.lock().position().is_some()
     }
 
-    async fn find(&self, within: Duration) -> Result<Cluster, ClientError> {
-        let deadline = Instant::now() + within;
+    async fn discover(&self, timeout: Duration) -> Result<Cluster, ClientError> {
+        let deadline = Instant::now() + timeout;
         let mut reasons = Reasons::default();
-        let mut limit = FIRST_SEARCH;
+        let mut attempt_timeout = INITIAL_DISCOVERY_TIMEOUT;
         loop {
-            let faults = match self.search(deadline.min(Instant::now() + limit)).await {
-                Ok(cluster) => return Ok(cluster),
-                Err(faults) => faults,
-            };
+            let faults =
+                match self.discover_once(deadline.min(Instant::now() + attempt_timeout)).await {
+                    Ok(cluster) => return Ok(cluster),
+                    Err(faults) => faults,
+                };
             let mut newer = Reasons::default();
             for (endpoint, fault) in self.shared.endpoints.iter().zip(faults) {
                 newer.add(&endpoint.addr, endpoint.explain(fault).await);
             }
             reasons.renew(newer);
             if reasons.are_final() {
-                return Err(failed(FailedKind::Rejected, within, reasons));
+                return Err(failed(FailedKind::Rejected, timeout, reasons));
             }
             if deadline <= Instant::now() {
-                let answered = reasons.iter().any(|(_, fault)| fault.kind.is_answer());
-                let kind = if answered { FailedKind::NoLeader } else { FailedKind::NoCluster };
-                return Err(failed(kind, within, reasons));
+                let has_response = reasons.iter().any(|(_, fault)| fault.kind.is_answer());
+                let kind = if has_response { FailedKind::NoLeader } else { FailedKind::NoCluster };
+                return Err(failed(kind, timeout, reasons));
             }
-            limit = within.min(limit * 2);
-            sleep(SEARCH_PAUSE).await;
+            attempt_timeout = timeout.min(attempt_timeout * 2);
+            sleep(DISCOVERY_INTERVAL).await;
         }
     }
 
     /// Queries every endpoint for the leader. If none reports one, or if they belong to different
     /// clusters, returns each endpoint's error.
-    async fn search(&self, deadline: Instant) -> Result<Cluster, Vec<NodeFault>> {
+    async fn discover_once(&self, deadline: Instant) -> Result<Cluster, Vec<NodeFault>> {
         // Query concurrently, so that an unresponsive node does not use up the others' time.
         let endpoints = &self.shared.endpoints;
         let views = join_all(endpoints.iter().map(|endpoint| endpoint.view(deadline))).await;
@@ -152,7 +153,7 @@ impl Etcd {
             || views.iter().enumerate().filter_map(|(at, view)| Some((at, view.as_ref().ok()?)));
         let newest =
             responses().filter(|(_, view)| view.term > 0).max_by_key(|(_, view)| view.term);
-        let Some((informant, newest)) = newest else {
+        let Some((source, newest)) = newest else {
             let no_leader = || Fault::new(FaultKind::NotLeader, "it has no leader").into();
             return Err(views
                 .into_iter()
@@ -174,11 +175,11 @@ impl Etcd {
         for (position, view) in responses() {
             known.ids[position] = view.id;
         }
-        let leader = known.number(newest.leader);
+        let leader = known.member_number(newest.leader);
         known.latest = LeaderTerm { leader, term: newest.term };
         let responsive_leader = known.position().filter(|position| views[*position].is_ok());
         drop(known);
-        self.shared.current.store(responsive_leader.unwrap_or(informant), Ordering::Relaxed);
+        self.shared.current.store(responsive_leader.unwrap_or(source), Ordering::Relaxed);
         Ok(Cluster {
             name: format!("etcd {}", newest.version).trim_end().to_owned(),
             nodes: endpoints.len(),
@@ -194,7 +195,7 @@ impl Etcd {
         if self.reads.from != ReadFrom::Followers {
             return Ok(());
         }
-        let why = if !self.shared.known.lock().latest.has_leader() {
+        let reason = if !self.shared.known.lock().latest.has_leader() {
             "--read-from follower requires the root user, because etcd reports the leader only to \
              root"
         } else if self.reaches_leader() && self.shared.endpoints.len() == 1 {
@@ -203,7 +204,7 @@ impl Etcd {
             return Ok(());
         };
         let mut reasons = Reasons::default();
-        reasons.add(&"this client".into(), Fault::new(FaultKind::Invalid, why));
+        reasons.add(&"this client".into(), Fault::new(FaultKind::Invalid, reason));
         Err(failed(FailedKind::OutOfBounds, Duration::ZERO, reasons))
     }
 
@@ -215,7 +216,7 @@ impl Etcd {
             if !is_current && self.reads.from == ReadFrom::Leader {
                 continue;
             }
-            for batch in clients.chunks(CONNECTS_MAX) {
+            for batch in clients.chunks(CONNECT_CONCURRENCY) {
                 let opened = join_all(batch.iter().map(|client| endpoint.connect(*client))).await;
                 let Some(fault) = opened.into_iter().find_map(Result::err) else { continue };
                 if !is_current {
@@ -239,7 +240,10 @@ impl Etcd {
     }
 
     /// The leader for a response's term. Rediscovers it if the term is new.
-    pub(super) async fn follow(&self, header: Option<wire::ResponseHeader>) -> Option<LeaderTerm> {
+    pub(super) async fn leader_for(
+        &self,
+        header: Option<wire::ResponseHeader>,
+    ) -> Option<LeaderTerm> {
         let term = header?.raft_term;
         {
             let mut known = self.shared.known.lock();
@@ -250,7 +254,7 @@ impl Etcd {
             known.latest = LeaderTerm { leader: 0, term };
         }
         let deadline = Instant::now() + self.shared.options.attempt_timeout;
-        let Cluster { leader, term, .. } = Box::pin(self.search(deadline)).await.ok()?;
+        let Cluster { leader, term, .. } = Box::pin(self.discover_once(deadline)).await.ok()?;
         Some(LeaderTerm { leader, term })
     }
 }
@@ -267,7 +271,7 @@ mod tests {
     fn a_leader_outside_the_endpoints_gets_its_own_number() {
         let mut known = KnownLeader::new(2);
         known.ids[1] = 77;
-        assert_eq!([77, 99, 55, 99, 0].map(|id| known.number(id)), [2, 3, 4, 3, 0]);
+        assert_eq!([77, 99, 55, 99, 0].map(|id| known.member_number(id)), [2, 3, 4, 3, 0]);
         let positions = [0, 2, 3].map(|leader| {
             known.latest.leader = leader;
             known.position()

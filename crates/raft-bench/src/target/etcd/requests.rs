@@ -32,29 +32,31 @@ impl Endpoint {
                 let request = wire::RangeRequest { key, serializable, ..Default::default() };
                 let found: wire::RangeResponse =
                     self.call(client, &RANGE, &request, deadline).await?;
-                Ok((OpResult::Value(first(found.kvs)), found.header))
+                Ok((OpResult::Value(first_value(found.kvs)), found.header))
             }
             Operation::Put { key, value } => {
                 let request = wire::PutRequest { key, value, ..Default::default() };
-                let done: wire::PutResponse = self.call(client, &PUT, &request, deadline).await?;
-                Ok((OpResult::Written, done.header))
+                let response: wire::PutResponse =
+                    self.call(client, &PUT, &request, deadline).await?;
+                Ok((OpResult::Written, response.header))
             }
             Operation::Delete { key } => {
                 self.delete(key, deadline).await.map(|()| (OpResult::Written, None))
             }
             Operation::Cas { key, expected, value } => {
-                let request = swap(key, expected, value);
-                let done: wire::TxnResponse = self.call(client, &TXN, &request, deadline).await?;
-                if done.succeeded {
-                    return Ok((OpResult::Swapped, done.header));
+                let request = cas_txn(key, expected, value);
+                let response: wire::TxnResponse =
+                    self.call(client, &TXN, &request, deadline).await?;
+                if response.succeeded {
+                    return Ok((OpResult::Swapped, response.header));
                 }
-                let held = done.responses.into_iter().find_map(|op| match op.response {
-                    Some(Response::ResponseRange(found)) => first(found.kvs),
+                let actual = response.responses.into_iter().find_map(|op| match op.response {
+                    Some(Response::ResponseRange(found)) => first_value(found.kvs),
                     Some(_) | None => None,
                 });
-                Ok((OpResult::Mismatch(held), done.header))
+                Ok((OpResult::Mismatch(actual), response.header))
             }
-            Operation::Append { .. } | Operation::Propose { .. } => Err(EtcdError::of(
+            Operation::Append { .. } | Operation::Propose { .. } => Err(EtcdError::from_status(
                 &Status::invalid_argument("etcd does not support this operation"),
             )),
         }
@@ -82,12 +84,12 @@ impl Endpoint {
     }
 }
 
-fn first(pairs: Vec<wire::KeyValue>) -> Option<Bytes> {
+fn first_value(pairs: Vec<wire::KeyValue>) -> Option<Bytes> {
     pairs.into_iter().next().map(|pair| pair.value)
 }
 
 /// Expresses a compare-and-swap as an etcd transaction.
-fn swap(key: Bytes, expected: Option<Bytes>, value: Bytes) -> wire::TxnRequest {
+fn cas_txn(key: Bytes, expected: Option<Bytes>, value: Bytes) -> wire::TxnRequest {
     let (target, union) = match expected {
         Some(value) => (CompareTarget::Value, TargetUnion::Value(value)),
         // A missing key has version 0.
