@@ -71,7 +71,7 @@ pub(crate) struct Reply {
 }
 
 impl Reply {
-    fn bare(receipt: Receipt) -> Self {
+    fn from_receipt(receipt: Receipt) -> Self {
         Self {
             result: Bytes::new(),
             session: 0,
@@ -91,7 +91,7 @@ impl Reply {
             attempts: 1,
             members_as_of: 0,
         };
-        Self { etcd: Some(Box::new(reply)), ..Self::bare(receipt) }
+        Self { etcd: Some(Box::new(reply)), ..Self::from_receipt(receipt) }
     }
 }
 
@@ -137,7 +137,7 @@ impl<'a> LeaderRequest<'a> {
     }
 
     /// Whether the request must go directly to the leader: a relay neither serves nor forwards it.
-    pub(crate) fn needs_leader_itself(&self) -> bool {
+    pub(crate) fn requires_direct_leader(&self) -> bool {
         !matches!(
             self,
             Self::OpenSession | Self::Propose { .. } | Self::Query { .. } | Self::Etcd(_)
@@ -168,7 +168,7 @@ impl<'a> LeaderRequest<'a> {
             match Box::pin(link.renew_token(&error.fault, logins)).await {
                 Ok(true) => is_retry = true,
                 Ok(false) => break response,
-                Err(fault) => break Err(before_request(fault).into()),
+                Err(fault) => break Err(into_unsent_fault(fault).into()),
             }
         };
 
@@ -199,13 +199,13 @@ impl<'a> LeaderRequest<'a> {
     pub(crate) fn bytes(self, link: &Link) -> usize {
         match self {
             Self::Propose { command, .. } => command.len(),
-            Self::Query { query, .. } => query.len().max(link.choice.expected_read_bytes()),
+            Self::Query { query, .. } => query.len().max(link.picker.expected_read_bytes()),
             _ => 0,
         }
     }
 
     async fn send_on(self, link: &Link, target: Option<Target>) -> Result<Reply, AttemptError> {
-        let connection = link.connection(self.bytes(link)).await.map_err(before_request)?;
+        let connection = link.connection(self.bytes(link)).await.map_err(into_unsent_fault)?;
         // Check against this connection's node, because each connection through a load balancer may
         // reach a different one.
         let relay_target = target.filter(|target| target.leader != connection.identity.node);
@@ -229,7 +229,7 @@ impl<'a> LeaderRequest<'a> {
             Self::Query { query, consistency } => {
                 let response = read(&connection.channel, query, consistency).await;
                 if let Ok(Ok(reply)) = &response {
-                    link.choice.note_read(reply.result.len());
+                    link.picker.record_read(reply.result.len());
                 }
                 response
             }
@@ -247,8 +247,9 @@ impl<'a> LeaderRequest<'a> {
         let mut response = response.unwrap_or_else(|status| {
             // Do not blame the service at this address for a lost write: another connection may
             // have carried the write to a node.
-            let fault = if self.is_write() { of_status(&status) } else { link.fault(&status) };
-            Err(failed_on(link, &connection, fault))
+            let fault =
+                if self.is_write() { fault_from_status(&status) } else { link.fault(&status) };
+            Err(on_call_error(link, &connection, fault))
         });
         if is_relayed
             && let Err(error) = &mut response
@@ -257,7 +258,7 @@ impl<'a> LeaderRequest<'a> {
             // The node cannot reach the leader either, or is too old to forward requests.
             link.redial(Duration::ZERO);
             if let Some(hint) = &error.hint {
-                error.fault = NodeFault::of_failed_leader(hint.node, &error.fault.detail);
+                error.fault = NodeFault::failed_leader(hint.node, &error.fault.detail);
             }
         }
         response
@@ -277,7 +278,7 @@ fn request<T>(message: T, forward_deadline: Option<Instant>) -> Request<T> {
 
 /// Converts a fault that occurred before the client could send the request. The request had no
 /// effect, so [`FaultKind::may_have_happened`] is false for the result.
-fn before_request(mut error: NodeFault) -> NodeFault {
+fn into_unsent_fault(mut error: NodeFault) -> NodeFault {
     match error.kind {
         kind @ FaultKind::TimedOut => {
             error.fault = Fault::new(FaultKind::Unreachable, kind.to_string());
@@ -295,8 +296,8 @@ async fn open_session(
     let request = request(pb::OpenSessionRequest {}, forward_deadline);
     let response = api.open_session(request).await?.into_inner();
     let header = response.header.unwrap_or_default();
-    Ok(receipt_of(header, Reason::Other)
-        .map(|receipt| Reply { session: response.session_id, ..Reply::bare(receipt) }))
+    Ok(parse_header(header, Reason::Other)
+        .map(|receipt| Reply { session: response.session_id, ..Reply::from_receipt(receipt) }))
 }
 
 async fn set_configuration(
@@ -305,13 +306,13 @@ async fn set_configuration(
 ) -> Result<Result<Reply, AttemptError>, Status> {
     let response = api.set_configuration(request.clone()).await?.into_inner();
     let header = response.header.unwrap_or_default();
-    Ok(receipt_of(header, Reason::Other).map(Reply::bare))
+    Ok(parse_header(header, Reason::Other).map(Reply::from_receipt))
 }
 
 async fn transfer(mut api: Api, to: u64) -> Result<Result<Reply, AttemptError>, Status> {
     let response = api.transfer_leadership(pb::TransferLeadershipRequest { to }).await?;
     let header = response.into_inner().header.unwrap_or_default();
-    Ok(receipt_of(header, Reason::Other).map(Reply::bare))
+    Ok(parse_header(header, Reason::Other).map(Reply::from_receipt))
 }
 
 async fn upgrade(channel: &Channel) -> Result<Result<Reply, AttemptError>, Status> {
@@ -320,8 +321,8 @@ async fn upgrade(channel: &Channel) -> Result<Result<Reply, AttemptError>, Statu
         channel.unary(PATH, &pb::UpgradeRequest {}, MESSAGE_BYTES_MAX).await?;
     let pb::UpgradeResponse { header, level, level_before, rules, rules_before } = response;
     let upgraded = Upgraded { level, level_before, rules, rules_before };
-    Ok(receipt_of(header.unwrap_or_default(), Reason::Other)
-        .map(|receipt| Reply { upgraded, ..Reply::bare(receipt) }))
+    Ok(parse_header(header.unwrap_or_default(), Reason::Other)
+        .map(|receipt| Reply { upgraded, ..Reply::from_receipt(receipt) }))
 }
 
 async fn propose(
@@ -329,7 +330,7 @@ async fn propose(
     request: pb::ProposeRequest,
 ) -> Result<Result<Reply, AttemptError>, Status> {
     const PATH: PathAndQuery = PathAndQuery::from_static("/raft.v1.ManagementRpc/Propose");
-    Ok(reply_of(channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?))
+    Ok(parse_reply(channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?))
 }
 
 async fn propose_forwarded(
@@ -337,7 +338,7 @@ async fn propose_forwarded(
     write: pb::ProposeRequest,
     deadline: Option<Instant>,
 ) -> Result<Result<Reply, AttemptError>, Status> {
-    Ok(reply_of(api.propose(request(write, deadline)).await?.into()))
+    Ok(parse_reply(api.propose(request(write, deadline)).await?.into()))
 }
 
 /// The message for the next attempt at a write.
@@ -352,35 +353,35 @@ pub(crate) fn streamed_reply(
     response: Result<Bytes, Loss>,
 ) -> Result<Reply, AttemptError> {
     let status = match response.map(ProposeAnswer::decode) {
-        Ok(Ok(response)) => return reply_of(response),
+        Ok(Ok(response)) => return parse_reply(response),
         Ok(Err(error)) => Status::internal(format!("invalid response: {error}")),
         Err(Loss::NotSent) => return Err(Fault::new(FaultKind::NotTakenUp, "").into()),
         Err(Loss::Broken(status)) => status,
     };
-    Err(failed_on(link, connection, of_status(&status)))
+    Err(on_call_error(link, connection, fault_from_status(&status)))
 }
 
 /// Returns the response to a streamed read, if it succeeded.
 pub(crate) fn streamed_read(link: &Link, response: Result<Bytes, Loss>) -> Option<Reply> {
-    let reply = reply_of(ProposeAnswer::decode(response.ok()?).ok()?).ok()?;
-    link.choice.note_read(reply.result.len());
+    let reply = parse_reply(ProposeAnswer::decode(response.ok()?).ok()?).ok()?;
+    link.picker.record_read(reply.result.len());
     Some(reply)
 }
 
 /// Discards the connection, unless the node itself has responded.
-fn failed_on(link: &Link, connection: &Connection, fault: NodeFault) -> AttemptError {
+fn on_call_error(link: &Link, connection: &Connection, fault: NodeFault) -> AttemptError {
     if !fault.kind.is_answer() {
         link.discard(connection);
     }
     fault.into()
 }
 
-fn reply_of(response: ProposeAnswer) -> Result<Reply, AttemptError> {
+fn parse_reply(response: ProposeAnswer) -> Result<Reply, AttemptError> {
     let reason = response.reason();
     let duplicate = response.response.duplicate;
     let (header, result) = response.into_header_and_result();
-    receipt_of(header, reason)
-        .map(|receipt| Reply { result, ..Reply::bare(Receipt { duplicate, ..receipt }) })
+    parse_header(header, reason)
+        .map(|receipt| Reply { result, ..Reply::from_receipt(Receipt { duplicate, ..receipt }) })
 }
 
 async fn read(
@@ -396,12 +397,12 @@ async fn read(
     let request = pb::QueryRequest { data: query.clone(), consistency: consistency.into() };
     let response: pb::QueryResponse = channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?;
     let header = response.header.unwrap_or_default();
-    Ok(receipt_of(header, Reason::Other)
-        .map(|receipt| Reply { result: response.result, ..Reply::bare(receipt) }))
+    Ok(parse_header(header, Reason::Other)
+        .map(|receipt| Reply { result: response.result, ..Reply::from_receipt(receipt) }))
 }
 
 /// Converts a response header into a receipt or a rejection.
-pub(crate) fn receipt_of(header: pb::Header, reason: Reason) -> Result<Receipt, AttemptError> {
+pub(crate) fn parse_header(header: pb::Header, reason: Reason) -> Result<Receipt, AttemptError> {
     let refusal = header.refusal();
     if header.success {
         return Ok(Receipt {
@@ -428,58 +429,58 @@ pub(crate) fn receipt_of(header: pb::Header, reason: Reason) -> Result<Receipt, 
 
 /// Measures the round-trip time with a write that the node rejects: its sequence number is 0, and
 /// valid ones start at 1.
-pub(crate) async fn knock(link: &Link, within: Duration) -> Result<Duration, NodeFault> {
-    let knocking = async {
+pub(crate) async fn knock(link: &Link, timeout: Duration) -> Result<Duration, NodeFault> {
+    let probe = async {
         let connection = link.connection(0).await?;
         let session = Some(pb::Session::default());
         let request = pb::ProposeRequest { data: Bytes::new(), session };
-        let began = Instant::now();
+        let started_at = Instant::now();
         if let Err(status) = propose(&connection.channel, request).await {
             link.discard(&connection);
             return Err(link.fault(&status));
         }
-        Ok(began.elapsed())
+        Ok(started_at.elapsed())
     };
-    link.response_within(within, knocking).await
+    link.with_idle_timeout(timeout, probe).await
 }
 
 /// Queries a node about itself, even if it belongs to another cluster.
-pub(crate) async fn ask_node<T: TracedResponse>(
+pub(crate) async fn query_node<T: TracedResponse>(
     link: &Link,
-    within: Duration,
+    timeout: Duration,
     call: impl AsyncFnOnce(Api) -> Result<Response<T>, Status>,
 ) -> Result<T, NodeFault> {
-    ask_with_identity(link, within, call).await.map(|(response, _)| response)
+    query_with_identity(link, timeout, call).await.map(|(response, _)| response)
 }
 
-/// Like [`ask_node`], but also returns the identity of the responding node.
-pub(crate) async fn ask_with_identity<T: TracedResponse>(
+/// Like [`query_node`], but also returns the identity of the responding node.
+pub(crate) async fn query_with_identity<T: TracedResponse>(
     link: &Link,
-    within: Duration,
+    timeout: Duration,
     call: impl AsyncFnOnce(Api) -> Result<Response<T>, Status>,
 ) -> Result<(T, Arc<NodeIdentity>), NodeFault> {
-    traced(link, ask_untraced(link, within, call)).await
+    traced(link, query_untraced(link, timeout, call)).await
 }
 
 /// Reports a request and its response to the tracer.
 pub(crate) async fn traced<T: TracedResponse>(
     link: &Link,
-    asking: impl Future<Output = Result<(T, Arc<NodeIdentity>), NodeFault>>,
+    request: impl Future<Output = Result<(T, Arc<NodeIdentity>), NodeFault>>,
 ) -> Result<(T, Arc<NodeIdentity>), NodeFault> {
-    let span = link.span(T::WHAT);
-    let response = asking.await;
+    let span = link.span(T::REQUEST_NAME);
+    let response = request.await;
     span.end(response.as_ref().map(|(response, _)| response), T::summary);
     response
 }
 
-/// Like [`ask_with_identity`], for a task that can outlast its operation.
-pub(crate) async fn ask_untraced<T>(
+/// Like [`query_with_identity`], for a task that can outlast its operation.
+pub(crate) async fn query_untraced<T>(
     link: &Link,
-    within: Duration,
+    timeout: Duration,
     call: impl AsyncFnOnce(Api) -> Result<Response<T>, Status>,
 ) -> Result<(T, Arc<NodeIdentity>), NodeFault> {
-    let began = Instant::now();
-    let asking = async {
+    let started_at = Instant::now();
+    let request = async {
         let connection = link.any_connection().await?;
         let response = call(connection.api()).await.map(Response::into_inner);
         let response = response.map_err(|status| {
@@ -488,16 +489,17 @@ pub(crate) async fn ask_untraced<T>(
         });
         Ok::<_, NodeFault>((response?, connection))
     };
-    let (response, connection) = link.response_within(within, asking).await?;
+    let (response, connection) = link.with_idle_timeout(timeout, request).await?;
     if connection.identity.has_cluster_id() {
         return Ok((response, connection.identity));
     }
     // The cluster may have gained its random ID or changed members since the connection opened.
-    let identity = link.response_within(within, link.identity_since(began, &connection)).await?;
+    let identity =
+        link.with_idle_timeout(timeout, link.identity_since(started_at, &connection)).await?;
     Ok((response, identity))
 }
 
-pub(crate) fn of_status(status: &Status) -> NodeFault {
+pub(crate) fn fault_from_status(status: &Status) -> NodeFault {
     NodeFault::with_reason(fault_of(status), Reason::of_status(status))
 }
 
@@ -524,15 +526,15 @@ pub fn fault_of(status: &Status) -> Fault {
 
 /// Whether the client closed the connection after a keepalive timeout.
 fn is_keepalive_timeout(status: &Status) -> bool {
-    matches!(broken(status), Some(Broken::Silent))
+    matches!(transport_error(status), Some(Broken::Silent))
 }
 
 /// Whether the connection had been closed before the client could send the request.
 fn was_not_sent(status: &Status) -> bool {
-    matches!(broken(status), Some(Broken::NotSent(_)))
+    matches!(transport_error(status), Some(Broken::NotSent(_)))
 }
 
-fn broken(status: &Status) -> Option<&Broken> {
+fn transport_error(status: &Status) -> Option<&Broken> {
     let mut source = status.source();
     while let Some(error) = source {
         if let Some(broken) = error.downcast_ref() {

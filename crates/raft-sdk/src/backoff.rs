@@ -25,16 +25,16 @@ impl Backoff {
     }
 
     /// The next delay after losing the leader.
-    pub(crate) fn pause_for_election(&mut self) -> Duration {
+    pub(crate) fn next_election_delay(&mut self) -> Duration {
         if self.short_delays >= SHORT_DELAYS {
-            return self.pause();
+            return self.next_delay();
         }
         self.short_delays += 1;
         with_jitter(self.next.min(self.max) / SHORT_DIVISOR)
     }
 
     /// Returns the next delay: a random duration between half the current step and the full step.
-    pub(crate) fn pause(&mut self) -> Duration {
+    pub(crate) fn next_delay(&mut self) -> Duration {
         let step = self.next.min(self.max);
         self.next = (step * 2).min(self.max);
         with_jitter(step)
@@ -52,7 +52,7 @@ mod tests {
     #[test]
     fn backoff_for_an_election_begins_short() {
         let mut backoff = Backoff::new(&Options::new(["127.0.0.1:1"]));
-        let pauses: Vec<_> = (0..30).map(|_| backoff.pause_for_election()).collect();
+        let pauses: Vec<_> = (0..30).map(|_| backoff.next_election_delay()).collect();
         assert!(pauses[..16].iter().all(|pause| *pause <= Duration::from_millis(1)), "{pauses:?}");
         assert!(Duration::from_millis(50) <= pauses[29], "{pauses:?}");
     }
@@ -61,7 +61,7 @@ mod tests {
     fn backoff_doubles_up_to_its_limit() {
         let mut backoff = Backoff::new(&Options::new(["127.0.0.1:1"]));
         for step in [5, 10, 20, 40, 80, 100, 100] {
-            let pause = backoff.pause();
+            let pause = backoff.next_delay();
             let step = Duration::from_millis(step);
             assert!(step / 2 <= pause && pause <= step, "{pause:?} for a step of {step:?}");
         }

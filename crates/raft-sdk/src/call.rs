@@ -15,7 +15,7 @@ use crate::{Client, Consistency, StoreError};
 /// external timeout: its error indicates whether the write may have been applied.
 #[must_use = "a call does nothing unless it is awaited"]
 pub struct Call<'a, T, E = StoreError> {
-    limit: Option<Duration>,
+    timeout: Option<Duration>,
     consistency: Consistency,
     start: Option<Start<'a, T, E>>,
     running: Option<BoxFuture<'a, Result<T, E>>>,
@@ -34,21 +34,26 @@ impl<'a, T, E> Call<'a, T, E> {
     }
 
     /// `run` receives the timeout set by the caller.
-    pub(crate) fn with_limit<F>(
+    pub(crate) fn with_timeout_fn<F>(
         run: impl FnOnce(Option<Duration>, Consistency) -> F + Send + 'a,
     ) -> Self
     where
         F: Future<Output = Result<T, E>> + Send + 'a,
     {
         let start: Start<'a, T, E> =
-            Box::new(|limit, consistency| Box::pin(run(limit, consistency)));
-        Self { limit: None, consistency: Consistency::default(), start: Some(start), running: None }
+            Box::new(|timeout, consistency| Box::pin(run(timeout, consistency)));
+        Self {
+            timeout: None,
+            consistency: Consistency::default(),
+            start: Some(start),
+            running: None,
+        }
     }
 
     /// Sets the timeout for the whole call, including retries. The default is
     /// [`Options::operation_timeout`](crate::Options::operation_timeout).
-    pub fn within(self, limit: Duration) -> Self {
-        Self { limit: Some(limit), ..self }
+    pub fn within(self, timeout: Duration) -> Self {
+        Self { timeout: Some(timeout), ..self }
     }
 }
 
@@ -56,15 +61,16 @@ impl<T, E> Future for Call<'_, T, E> {
     type Output = Result<T, E>;
 
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        let Self { limit, consistency, start, running } = self.get_mut();
-        let begin = || start.take().expect("the call starts only once")(*limit, *consistency);
-        running.get_or_insert_with(begin).as_mut().poll(context)
+        let Self { timeout, consistency, start, running } = self.get_mut();
+        let start_call =
+            || start.take().expect("the call starts only once")(*timeout, *consistency);
+        running.get_or_insert_with(start_call).as_mut().poll(context)
     }
 }
 
 impl<T, E> fmt::Debug for Call<'_, T, E> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Call").field("limit", &self.limit).finish_non_exhaustive()
+        f.debug_struct("Call").field("limit", &self.timeout).finish_non_exhaustive()
     }
 }
 
@@ -83,14 +89,14 @@ impl<'a, T, E> ReadCall<'a, T, E> {
         F: Future<Output = Result<T, E>> + Send + 'a,
     {
         let client = client.clone();
-        Self(Call::with_limit(move |limit, consistency| {
-            run(client.ending_after(limit), consistency)
+        Self(Call::with_timeout_fn(move |timeout, consistency| {
+            run(client.with_deadline_after(timeout), consistency)
         }))
     }
 
     /// See [`Call::within`].
-    pub fn within(self, limit: Duration) -> Self {
-        Self(self.0.within(limit))
+    pub fn within(self, timeout: Duration) -> Self {
+        Self(self.0.within(timeout))
     }
 
     /// Reads from any node, so the result may be stale. Works even without a leader.

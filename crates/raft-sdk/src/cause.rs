@@ -61,13 +61,13 @@ impl NodeFault {
     }
 
     /// The node serves the cluster `found`, but the user specified `expected`.
-    pub(crate) fn of_other_name(found: &str, expected: &str) -> Self {
+    pub(crate) fn cluster_name_mismatch(found: &str, expected: &str) -> Self {
         let detail = format!("it serves '{found}', not '{expected}'");
         Self::new(FaultKind::OtherCluster, FaultCause::OtherName, detail)
     }
 
     /// The node runs the state machine `found` instead of the key-value store.
-    pub(crate) fn of_other_state_machine(found: &str) -> Self {
+    pub(crate) fn state_machine_mismatch(found: &str) -> Self {
         let detail =
             format!("the cluster runs the state machine `{found}`, not the key-value store");
         Self::new(FaultKind::Rejected, FaultCause::OtherStateMachine, detail)
@@ -75,7 +75,7 @@ impl NodeFault {
 
     /// The node pointed to a leader that had just failed to serve the client. `message` may be
     /// empty.
-    pub(crate) fn of_failed_leader(leader: u64, message: &str) -> Self {
+    pub(crate) fn failed_leader(leader: u64, message: &str) -> Self {
         let colon = if message.is_empty() { "" } else { ": " };
         let detail = format!("redirected to n{leader}, which is unavailable{colon}{message}");
         Self::new(FaultKind::NotLeader, FaultCause::FailedLeader, detail)
@@ -83,15 +83,15 @@ impl NodeFault {
 
     /// One end has rejected the TLS handshake.
     #[cfg(feature = "tls")]
-    pub(crate) fn of_handshake(error: &TlsError) -> Self {
+    pub(crate) fn from_tls_error(error: &TlsError) -> Self {
         let (cause, detail) = match error {
-            TlsError::Untrusted(why) => (
+            TlsError::Untrusted(reason) => (
                 FaultCause::UntrustedNode,
-                format!("this client rejected the node's certificate: {why}"),
+                format!("this client rejected the node's certificate: {reason}"),
             ),
-            TlsError::Refused(why) => (
+            TlsError::Refused(reason) => (
                 FaultCause::Certificate,
-                format!("the node rejected this client's certificate: {why}"),
+                format!("the node rejected this client's certificate: {reason}"),
             ),
             other => (FaultCause::Certificate, other.to_string()),
         };

@@ -31,7 +31,7 @@ pub struct ClientCertificate {
 struct CertificateContent {
     /// The last valid content of the file.
     pem: Vec<u8>,
-    former: FormerAuthorities,
+    previous_cas: FormerAuthorities,
     /// `pem` plus the previous CAs. `credentials` is built from these bytes.
     trusted_pem: Vec<u8>,
     credentials: Credentials,
@@ -39,7 +39,7 @@ struct CertificateContent {
 
 /// How long a running client keeps trusting the previous CAs after its file changes. The rotation
 /// may reach the nodes later.
-const OVERLAP: Duration = Duration::from_mins(5);
+const CA_OVERLAP_PERIOD: Duration = Duration::from_mins(5);
 
 /// Why a client cannot use a certificate.
 #[derive(thiserror::Error)]
@@ -69,14 +69,14 @@ impl ClientCertificate {
     /// Reads a PEM file containing the certificate, its key and the CAs. The client certificate
     /// comes first. `path` can also be a directory containing `tls.crt`, `tls.key` and `ca.crt`.
     pub fn read(path: &Path) -> Result<Self, CertificateError> {
-        Ok(Self { path: Some(path.to_owned()), ..Self::from_pem(&content(path)?)? })
+        Ok(Self { path: Some(path.to_owned()), ..Self::from_pem(&read_pem(path)?)? })
     }
 
     /// Like [`ClientCertificate::read`], but also accepts a certificate with no client or node
     /// name, or a file with only CAs. The client then verifies each node's host name. Internal.
     #[doc(hidden)]
     pub fn read_any(path: &Path) -> Result<Self, CertificateError> {
-        let pem = content(path)?;
+        let pem = read_pem(path)?;
         let read = match Self::from_pem(&pem) {
             Err(CertificateError::NoClient(_)) => Self::for_hosts(&pem),
             Err(_) if has_no_key(&pem) => Self::for_hosts(&pem),
@@ -114,7 +114,7 @@ impl ClientCertificate {
     fn new(pem: &[u8], node_name: Option<String>, credentials: Credentials) -> Self {
         let content = CertificateContent {
             pem: pem.to_vec(),
-            former: FormerAuthorities::default(),
+            previous_cas: FormerAuthorities::default(),
             trusted_pem: pem.to_vec(),
             credentials,
         };
@@ -138,18 +138,22 @@ impl ClientCertificate {
         let parse_valid =
             |pem: &[u8]| parse(pem).ok().filter(|new| new.node_name == self.node_name);
 
-        if let Some(pem) = content(path).ok().filter(|pem| *pem != current.pem)
+        if let Some(pem) = read_pem(path).ok().filter(|pem| *pem != current.pem)
             && let Some(new) = parse_valid(&pem)
         {
             // The overlap starts when the file changes, which the client may notice days later.
             let age = path.metadata().ok().and_then(|meta| meta.modified().ok()?.elapsed().ok());
-            current.former.keep(&current.pem, now, OVERLAP.saturating_sub(age.unwrap_or(OVERLAP)));
+            current.previous_cas.keep(
+                &current.pem,
+                now,
+                CA_OVERLAP_PERIOD.saturating_sub(age.unwrap_or(CA_OVERLAP_PERIOD)),
+            );
             current.trusted_pem = pem.clone();
             current.credentials = new.credentials();
             current.pem = pem;
         }
 
-        let trusted_pem = current.former.added_to(&current.pem, now);
+        let trusted_pem = current.previous_cas.added_to(&current.pem, now);
         if trusted_pem != current.trusted_pem
             && let Some(new) = parse_valid(&trusted_pem)
         {
@@ -184,7 +188,7 @@ impl ClientCertificate {
 }
 
 /// Reads a file, or a directory holding a Kubernetes secret.
-fn content(path: &Path) -> Result<Vec<u8>, CertificateError> {
+fn read_pem(path: &Path) -> Result<Vec<u8>, CertificateError> {
     let read = |path: PathBuf| {
         std::fs::read(&path).map_err(|error| CertificateError::Unreadable { path, error })
     };

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 /// each end and are written to the WAL together. Large requests use the other connections
 /// round-robin, to avoid head-of-line blocking.
 #[derive(Debug, Default)]
-pub(crate) struct ConnectionChoice {
+pub(crate) struct ConnectionPicker {
     /// The number of large requests so far.
     large_requests: AtomicUsize,
     /// The size of the last read result.
@@ -16,16 +16,16 @@ pub(crate) struct ConnectionChoice {
 }
 
 /// The maximum size of a small request and of its result, in bytes.
-const SMALL_MAX: usize = 16 << 10;
+const SMALL_REQUEST_BYTES_MAX: usize = 16 << 10;
 
 /// The slot of the connection shared by all small requests.
 pub(crate) const SMALL_REQUESTS_SLOT: usize = 0;
 
-impl ConnectionChoice {
+impl ConnectionPicker {
     /// Selects one of `count` connections for a request of this size.
     pub(crate) fn choose(&self, bytes: usize, count: usize) -> usize {
         let others = count.saturating_sub(1);
-        if bytes <= SMALL_MAX || others == 0 {
+        if bytes <= SMALL_REQUEST_BYTES_MAX || others == 0 {
             return SMALL_REQUESTS_SLOT;
         }
         1 + self.large_requests.fetch_add(1, Ordering::Relaxed) % others
@@ -37,7 +37,7 @@ impl ConnectionChoice {
     }
 
     /// Records the size of a read result.
-    pub(crate) fn note_read(&self, bytes: usize) {
+    pub(crate) fn record_read(&self, bytes: usize) {
         self.read_bytes.store(bytes, Ordering::Relaxed);
     }
 }
@@ -49,8 +49,8 @@ mod tests {
     /// Small requests share a connection, which large requests avoid.
     #[test]
     fn large_requests_keep_away_from_small_requests() {
-        let choice = ConnectionChoice::default();
-        let chosen = [1, SMALL_MAX, SMALL_MAX + 1, 1, 1 << 20, 1 << 20];
+        let choice = ConnectionPicker::default();
+        let chosen = [1, SMALL_REQUEST_BYTES_MAX, SMALL_REQUEST_BYTES_MAX + 1, 1, 1 << 20, 1 << 20];
         assert_eq!(chosen.map(|bytes| choice.choose(bytes, 3)), [0, 0, 1, 0, 2, 1]);
         assert_eq!(choice.choose(1 << 20, 1), 0, "there is only one connection");
     }

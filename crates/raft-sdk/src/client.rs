@@ -53,7 +53,7 @@ use crate::{ClientCertificate, ClientError, FailedKind, FaultCause, Login, Optio
 const HEDGE_DELAY: Duration = Duration::from_secs(1);
 
 /// The maximum call timeout. A longer one could overflow the clock.
-const LIMIT_MAX: Duration = Duration::from_hours(365 * 24);
+const TIMEOUT_MAX: Duration = Duration::from_hours(365 * 24);
 
 /// The minimum timeout for a discovery attempt, even if the write timeout is shorter.
 const DISCOVERY_TIMEOUT_MIN: Duration = Duration::from_secs(1);
@@ -174,11 +174,11 @@ impl Client {
         Ok(self)
     }
 
-    /// A clone whose reads and writes share one deadline: `limit` from now, or the operation
+    /// A clone whose reads and writes share one deadline: `timeout` from now, or the operation
     /// timeout from now if there is no limit.
-    pub(crate) fn ending_after(&self, limit: Option<Duration>) -> Self {
-        let limit = limit.unwrap_or(self.shared.options.operation_timeout).min(LIMIT_MAX);
-        Self { shared: Arc::clone(&self.shared), deadline: Some(Instant::now() + limit) }
+    pub(crate) fn with_deadline_after(&self, timeout: Option<Duration>) -> Self {
+        let timeout = timeout.unwrap_or(self.shared.options.operation_timeout).min(TIMEOUT_MAX);
+        Self { shared: Arc::clone(&self.shared), deadline: Some(Instant::now() + timeout) }
     }
 
     /// A clone for work that continues after the call.
@@ -206,13 +206,13 @@ impl Client {
 
     /// Finds the leader, and opens the session and all connections to it, so that the first write
     /// does not pay for the setup.
-    pub async fn ready(&self, within: Duration) -> Result<LeaderInfo, ClientError> {
-        let mut tries = RetryState::new(&self.shared.options, within);
-        tries.attempt_timeout = tries.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN);
-        self.session(&mut tries).await?;
-        let leader = self.route(&mut tries).await?;
+    pub async fn ready(&self, timeout: Duration) -> Result<LeaderInfo, ClientError> {
+        let mut retry = RetryState::new(&self.shared.options, timeout);
+        retry.attempt_timeout = retry.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN);
+        self.session(&mut retry).await?;
+        let leader = self.route(&mut retry).await?;
         // Broken connections are reopened on demand.
-        if let Ok(Err(fault)) = timeout_at(tries.deadline, leader.link.connect_all()).await {
+        if let Ok(Err(fault)) = timeout_at(retry.deadline, leader.link.connect_all()).await {
             tracing::debug!(addr = &**leader.link.addr(), fault = %*fault, "failed to open some connections");
         }
         Ok(leader.info())
@@ -223,9 +223,9 @@ impl Client {
     /// Save this state before a write that must not be applied twice, even if this process exits
     /// before learning the outcome. See [`Client::resume`].
     pub async fn session_state(&self) -> Result<SessionState, ClientError> {
-        let mut tries =
+        let mut retry =
             RetryState::new(&self.shared.options, self.shared.options.operation_timeout);
-        Ok(self.session(&mut tries).await?.state())
+        Ok(self.session(&mut retry).await?.state())
     }
 
     /// Resumes another process's session instead of opening a new one.
@@ -264,9 +264,9 @@ impl Client {
     pub async fn propose_within(
         &self,
         command: Bytes,
-        within: Duration,
+        timeout: Duration,
     ) -> Result<Applied, ClientError> {
-        self.propose_until(command, within, std::future::pending()).await
+        self.propose_until(command, timeout, std::future::pending()).await
     }
 
     /// Like [`Client::propose_within`], but returns early when `abandoned` completes.
@@ -274,34 +274,34 @@ impl Client {
     pub async fn propose_until(
         &self,
         command: Bytes,
-        within: Duration,
+        timeout: Duration,
         abandoned: impl Future<Output = ()>,
     ) -> Result<Applied, ClientError> {
         if command.len() > COMMAND_BYTES_MAX {
-            let why =
+            let detail =
                 format!("the command is {} bytes, more than any server accepts", command.len());
-            return Err(ClientError::out_of_bounds(why));
+            return Err(ClientError::out_of_bounds(detail));
         }
-        let mut tries = RetryState::new(&self.shared.options, within);
+        let mut retry = RetryState::new(&self.shared.options, timeout);
         // An attempt with a zero timeout would have an unknown outcome.
-        if within.is_zero() {
-            return Err(tries.end(FailedKind::Unserved));
+        if timeout.is_zero() {
+            return Err(retry.fail(FailedKind::Unserved));
         }
 
-        let proposing = async {
-            match self.propose_fast(&command, &mut tries).await {
+        let proposal = async {
+            match self.propose_fast(&command, &mut retry).await {
                 Ok(applied) => Ok(applied),
                 Err(first) => {
-                    Box::pin(self.propose_with_retries(&command, &mut tries, first)).await
+                    Box::pin(self.propose_with_retries(&command, &mut retry, first)).await
                 }
             }
         };
-        let ended = tokio::select! {
+        let result = tokio::select! {
             biased;
-            ended = proposing => Some(ended),
+            result = proposal => Some(result),
             () = abandoned => None,
         };
-        ended.unwrap_or_else(|| Err(tries.abandon()))
+        result.unwrap_or_else(|| Err(retry.abandon()))
     }
 
     /// Sends a write through the retry loop. Starts over with a new ticket if the session has
@@ -309,7 +309,7 @@ impl Client {
     async fn propose_with_retries(
         &self,
         command: &Bytes,
-        tries: &mut RetryState,
+        retry: &mut RetryState,
         mut first: Handover,
     ) -> Result<Applied, ClientError> {
         let logins = || self.shared.directory.authenticator().get().map(Authenticator::logins);
@@ -318,16 +318,16 @@ impl Client {
             let (ticket, attempt) = match first.take().map(|first| *first) {
                 Some((ticket, attempt)) => (ticket, Some(attempt)),
                 None => {
-                    let session = self.session(tries).await?;
-                    let Ok(ticket) = timeout_at(tries.deadline, session.ticket()).await else {
-                        return Err(tries.end(FailedKind::Unserved));
+                    let session = self.session(retry).await?;
+                    let Ok(ticket) = timeout_at(retry.deadline, session.ticket()).await else {
+                        return Err(retry.fail(FailedKind::Unserved));
                     };
                     (ticket, None)
                 }
             };
-            tries.may_have_happened |= ticket.may_be_a_retry();
+            retry.maybe_applied |= ticket.may_be_retry();
             let request = LeaderRequest::Propose { command, ticket: &ticket };
-            match self.ask_leader_after(attempt, request, tries).await {
+            match self.resume_on_leader(attempt, request, retry).await {
                 Ok(Reply { result, receipt, .. }) => return Ok(Applied { result, receipt }),
                 // The cluster may have cached the denial for this sequence number, so the write
                 // needs a new ticket. That helps only if the client has a new token.
@@ -339,7 +339,7 @@ impl Client {
                 }
                 Err(RequestError::Final(error)) => return Err(error),
                 // No log contains this write, so the client may send it again in a new session.
-                Err(RequestError::SessionGone) => self.shared.session.discard(&ticket),
+                Err(RequestError::SessionExpired) => self.shared.session.discard(&ticket),
             }
         }
     }
@@ -364,35 +364,35 @@ impl Client {
         query: Bytes,
         consistency: Consistency,
         from: ReadFrom,
-        within: Duration,
+        timeout: Duration,
     ) -> Result<Found<Bytes>, ClientError> {
         let request = LeaderRequest::Query { query: &query, consistency };
-        let mut tries = RetryState::new(&self.shared.options, within);
+        let mut retry = RetryState::new(&self.shared.options, timeout);
         let reply = match (from, consistency) {
             (ReadFrom::Leader, Consistency::Linearizable) => {
-                match self.query_fast(&query, &mut tries).await {
+                match self.query_fast(&query, &mut retry).await {
                     Ok(reply) => Ok(reply),
                     Err(first) => {
                         Box::pin(self.read_from_leader(
                             first.map(|attempt| *attempt),
                             request,
-                            &mut tries,
+                            &mut retry,
                         ))
                         .await
                     }
                 }
             }
             (ReadFrom::Leader, _) => {
-                Box::pin(self.read_from_leader(None, request, &mut tries)).await
+                Box::pin(self.read_from_leader(None, request, &mut retry)).await
             }
             (ReadFrom::Any | ReadFrom::Followers, _) => {
-                Box::pin(self.ask_any_member(request, from, &mut tries)).await
+                Box::pin(self.send_to_any_member(request, from, &mut retry)).await
             }
         };
         match reply {
             Ok(Reply { result, receipt, .. }) => Ok(Found { value: result, receipt }),
             Err(RequestError::Final(error)) => Err(error),
-            Err(RequestError::SessionGone) => Err(tries.end(FailedKind::Rejected)),
+            Err(RequestError::SessionExpired) => Err(retry.fail(FailedKind::Rejected)),
         }
     }
 
@@ -422,7 +422,7 @@ impl Client {
     }
 
     /// Releases a dropped lock in the background. Without a runtime, its lease is left to expire.
-    pub(crate) fn release_later(&self, release: impl Future<Output = ()> + Send + 'static) {
+    pub(crate) fn spawn_release(&self, release: impl Future<Output = ()> + Send + 'static) {
         let mut releases = self.shared.releases.lock().unwrap_or_else(PoisonError::into_inner);
         while releases.try_join_next().is_some() {}
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {
@@ -448,27 +448,27 @@ impl Client {
     }
 
     /// The session. Opens a session if there is none.
-    async fn session(&self, tries: &mut RetryState) -> Result<Arc<Session>, ClientError> {
+    async fn session(&self, retry: &mut RetryState) -> Result<Arc<Session>, ClientError> {
         if let Some(session) = self.shared.session.get() {
             return Ok(session);
         }
-        let Ok(permit) = timeout_at(tries.deadline, self.shared.session.permit_to_open()).await
+        let Ok(permit) = timeout_at(retry.deadline, self.shared.session.permit_to_open()).await
         else {
-            return Err(tries.end(FailedKind::Unserved));
+            return Err(retry.fail(FailedKind::Unserved));
         };
         // Another task may have opened a session meanwhile.
         if let Some(session) = self.shared.session.get() {
             return Ok(session);
         }
         // A retry may open a second session, which expires unused.
-        match Box::pin(self.ask_leader(LeaderRequest::OpenSession, tries)).await {
+        match Box::pin(self.send_to_leader(LeaderRequest::OpenSession, retry)).await {
             Ok(reply) => {
                 let session = permit.store(reply.session);
-                tries.attempts = 0;
+                retry.attempts = 0;
                 Ok(session)
             }
             Err(RequestError::Final(error)) => Err(error),
-            Err(RequestError::SessionGone) => Err(tries.end(FailedKind::Rejected)),
+            Err(RequestError::SessionExpired) => Err(retry.fail(FailedKind::Rejected)),
         }
     }
 }

@@ -56,18 +56,18 @@ pub enum NoCertificate {}
 /// Opens a connection that can carry the calls of any service.
 pub async fn channel(
     addr: &str,
-    within: Duration,
+    connect_timeout: Duration,
     greeting: &Arc<Greeting>,
     certificate: Option<&ClientCertificate>,
     keepalive: KeepAlive,
 ) -> Result<Channel, NodeFault> {
-    channel_in_steps(addr, within, greeting, certificate, keepalive, || ()).await
+    channel_in_steps(addr, connect_timeout, greeting, certificate, keepalive, || ()).await
 }
 
 /// Like [`channel`]. Calls `on_step` after each round trip.
 pub(crate) async fn channel_in_steps(
     addr: &str,
-    within: Duration,
+    connect_timeout: Duration,
     greeting: &Arc<Greeting>,
     certificate: Option<&ClientCertificate>,
     keepalive: KeepAlive,
@@ -91,12 +91,13 @@ pub(crate) async fn channel_in_steps(
     }
     #[cfg(feature = "tls")]
     if let Some(certificate) = certificate {
-        let stream = dial(&authority, within).await?;
+        let stream = dial(&authority, connect_timeout).await?;
         on_step();
         let credentials = certificate.credentials();
         // Boxed, because a handshake needs much more memory than any request.
         let connecting = Box::pin(credentials.connect(stream, certificate.name_at(addr)));
-        let connecting = timeout(within.saturating_mul(HANDSHAKE_FACTOR), connecting).await;
+        let connecting =
+            timeout(connect_timeout.saturating_mul(HANDSHAKE_FACTOR), connecting).await;
         match connecting.map_err(|_elapsed| unreachable(&"the TLS handshake timed out"))? {
             Ok(stream) => {
                 on_step();
@@ -105,14 +106,14 @@ pub(crate) async fn channel_in_steps(
             }
             Err(TlsError::Plain | TlsError::Lost(_)) if certificate.is_optional => (),
             Err(TlsError::Lost(error)) => return Err(unreachable(&error)),
-            Err(error) => return Err(NodeFault::of_handshake(&error)),
+            Err(error) => return Err(NodeFault::from_tls_error(&error)),
         }
     }
 
-    let stream = dial(&authority, within).await?;
+    let stream = dial(&authority, connect_timeout).await?;
     on_step();
     let stream = PlainStream { stream, greeting: Some(Arc::clone(greeting)) };
-    timeout(within, Channel::open(stream, authority, options))
+    timeout(connect_timeout, Channel::open(stream, authority, options))
         .await
         .map_err(|_elapsed| unreachable(&"the HTTP/2 handshake timed out"))?
         .map_err(|error| unreachable(&error))
@@ -133,18 +134,18 @@ impl Greeting {
         match self.0.load(Ordering::Relaxed) {
             HTTP2 => None,
             TLS => {
-                let why = if cfg!(feature = "tls") {
+                let detail = if cfg!(feature = "tls") {
                     "it requires TLS: specify your certificate with --cert or RAFT_CERT"
                 } else {
                     "it requires TLS, but this binary was built without raft-sdk's `tls` feature"
                 };
-                Some(NodeFault::new(FaultKind::Rejected, FaultCause::Certificate, why))
+                Some(NodeFault::new(FaultKind::Rejected, FaultCause::Certificate, detail))
             }
             _ => Some(Fault::new(FaultKind::OtherService, "it does not support HTTP/2").into()),
         }
     }
 
-    fn note(&self, frame: [u8; 4]) {
+    fn record_first_frame(&self, frame: [u8; 4]) {
         let protocol = match frame {
             [_, _, _, SETTINGS] => HTTP2,
             [TLS_ALERT, TLS_VERSION, ..] => TLS,
@@ -181,7 +182,7 @@ impl AsyncRead for PlainStream {
         if let Some(frame) = buffer.filled()[before..].first_chunk()
             && let Some(greeting) = self.greeting.take()
         {
-            greeting.note(*frame);
+            greeting.record_first_frame(*frame);
         }
         read
     }

@@ -23,7 +23,7 @@ mod tests {
     #[test]
     #[expect(deprecated, reason = "the subject of the test")]
     fn adapters_match_the_current_wording() {
-        assert!(NodeFault::of_other_name("a", "b").is_of_other_name());
-        assert!(NodeFault::of_failed_leader(1, "").names_failed_leader());
+        assert!(NodeFault::cluster_name_mismatch("a", "b").is_of_other_name());
+        assert!(NodeFault::failed_leader(1, "").names_failed_leader());
     }
 }

@@ -20,14 +20,14 @@ use crate::{Fault, FaultKind};
 const HAPPY_EYEBALLS_DELAY: Duration = Duration::from_millis(50);
 
 /// Connects to any address of the host. The addresses of each family share the timeout.
-pub(crate) async fn dial(authority: &Authority, within: Duration) -> Result<TcpStream, Fault> {
-    connect(HttpConnector::new(), authority, within).await
+pub(crate) async fn dial(authority: &Authority, timeout: Duration) -> Result<TcpStream, Fault> {
+    connect(HttpConnector::new(), authority, timeout).await
 }
 
 async fn connect<R>(
     mut connector: HttpConnector<R>,
     authority: &Authority,
-    within: Duration,
+    timeout: Duration,
 ) -> Result<TcpStream, Fault>
 where
     HttpConnector<R>: Service<Uri, Response = TokioIo<TcpStream>, Error: Error + 'static>,
@@ -35,8 +35,8 @@ where
     if authority.port_u16().is_none() {
         return Err(Fault::new(FaultKind::Unreachable, "the address has no port"));
     }
-    connector.set_connect_timeout(Some(within));
-    connector.set_happy_eyeballs_timeout(Some(HAPPY_EYEBALLS_DELAY.min(within / 2)));
+    connector.set_connect_timeout(Some(timeout));
+    connector.set_happy_eyeballs_timeout(Some(HAPPY_EYEBALLS_DELAY.min(timeout / 2)));
     connector.set_nodelay(true);
     let uri = Uri::builder()
         .scheme(Scheme::HTTP)
@@ -46,12 +46,12 @@ where
         .expect("all three parts are set");
     match connector.call(uri).await {
         Ok(stream) => Ok(stream.into_inner()),
-        Err(error) => Err(fault(&error, within)),
+        Err(error) => Err(fault(&error, timeout)),
     }
 }
 
 /// Converts the error, whose root cause is the OS error.
-fn fault(error: &(dyn Error + 'static), within: Duration) -> Fault {
+fn fault(error: &(dyn Error + 'static), timeout: Duration) -> Fault {
     let mut cause = error;
     while let Some(source) = cause.source() {
         cause = source;
@@ -59,8 +59,8 @@ fn fault(error: &(dyn Error + 'static), within: Duration) -> Fault {
     match cause.downcast_ref().map(io::Error::kind) {
         Some(io::ErrorKind::ConnectionRefused) => Fault::new(FaultKind::ConnectRefused, ""),
         Some(io::ErrorKind::TimedOut) => {
-            let why = format!("connection timed out after {} ms", within.as_millis());
-            Fault::new(FaultKind::Unreachable, why)
+            let detail = format!("connection timed out after {} ms", timeout.as_millis());
+            Fault::new(FaultKind::Unreachable, detail)
         }
         _ => Fault::new(FaultKind::Unreachable, cause.to_string()),
     }

@@ -29,7 +29,7 @@ use crate::login::Authenticator;
 use crate::{ClientCertificate, LeaderInfo, Options, Reasons};
 
 /// How long a search waits for stragglers after the first response.
-const STRAGGLER_WAIT: Duration = Duration::from_millis(20);
+const STRAGGLER_TIMEOUT: Duration = Duration::from_millis(20);
 
 /// How long a search waits for the members' addresses, unless the search itself took longer. The
 /// operation can continue without these addresses.
@@ -50,26 +50,26 @@ pub(crate) struct Leader {
     pub(crate) node: u64,
     pub(crate) term: u64,
     /// The leader's own address, if `link` leads to a relay.
-    own_addr: Option<Arc<str>>,
+    advertised_addr: Option<Arc<str>>,
 }
 
 impl Leader {
-    pub(crate) fn at(link: Arc<Link>, node: u64, term: u64) -> Self {
-        Self { link, node, term, own_addr: None }
+    pub(crate) fn new(link: Arc<Link>, node: u64, term: u64) -> Self {
+        Self { link, node, term, advertised_addr: None }
     }
 
     /// The leader reported by a relay.
-    fn behind(relay: &Arc<Link>, hint: &pb::GetLeaderResponse) -> Self {
-        let own_addr = Some(hint.leader_addr.as_str().into());
-        Self { link: Arc::clone(relay), node: hint.leader_id, term: hint.term, own_addr }
+    fn via_relay(relay: &Arc<Link>, hint: &pb::GetLeaderResponse) -> Self {
+        let advertised_addr = Some(hint.leader_addr.as_str().into());
+        Self { link: Arc::clone(relay), node: hint.leader_id, term: hint.term, advertised_addr }
     }
 
     pub(crate) fn is_behind_relay(&self) -> bool {
-        self.own_addr.is_some()
+        self.advertised_addr.is_some()
     }
 
     pub(crate) fn info(&self) -> LeaderInfo {
-        let addr = self.own_addr.as_ref().unwrap_or(self.link.addr()).to_string();
+        let addr = self.advertised_addr.as_ref().unwrap_or(self.link.addr()).to_string();
         LeaderInfo { node: self.node, addr, term: self.term }
     }
 }
@@ -83,13 +83,13 @@ pub(crate) struct Directory {
     links: RwLock<Vec<Arc<Link>>>,
     known: watch::Sender<KnownCluster>,
     /// Held during a search. Contains the last search that found no leader.
-    searching: tokio::sync::Mutex<Option<FailedSearch>>,
+    search_lock: tokio::sync::Mutex<Option<FailedSearch>>,
     refresh: RefreshSchedule,
 }
 
 #[derive(Debug)]
 struct FailedSearch {
-    ended: Instant,
+    finished_at: Instant,
     reasons: Reasons,
 }
 
@@ -107,13 +107,13 @@ pub(crate) struct KnownCluster {
 
 impl Directory {
     pub(crate) fn new(options: Options, certificate: Option<ClientCertificate>) -> Self {
-        let binding = Arc::new(ClusterBinding::to(options.cluster.clone(), certificate));
-        Self::of_cluster(options, binding)
+        let binding = Arc::new(ClusterBinding::new(options.cluster.clone(), certificate));
+        Self::with_binding(options, binding)
     }
 
     /// Creates a directory for another client of the same cluster.
     pub(crate) fn sibling(&self, options: Options) -> Self {
-        Self::of_cluster(options, Arc::clone(&self.binding))
+        Self::with_binding(options, Arc::clone(&self.binding))
     }
 
     /// The authenticator, if the client has a user.
@@ -121,21 +121,21 @@ impl Directory {
         &self.binding.authenticator
     }
 
-    fn of_cluster(options: Options, binding: Arc<ClusterBinding>) -> Self {
+    fn with_binding(options: Options, binding: Arc<ClusterBinding>) -> Self {
         let link = |addr: &String| Arc::new(Link::new(addr, &options, &binding));
         let links = options.endpoints.iter().map(link).collect();
         Self {
             links: RwLock::new(links),
             binding,
             known: watch::Sender::new(KnownCluster::default()),
-            searching: tokio::sync::Mutex::new(None),
+            search_lock: tokio::sync::Mutex::new(None),
             refresh: RefreshSchedule::new(Instant::now()),
             options,
         }
     }
 
     /// Whether the client is bound to a cluster.
-    pub(crate) fn knows_cluster(&self) -> bool {
+    pub(crate) fn is_bound(&self) -> bool {
         self.binding.chosen.is_known()
     }
 
@@ -170,12 +170,13 @@ impl Directory {
 
     /// The link to this address. Creates the link if there is none.
     pub(crate) fn link(&self, addr: &str) -> Arc<Link> {
-        let known = |links: &[Arc<Link>]| links.iter().find(|link| **link.addr() == *addr).cloned();
-        if let Some(link) = known(&self.links()) {
+        let find_link =
+            |links: &[Arc<Link>]| links.iter().find(|link| **link.addr() == *addr).cloned();
+        if let Some(link) = find_link(&self.links()) {
             return link;
         }
         let mut links = self.links.write().unwrap_or_else(PoisonError::into_inner);
-        if let Some(link) = known(&links) {
+        if let Some(link) = find_link(&links) {
             return link; // Another task has created it meanwhile.
         }
         let link = Arc::new(Link::new(addr, &self.options, &self.binding));
@@ -214,20 +215,20 @@ impl Directory {
     }
 
     /// Searches for a leader and caches it, or returns each node's error. Gives up on a node that
-    /// is silent for `within`. Takes little longer than `limit`, unless it has to wait for another
+    /// is silent for `timeout`. Takes little longer than `limit`, unless it has to wait for another
     /// operation's search.
-    pub(crate) async fn search(&self, within: Duration, limit: Duration) -> Result<(), Reasons> {
+    pub(crate) async fn search(&self, timeout: Duration, limit: Duration) -> Result<(), Reasons> {
         let since = Instant::now();
         let mut last = loop {
-            let (last, has_waited) = match self.searching.try_lock() {
+            let (last, has_waited) = match self.search_lock.try_lock() {
                 Ok(last) => (last, false),
-                Err(_busy) => (self.searching.lock().await, true),
+                Err(_busy) => (self.search_lock.lock().await, true),
             };
             if self.known.borrow().route.leader().is_some() {
                 return Ok(());
             }
             if let Some(failed) = &*last
-                && since <= failed.ended
+                && since <= failed.finished_at
             {
                 return Err(failed.reasons.clone());
             }
@@ -238,33 +239,35 @@ impl Directory {
             // oldest operation has the least time for the next search, so younger operations go
             // first.
             drop(last);
-            sleep(STRAGGLER_WAIT.min(since.elapsed() / 8)).await;
+            sleep(STRAGGLER_TIMEOUT.min(since.elapsed() / 8)).await;
         };
 
-        match self.ask_all(within, Instant::now() + limit).await {
+        match self.discover_leader(timeout, Instant::now() + limit).await {
             Ok(leader) => {
                 self.adopt(leader.clone());
                 if !self.known.borrow().has_read_members
                     && self.refresh.try_claim(REFRESH_INTERVAL, Instant::now())
                 {
-                    let within = MEMBERS_TIMEOUT.max(since.elapsed()).min(within);
-                    drop(Box::pin(self.members_from(&leader, within)).await);
+                    let timeout = MEMBERS_TIMEOUT.max(since.elapsed()).min(timeout);
+                    drop(Box::pin(self.fetch_members(&leader, timeout)).await);
                 }
                 Ok(())
             }
             Err(reasons) => {
                 // Store the reasons first: the caller may drop this future during the next request.
-                *last = Some(FailedSearch { ended: Instant::now(), reasons: reasons.clone() });
+                *last =
+                    Some(FailedSearch { finished_at: Instant::now(), reasons: reasons.clone() });
                 // Former members may know the current members.
                 let responded = reasons.iter().any(|(_, fault)| fault.kind.is_answer());
                 if responded && self.refresh.try_claim(REFRESH_INTERVAL_LEADERLESS, Instant::now())
                 {
                     // Wait only briefly: this request delays the next search, and the old leader
                     // may never respond.
-                    let within = since.elapsed().clamp(STRAGGLER_WAIT, MEMBERS_TIMEOUT);
-                    drop(Box::pin(self.configuration(within, Instant::now() + within)).await);
+                    let timeout = since.elapsed().clamp(STRAGGLER_TIMEOUT, MEMBERS_TIMEOUT);
+                    drop(Box::pin(self.configuration(timeout, Instant::now() + timeout)).await);
                 }
-                *last = Some(FailedSearch { ended: Instant::now(), reasons: reasons.clone() });
+                *last =
+                    Some(FailedSearch { finished_at: Instant::now(), reasons: reasons.clone() });
                 Err(reasons)
             }
         }
@@ -272,7 +275,7 @@ impl Directory {
 
     /// Each node's reason from the last search. Empty while a search is running.
     pub(crate) fn last_reasons(&self) -> Reasons {
-        match self.searching.try_lock().as_deref() {
+        match self.search_lock.try_lock().as_deref() {
             Ok(Some(failed)) => failed.reasons.clone(),
             Ok(None) | Err(_) => Reasons::default(),
         }
@@ -280,9 +283,9 @@ impl Directory {
 
     /// Searches for a new leader while the cached one is unresponsive.
     pub(crate) async fn search_other_leader(&self) {
-        let Ok(_guard) = self.searching.try_lock() else { return };
-        let within = self.options.attempt_timeout;
-        if let Ok(leader) = self.ask_all(within, Instant::now() + within).await {
+        let Ok(_guard) = self.search_lock.try_lock() else { return };
+        let timeout = self.options.attempt_timeout;
+        if let Ok(leader) = self.discover_leader(timeout, Instant::now() + timeout).await {
             self.adopt(leader);
         }
     }
@@ -297,27 +300,27 @@ impl Directory {
         if !self.refresh.try_claim(REFRESH_INTERVAL, Instant::now()) {
             return work.await;
         }
-        let mut reading = Box::pin(self.members_from(leader, self.options.attempt_timeout));
+        let mut fetch = Box::pin(self.fetch_members(leader, self.options.attempt_timeout));
         tokio::select! {
             biased;
-            done = &mut work => {
-                if timeout(STRAGGLER_WAIT, reading).await.is_err() {
+            output = &mut work => {
+                if timeout(STRAGGLER_TIMEOUT, fetch).await.is_err() {
                     // Read them again with the next operation: the old members may soon be gone.
                     self.refresh.make_due();
                 }
-                done
+                output
             }
-            _ = &mut reading => work.await,
+            _ = &mut fetch => work.await,
         }
     }
 
     /// Records the configuration index from a response. A change forces a membership refresh on the
     /// next operation.
-    pub(crate) fn note_members_as_of(&self, as_of: u64) {
-        self.refresh.note_members_as_of(as_of);
+    pub(crate) fn record_config_index(&self, as_of: u64) {
+        self.refresh.record_config_index(as_of);
     }
 
-    fn note_removed(&self, link: &Link, removed: bool) {
+    fn record_removed(&self, link: &Link, removed: bool) {
         if !self.options.endpoints.iter().any(|addr| **addr == **link.addr()) {
             return;
         }
@@ -344,14 +347,14 @@ impl Directory {
     }
 
     /// Fetches the members from this leader and caches them.
-    pub(crate) async fn members_from(
+    pub(crate) async fn fetch_members(
         &self,
         leader: &Leader,
-        within: Duration,
+        timeout: Duration,
     ) -> Result<pb::GetConfigurationResponse, NodeFault> {
-        let (_link, response) = self.ask_members(Arc::clone(&leader.link), within).await;
+        let (_link, response) = self.query_members(Arc::clone(&leader.link), timeout).await;
         let (configuration, _identity) = response?;
-        self.note_members(&configuration);
+        self.record_members(&configuration);
         Ok(configuration)
     }
 
@@ -366,7 +369,7 @@ impl Directory {
 
     /// Caches the members' addresses. If they come from a leader whose configuration is not joint,
     /// the client forgets all other nodes except its endpoints and the current leader.
-    fn note_members(&self, response: &pb::GetConfigurationResponse) {
+    fn record_members(&self, response: &pb::GetConfigurationResponse) {
         let addrs = response.members.iter().map(|member| &member.client_addr);
         let addrs: Vec<String> = addrs.filter(|addr| !addr.is_empty()).cloned().collect();
         if addrs.is_empty() {
@@ -384,7 +387,7 @@ impl Directory {
             if is_leader_itself && known.members.update(&addrs, response.term) {
                 let members = response.members.iter();
                 let members = members.map(|member| (member.id, member.client_addr.clone()));
-                self.binding.chosen.note_members(members.collect());
+                self.binding.chosen.record_members(members.collect());
                 leader_link = known.route.leader().map(|leader| Arc::clone(&leader.link));
                 may_forget_others = !response.joint;
             }

@@ -47,16 +47,16 @@ pub enum ClientError {
 
 impl ClientError {
     /// The state machine rejected a request.
-    pub(crate) fn refusal(kind: FailedKind, fault: impl Into<NodeFault>) -> Self {
+    pub(crate) fn rejection(kind: FailedKind, fault: impl Into<NodeFault>) -> Self {
         let mut reasons = Reasons::default();
         reasons.add(&"the state machine".into(), fault);
         Self::Failed(Failed { kind, after: Duration::ZERO, reasons })
     }
 
     /// The client rejected the operation without sending it, because it could not succeed.
-    pub(crate) fn out_of_bounds(why: String) -> Self {
+    pub(crate) fn out_of_bounds(detail: String) -> Self {
         let mut reasons = Reasons::default();
-        reasons.add(&"this client".into(), Fault::new(FaultKind::Invalid, why));
+        reasons.add(&"this client".into(), Fault::new(FaultKind::Invalid, detail));
         Self::Failed(Failed { kind: FailedKind::OutOfBounds, after: Duration::ZERO, reasons })
     }
 }
@@ -81,7 +81,7 @@ impl fmt::Display for Failed {
             return f.write_str(conflict);
         }
         match kind {
-            FailedKind::NoCluster if reasons.have(FaultKind::TimedOut) => {
+            FailedKind::NoCluster if reasons.contains_kind(FaultKind::TimedOut) => {
                 write!(f, "no node responded in {}", Seconds(*after))?;
             }
             FailedKind::NoCluster => write!(f, "no node could be reached in {}", Seconds(*after))?,
@@ -161,7 +161,7 @@ impl std::error::Error for Unknown {}
 
 impl fmt::Display for Unknown {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let why = if self.session_lost { "the session was lost" } else { "timed out" };
+        let detail = if self.session_lost { "the session was lost" } else { "timed out" };
         let Self { after, reasons, .. } = self;
         // Zero means that a response arrived but could not be decoded.
         if after.is_zero() {
@@ -169,7 +169,7 @@ impl fmt::Display for Unknown {
         }
         write!(
             f,
-            "the write may or may not have been applied: {why} after {}{reasons}",
+            "the write may or may not have been applied: {detail} after {}{reasons}",
             Seconds(*after)
         )
     }
@@ -226,7 +226,7 @@ impl Reasons {
     }
 
     /// Whether any node failed with this kind of fault.
-    pub(crate) fn have(&self, kind: FaultKind) -> bool {
+    pub(crate) fn contains_kind(&self, kind: FaultKind) -> bool {
         self.by_addr.values().any(|fault| fault.kind == kind)
     }
 
@@ -237,7 +237,7 @@ impl Reasons {
     }
 
     /// Whether an error is recorded for this node.
-    pub(crate) fn knows(&self, addr: &Arc<str>) -> bool {
+    pub(crate) fn contains_addr(&self, addr: &Arc<str>) -> bool {
         self.by_addr.contains_key(addr)
     }
 
@@ -246,7 +246,7 @@ impl Reasons {
     pub fn renew(&mut self, newer: Self) {
         self.conflict = newer.conflict;
         for (addr, fault) in newer.by_addr {
-            if fault.kind != FaultKind::TimedOut || !self.knows(&addr) {
+            if fault.kind != FaultKind::TimedOut || !self.contains_addr(&addr) {
                 self.by_addr.insert(addr, fault);
             }
         }

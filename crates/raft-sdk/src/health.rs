@@ -264,11 +264,13 @@ pub fn is_uneven(reports: &[&StatusResponse]) -> bool {
     leader(reports).is_some_and(|leader| {
         let applied = leader.applied_index;
         applied == 0
-            || reports.iter().any(|report| report.applied_index < applied || waits_for_disk(report))
+            || reports
+                .iter()
+                .any(|report| report.applied_index < applied || is_waiting_for_disk(report))
     })
 }
 
-fn waits_for_disk(report: &StatusResponse) -> bool {
+fn is_waiting_for_disk(report: &StatusResponse) -> bool {
     report.disk_slow && report.durable_index < report.last_index
 }
 
@@ -277,7 +279,7 @@ fn stalled_disk(node: &StatusResponse, earlier: &[&StatusResponse]) -> Option<Pr
     let before = earlier.iter().find(|report| report.node_id == node.node_id)?;
     // Without a second poll, the caller passes the same report twice.
     let has_stalled = before.uptime_ms < node.uptime_ms
-        && waits_for_disk(before)
+        && is_waiting_for_disk(before)
         && before.durable_index == node.durable_index;
     has_stalled.then_some(Problem::DiskStalled { node: node.node_id })
 }
@@ -296,12 +298,12 @@ pub fn replication_problems(
     let nothing_committed =
         (leader.commit_index == 0).then_some(Problem::NothingCommitted { leader: leader.node_id });
     let followers = reports.iter().filter(|node| node.node_id != leader.node_id && !node.removed);
-    let problems = followers.filter_map(|node| problem_of_follower(node, leader, reports, earlier));
+    let problems = followers.filter_map(|node| follower_problem(node, leader, reports, earlier));
     let disks = reports.iter().filter_map(|node| stalled_disk(node, earlier));
     nothing_committed.into_iter().chain(disks).chain(problems).collect()
 }
 
-fn problem_of_follower(
+fn follower_problem(
     node: &StatusResponse,
     leader: &StatusResponse,
     reports: &[&StatusResponse],
@@ -348,8 +350,8 @@ fn problem_of_follower(
     if !is_stuck {
         return None;
     }
-    let receives = node_before.snapshot_bytes_received < node.snapshot_bytes_received;
-    let cause = if receives { Cause::ReceivesSnapshot } else { cause };
+    let is_receiving_snapshot = node_before.snapshot_bytes_received < node.snapshot_bytes_received;
+    let cause = if is_receiving_snapshot { Cause::ReceivesSnapshot } else { cause };
     Some(Problem::Stuck {
         node: id,
         applied: node.applied_index,

@@ -90,19 +90,19 @@ impl NodeIdentity {
     }
 
     /// Whether the node belongs to a cluster.
-    pub(crate) fn is_member_somewhere(&self) -> bool {
+    pub(crate) fn has_cluster(&self) -> bool {
         self.has_cluster_id() || !self.members.is_empty()
     }
 
     /// The node's client address, according to the node itself.
-    pub(crate) fn own_address(&self) -> Option<&str> {
+    pub(crate) fn advertised_addr(&self) -> Option<&str> {
         self.members.get(&self.node).map(String::as_str).filter(|addr| !addr.is_empty())
     }
 
     /// Whether this node lists the other as a member.
     fn has_member(&self, other: &Self) -> bool {
         let Some(addr) = self.members.get(&other.node) else { return false };
-        other.own_address().is_none_or(|own| addr.is_empty() || own == addr)
+        other.advertised_addr().is_none_or(|own| addr.is_empty() || own == addr)
     }
 
     fn client_addresses(members: Vec<pb::Member>) -> BTreeMap<u64, String> {
@@ -149,13 +149,12 @@ impl From<pb::GetConfigurationResponse> for NodeIdentity {
 /// cluster are left out.
 pub fn by_cluster(nodes: &[&NodeIdentity]) -> Vec<Vec<usize>> {
     let mut clusters: Vec<Vec<usize>> = Vec::new();
-    for (position, node) in nodes.iter().enumerate().filter(|(_, node)| node.is_member_somewhere())
-    {
-        let is_of = |cluster: &Vec<usize>| {
+    for (position, node) in nodes.iter().enumerate().filter(|(_, node)| node.has_cluster()) {
+        let is_same_cluster = |cluster: &Vec<usize>| {
             cluster.iter().any(|&other| node.shares_cluster_with(nodes[other]))
         };
         // A node can merge two groups, because a lagging member knows only some of the others.
-        let (same, others) = clusters.into_iter().partition::<Vec<_>, _>(is_of);
+        let (same, others) = clusters.into_iter().partition::<Vec<_>, _>(is_same_cluster);
         clusters = others;
         let mut cluster: Vec<usize> = same.concat();
         cluster.push(position);
@@ -167,14 +166,14 @@ pub fn by_cluster(nodes: &[&NodeIdentity]) -> Vec<Vec<usize>> {
 }
 
 /// The fault of a node that belongs to another cluster with the same name.
-pub(crate) fn foreign(node: &NodeIdentity) -> Fault {
+pub(crate) fn foreign_cluster_fault(node: &NodeIdentity) -> Fault {
     let NodeIdentity { cluster, node: id, .. } = node;
-    let why = if node.is_member_somewhere() {
+    let detail = if node.has_cluster() {
         format!("n{id} belongs to another cluster that is also called '{cluster}'")
     } else {
         format!("n{id} does not belong to a cluster yet")
     };
-    Fault::new(FaultKind::OtherCluster, why)
+    Fault::new(FaultKind::OtherCluster, detail)
 }
 
 #[cfg(test)]
@@ -214,13 +213,13 @@ mod tests {
                 "n3 bootstrapped a cluster of its own",
                 vec![node(1, 7, &[1, 2, 3]), node(2, 7, &[1, 2, 3]), node(3, 8, &[3])],
                 vec![vec![0, 1], vec![2]],
-                ClusterChoice::Most(vec![0, 1]),
+                ClusterChoice::Majority(vec![0, 1]),
             ),
             (
                 "the same without IDs",
                 vec![node(3, 0, &[3]), node(1, 0, &[1, 2, 3]), node(2, 0, &[1, 2, 3])],
                 vec![vec![0], vec![1, 2]],
-                ClusterChoice::Most(vec![1, 2]),
+                ClusterChoice::Majority(vec![1, 2]),
             ),
             (
                 "each node bootstrapped its own",
@@ -232,13 +231,13 @@ mod tests {
                 "two directories were new, and the third has the old cluster",
                 vec![node(1, 7, &[1, 2, 3]), node(2, 7, &[1, 2, 3]), node(3, 8, &[1, 2, 3])],
                 vec![vec![0, 1], vec![2]],
-                ClusterChoice::Most(vec![0, 1]),
+                ClusterChoice::Majority(vec![0, 1]),
             ),
             (
                 "n3 bootstrapped its own, and n2 is silent",
                 vec![node(3, 8, &[3]), node(1, 7, &[1, 2, 3])],
                 vec![vec![0], vec![1]],
-                ClusterChoice::Most(vec![1]),
+                ClusterChoice::Majority(vec![1]),
             ),
             (
                 "n1 was left alone on purpose, and n2 bootstrapped its own",

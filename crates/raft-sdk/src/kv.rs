@@ -152,7 +152,7 @@ impl Kv {
     ) -> Call<'a, Option<Bytes>> {
         let key = copy(key);
         Call::new(&self.0, |client| async move {
-            let began = Instant::now();
+            let started_at = Instant::now();
             let mut conflicts = 0;
             let mut old = client.get(key.clone(), Consistency::Linearizable).await?.value;
             loop {
@@ -161,7 +161,8 @@ impl Kv {
                     return Ok(new);
                 }
                 let swapped = client.cas(key.clone(), old, new.clone()).await;
-                match swapped.map_err(|error| after_conflicts(error, began, conflicts))?.value {
+                match swapped.map_err(|error| after_conflicts(error, started_at, conflicts))?.value
+                {
                     CasOutcome::Swapped => return Ok(new),
                     CasOutcome::Mismatch(actual) => {
                         old = actual;
@@ -180,13 +181,13 @@ impl Kv {
     /// Watches for changes after this call. The watch survives cluster outages. The timeout applies
     /// only to its creation.
     pub fn watch(&self, keys: Keys) -> Call<'static, Watch> {
-        Call::new(&self.0, |client| async move { Ok(client.watch(keys).await?.through_outages()) })
+        Call::new(&self.0, |client| async move { Ok(client.watch(keys).await?.retry_on_outage()) })
     }
 
     /// Like [`Kv::watch`], but starts at this revision, which may be in the past.
     pub fn watch_from(&self, keys: Keys, revision: i64) -> Call<'static, Watch> {
         Call::new(&self.0, move |client| async move {
-            Ok(client.watch_from(keys, revision).await?.through_outages())
+            Ok(client.watch_from(keys, revision).await?.retry_on_outage())
         })
     }
 
@@ -283,16 +284,16 @@ fn copy(bytes: impl AsRef<[u8]>) -> Bytes {
     Bytes::copy_from_slice(bytes.as_ref())
 }
 
-fn revision_of(header: Option<ResponseHeader>) -> i64 {
+fn header_revision(header: Option<ResponseHeader>) -> i64 {
     header.map_or(0, |header| header.revision)
 }
 
 /// Extends the error from an update's last attempt to describe the whole call.
-fn after_conflicts(mut error: ClientError, began: Instant, conflicts: u64) -> ClientError {
+fn after_conflicts(mut error: ClientError, started_at: Instant, conflicts: u64) -> ClientError {
     let (ClientError::Failed(Failed { after, reasons, .. })
     | ClientError::Unknown(Unknown { after, reasons, .. })) = &mut error;
     if conflicts > 0 {
-        *after = began.elapsed();
+        *after = started_at.elapsed();
         let detail = format!("other clients changed the key during {conflicts} earlier attempts");
         reasons.add(&"the update".into(), Fault::new(FaultKind::Overloaded, detail));
     }
@@ -304,7 +305,7 @@ fn after_conflicts(mut error: ClientError, began: Instant, conflicts: u64) -> Cl
 fn with_lock_timeout(
     lock: impl Future<Output = Result<Lock, StoreError>> + Send + 'static,
 ) -> Call<'static, Lock> {
-    Call::with_limit(|limit, _| async move {
+    Call::with_timeout_fn(|limit, _| async move {
         timeout(limit.unwrap_or(Duration::MAX), lock).await.unwrap_or(Err(StoreError::LockTimeout))
     })
 }

@@ -74,12 +74,12 @@ impl<T: Send + 'static> RecurringRequest<T> {
         Self(Mutex::new(JoinSet::new()))
     }
 
-    /// Returns the result of `asking`, or the response to an earlier caller if that arrives first.
-    pub(crate) async fn ask<F>(&self, asking: impl Fn() -> F) -> Result<T, NodeFault>
+    /// Returns the result of `request`, or the response to an earlier caller if that arrives first.
+    pub(crate) async fn send<F>(&self, request: impl Fn() -> F) -> Result<T, NodeFault>
     where
         F: Future<Output = Result<T, NodeFault>> + Send + 'static,
     {
-        let Ok(mut task) = self.0.try_lock() else { return asking().await };
+        let Ok(mut task) = self.0.try_lock() else { return request().await };
         if let Some(Ok(TimedResponse { valid_until, result: Ok(response) })) = task.try_join_next()
             && Instant::now() < valid_until
         {
@@ -88,10 +88,10 @@ impl<T: Send + 'static> RecurringRequest<T> {
 
         if task.is_empty() {
             // Spawn a task, so that the request survives if this caller stops waiting.
-            task.spawn(timed(asking()));
+            task.spawn(timed(request()));
             return match task.join_next().await {
                 Some(Ok(response)) => response.result,
-                Some(Err(_)) | None => asking().await,
+                Some(Err(_)) | None => request().await,
             };
         }
 
@@ -99,15 +99,15 @@ impl<T: Send + 'static> RecurringRequest<T> {
         let result = tokio::select! {
             biased;
             Some(Ok(TimedResponse { result: Ok(response), .. })) = task.join_next() => Ok(response),
-            result = asking() => result,
+            result = request() => result,
         };
         *task = JoinSet::new();
         result
     }
 }
 
-async fn timed<T>(asking: impl Future<Output = Result<T, NodeFault>>) -> TimedResponse<T> {
-    let began = Instant::now();
-    let result = asking.await;
-    TimedResponse { valid_until: Instant::now() + began.elapsed(), result }
+async fn timed<T>(request: impl Future<Output = Result<T, NodeFault>>) -> TimedResponse<T> {
+    let started_at = Instant::now();
+    let result = request.await;
+    TimedResponse { valid_until: Instant::now() + started_at.elapsed(), result }
 }

@@ -23,7 +23,7 @@ use tonic::codegen::http::uri::PathAndQuery;
 use self::current::CurrentConnection;
 use self::dialer::Dialer;
 use crate::cause::NodeFault;
-use crate::choice::{ConnectionChoice, SMALL_REQUESTS_SLOT};
+use crate::choice::{ConnectionPicker, SMALL_REQUESTS_SLOT};
 use crate::connect::{Api, MESSAGE_BYTES_MAX};
 use crate::identity::{ClusterBinding, NodeIdentity};
 use crate::late::RecurringRequest;
@@ -35,7 +35,7 @@ use crate::{Fault, FaultCause, FaultKind, Options};
 const CONNECT_STEPS: usize = 3;
 
 /// How long an unresponsive node is deprioritized.
-const AVOIDANCE: Duration = Duration::from_secs(2);
+const AVOID_DURATION: Duration = Duration::from_secs(2);
 
 /// Requests up to this size share a stream. A node may delay larger writes, which would cause
 /// head-of-line blocking.
@@ -68,8 +68,8 @@ pub(crate) struct Link {
     /// The last term in which a leader has responded at this address, or 0.
     leader_term: AtomicU64,
     slots: Vec<Slot>,
-    pub(crate) choice: ConnectionChoice,
-    pub(crate) who_leads: RecurringRequest<(pb::GetLeaderResponse, Arc<NodeIdentity>)>,
+    pub(crate) picker: ConnectionPicker,
+    pub(crate) leader_query: RecurringRequest<(pb::GetLeaderResponse, Arc<NodeIdentity>)>,
 }
 
 #[derive(Debug, Default)]
@@ -104,7 +104,7 @@ pub(crate) struct Connection {
     /// before the first check.
     trusted_for: Option<u64>,
     slot: usize,
-    number: u64,
+    generation: u64,
 }
 
 impl Connection {
@@ -137,13 +137,13 @@ impl Link {
             avoided_until: Mutex::default(),
             leader_term: AtomicU64::default(),
             slots: (0..options.connections.max(1)).map(|_| Slot::default()).collect(),
-            choice: ConnectionChoice::default(),
-            who_leads: RecurringRequest::new(),
+            picker: ConnectionPicker::default(),
+            leader_query: RecurringRequest::new(),
         }
     }
 
     /// A link to the same node with a dedicated connection.
-    pub(crate) fn with_own_connection(&self) -> Self {
+    pub(crate) fn with_dedicated_connection(&self) -> Self {
         let connect_timeout = self.dialer.connect_timeout;
         let tracer = self.dialer.tracer.clone();
         let options = Options { connect_timeout, tracer, ..Options::new([&*self.addr]) };
@@ -156,7 +156,7 @@ impl Link {
 
     /// Temporarily deprioritizes the node after it failed to respond.
     pub(crate) fn avoid(&self) {
-        let until = Instant::now() + AVOIDANCE;
+        let until = Instant::now() + AVOID_DURATION;
         *self.avoided_until.lock().unwrap_or_else(PoisonError::into_inner) = Some(until);
     }
 
@@ -167,7 +167,7 @@ impl Link {
     }
 
     /// Remembers that the leader of this term has responded at this address.
-    pub(crate) fn note_leader(&self, term: u64) {
+    pub(crate) fn record_leader(&self, term: u64) {
         // This runs for every request, and unconditional stores would contend for the cache line.
         if !self.has_led_in(term) {
             self.leader_term.store(term, Ordering::Relaxed);
@@ -185,7 +185,7 @@ impl Link {
     }
 
     /// Whether a request to this address has failed, and no node has ever responded there.
-    pub(crate) fn is_out_of_reach(&self) -> bool {
+    pub(crate) fn is_unreachable(&self) -> bool {
         let until = *self.avoided_until.lock().unwrap_or_else(PoisonError::into_inner);
         let has_ever_failed = until.is_some();
         has_ever_failed && !self.was_reached()
@@ -195,8 +195,8 @@ impl Link {
     pub(crate) fn proxy_target(&self) -> Option<String> {
         self.lock(SMALL_REQUESTS_SLOT)
             .identity()
-            .own_address()
-            .filter(|own| *own != &*self.addr)
+            .advertised_addr()
+            .filter(|advertised| *advertised != &*self.addr)
             .map(str::to_owned)
     }
 
@@ -209,8 +209,8 @@ impl Link {
     }
 
     /// Starts a trace span. The caller ends it with the node's response.
-    pub(crate) fn span(&self, what: &'static str) -> Span<'_> {
-        Span::begin(self.dialer.tracer.as_ref(), &self.addr, what)
+    pub(crate) fn span(&self, name: &'static str) -> Span<'_> {
+        Span::start(self.dialer.tracer.as_ref(), &self.addr, name)
     }
 
     /// Converts a gRPC status from this node. If the service does not speak HTTP/2, the fault
@@ -227,7 +227,7 @@ impl Link {
     /// A connection to a node of the client's cluster, for a request of this size. Opens a
     /// connection if there is none.
     pub(crate) async fn connection(&self, bytes: usize) -> Result<Connection, NodeFault> {
-        let slot = self.choice.choose(bytes, self.slots.len());
+        let slot = self.picker.choose(bytes, self.slots.len());
         let mut connection = self.connection_at(slot).await?;
         if connection.trusted_for != Some(self.binding.chosen.cluster_id()) {
             connection = Box::pin(self.check_cluster(connection)).await?;
@@ -268,9 +268,9 @@ impl Link {
         logins_seen: u64,
     ) -> Result<(), NodeFault> {
         let span = self.span("login");
-        let ended = authenticator.log_in(&connection.channel, logins_seen).await;
-        span.end(ended.as_ref(), |()| "accepted".to_owned());
-        ended.inspect_err(|fault| {
+        let result = authenticator.log_in(&connection.channel, logins_seen).await;
+        span.end(result.as_ref(), |()| "accepted".to_owned());
+        result.inspect_err(|fault| {
             if !fault.kind.is_answer() {
                 self.discard(connection);
             }
@@ -279,7 +279,7 @@ impl Link {
 
     /// Returns or opens a connection to this address, regardless of the node's cluster.
     pub(crate) async fn any_connection(&self) -> Result<Connection, NodeFault> {
-        self.connection_at(self.choice.choose(0, self.slots.len())).await
+        self.connection_at(self.picker.choose(0, self.slots.len())).await
     }
 
     /// Opens all missing connections.
@@ -336,13 +336,13 @@ impl Link {
         let streams = new_streams(&channel);
         let channel = Arc::new(channel);
         let identity = Arc::new(identity);
-        let number = self.lock(slot).replace(&channel, &streams, &identity, at);
-        Connection { channel, streams, identity, trusted_for: None, slot, number }
+        let generation = self.lock(slot).replace(&channel, &streams, &identity, at);
+        Connection { channel, streams, identity, trusted_for: None, slot, generation }
     }
 
     /// Awaits a request with an inactivity timeout of `limit`. Each round trip during connection
     /// setup resets it, so the first request to a cross-region node does not need a longer timeout.
-    pub(crate) fn response_within<T, E: From<Fault>>(
+    pub(crate) fn with_idle_timeout<T, E: From<Fault>>(
         &self,
         limit: Duration,
         request: impl Future<Output = Result<T, E>>,
@@ -352,8 +352,8 @@ impl Link {
         async move {
             let mut since = Instant::now();
             for _ in 0..=CONNECT_STEPS {
-                let left = limit.saturating_sub(since.elapsed());
-                if let Ok(response) = timeout(left, &mut request).await {
+                let remaining = limit.saturating_sub(since.elapsed());
+                if let Ok(response) = timeout(remaining, &mut request).await {
                     return response;
                 }
                 let step = self.dialer.last_step().filter(|&step| since < step);
@@ -382,7 +382,7 @@ impl Link {
         connection: &Connection,
     ) -> Result<Arc<NodeIdentity>, NodeFault> {
         let identity = Arc::new(self.dialer.identify(&connection.channel).await?);
-        self.lock(connection.slot).set_identity(connection.number, &identity);
+        self.lock(connection.slot).set_identity(connection.generation, &identity);
         Ok(identity)
     }
 
@@ -399,20 +399,20 @@ impl Link {
         if let Some(authenticator) = self.binding.authenticator.get() {
             connection.channel.use_token(&authenticator.token);
         }
-        self.lock(connection.slot).trust(connection.number, cluster_id);
+        self.lock(connection.slot).trust(connection.generation, cluster_id);
         Ok(Connection { identity, trusted_for: Some(cluster_id), ..connection })
     }
 
     /// Discards a connection, unless another task has already replaced it.
     pub(crate) fn discard(&self, connection: &Connection) {
-        self.lock(connection.slot).discard(connection.number);
+        self.lock(connection.slot).discard(connection.generation);
     }
 
-    /// Replaces the streams after a write sent at `began` has timed out. A stream responds in
+    /// Replaces the streams after a write sent at `started_at` has timed out. A stream responds in
     /// order, so later writes would be blocked behind it. Writes on the old stream continue.
-    pub(crate) fn replace_streams(&self, began: Instant) {
+    pub(crate) fn replace_streams(&self, started_at: Instant) {
         for slot in 0..self.slots.len() {
-            self.lock(slot).replace_streams(began);
+            self.lock(slot).replace_streams(started_at);
         }
     }
 
@@ -423,7 +423,7 @@ impl Link {
 
     /// The connection for the fast path, if it is open, is trusted, and leads to `node` itself. The
     /// fast path takes only small requests, and reports nothing to a tracer.
-    pub(crate) fn ready_for(&self, bytes: usize, node: u64) -> Option<Connection> {
+    pub(crate) fn fast_path_connection(&self, bytes: usize, node: u64) -> Option<Connection> {
         if bytes > SHARED_BYTES_MAX || self.dialer.tracer.is_some() {
             return None;
         }

@@ -12,7 +12,7 @@ use tonic::Code;
 use tonic::codegen::http::HeaderValue;
 use tonic::codegen::http::uri::PathAndQuery;
 
-use crate::attempt::of_status;
+use crate::attempt::fault_from_status;
 use crate::cause::NodeFault;
 use crate::{Fault, FaultCause, FaultKind};
 
@@ -169,11 +169,11 @@ impl Authenticator {
         if self.logins() != seen {
             return Ok(());
         }
-        let refused =
-            |why: String| NodeFault::new(FaultKind::Rejected, FaultCause::Credentials, why);
+        let rejected =
+            |detail: String| NodeFault::new(FaultKind::Rejected, FaultCause::Credentials, detail);
         let password = match &self.login.password {
             Password::Text(text) => text.clone(),
-            Password::File(path) => raft_api::password::read(path).map_err(refused)?,
+            Password::File(path) => raft_api::password::read(path).map_err(rejected)?,
         };
         let request = AuthenticateRequest { name: self.login.user.clone(), password };
         let token = match channel.unary(AUTHENTICATE, &request, MESSAGE_BYTES_MAX).await {
@@ -184,7 +184,7 @@ impl Authenticator {
                 Code::ResourceExhausted => {
                     return Err(Fault::new(FaultKind::Overloaded, "too many logins").into());
                 }
-                _ => return Err(of_status(&status)),
+                _ => return Err(fault_from_status(&status)),
             },
         };
         *self.token.lock().unwrap_or_else(PoisonError::into_inner) = token;

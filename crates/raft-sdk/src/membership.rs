@@ -96,7 +96,7 @@ impl Member {
     }
 
     /// Fills in empty addresses from `before`.
-    fn completed_from(&self, before: &Self) -> Self {
+    fn with_defaults_from(&self, before: &Self) -> Self {
         let or = |new: &String, old: &String| if new.is_empty() { old } else { new }.clone();
         Self {
             id: self.id,
@@ -139,7 +139,7 @@ pub fn differences(base: &[Member], target: &[Member]) -> Vec<Difference> {
     }
     let difference = |pair: [Option<&Member>; 2]| match pair {
         [Some(before), Some(after)] => {
-            let after = Member::completed_from(after, before);
+            let after = Member::with_defaults_from(after, before);
             if *before == after {
                 Some(Difference::Same(after))
             } else {

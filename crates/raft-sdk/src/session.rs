@@ -33,7 +33,7 @@ pub struct Session {
     resumed_at: u64,
     window: Mutex<Window>,
     /// Notified when a full window advances.
-    moved: Notify,
+    window_advanced: Notify,
 }
 
 /// The sliding window of sequence numbers, starting at the oldest in-flight write.
@@ -57,17 +57,17 @@ pub struct Ticket {
 impl Session {
     /// A new session with a window of this size.
     pub fn new(id: u64, size: usize) -> Arc<Self> {
-        Self::starting(SessionState { id, next: 1 }, 0, size)
+        Self::from_state(SessionState { id, next: 1 }, 0, size)
     }
 
     pub(crate) fn resumed(state: SessionState) -> Arc<Self> {
-        Self::starting(state, state.next, WINDOW)
+        Self::from_state(state, state.next, WINDOW)
     }
 
-    fn starting(state: SessionState, resumed_at: u64, size: usize) -> Arc<Self> {
+    fn from_state(state: SessionState, resumed_at: u64, size: usize) -> Arc<Self> {
         let SessionState { id, next } = state;
         let window = Mutex::new(Window { size, first: next.max(1), done: VecDeque::new() });
-        Arc::new(Self { id, resumed_at, window, moved: Notify::new() })
+        Arc::new(Self { id, resumed_at, window, window_advanced: Notify::new() })
     }
 
     /// The ID and the next sequence number.
@@ -80,17 +80,17 @@ impl Session {
     /// timeout.
     pub(crate) async fn ticket(self: &Arc<Self>) -> Ticket {
         loop {
-            let moved = self.moved.notified(); // Register first to avoid a lost wakeup.
+            let window_advanced = self.window_advanced.notified(); // Register first to avoid a lost wakeup.
             if let Some(ticket) = self.try_ticket() {
                 return ticket;
             }
-            moved.await;
+            window_advanced.await;
         }
     }
 
     /// Takes the next sequence number, unless the window is full.
     pub fn try_ticket(self: &Arc<Self>) -> Option<Ticket> {
-        let sequence = self.window().begin()?;
+        let sequence = self.window().allocate()?;
         Some(Ticket { session: Arc::clone(self), sequence })
     }
 
@@ -110,12 +110,12 @@ impl Ticket {
     }
 
     /// Whether a previous process may have made this write.
-    pub(crate) fn may_be_a_retry(&self) -> bool {
+    pub(crate) fn may_be_retry(&self) -> bool {
         self.sequence == self.session.resumed_at
     }
 
     /// Whether the ticket belongs to this session.
-    pub(crate) fn is_of(&self, session: &Arc<Session>) -> bool {
+    pub(crate) fn belongs_to(&self, session: &Arc<Session>) -> bool {
         Arc::ptr_eq(&self.session, session)
     }
 }
@@ -123,13 +123,13 @@ impl Ticket {
 impl Drop for Ticket {
     fn drop(&mut self) {
         if self.session.window().finish(self.sequence) {
-            self.session.moved.notify_waiters();
+            self.session.window_advanced.notify_waiters();
         }
     }
 }
 
 impl Window {
-    fn begin(&mut self) -> Option<u64> {
+    fn allocate(&mut self) -> Option<u64> {
         if self.done.len() == self.size {
             return None;
         }
@@ -157,24 +157,27 @@ mod tests {
     #[test]
     fn session_first_outstanding_is_the_oldest_write() {
         let mut window = Window { size: WINDOW, first: 1, done: VecDeque::new() };
-        assert_eq!([window.begin(), window.begin(), window.begin()], [Some(1), Some(2), Some(3)]);
+        assert_eq!(
+            [window.allocate(), window.allocate(), window.allocate()],
+            [Some(1), Some(2), Some(3)]
+        );
         window.finish(2);
         assert_eq!(window.first, 1, "1 is still in flight");
         window.finish(1);
         assert_eq!(window.first, 3);
         window.finish(3);
-        assert_eq!((window.first, window.begin()), (4, Some(4)));
+        assert_eq!((window.first, window.allocate()), (4, Some(4)));
     }
 
     #[test]
     fn no_write_runs_ahead_of_the_oldest_by_more_than_the_window() {
         let mut window = Window { size: WINDOW, first: 1, done: VecDeque::new() };
         let size = u64::try_from(WINDOW).unwrap();
-        assert_eq!((1..=size).filter_map(|_| window.begin()).count(), WINDOW);
-        assert_eq!(window.begin(), None);
+        assert_eq!((1..=size).filter_map(|_| window.allocate()).count(), WINDOW);
+        assert_eq!(window.allocate(), None);
         assert!(!window.finish(2), "the oldest holds the window");
-        assert_eq!(window.begin(), None);
+        assert_eq!(window.allocate(), None);
         assert!(window.finish(1));
-        assert_eq!(window.begin(), Some(size + 1));
+        assert_eq!(window.allocate(), Some(size + 1));
     }
 }

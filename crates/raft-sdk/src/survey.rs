@@ -48,8 +48,8 @@ pub async fn poll_again(
     let mut earlier = nodes.clone();
     for _ in 1..POLLS_MAX {
         let reports = reports(nodes);
-        let took = nodes.iter().map(|node| node.round_trip).max().unwrap_or_default();
-        if !health::is_uneven(&reports) || deadline < Instant::now() + POLL_INTERVAL + took {
+        let round_trip = nodes.iter().map(|node| node.round_trip).max().unwrap_or_default();
+        if !health::is_uneven(&reports) || deadline < Instant::now() + POLL_INTERVAL + round_trip {
             break;
         }
         let is_last = health::leader(&reports).is_some_and(|leader| leader.commit_index > 0);

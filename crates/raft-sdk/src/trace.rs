@@ -77,7 +77,7 @@ pub(crate) struct Span<'a> {
 }
 
 impl<'a> Span<'a> {
-    pub(crate) fn begin(tracer: Option<&'a Tracer>, addr: &'a str, what: &'static str) -> Self {
+    pub(crate) fn start(tracer: Option<&'a Tracer>, addr: &'a str, what: &'static str) -> Self {
         Self { tracing: tracer.map(|tracer| (tracer, Instant::now())), addr, what }
     }
 
@@ -86,25 +86,25 @@ impl<'a> Span<'a> {
         response: Result<&T, &NodeFault>,
         summary: impl FnOnce(&T) -> String,
     ) {
-        if let Some((tracer, began)) = self.tracing.take() {
+        if let Some((tracer, started_at)) = self.tracing.take() {
             let outcome = match response {
                 Ok(response) => Outcome::Answered(summary(response)),
                 Err(fault) => Outcome::Failed(fault),
             };
-            self.notify(tracer, began, outcome);
+            self.notify(tracer, started_at, outcome);
         }
     }
 
-    fn notify(&self, tracer: &Tracer, began: Instant, outcome: Outcome<'_>) {
-        let took = began.elapsed();
+    fn notify(&self, tracer: &Tracer, started_at: Instant, outcome: Outcome<'_>) {
+        let took = started_at.elapsed();
         tracer.notify(&Step::Asked { addr: self.addr, what: self.what, took, outcome });
     }
 }
 
 impl Drop for Span<'_> {
     fn drop(&mut self) {
-        if let Some((tracer, began)) = self.tracing {
-            self.notify(tracer, began, Outcome::GivenUp);
+        if let Some((tracer, started_at)) = self.tracing {
+            self.notify(tracer, started_at, Outcome::GivenUp);
         }
     }
 }
@@ -112,14 +112,14 @@ impl Drop for Span<'_> {
 /// Responses in which a node describes itself or its cluster.
 pub(crate) trait TracedResponse {
     /// A short name of the request.
-    const WHAT: &'static str;
+    const REQUEST_NAME: &'static str;
 
     /// A summary of the response.
     fn summary(&self) -> String;
 }
 
 impl TracedResponse for pb::GetLeaderResponse {
-    const WHAT: &'static str = "leader";
+    const REQUEST_NAME: &'static str = "leader";
 
     fn summary(&self) -> String {
         let Self { leader_id, leader_addr, term, node_id, .. } = self;
@@ -133,7 +133,7 @@ impl TracedResponse for pb::GetLeaderResponse {
 }
 
 impl TracedResponse for pb::GetConfigurationResponse {
-    const WHAT: &'static str = "members";
+    const REQUEST_NAME: &'static str = "members";
 
     fn summary(&self) -> String {
         crate::health::names(self.members.iter().map(|member| member.id))
@@ -141,7 +141,7 @@ impl TracedResponse for pb::GetConfigurationResponse {
 }
 
 impl TracedResponse for pb::StatusResponse {
-    const WHAT: &'static str = "status";
+    const REQUEST_NAME: &'static str = "status";
 
     fn summary(&self) -> String {
         format!("n{} at index {}, term {}", self.node_id, self.applied_index, self.term)

@@ -14,7 +14,7 @@ use crate::{Client, ClientError, FailedKind, FaultKind, LeaderInfo};
 const ROUNDS_MAX: u32 = 3;
 
 /// After this time, a transfer that a leader began has either succeeded or failed.
-const TRANSFER_TIME_MAX: Duration = Duration::from_secs(2);
+const TRANSFER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The result of a request to transfer leadership.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,12 +62,12 @@ impl Client {
     pub async fn transfer_leadership(
         &self,
         to: Option<u64>,
-        within: Duration,
+        timeout: Duration,
     ) -> Result<Transferred, TransferError> {
         let running = RunningTransfer {
             client: self,
             to,
-            tries: RetryState::new(self.options(), within),
+            retry: RetryState::new(self.options(), timeout),
             from: None,
             in_doubt_since: None,
             rounds: 0,
@@ -80,7 +80,7 @@ impl Client {
 struct RunningTransfer<'a> {
     client: &'a Client,
     to: Option<u64>,
-    tries: RetryState,
+    retry: RetryState,
     /// The first leader that the client found.
     from: Option<LeaderInfo>,
     /// When the client last sent a request that may have started a transfer, although no response
@@ -93,17 +93,17 @@ struct RunningTransfer<'a> {
 impl RunningTransfer<'_> {
     async fn run(mut self) -> Result<Transferred, TransferError> {
         loop {
-            let leader = self.client.leader(&mut self.tries).await?;
+            let leader = self.client.leader(&mut self.retry).await?;
             let current = leader.info();
             let from = self.from.get_or_insert_with(|| current.clone()).clone();
-            if self.is_wanted(&current, &from) {
-                if !self.leads(&leader).await? {
+            if self.is_complete(&current, &from) {
+                if !self.confirm_leader(&leader).await? {
                     continue;
                 }
                 let to = if current.node == from.node { from.clone() } else { current };
-                return Ok(self.done(from, to));
+                return Ok(self.outcome(from, to));
             }
-            if !self.ask(&leader).await? {
+            if !self.request_transfer(&leader).await? {
                 continue;
             }
             let successor = self.successor(&leader).await?;
@@ -112,7 +112,7 @@ impl RunningTransfer<'_> {
                 None => successor.node != current.node,
             };
             if has_succeeded {
-                return Ok(self.done(from, successor));
+                return Ok(self.outcome(from, successor));
             }
             self.rounds += 1;
             if self.rounds == ROUNDS_MAX {
@@ -123,76 +123,76 @@ impl RunningTransfer<'_> {
 
     /// Whether the goal is reached: the target is the leader or, without a target, the leader
     /// changed after an unanswered request.
-    fn is_wanted(&self, current: &LeaderInfo, from: &LeaderInfo) -> bool {
+    fn is_complete(&self, current: &LeaderInfo, from: &LeaderInfo) -> bool {
         match self.to {
             Some(to) => to == current.node,
             None => self.in_doubt_since.is_some() && current.node != from.node,
         }
     }
 
-    fn done(&self, from: LeaderInfo, to: LeaderInfo) -> Transferred {
-        Transferred { from, to, took: self.tries.started.elapsed() }
+    fn outcome(&self, from: LeaderInfo, to: LeaderInfo) -> Transferred {
+        Transferred { from, to, took: self.retry.started_at.elapsed() }
     }
 
     /// Asks this leader for the transfer. Returns whether the leader has transferred leadership.
-    async fn ask(&mut self, leader: &Leader) -> Result<bool, TransferError> {
-        self.tries.attempts += 1;
-        let ask = LeaderRequest::TransferLeadership(self.to.unwrap_or(0));
+    async fn request_transfer(&mut self, leader: &Leader) -> Result<bool, TransferError> {
+        self.retry.attempts += 1;
+        let request = LeaderRequest::TransferLeadership(self.to.unwrap_or(0));
         // The attempt may use all the remaining time. A transfer takes several fsyncs, during which
         // the leader would reject a second request.
-        let attempt = self.client.attempt(ask, leader, Instant::now(), self.tries.deadline);
+        let attempt = self.client.attempt(request, leader, Instant::now(), self.retry.deadline);
         let Err(error) = attempt.await else {
             return Ok(true);
         };
         let kind = error.fault.kind;
         self.client.tally().fault(kind);
-        self.tries.timeouts += u32::from(kind == FaultKind::TimedOut);
-        self.tries.reasons.add(leader.link.addr(), error.fault.clone());
+        self.retry.timeouts += u32::from(kind == FaultKind::TimedOut);
+        self.retry.reasons.add(leader.link.addr(), error.fault.clone());
         if kind.may_have_happened() {
             self.in_doubt_since = Some(Instant::now());
         }
         if error.refusal == Refusal::Transfer {
             // The transfer in progress may stem from this client's earlier request.
-            if self.in_doubt_since.is_none_or(|since| since.elapsed() > TRANSFER_TIME_MAX) {
+            if self.in_doubt_since.is_none_or(|since| since.elapsed() > TRANSFER_TIMEOUT) {
                 let message = error.fault.detail.clone();
                 return Err(TransferError::Refused { by: leader.info(), message });
             }
-            self.tries.pause(FailedKind::Unserved).await?;
+            self.retry.back_off(FailedKind::Unserved).await?;
             return Ok(false);
         }
-        if let Some(error) = self.tries.final_error(kind) {
+        if let Some(error) = self.retry.final_error(kind) {
             return Err(error.into());
         }
-        if self.client.on_leader_error(leader, error, &mut self.tries) {
-            self.tries.pause_after(leader.link.addr()).await?;
+        if self.client.on_leader_error(leader, error, &mut self.retry) {
+            self.retry.back_off_after(leader.link.addr()).await?;
         }
         Ok(false)
     }
 
     /// Confirms that the node is the leader, and forgets it otherwise.
-    async fn leads(&mut self, leader: &Leader) -> Result<bool, ClientError> {
-        let within = self.tries.attempt_deadline().saturating_duration_since(Instant::now());
-        match self.client.directory().members_from(leader, within).await {
+    async fn confirm_leader(&mut self, leader: &Leader) -> Result<bool, ClientError> {
+        let timeout = self.retry.attempt_deadline().saturating_duration_since(Instant::now());
+        match self.client.directory().fetch_members(leader, timeout).await {
             Ok(response) if response.leader_id == response.node_id => return Ok(true),
             Ok(_) => (),
-            Err(fault) => self.tries.note_reason(leader.link.addr(), fault),
+            Err(fault) => self.retry.record_reason(leader.link.addr(), fault),
         }
         self.client.directory().suspect(leader);
-        self.tries.pause_after(leader.link.addr()).await?;
+        self.retry.back_off_after(leader.link.addr()).await?;
         Ok(false)
     }
 
-    /// Waits for the leader that follows `before`, which has transferred leadership.
-    async fn successor(&mut self, before: &Leader) -> Result<LeaderInfo, ClientError> {
+    /// Waits for the leader that follows `old_leader`, which has transferred leadership.
+    async fn successor(&mut self, old_leader: &Leader) -> Result<LeaderInfo, ClientError> {
         loop {
-            self.client.directory().suspect(before);
-            let leader = self.client.leader(&mut self.tries).await?;
-            if before.term < leader.term && self.leads(&leader).await? {
+            self.client.directory().suspect(old_leader);
+            let leader = self.client.leader(&mut self.retry).await?;
+            if old_leader.term < leader.term && self.confirm_leader(&leader).await? {
                 return Ok(leader.info());
             }
-            if leader.term <= before.term {
+            if leader.term <= old_leader.term {
                 self.client.directory().suspect(&leader);
-                self.tries.pause(FailedKind::NoLeader).await?;
+                self.retry.back_off(FailedKind::NoLeader).await?;
             }
         }
     }

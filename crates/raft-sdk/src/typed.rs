@@ -39,29 +39,29 @@ impl<T: Typed> TypedClient<T> {
     /// [`ClientError::Unknown`] is the only error after which it may have been applied.
     #[expect(clippy::needless_pass_by_value, reason = "callers build a command for each call")]
     pub fn propose(&self, command: T::Command) -> Call<'static, T::Reply, ClientError> {
-        let command = encoded("command", message::encode(&command));
+        let command = into_payload("command", message::encode(&command));
         Call::new(&self.0, |client| async move {
             let result = client.propose(command?).await?.result;
             if result == message::UNENCODABLE_REPLY {
                 return Err(undecodable_result(&result.escape_ascii()));
             }
-            message::decode(&result).map_err(|why| undecodable_result(&why))
+            message::decode(&result).map_err(|detail| undecodable_result(&detail))
         })
     }
 
     /// Returns the result of [`Typed::query`].
     #[expect(clippy::needless_pass_by_value, reason = "callers build a query for each call")]
     pub fn query(&self, query: T::Query) -> ReadCall<'static, T::Answer, ClientError> {
-        let query = encoded("query", message::encode(&query));
+        let query = into_payload("query", message::encode(&query));
         ReadCall::new(&self.0, |client, consistency| async move {
             let response = client.query(query?, consistency).await?.value;
-            message::decode(&response).map_err(|why| undecodable_response(&why))
+            message::decode(&response).map_err(|detail| undecodable_response(&detail))
         })
     }
 }
 
-fn encoded(what: &str, json: Result<Vec<u8>, String>) -> Result<Bytes, ClientError> {
-    let failed = |why| ClientError::out_of_bounds(format!("cannot encode the {what}: {why}"));
+fn into_payload(kind: &str, json: Result<Vec<u8>, String>) -> Result<Bytes, ClientError> {
+    let failed = |detail| ClientError::out_of_bounds(format!("cannot encode the {kind}: {detail}"));
     json.map(Bytes::from).map_err(failed)
 }
 

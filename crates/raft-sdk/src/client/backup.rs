@@ -11,7 +11,7 @@ use tokio::time::timeout;
 use tonic::Streaming;
 
 use super::{Client, ReadFrom};
-use crate::attempt::{AttemptError, receipt_of};
+use crate::attempt::{AttemptError, parse_header};
 use crate::cause::NodeFault;
 use crate::connect::MESSAGE_BYTES_MAX;
 use crate::link::Link;
@@ -41,20 +41,20 @@ impl Client {
     /// Requests a full backup, which contains every write acknowledged before this call.
     /// `raft-server restore` creates a new cluster from it.
     ///
-    /// A follower is preferred, to keep load off the leader. `within` only bounds the search for a
+    /// A follower is preferred, to keep load off the leader. `timeout` only bounds the search for a
     /// node that can send the file. The node may take longer to write its snapshot.
-    pub async fn backup(&self, within: Duration) -> Result<BackupStream, ClientError> {
-        let mut tries = RetryState::new(&self.shared.options, within);
-        match self.begin_backup(&mut tries).await {
+    pub async fn backup(&self, timeout: Duration) -> Result<BackupStream, ClientError> {
+        let mut retry = RetryState::new(&self.shared.options, timeout);
+        match self.start_backup(&mut retry).await {
             Ok(stream) => Ok(stream),
             Err(RequestError::Final(error)) => Err(error),
-            Err(RequestError::SessionGone) => Err(tries.end(FailedKind::Rejected)),
+            Err(RequestError::SessionExpired) => Err(retry.fail(FailedKind::Rejected)),
         }
     }
 
-    async fn begin_backup(&self, tries: &mut RetryState) -> Result<BackupStream, RequestError> {
+    async fn start_backup(&self, retry: &mut RetryState) -> Result<BackupStream, RequestError> {
         // Wait for a leader, because without one no node knows which writes were acknowledged.
-        self.route(tries).await.map_err(RequestError::Final)?;
+        self.route(retry).await.map_err(RequestError::Final)?;
         loop {
             let mut links = self.readers(ReadFrom::Followers);
             let leader = self.shared.directory.leader().map(|leader| leader.link);
@@ -62,43 +62,44 @@ impl Client {
                 leader.filter(|leader| links.iter().all(|link| link.addr() != leader.addr())),
             );
             for link in links {
-                tries.attempts += 1;
-                match begin(&link).await {
+                retry.attempts += 1;
+                match request_backup(&link).await {
                     Ok(stream) => return Ok(stream),
-                    Err(error) => self.on_member_error(&link, error, tries)?,
+                    Err(error) => self.on_member_error(&link, error, retry)?,
                 }
             }
-            if tries.reasons.are_final() {
-                return Err(RequestError::Final(tries.end(FailedKind::Rejected)));
+            if retry.reasons.are_final() {
+                return Err(RequestError::Final(retry.fail(FailedKind::Rejected)));
             }
-            self.shared.directory.redial_proxies(tries.started);
-            tries.pause(FailedKind::Unserved).await.map_err(RequestError::Final)?;
+            self.shared.directory.redial_proxies(retry.started_at);
+            retry.back_off(FailedKind::Unserved).await.map_err(RequestError::Final)?;
         }
     }
 }
 
 /// Requests a backup from a node, and waits for the transfer to start.
-async fn begin(link: &Arc<Link>) -> Result<BackupStream, AttemptError> {
+async fn request_backup(link: &Arc<Link>) -> Result<BackupStream, AttemptError> {
     let span = link.span("backup");
     let logins = link.logins();
-    let mut response = begin_at(link).await;
+    let mut response = open_stream(link).await;
     if let Err(error) = &response
         && link.renew_token(&error.fault, logins).await?
     {
-        response = begin_at(link).await;
+        response = open_stream(link).await;
     }
     let fault = response.as_ref().map_err(|error| &error.fault);
     span.end(fault, |stream| format!("n{} at index {}", stream.node, stream.index));
     response
 }
 
-async fn begin_at(link: &Arc<Link>) -> Result<BackupStream, AttemptError> {
+async fn open_stream(link: &Arc<Link>) -> Result<BackupStream, AttemptError> {
     let connection = link.connection(MESSAGE_BYTES_MAX).await?;
     let mut api = ClusterRpcClient::new((*connection.channel).clone())
         .max_decoding_message_size(MESSAGE_BYTES_MAX);
-    let silent = |_elapsed| Fault::new(FaultKind::TimedOut, "");
-    let asked = timeout(CHUNK_TIMEOUT, api.backup(pb::BackupRequest {})).await.map_err(silent)?;
-    let chunks = asked.map_err(|status| link.fault(&status))?.into_inner();
+    let timed_out = |_elapsed| Fault::new(FaultKind::TimedOut, "");
+    let response =
+        timeout(CHUNK_TIMEOUT, api.backup(pb::BackupRequest {})).await.map_err(timed_out)?;
+    let chunks = response.map_err(|status| link.fault(&status))?.into_inner();
     let cluster = connection.identity.cluster.clone();
     let cluster_id = connection.identity.cluster_id;
     let mut stream = BackupStream {
@@ -116,7 +117,7 @@ async fn begin_at(link: &Arc<Link>) -> Result<BackupStream, AttemptError> {
     loop {
         let chunk = stream.chunk().await?;
         if let Some(header) = chunk.header {
-            let receipt = receipt_of(header, Reason::Other)?;
+            let receipt = parse_header(header, Reason::Other)?;
             stream.node = receipt.node;
             stream.index = receipt.index;
             stream.bytes = chunk.size;
@@ -163,11 +164,11 @@ impl BackupStream {
         self.checksum = crc32c::crc32c_append(self.checksum, &data);
         let Some(checksum) = checksum else { return Ok(Some(data)) };
         if (self.received, self.checksum) != (self.bytes, checksum) {
-            let why = format!(
+            let detail = format!(
                 "it sent a corrupt backup: {} of {} bytes, checksum {:08x} instead of {checksum:08x}",
                 self.received, self.bytes, self.checksum
             );
-            return Err(Fault::new(FaultKind::ConnectionLost, why));
+            return Err(Fault::new(FaultKind::ConnectionLost, detail));
         }
         self.is_complete = true;
         Ok(None)

@@ -44,7 +44,7 @@ impl CurrentSession {
     /// Discards this ticket's session, unless it has already been replaced.
     pub(super) fn discard(&self, ticket: &Ticket) {
         let mut current = self.lock();
-        if current.as_ref().is_some_and(|session| ticket.is_of(session)) {
+        if current.as_ref().is_some_and(|session| ticket.belongs_to(session)) {
             *current = None;
         }
     }

@@ -13,7 +13,7 @@ use raft_api::pb;
 use raft_rpc::StreamedCall;
 use tokio::time::Instant;
 
-use super::leader::SILENCE_BEFORE_SEARCH;
+use super::leader::LEADER_SEARCH_DELAY;
 use super::{Applied, Client, Consistency};
 use crate::attempt::{
     AttemptError, LeaderRequest, Reply, propose_request, streamed_read, streamed_reply,
@@ -38,29 +38,32 @@ impl Client {
     pub(super) async fn propose_fast(
         &self,
         command: &Bytes,
-        tries: &mut RetryState,
+        retry: &mut RetryState,
     ) -> Result<Applied, Handover> {
-        let began = tries.started;
-        let leader = self.fast_path_leader(began).ok_or(None)?;
-        let connection = leader.link.ready_for(command.len(), leader.node).ok_or(None)?;
+        let started_at = retry.started_at;
+        let leader = self.fast_path_leader(started_at).ok_or(None)?;
+        let connection =
+            leader.link.fast_path_connection(command.len(), leader.node).ok_or(None)?;
         let ticket = self.shared.session.try_ticket().ok_or(None)?;
-        tries.may_have_happened |= ticket.may_be_a_retry();
-        tries.is_write_in_flight = true;
+        retry.maybe_applied |= ticket.may_be_retry();
+        retry.is_write_in_flight = true;
 
         let message = propose_request(command, &ticket);
-        let deadline = tries.attempt_deadline_from(began).min(began + SILENCE_BEFORE_SEARCH);
+        let deadline =
+            retry.attempt_deadline_from(started_at).min(started_at + LEADER_SEARCH_DELAY);
         let response: BoxFuture<'static, _> =
             match connection.streams.writes.call_until(message, deadline).await {
                 Ok(response) => {
                     let response = streamed_reply(&leader.link, &connection, response);
                     if response.is_ok() {
                         let request = LeaderRequest::Propose { command, ticket: &ticket };
-                        self.notify(&leader.link, request, began, &response);
+                        self.notify(&leader.link, request, started_at, &response);
                     }
                     match response {
                         Ok(reply) => {
-                            tries.attempts = 1;
-                            let Reply { result, receipt, .. } = self.receive(reply, &leader, tries);
+                            retry.attempts = 1;
+                            let Reply { result, receipt, .. } =
+                                self.on_reply(reply, &leader, retry);
                             return Ok(Applied { result, receipt });
                         }
                         failed => Box::pin(ready(failed)),
@@ -81,17 +84,19 @@ impl Client {
     pub(super) async fn query_fast(
         &self,
         query: &Bytes,
-        tries: &mut RetryState,
+        retry: &mut RetryState,
     ) -> Result<Reply, Option<Box<UnfinishedAttempt>>> {
         let consistency = Consistency::Linearizable;
         let request = LeaderRequest::Query { query, consistency };
-        let began = tries.started;
-        let leader = self.fast_path_leader(began).ok_or(None)?;
-        let connection = leader.link.ready_for(request.bytes(&leader.link), leader.node);
-        let connection = connection.filter(|open| open.identity.has_query_stream).ok_or(None)?;
+        let started_at = retry.started_at;
+        let leader = self.fast_path_leader(started_at).ok_or(None)?;
+        let connection = leader.link.fast_path_connection(request.bytes(&leader.link), leader.node);
+        let connection =
+            connection.filter(|connection| connection.identity.has_query_stream).ok_or(None)?;
 
         let message = pb::QueryRequest { data: query.clone(), ..pb::QueryRequest::default() };
-        let deadline = tries.attempt_deadline_from(began).min(began + SILENCE_BEFORE_SEARCH);
+        let deadline =
+            retry.attempt_deadline_from(started_at).min(started_at + LEADER_SEARCH_DELAY);
         let response = match connection.streams.reads.call_until(message, deadline).await {
             Ok(response) => response,
             Err(call) => {
@@ -100,9 +105,9 @@ impl Client {
             }
         };
         let response = Ok(streamed_read(&leader.link, response).ok_or(None)?);
-        self.notify(&leader.link, request, began, &response);
-        tries.attempts = 1;
-        response.map(|reply| self.receive(reply, &leader, tries)).or(Err(None))
+        self.notify(&leader.link, request, started_at, &response);
+        retry.attempts = 1;
+        response.map(|reply| self.on_reply(reply, &leader, retry)).or(Err(None))
     }
 
     /// The cached leader. `None` if a membership refresh is due, which only the retry loop

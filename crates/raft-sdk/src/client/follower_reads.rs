@@ -18,10 +18,10 @@ impl Client {
     pub(super) fn readers(&self, from: ReadFrom) -> Vec<Arc<Link>> {
         let mut links = self.shared.directory.members();
         if let Some(leader) = self.shared.directory.leader() {
-            let leads = |link: &Arc<Link>| link.addr() == leader.link.addr();
+            let is_leader = |link: &Arc<Link>| link.addr() == leader.link.addr();
             if from == ReadFrom::Followers && links.len() > 1 {
-                links.retain(|link| !leads(link));
-            } else if !links.iter().any(leads) {
+                links.retain(|link| !is_leader(link));
+            } else if !links.iter().any(is_leader) {
                 links.push(leader.link); // Its address is not in the configuration.
             }
         }
@@ -32,9 +32,9 @@ impl Client {
             links.rotate_left(first);
         }
         // Behind a load balancer, the members' addresses fail every time, perhaps slowly.
-        let has_other_way = !proxies.is_empty() || self.shared.directory.uses_relay();
+        let has_indirect_route = !proxies.is_empty() || self.shared.directory.uses_relay();
         links.extend(proxies.into_iter().map(|(link, _)| link));
-        links.sort_by_key(|link| (has_other_way && link.is_out_of_reach(), link.is_avoided()));
+        links.sort_by_key(|link| (has_indirect_route && link.is_unreachable(), link.is_avoided()));
         links
     }
 
@@ -43,13 +43,13 @@ impl Client {
         &self,
         first: Option<UnfinishedAttempt>,
         request: LeaderRequest<'_>,
-        tries: &mut RetryState,
+        retry: &mut RetryState,
     ) -> Result<Reply, RequestError> {
-        let mut others = RetryState::new(&self.shared.options, tries.left());
-        let hedge_at = tries.started + HEDGE_DELAY;
-        let asking_others = async {
+        let mut hedge_retry = RetryState::new(&self.shared.options, retry.remaining());
+        let hedge_at = retry.started_at + HEDGE_DELAY;
+        let hedged_read = async {
             sleep_until(hedge_at).await;
-            match self.ask_any_member(request, ReadFrom::Followers, &mut others).await {
+            match self.send_to_any_member(request, ReadFrom::Followers, &mut hedge_retry).await {
                 Ok(reply) => reply,
                 // The attempts at the leader have the more useful error.
                 Err(_) => std::future::pending().await,
@@ -57,87 +57,87 @@ impl Client {
         };
         tokio::select! {
             biased;
-            reply = self.ask_leader_after(first, request, tries) => reply,
-            reply = asking_others => Ok(reply),
+            reply = self.resume_on_leader(first, request, retry) => reply,
+            reply = hedged_read => Ok(reply),
         }
     }
 
     /// Tries each member in sequence, starting at a random one.
-    pub(crate) async fn ask_any_member(
+    pub(crate) async fn send_to_any_member(
         &self,
         request: LeaderRequest<'_>,
         from: ReadFrom,
-        tries: &mut RetryState,
+        retry: &mut RetryState,
     ) -> Result<Reply, RequestError> {
-        self.find_cluster(tries).await?;
+        self.find_cluster(retry).await?;
         let mut overdue = OverdueAttempts::new();
         loop {
             let links = self.readers(from);
             let count = links.len();
             for (position, link) in links.into_iter().enumerate() {
-                tries.attempts += 1;
-                if tries.attempts > 1 {
+                retry.attempts += 1;
+                if retry.attempts > 1 {
                     self.shared.tally.retry();
                 }
 
-                let began = Instant::now();
-                let usual_deadline = tries.attempt_deadline();
+                let started_at = Instant::now();
+                let default_deadline = retry.attempt_deadline();
                 // Leave time to ask the other members before the deadline.
                 let deadline = if position + 1 < count {
-                    usual_deadline.min(began + tries.left() / 2)
+                    default_deadline.min(started_at + retry.remaining() / 2)
                 } else {
-                    usual_deadline
+                    default_deadline
                 };
                 let mut pending = request.send_boxed(Arc::clone(&link), None);
-                let (link, began, response) = tokio::select! {
+                let (link, started_at, response) = tokio::select! {
                     biased;
-                    ((link, began), reply) = overdue.success() => (link, began, Ok(reply)),
-                    response = &mut pending => (link, began, response),
+                    ((link, started_at), reply) = overdue.success() => (link, started_at, Ok(reply)),
+                    response = &mut pending => (link, started_at, response),
                     () = sleep_until(deadline) => {
-                        overdue.push((Arc::clone(&link), began), pending);
-                        (link, began, Err(Fault::new(FaultKind::TimedOut, "").into()))
+                        overdue.push((Arc::clone(&link), started_at), pending);
+                        (link, started_at, Err(Fault::new(FaultKind::TimedOut, "").into()))
                     }
                 };
 
-                self.notify(&link, request, began, &response);
+                self.notify(&link, request, started_at, &response);
                 match response {
                     Ok(mut reply) => {
-                        reply.receipt.attempts = tries.attempts;
+                        reply.receipt.attempts = retry.attempts;
                         return Ok(reply);
                     }
                     // Near the deadline, an attempt has almost no time. The earlier error is more
                     // informative.
                     Err(error)
-                        if deadline < usual_deadline
+                        if deadline < default_deadline
                             && error.fault.kind == FaultKind::TimedOut
-                            && tries.reasons.knows(link.addr()) =>
+                            && retry.reasons.contains_addr(link.addr()) =>
                     {
                         link.avoid();
                         self.shared.tally.fault(FaultKind::TimedOut);
                     }
-                    Err(error) => self.on_member_error(&link, error, tries)?,
+                    Err(error) => self.on_member_error(&link, error, retry)?,
                 }
             }
-            if tries.reasons.are_final() {
-                return Err(RequestError::Final(tries.end(FailedKind::Rejected)));
+            if retry.reasons.are_final() {
+                return Err(RequestError::Final(retry.fail(FailedKind::Rejected)));
             }
-            self.shared.directory.redial_proxies(tries.started);
-            tries.pause(FailedKind::Unserved).await.map_err(RequestError::Final)?;
+            self.shared.directory.redial_proxies(retry.started_at);
+            retry.back_off(FailedKind::Unserved).await.map_err(RequestError::Final)?;
         }
     }
 
     /// Determines the cluster before the client reads from any node. The cluster may have no
     /// leader.
-    async fn find_cluster(&self, tries: &mut RetryState) -> Result<(), RequestError> {
+    async fn find_cluster(&self, retry: &mut RetryState) -> Result<(), RequestError> {
         let directory = &self.shared.directory;
-        if directory.knows_cluster() || directory.links().len() < 2 {
+        if directory.is_bound() || directory.links().len() < 2 {
             return Ok(());
         }
-        if let Err(reasons) = directory.search(tries.attempt_timeout, tries.left() / 2).await
+        if let Err(reasons) = directory.search(retry.attempt_timeout, retry.remaining() / 2).await
             && reasons.conflict().is_some()
         {
-            tries.reasons.renew(reasons);
-            return Err(RequestError::Final(tries.end(FailedKind::NoLeader)));
+            retry.reasons.renew(reasons);
+            return Err(RequestError::Final(retry.fail(FailedKind::NoLeader)));
         }
         Ok(())
     }
@@ -147,7 +147,7 @@ impl Client {
         &self,
         link: &Link,
         error: AttemptError,
-        tries: &mut RetryState,
+        retry: &mut RetryState,
     ) -> Result<(), RequestError> {
         let fault = error.fault;
         let is_other_service = fault.kind == FaultKind::OtherService;
@@ -155,11 +155,11 @@ impl Client {
             link.avoid();
         }
         if !is_other_service {
-            return tries.note(&self.shared.tally, link, fault);
+            return retry.record_fault(&self.shared.tally, link, fault);
         }
         // Another service at this address does not stop the client from asking the other members.
         self.shared.tally.fault(fault.kind);
-        tries.reasons.add(link.addr(), fault);
+        retry.reasons.add(link.addr(), fault);
         Ok(())
     }
 }

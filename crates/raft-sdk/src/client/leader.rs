@@ -22,16 +22,16 @@ use crate::retry::{RequestError, RetryState};
 use crate::{Attempt, ClientError, FailedKind, Fault, FaultKind, Step};
 
 /// How long the leader may be silent before the client searches for a new one.
-pub(super) const SILENCE_BEFORE_SEARCH: Duration = Duration::from_millis(250);
+pub(super) const LEADER_SEARCH_DELAY: Duration = Duration::from_millis(250);
 
 /// The interval between these searches. The other nodes need an election timeout to notice that the
 /// leader's host is gone, and elect a new leader between two searches.
 const SEARCH_INTERVAL: Duration = Duration::from_millis(20);
 
 /// An attempt that has completed, or that the client has stopped waiting for.
-struct EndedAttempt<'a> {
+struct AttemptOutcome<'a> {
     leader: Leader,
-    began: Instant,
+    started_at: Instant,
     deadline: Instant,
     response: Result<Reply, AttemptError>,
     /// The response that may still arrive.
@@ -40,115 +40,119 @@ struct EndedAttempt<'a> {
 
 impl Client {
     /// Returns the cached leader, or searches for one.
-    pub(crate) async fn leader(&self, tries: &mut RetryState) -> Result<Leader, ClientError> {
-        self.find(Directory::leader, tries).await
+    pub(crate) async fn leader(&self, retry: &mut RetryState) -> Result<Leader, ClientError> {
+        self.find(Directory::leader, retry).await
     }
 
     /// Like [`Client::leader`], for requests that a relay can serve, too.
-    pub(crate) async fn route(&self, tries: &mut RetryState) -> Result<Leader, ClientError> {
-        self.find(Directory::route, tries).await
+    pub(crate) async fn route(&self, retry: &mut RetryState) -> Result<Leader, ClientError> {
+        self.find(Directory::route, retry).await
     }
 
-    /// Searches until `known` returns a leader or the operation fails.
+    /// Searches until `cached_leader` returns a leader or the operation fails.
     async fn find(
         &self,
-        known: fn(&Directory) -> Option<Leader>,
-        tries: &mut RetryState,
+        cached_leader: fn(&Directory) -> Option<Leader>,
+        retry: &mut RetryState,
     ) -> Result<Leader, ClientError> {
         let directory = &self.shared.directory;
         loop {
-            if let Some(leader) = known(directory) {
+            if let Some(leader) = cached_leader(directory) {
                 return Ok(leader);
             }
 
             // The search ends shortly before the deadline, so that the error can contain its
             // results.
-            let search = directory.search(tries.attempt_timeout, tries.left().mul_f64(0.9));
-            match timeout_at(tries.deadline, Box::pin(search)).await {
+            let search = directory.search(retry.attempt_timeout, retry.remaining().mul_f64(0.9));
+            match timeout_at(retry.deadline, Box::pin(search)).await {
                 Ok(Ok(())) => continue,
                 Ok(Err(reasons)) if reasons.are_final() => {
-                    tries.reasons.renew(reasons);
-                    return Err(tries.end(FailedKind::Rejected));
+                    retry.reasons.renew(reasons);
+                    return Err(retry.fail(FailedKind::Rejected));
                 }
                 Ok(Err(reasons)) if reasons.conflict().is_some() => {
-                    tries.reasons.renew(reasons);
-                    return Err(tries.end(FailedKind::NoLeader));
+                    retry.reasons.renew(reasons);
+                    return Err(retry.fail(FailedKind::NoLeader));
                 }
-                Ok(Err(reasons)) => tries.reasons.renew(reasons),
+                Ok(Err(reasons)) => retry.reasons.renew(reasons),
                 Err(_elapsed) => {
-                    tries.reasons.renew(directory.last_reasons());
-                    return Err(tries.end(FailedKind::NoLeader));
+                    retry.reasons.renew(directory.last_reasons());
+                    return Err(retry.fail(FailedKind::NoLeader));
                 }
             }
-            if let Some(leader) = known(directory) {
+            if let Some(leader) = cached_leader(directory) {
                 return Ok(leader);
             }
 
-            directory.redial_proxies(tries.started);
+            directory.redial_proxies(retry.started_at);
             let mut watch = directory.watch();
-            let had_leader = tries.attempts > 0;
-            let pause =
-                if had_leader { tries.backoff.pause_for_election() } else { tries.backoff.pause() };
-            tries.notify(&Step::Pause(pause));
+            let had_leader = retry.attempts > 0;
+            let delay = if had_leader {
+                retry.backoff.next_election_delay()
+            } else {
+                retry.backoff.next_delay()
+            };
+            retry.notify(&Step::Pause(delay));
             // The first task to find the leader wakes the others. Either way, the loop checks
             // again.
-            if timeout(tries.left().min(pause), watch.changed()).await.is_err()
-                && tries.left().is_zero()
+            if timeout(retry.remaining().min(delay), watch.changed()).await.is_err()
+                && retry.remaining().is_zero()
             {
-                return Err(tries.end(FailedKind::NoLeader));
+                return Err(retry.fail(FailedKind::NoLeader));
             }
         }
     }
 
     /// Retries the request until the leader responds or the deadline passes.
-    pub(crate) fn ask_leader(
+    pub(crate) fn send_to_leader(
         &self,
         request: LeaderRequest<'_>,
-        tries: &mut RetryState,
+        retry: &mut RetryState,
     ) -> impl Future<Output = Result<Reply, RequestError>> {
-        self.ask_leader_after(None, request, tries)
+        self.resume_on_leader(None, request, retry)
     }
 
-    /// Like [`Client::ask_leader`], but the first attempt may already be in flight.
-    pub(super) async fn ask_leader_after(
+    /// Like [`Client::send_to_leader`], but the first attempt may already be in flight.
+    pub(super) async fn resume_on_leader(
         &self,
         mut first: Option<UnfinishedAttempt>,
         request: LeaderRequest<'_>,
-        tries: &mut RetryState,
+        retry: &mut RetryState,
     ) -> Result<Reply, RequestError> {
         let mut overdue = OverdueAttempts::new();
         // The node whose failure the next attempt must back off from.
-        let mut failed_at: Option<Arc<str>> = None;
+        let mut failed_addr: Option<Arc<str>> = None;
         loop {
             let next = async {
-                if let Some(addr) = &failed_at {
-                    tries.pause_after(addr).await?;
+                if let Some(addr) = &failed_addr {
+                    retry.back_off_after(addr).await?;
                 }
-                self.next_attempt(first.take(), request, tries).await
+                self.next_attempt(first.take(), request, retry).await
             };
             let attempt = tokio::select! {
                 biased;
-                ((leader, began, deadline), reply) = overdue.success() => {
-                    EndedAttempt { leader, began, deadline, response: Ok(reply), overdue: None }
+                ((leader, started_at, deadline), reply) = overdue.success() => {
+                    AttemptOutcome { leader, started_at, deadline, response: Ok(reply), overdue: None }
                 }
                 attempt = next => attempt.map_err(RequestError::Final)?,
             };
 
-            let EndedAttempt { leader, began, deadline, response, overdue: pending } = attempt;
-            tries.is_write_in_flight = false;
-            self.notify(&leader.link, request, began, &response);
-            let must_pause = match response {
-                Ok(reply) => return Ok(self.receive(reply, &leader, tries)),
+            let AttemptOutcome { leader, started_at, deadline, response, overdue: pending } =
+                attempt;
+            retry.is_write_in_flight = false;
+            self.notify(&leader.link, request, started_at, &response);
+            let must_back_off = match response {
+                Ok(reply) => return Ok(self.on_reply(reply, &leader, retry)),
                 Err(error) => {
-                    self.on_failed_attempt(request, &leader, began..deadline, error, tries)?
+                    self.on_failed_attempt(request, &leader, started_at..deadline, error, retry)?
                 }
             };
-            failed_at = must_pause.then(|| Arc::clone(leader.link.addr()));
+            failed_addr = must_back_off.then(|| Arc::clone(leader.link.addr()));
             if let Some(pending) = pending {
                 if matches!(request, LeaderRequest::Propose { .. }) {
-                    leader.link.replace_streams(began);
+                    leader.link.replace_streams(started_at);
                 }
-                overdue.push((leader, began, deadline), pending);
+                overdue.push((leader, started_at, deadline), pending);
             }
         }
     }
@@ -158,40 +162,42 @@ impl Client {
         &self,
         first: Option<UnfinishedAttempt>,
         request: LeaderRequest<'a>,
-        tries: &mut RetryState,
-    ) -> Result<EndedAttempt<'a>, ClientError> {
-        let known =
-            if request.needs_leader_itself() { Directory::leader } else { Directory::route };
-        let (leader, began, sent) = match first {
-            Some(UnfinishedAttempt { leader, response }) => (leader, tries.started, Some(response)),
-            None => (self.find(known, tries).await?, Instant::now(), None),
+        retry: &mut RetryState,
+    ) -> Result<AttemptOutcome<'a>, ClientError> {
+        let cached_leader =
+            if request.requires_direct_leader() { Directory::leader } else { Directory::route };
+        let (leader, started_at, sent) = match first {
+            Some(UnfinishedAttempt { leader, response }) => {
+                (leader, retry.started_at, Some(response))
+            }
+            None => (self.find(cached_leader, retry).await?, Instant::now(), None),
         };
-        tries.attempts += 1;
-        if tries.attempts > 1 {
+        retry.attempts += 1;
+        if retry.attempts > 1 {
             self.shared.tally.retry();
         }
-        tries.is_write_in_flight = request.is_write();
+        retry.is_write_in_flight = request.is_write();
 
-        let deadline = tries.attempt_deadline_from(began);
+        let deadline = retry.attempt_deadline_from(started_at);
         // A relay rejects a request before its deadline, so that a write can be reported as failed
         // rather than unknown. After a timeout, the relay is given the operation's deadline
         // instead, unless the request is a write that can still fail definitively.
-        let may_use_all_time =
-            tries.timeouts > 0 && (tries.may_have_happened || !request.is_write());
-        let relay_deadline = if may_use_all_time { tries.deadline } else { deadline };
+        let use_full_deadline = retry.timeouts > 0 && (retry.maybe_applied || !request.is_write());
+        let relay_deadline = if use_full_deadline { retry.deadline } else { deadline };
         let target = Target { leader: leader.node, relay_deadline };
         let mut pending: PendingResponse<'a> = match sent {
             Some(response) => response,
             None => request.send_boxed(Arc::clone(&leader.link), Some(target)),
         };
 
-        let waited = {
-            let waiting = pin!(self.await_response(pending.as_mut(), &leader, began, deadline));
+        let result = {
+            let waiting =
+                pin!(self.await_response(pending.as_mut(), &leader, started_at, deadline));
             self.shared.directory.refresh_members_during(&leader, waiting).await
         };
-        let overdue = matches!(waited, Err(FaultKind::TimedOut)).then_some(pending);
-        let response = waited.unwrap_or_else(|kind| Err(Fault::new(kind, "").into()));
-        Ok(EndedAttempt { leader, began, deadline, response, overdue })
+        let overdue = matches!(result, Err(FaultKind::TimedOut)).then_some(pending);
+        let response = result.unwrap_or_else(|kind| Err(Fault::new(kind, "").into()));
+        Ok(AttemptOutcome { leader, started_at, deadline, response, overdue })
     }
 
     /// Records a failed attempt. `time` runs from the attempt's start to its deadline. Returns
@@ -202,50 +208,50 @@ impl Client {
         leader: &Leader,
         time: Range<Instant>,
         error: AttemptError,
-        tries: &mut RetryState,
+        retry: &mut RetryState,
     ) -> Result<bool, RequestError> {
         let kind = error.fault.kind;
         self.shared.tally.fault(kind);
         if request.is_write() && kind.may_have_happened() {
-            tries.may_have_happened = true;
+            retry.maybe_applied = true;
         }
         // A relay gives up shortly before the attempt's deadline.
         let is_relayed = leader.is_behind_relay();
         let was_slow = is_relayed && (time.end - time.start) / 2 < time.start.elapsed();
         if kind == FaultKind::TimedOut || was_slow {
-            tries.timeouts += 1;
+            retry.timeouts += 1;
         }
         // A relayed attempt cut short by the deadline reveals nothing new about the leader.
-        if is_relayed && !tries.may_have_happened {
-            tries.note_reason(leader.link.addr(), error.fault.clone());
+        if is_relayed && !retry.maybe_applied {
+            retry.record_reason(leader.link.addr(), error.fault.clone());
         } else {
-            tries.reasons.add(leader.link.addr(), error.fault.clone());
+            retry.reasons.add(leader.link.addr(), error.fault.clone());
         }
         if !kind.is_answer() {
             leader.link.avoid();
         }
 
-        if kind == FaultKind::SessionUnknown && !tries.may_have_happened {
-            return Err(RequestError::SessionGone);
+        if kind == FaultKind::SessionUnknown && !retry.maybe_applied {
+            return Err(RequestError::SessionExpired);
         }
-        if let Some(error) = tries.final_error(kind) {
+        if let Some(error) = retry.final_error(kind) {
             return Err(RequestError::Final(error));
         }
 
         // After the first broken connection or stream, search for the leader immediately. With no
         // time left, the search would only blame nodes that had no chance to respond.
         let is_lost = !kind.is_answer() || kind == FaultKind::NotTakenUp;
-        let is_first_loss = tries.attempts == 1 && is_lost && !tries.left().is_zero();
-        let must_pause = self.on_leader_error(leader, error, tries) && !is_first_loss;
+        let is_first_loss = retry.attempts == 1 && is_lost && !retry.remaining().is_zero();
+        let must_back_off = self.on_leader_error(leader, error, retry) && !is_first_loss;
         // Another attempt would time out, turning a rejected write into an unknown one.
-        if must_pause
+        if must_back_off
             && is_relayed
             && kind == FaultKind::NotLeader
-            && tries.left() < SILENCE_BEFORE_SEARCH
+            && retry.remaining() < LEADER_SEARCH_DELAY
         {
-            return Err(RequestError::Final(tries.end(FailedKind::NoLeader)));
+            return Err(RequestError::Final(retry.fail(FailedKind::NoLeader)));
         }
-        Ok(must_pause)
+        Ok(must_back_off)
     }
 
     /// Reports an attempt to the observer, if there is one.
@@ -253,7 +259,7 @@ impl Client {
         &self,
         link: &Link,
         request: LeaderRequest<'_>,
-        began: Instant,
+        started_at: Instant,
         response: &Result<Reply, AttemptError>,
     ) {
         let Some(observer) = &self.shared.options.observer else { return };
@@ -267,7 +273,7 @@ impl Client {
         observer.notify(&Attempt {
             addr: link.addr(),
             write: request.is_write(),
-            took: began.elapsed(),
+            took: started_at.elapsed(),
             fault,
             term,
             leader,
@@ -280,11 +286,11 @@ impl Client {
         &self,
         leader: &Leader,
         error: AttemptError,
-        tries: &mut RetryState,
+        retry: &mut RetryState,
     ) -> bool {
         let directory = &self.shared.directory;
         if error.refusal != pb::Refusal::None {
-            directory.note_members_as_of(error.members_as_of);
+            directory.record_config_index(error.members_as_of);
         }
         match error.fault.kind {
             FaultKind::Superseded => false,
@@ -303,16 +309,16 @@ impl Client {
                 // Follow a hint immediately. If that node also rejects the request, neither knows
                 // the leader, so back off.
                 if let Some(hint) = error.hint
-                    && !tries.has_followed_hint
+                    && !retry.has_followed_hint
                     && **leader.link.addr() != *hint.addr
                 {
-                    tries.has_followed_hint = true;
+                    retry.has_followed_hint = true;
                     let link = directory.link(&hint.addr);
-                    tries.notify(&Step::Follow { node: hint.node, addr: &hint.addr });
-                    directory.adopt(Leader::at(link, hint.node, error.term));
+                    retry.notify(&Step::Follow { node: hint.node, addr: &hint.addr });
+                    directory.adopt(Leader::new(link, hint.node, error.term));
                     return false;
                 }
-                tries.has_followed_hint = false;
+                retry.has_followed_hint = false;
                 true
             }
             _ => {
@@ -324,27 +330,27 @@ impl Client {
 
     /// Completes the receipt of a successful attempt, and records what the reply shows about the
     /// leader and the members.
-    pub(super) fn receive(
+    pub(super) fn on_reply(
         &self,
         mut reply: Reply,
         leader: &Leader,
-        tries: &mut RetryState,
+        retry: &mut RetryState,
     ) -> Reply {
-        reply.receipt.attempts = tries.attempts;
+        reply.receipt.attempts = retry.attempts;
         if reply.receipt.duplicate {
             self.shared.tally.duplicate();
         }
         // etcd responses have an empty receipt.
         if reply.etcd.is_none() {
-            self.shared.directory.note_members_as_of(reply.receipt.members_as_of);
+            self.shared.directory.record_config_index(reply.receipt.members_as_of);
         }
         if !leader.is_behind_relay() {
-            leader.link.note_leader(leader.term.max(reply.receipt.term));
+            leader.link.record_leader(leader.term.max(reply.receipt.term));
         }
         // The term is authoritative if the leader itself responded.
         if leader.term < reply.receipt.term && reply.receipt.node == reply.receipt.leader {
             let link = Arc::clone(&leader.link);
-            self.shared.directory.adopt(Leader::at(link, reply.receipt.node, reply.receipt.term));
+            self.shared.directory.adopt(Leader::new(link, reply.receipt.node, reply.receipt.term));
         } else if leader.is_behind_relay() {
             self.probe_leader(leader, reply.receipt.term);
         }
@@ -356,12 +362,12 @@ impl Client {
         &self,
         request: LeaderRequest<'_>,
         leader: &Leader,
-        began: Instant,
+        started_at: Instant,
         deadline: Instant,
     ) -> Result<Reply, AttemptError> {
         let target = Target { leader: leader.node, relay_deadline: deadline };
         let pending = pin!(request.send(&leader.link, Some(target)));
-        self.await_response(pending, leader, began, deadline)
+        self.await_response(pending, leader, started_at, deadline)
             .await
             .unwrap_or_else(|kind| Err(Fault::new(kind, "").into()))
     }
@@ -371,11 +377,11 @@ impl Client {
         &self,
         mut pending: Pin<&mut (impl Future<Output = Result<Reply, AttemptError>> + ?Sized)>,
         leader: &Leader,
-        began: Instant,
+        started_at: Instant,
         deadline: Instant,
     ) -> Result<Result<Reply, AttemptError>, FaultKind> {
         let directory = &self.shared.directory;
-        let first_search = began + SILENCE_BEFORE_SEARCH;
+        let first_search = started_at + LEADER_SEARCH_DELAY;
         if let Ok(response) = timeout_at(first_search.min(deadline), &mut pending).await {
             return Ok(response);
         }

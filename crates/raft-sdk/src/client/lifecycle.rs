@@ -7,7 +7,7 @@ use tonic::{Response, Status};
 
 use super::Client;
 use crate::Fault;
-use crate::attempt::of_status;
+use crate::attempt::fault_from_status;
 
 impl Client {
     /// Asks the node at this address to become the only member of a new cluster. Internal.
@@ -48,15 +48,15 @@ impl Client {
         let attempt = async || {
             let connection = link.any_connection().await?;
             let response = call(ClusterRpcClient::new((*connection.channel).clone())).await;
-            response.map(Response::into_inner).map_err(|status| of_status(&status))
+            response.map(Response::into_inner).map_err(|status| fault_from_status(&status))
         };
-        let asking = async {
+        let request = async {
             let logins = link.logins();
             match attempt().await {
                 Err(fault) if link.renew_token(&fault, logins).await? => attempt().await,
                 response => response,
             }
         };
-        Ok(link.response_within(self.shared.options.attempt_timeout, asking).await?)
+        Ok(link.with_idle_timeout(self.shared.options.attempt_timeout, request).await?)
     }
 }

@@ -37,7 +37,7 @@ impl Client {
     /// The memory usage of the node at this address. Older versions do not report it.
     pub async fn memory(&self, addr: &str) -> Result<NodeMemory, Fault> {
         let link = self.shared.directory.link(addr);
-        let asking = async {
+        let request = async {
             let connection = link.any_connection().await?;
             let mut cluster = ClusterRpcClient::new((*connection.channel).clone());
             let response = cluster.get_memory(pb::GetMemoryRequest {}).await;
@@ -46,7 +46,7 @@ impl Client {
             let history = history.and_then(|value| value.to_str().ok()?.parse().ok()).unwrap_or(0);
             Ok(NodeMemory { history, ..response.into_inner().into() })
         };
-        link.response_within(self.shared.options.attempt_timeout, asking).await
+        link.with_idle_timeout(self.shared.options.attempt_timeout, request).await
     }
 }
 

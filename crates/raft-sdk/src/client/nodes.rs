@@ -7,7 +7,7 @@ use raft_api::pb;
 use tokio::time::Instant;
 
 use super::{Client, DISCOVERY_TIMEOUT_MIN, LeaderInfo, NodeStatus};
-use crate::attempt::{ask_node, knock};
+use crate::attempt::{knock, query_node};
 use crate::cause::NodeFault;
 use crate::connect::Api;
 use crate::identity::NodeIdentity;
@@ -18,9 +18,9 @@ use crate::{ClientError, FailedKind, Fault};
 impl Client {
     /// Finds the leader.
     pub async fn get_leader(&self) -> Result<LeaderInfo, ClientError> {
-        let mut tries =
+        let mut retry =
             RetryState::new(&self.shared.options, self.shared.options.operation_timeout);
-        Ok(self.route(&mut tries).await?.info())
+        Ok(self.route(&mut retry).await?.info())
     }
 
     /// Reads the members and their addresses, even without a leader. If several nodes respond
@@ -33,29 +33,29 @@ impl Client {
     /// Like [`Client::get_configuration`], with an explicit timeout.
     pub async fn get_configuration_within(
         &self,
-        within: Duration,
+        timeout: Duration,
     ) -> Result<pb::GetConfigurationResponse, ClientError> {
-        self.get_configuration_until(within, Instant::now() + within).await
+        self.get_configuration_until(timeout, Instant::now() + timeout).await
     }
 
     /// Like [`Client::get_configuration_within`], but a high-latency node that is making progress
     /// has until `deadline`.
     pub(crate) async fn get_configuration_until(
         &self,
-        within: Duration,
+        timeout: Duration,
         deadline: Instant,
     ) -> Result<pb::GetConfigurationResponse, ClientError> {
-        let mut tries = RetryState::new(&self.shared.options, within);
+        let mut retry = RetryState::new(&self.shared.options, timeout);
         loop {
-            let within = tries.attempt_deadline().saturating_duration_since(Instant::now());
-            match self.shared.directory.configuration(within, deadline).await {
+            let timeout = retry.attempt_deadline().saturating_duration_since(Instant::now());
+            match self.shared.directory.configuration(timeout, deadline).await {
                 Ok(response) => return Ok(response),
-                Err(reasons) => tries.reasons.renew(reasons),
+                Err(reasons) => retry.reasons.renew(reasons),
             }
-            if tries.reasons.are_final() {
-                return Err(tries.end(FailedKind::Rejected));
+            if retry.reasons.are_final() {
+                return Err(retry.fail(FailedKind::Rejected));
             }
-            tries.pause(FailedKind::NoCluster).await?;
+            retry.back_off(FailedKind::NoCluster).await?;
         }
     }
 
@@ -72,15 +72,15 @@ impl Client {
 
     /// The status of the node at this address.
     pub async fn status(&self, addr: &str) -> NodeStatus {
-        let within = self.shared.options.attempt_timeout;
-        status_of(&self.shared.directory.link(addr), within, pb::StatusRequest::default()).await
+        let timeout = self.shared.options.attempt_timeout;
+        fetch_status(&self.shared.directory.link(addr), timeout, pb::StatusRequest::default()).await
     }
 
     /// The node's status, including latency histograms for each write stage.
     pub async fn status_with_stages(&self, addr: &str) -> NodeStatus {
-        let within = self.shared.options.attempt_timeout;
+        let timeout = self.shared.options.attempt_timeout;
         let request = pb::StatusRequest { stages: true };
-        status_of(&self.shared.directory.link(addr), within, request).await
+        fetch_status(&self.shared.directory.link(addr), timeout, request).await
     }
 
     /// Whether the client rejected the certificate of the last node at this address. Internal.
@@ -99,20 +99,20 @@ impl Client {
     /// The error for a rejected request to the key-value store, if the cluster has another state
     /// machine.
     pub(crate) fn missing_store_error(&self) -> Option<ClientError> {
-        let fault = NodeFault::of_other_state_machine(self.shared.directory.other_machine()?);
-        Some(ClientError::refusal(FailedKind::Rejected, fault))
+        let fault = NodeFault::state_machine_mismatch(self.shared.directory.other_machine()?);
+        Some(ClientError::rejection(FailedKind::Rejected, fault))
     }
 
     /// The identity of the node at this address: its process and its cluster.
     pub async fn identity(&self, addr: &str) -> Result<NodeIdentity, Fault> {
         let link = self.shared.directory.link(addr);
         let since = Instant::now();
-        let asking = async {
+        let request = async {
             let connection = link.any_connection().await?;
             let identity = link.identity_since(since, &connection).await?;
             Ok(NodeIdentity::clone(&identity))
         };
-        link.response_within(self.shared.options.attempt_timeout, asking).await
+        link.with_idle_timeout(self.shared.options.attempt_timeout, request).await
     }
 
     /// Measures the round-trip time of a request to the node at this address. The request is an
@@ -126,9 +126,9 @@ impl Client {
     #[doc(hidden)]
     pub async fn ping_leader(&self) -> Option<Result<(), Fault>> {
         let leader = self.shared.directory.route()?;
-        let ask = async |mut api: Api| api.get_leader(pb::GetLeaderRequest {}).await;
+        let call = async |mut api: Api| api.get_leader(pb::GetLeaderRequest {}).await;
         Some(
-            ask_node(&leader.link, self.shared.options.attempt_timeout, ask)
+            query_node(&leader.link, self.shared.options.attempt_timeout, call)
                 .await
                 .map(drop)
                 .map_err(Fault::from),
@@ -139,11 +139,13 @@ impl Client {
     /// includes all members and no endpoints of former members. A member reachable only through an
     /// endpoint, such as a load balancer, is listed under that endpoint's address.
     pub async fn status_all(&self) -> Vec<NodeStatus> {
-        let within = self.shared.options.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN);
-        let status = |link| status_of(link, within, pb::StatusRequest::default());
+        let timeout = self.shared.options.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN);
+        let status = |link| fetch_status(link, timeout, pb::StatusRequest::default());
         let mut members = self.shared.directory.members();
         let mut proxies = self.shared.directory.proxies();
-        proxies.retain(|(_, own)| members.iter().any(|member| **member.addr() == **own));
+        proxies.retain(|(_, advertised_addr)| {
+            members.iter().any(|member| **member.addr() == **advertised_addr)
+        });
         members.retain(|member| proxies.iter().all(|(link, _)| link.addr() != member.addr()));
         let (mut nodes, others) = join(
             join_all(members.iter().map(|link| status(link))),
@@ -157,10 +159,11 @@ impl Client {
                 continue;
             }
             // A new connection may have reached a different node.
-            let own = link.proxy_target();
-            let is_missed =
-                |node: &&mut NodeStatus| node.status.is_err() && Some(&node.addr) == own.as_ref();
-            if let Some(node) = nodes.iter_mut().find(is_missed) {
+            let advertised_addr = link.proxy_target();
+            let is_unreachable_target = |node: &&mut NodeStatus| {
+                node.status.is_err() && Some(&node.addr) == advertised_addr.as_ref()
+            };
+            if let Some(node) = nodes.iter_mut().find(is_unreachable_target) {
                 *node = other;
             }
         }
@@ -168,9 +171,9 @@ impl Client {
     }
 }
 
-async fn status_of(link: &Link, within: Duration, request: pb::StatusRequest) -> NodeStatus {
-    let started = Instant::now();
+async fn fetch_status(link: &Link, timeout: Duration, request: pb::StatusRequest) -> NodeStatus {
+    let started_at = Instant::now();
     let call = async |mut api: Api| api.status(request).await;
-    let status = ask_node(link, within, call).await.map_err(Fault::from);
-    NodeStatus { addr: link.addr().to_string(), status, round_trip: started.elapsed() }
+    let status = query_node(link, timeout, call).await.map_err(Fault::from);
+    NodeStatus { addr: link.addr().to_string(), status, round_trip: started_at.elapsed() }
 }

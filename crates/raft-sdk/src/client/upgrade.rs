@@ -46,12 +46,12 @@ impl Client {
     /// Raises the format version and state machine version to the newest that the leader supports.
     /// Older binaries cannot be members afterwards, so the leader first checks every member. The
     /// call is idempotent.
-    pub async fn upgrade(&self, within: Duration) -> Result<Upgraded, UpgradeError> {
-        let mut tries = RetryState::new(self.options(), within);
-        match self.ask_leader(LeaderRequest::Upgrade, &mut tries).await {
+    pub async fn upgrade(&self, timeout: Duration) -> Result<Upgraded, UpgradeError> {
+        let mut retry = RetryState::new(self.options(), timeout);
+        match self.send_to_leader(LeaderRequest::Upgrade, &mut retry).await {
             Ok(reply) => Ok(reply.upgraded),
             Err(RequestError::Final(error)) => Err(classify(error)),
-            Err(RequestError::SessionGone) => Err(tries.end(FailedKind::Rejected).into()),
+            Err(RequestError::SessionExpired) => Err(retry.fail(FailedKind::Rejected).into()),
         }
     }
 }

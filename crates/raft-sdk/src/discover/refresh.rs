@@ -46,7 +46,7 @@ impl RefreshSchedule {
     }
 
     /// Forces a refresh if the configuration index differs from the previous response's.
-    pub(super) fn note_members_as_of(&self, index: u64) {
+    pub(super) fn record_config_index(&self, index: u64) {
         if self.members_as_of.swap(index, Ordering::Relaxed) != index {
             self.make_due();
         }
@@ -86,11 +86,11 @@ mod tests {
     fn refresh_is_due_after_a_new_configuration() {
         let start = Instant::now();
         let schedule = RefreshSchedule::new(start);
-        schedule.note_members_as_of(7);
+        schedule.record_config_index(7);
         assert!(schedule.try_claim(INTERVAL, start));
-        schedule.note_members_as_of(7);
+        schedule.record_config_index(7);
         assert!(!schedule.is_due(INTERVAL, start));
-        schedule.note_members_as_of(8);
+        schedule.record_config_index(8);
         assert!(schedule.is_due(INTERVAL, start));
     }
 }

@@ -36,20 +36,20 @@ impl Directory {
 
     /// Asks a relay for the current leader, and stops using the relay if that leader responds.
     pub(crate) async fn try_leader_again(&self, relay: Arc<Link>) {
-        let within = self.options.attempt_timeout;
-        let (relay, Ok((hint, _))) = self.who_leads(relay, within).await else { return };
+        let timeout = self.options.attempt_timeout;
+        let (relay, Ok((hint, _))) = self.query_leader(relay, timeout).await else { return };
         if hint.leader_addr.is_empty() {
             return;
         }
         let link = self.link(&hint.leader_addr);
         self.known.send_if_modified(|known| {
-            known.route.update_relay(Leader::behind(&relay, &hint), link.addr());
+            known.route.update_relay(Leader::via_relay(&relay, &hint), link.addr());
             false
         });
-        if let (link, Ok((response, _))) = self.who_leads(link, within).await
+        if let (link, Ok((response, _))) = self.query_leader(link, timeout).await
             && response.leader_id == response.node_id
         {
-            self.adopt(Leader::at(link, response.node_id, response.term));
+            self.adopt(Leader::new(link, response.node_id, response.term));
         }
     }
 
@@ -57,17 +57,17 @@ impl Directory {
     pub(crate) fn proxies(&self) -> Vec<(Arc<Link>, String)> {
         let links = self.links();
         let members = &self.known.borrow().members;
-        let of_member = |link: Arc<Link>| {
-            let own = link.proxy_target()?;
-            members.may_include(&own).then_some((link, own))
+        let with_member_addr = |link: Arc<Link>| {
+            let advertised_addr = link.proxy_target()?;
+            members.may_include(&advertised_addr).then_some((link, advertised_addr))
         };
-        links.into_iter().filter_map(of_member).collect()
+        links.into_iter().filter_map(with_member_addr).collect()
     }
 
     /// Makes the next search reconnect to the proxies, for an operation that has found no leader
     /// since the given time. A load balancer may then pick the leader or a better-informed node.
-    pub(crate) fn redial_proxies(&self, began: Instant) {
-        if began.elapsed() >= REDIAL_DELAY {
+    pub(crate) fn redial_proxies(&self, started_at: Instant) {
+        if started_at.elapsed() >= REDIAL_DELAY {
             self.links().iter().for_each(|link| link.redial(REDIAL_DELAY));
         }
     }

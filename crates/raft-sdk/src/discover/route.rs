@@ -107,8 +107,8 @@ mod tests {
     fn relay_is_due_immediately_if_leader_was_reached_only_in_earlier_term() {
         for (term, wait) in [(1, RELAY_DELAY), (3, Duration::ZERO)] {
             let directory = Directory::new(Options::new(["n1:7101"]), None);
-            let leader = Leader::at(directory.link("n1:7101"), 1, term);
-            leader.link.note_leader(1);
+            let leader = Leader::new(directory.link("n1:7101"), 1, term);
+            leader.link.record_leader(1);
             directory.adopt(leader.clone());
             let before = Instant::now();
             directory.suspect(&leader);
@@ -119,7 +119,7 @@ mod tests {
 
     fn leader(node: u64, term: u64) -> Leader {
         let addr = format!("n{node}:7101");
-        Leader::at(Directory::new(Options::new([&addr]), None).link(&addr), node, term)
+        Leader::new(Directory::new(Options::new([&addr]), None).link(&addr), node, term)
     }
 
     #[test]
@@ -141,7 +141,7 @@ mod tests {
     fn relay_is_used_only_between_a_failed_leader_and_the_next() {
         let mut route = Route::default();
         let first = leader(1, 5);
-        let relay = Leader { node: 1, own_addr: Some("n1:7101".into()), ..leader(2, 5) };
+        let relay = Leader { node: 1, advertised_addr: Some("n1:7101".into()), ..leader(2, 5) };
         route.offer_relay(relay.clone());
         assert!(route.relay().is_none(), "no leader has failed");
 

@@ -13,11 +13,11 @@ use raft_api::pb;
 use tokio::time::{Instant, timeout_at};
 
 use super::route::Suspect;
-use super::{Directory, Leader, STRAGGLER_WAIT};
-use crate::attempt::{ask_untraced, ask_with_identity, traced};
+use super::{Directory, Leader, STRAGGLER_TIMEOUT};
+use crate::attempt::{query_untraced, query_with_identity, traced};
 use crate::cause::NodeFault;
 use crate::connect::Api;
-use crate::identity::{ClusterChoice, NodeIdentity, Responders, foreign};
+use crate::identity::{ClusterChoice, NodeIdentity, Responders, foreign_cluster_fault};
 use crate::link::Link;
 use crate::{Fault, FaultKind, Reasons};
 
@@ -44,10 +44,10 @@ struct Search<'a> {
 
 impl Directory {
     /// Asks all known nodes for the leader. Waits until `deadline`, but not for a node that is
-    /// silent for `within`.
-    pub(super) async fn ask_all(
+    /// silent for `timeout`.
+    pub(super) async fn discover_leader(
         &self,
-        within: Duration,
+        timeout: Duration,
         deadline: Instant,
     ) -> Result<Leader, Reasons> {
         let (known_term, suspect) = {
@@ -55,14 +55,14 @@ impl Directory {
             (known.route.term(), known.route.suspect().cloned())
         };
         let links = self.links();
-        let mut asked_addrs: BTreeSet<Arc<str>> =
+        let mut queried_addrs: BTreeSet<Arc<str>> =
             links.iter().map(|link| Arc::clone(link.addr())).collect();
         let mut pending: FuturesUnordered<_> =
-            links.into_iter().map(|link| self.who_leads(link, within)).collect();
+            links.into_iter().map(|link| self.query_leader(link, timeout)).collect();
         let mut search = Search {
             directory: self,
             known_term,
-            responders: Responders::new(self.addresses_of_cluster()),
+            responders: Responders::new(self.cluster_addrs()),
             candidates: Vec::new(),
             relays: Vec::new(),
             removed_leader: None,
@@ -74,7 +74,7 @@ impl Directory {
         loop {
             let wait_until = match first_response {
                 Some(first) if !search.needs_all_responses() => {
-                    deadline.min(first + STRAGGLER_WAIT)
+                    deadline.min(first + STRAGGLER_TIMEOUT)
                 }
                 _ => deadline,
             };
@@ -88,14 +88,14 @@ impl Directory {
                     continue;
                 }
             };
-            self.note_removed(&link, response.removed);
+            self.record_removed(&link, response.removed);
             if response.removed {
                 // Query its last known members as well, because the leader that a removed node
                 // reports may have been removed too.
                 let others = response.member_addrs.iter().chain([&response.leader_addr]);
                 let others = others.filter(|addr| !addr.is_empty()).map(|addr| self.link(addr));
-                for other in others.filter(|other| asked_addrs.insert(Arc::clone(other.addr()))) {
-                    pending.push(self.who_leads(other, within));
+                for other in others.filter(|other| queried_addrs.insert(Arc::clone(other.addr()))) {
+                    pending.push(self.query_leader(other, timeout));
                     first_response = None;
                 }
                 search.on_removed_response(link, &response);
@@ -103,7 +103,7 @@ impl Directory {
             }
             search.responders.add(link.addr(), &identity);
             search.on_response(&link, &response, identity, suspect.as_ref());
-            if let Some(leader) = search.certain_leader() {
+            if let Some(leader) = search.trusted_leader() {
                 return Ok(leader);
             }
             first_response.get_or_insert_with(Instant::now);
@@ -111,19 +111,20 @@ impl Directory {
 
         // If the operation's deadline cut the search short, the nodes that did not respond may
         // still be up.
-        let has_silent = !pending.is_empty() || search.reasons.have(FaultKind::TimedOut);
-        if has_silent && is_cut_short && self.binding.chosen.is_known() {
+        let has_unresponsive =
+            !pending.is_empty() || search.reasons.contains_kind(FaultKind::TimedOut);
+        if has_unresponsive && is_cut_short && self.binding.chosen.is_known() {
             let mut candidates = std::mem::take(&mut search.candidates);
             candidates.retain(|(_, identity)| search.is_ours(identity));
             search.candidates = candidates;
         }
-        search.end()
+        search.finish()
     }
 
     /// The addresses expected to belong to the client's cluster. Until it has chosen one, these are
     /// the configured endpoints: the members listed by a node may have lost their data and
     /// bootstrapped another cluster.
-    fn addresses_of_cluster(&self) -> Vec<String> {
+    fn cluster_addrs(&self) -> Vec<String> {
         let members = self.known.borrow().members.addrs().to_vec();
         let has_chosen = self.binding.chosen.is_known();
         if has_chosen && !members.is_empty() { members } else { self.options.endpoints.clone() }
@@ -131,33 +132,33 @@ impl Directory {
 
     /// Reads the members from any node, and stores their addresses. The client uses the response
     /// with the latest term. After the first response, it waits only briefly for the other nodes.
-    /// The timeouts are those of [`Directory::ask_all`].
+    /// The timeouts are those of [`Directory::discover_leader`].
     pub(crate) async fn configuration(
         &self,
-        within: Duration,
+        timeout: Duration,
         deadline: Instant,
     ) -> Result<pb::GetConfigurationResponse, Reasons> {
         let mut pending = FuturesUnordered::new();
-        let mut asked_addrs = BTreeSet::new();
-        let mut silent = BTreeSet::new();
+        let mut queried_addrs = BTreeSet::new();
+        let mut unresponsive = BTreeSet::new();
         let mut reasons = Reasons::default();
-        let mut responders = Responders::new(self.addresses_of_cluster());
+        let mut responders = Responders::new(self.cluster_addrs());
         let mut responses: Vec<(pb::GetConfigurationResponse, Arc<NodeIdentity>)> = Vec::new();
         let mut wait_until = deadline;
         loop {
             // Ask the members in the responses too, because all nodes known before may have been
             // removed.
             let links = self.links().into_iter();
-            for link in links.filter(|link| asked_addrs.insert(Arc::clone(link.addr()))) {
-                silent.insert(Arc::clone(link.addr()));
-                pending.push(self.ask_members(link, within));
+            for link in links.filter(|link| queried_addrs.insert(Arc::clone(link.addr()))) {
+                unresponsive.insert(Arc::clone(link.addr()));
+                pending.push(self.query_members(link, timeout));
             }
             let Ok(Some((link, response))) = timeout_at(wait_until, pending.next()).await else {
                 break;
             };
             // The request may time out before this loop does.
             if !response.as_ref().is_err_and(|fault| fault.kind == FaultKind::TimedOut) {
-                silent.remove(link.addr());
+                unresponsive.remove(link.addr());
             }
             let (response, identity) = match response {
                 Ok(response) => response,
@@ -166,15 +167,15 @@ impl Directory {
                     continue;
                 }
             };
-            self.note_removed(&link, response.removed);
+            self.record_removed(&link, response.removed);
             if !response.removed {
                 responders.add(link.addr(), &identity);
                 // A leaderless node may be left over from before the cluster was bootstrapped
                 // again.
                 let knows_leader = response.leader_id != 0;
-                let is_certain = knows_leader && responders.is_backed(&identity);
+                let is_certain = knows_leader && responders.is_in_majority(&identity);
                 if is_certain {
-                    wait_until = wait_until.min(Instant::now() + STRAGGLER_WAIT);
+                    wait_until = wait_until.min(Instant::now() + STRAGGLER_TIMEOUT);
                 }
             }
             for member in &response.members {
@@ -185,7 +186,7 @@ impl Directory {
             responses.push((response, identity));
         }
 
-        for addr in &silent {
+        for addr in &unresponsive {
             reasons.add(addr, Fault::new(FaultKind::TimedOut, ""));
         }
         let choice = responders.choice();
@@ -197,11 +198,11 @@ impl Directory {
 
         // Until the client knows the cluster's random ID, a silent node could still show that a
         // response came from another cluster.
-        let has_heard_enough = silent.is_empty() || self.binding.chosen.has_cluster_id();
+        let is_conclusive = unresponsive.is_empty() || self.binding.chosen.has_cluster_id();
         for (response, _) in
-            responses.iter().filter(|(_, node)| has_heard_enough || responders.is_backed(node))
+            responses.iter().filter(|(_, node)| is_conclusive || responders.is_in_majority(node))
         {
-            self.note_members(response);
+            self.record_members(response);
         }
         let rank = |response: &pb::GetConfigurationResponse| {
             (!response.removed, response.term, response.node_id == response.leader_id)
@@ -213,26 +214,26 @@ impl Directory {
 
     /// Asks a node for the leader. A search stops waiting for a cross-region node soon after a
     /// nearby one responds. The request stays in flight, and the next search uses its response.
-    pub(super) async fn who_leads(
+    pub(super) async fn query_leader(
         &self,
         link: Arc<Link>,
-        within: Duration,
+        timeout: Duration,
     ) -> NodeResponse<pb::GetLeaderResponse> {
-        let asking = link.who_leads.ask(|| ask_who_leads(Arc::clone(&link), within));
-        let response = traced(&link, asking).await;
+        let request = link.leader_query.send(|| send_get_leader(Arc::clone(&link), timeout));
+        let response = traced(&link, request).await;
         let checked = response.and_then(|(response, identity)| {
             self.check_cluster(response, identity, |reply| &reply.cluster)
         });
         (link, checked)
     }
 
-    pub(super) async fn ask_members(
+    pub(super) async fn query_members(
         &self,
         link: Arc<Link>,
-        within: Duration,
+        timeout: Duration,
     ) -> NodeResponse<pb::GetConfigurationResponse> {
         let call = async |mut api: Api| api.get_configuration(pb::GetConfigurationRequest {}).await;
-        let response = ask_with_identity(&link, within, call).await;
+        let response = query_with_identity(&link, timeout, call).await;
         let checked = response.and_then(|(response, identity)| {
             self.check_cluster(response, identity, |reply| &reply.cluster)
         });
@@ -250,7 +251,7 @@ impl Directory {
         if let Some(expected_name) =
             self.expected_name().filter(|expected_name| !found.is_empty() && expected_name != found)
         {
-            return Err(NodeFault::of_other_name(found, &expected_name));
+            return Err(NodeFault::cluster_name_mismatch(found, &expected_name));
         }
         // The client may have chosen its cluster after it connected to this node.
         if self.binding.chosen.is_known() {
@@ -261,8 +262,8 @@ impl Directory {
 
     /// The name of the client's cluster: from the options, or that of the first leader found.
     fn expected_name(&self) -> Option<String> {
-        let named = self.options.cluster.clone();
-        named.or_else(|| self.known.borrow().cluster.clone())
+        let configured = self.options.cluster.clone();
+        configured.or_else(|| self.known.borrow().cluster.clone())
     }
 
     /// Selects this node's cluster, because its leader was found.
@@ -297,32 +298,32 @@ impl Search<'_> {
             *suspect.addr == *response.leader_addr && response.term <= suspect.term
         });
         if !is_leader_itself && has_failed {
-            self.reasons.add(link.addr(), NodeFault::of_failed_leader(response.leader_id, ""));
-            self.relays.push((Leader::behind(link, response), identity));
+            self.reasons.add(link.addr(), NodeFault::failed_leader(response.leader_id, ""));
+            self.relays.push((Leader::via_relay(link, response), identity));
             return;
         }
         let leader_link = if is_leader_itself {
-            link.note_leader(response.term);
+            link.record_leader(response.term);
             Arc::clone(link)
         } else {
             self.directory.link(&response.leader_addr)
         };
-        let leader = Leader::at(leader_link, response.leader_id, response.term);
+        let leader = Leader::new(leader_link, response.leader_id, response.term);
         self.candidates.push((leader, identity));
     }
 
     fn on_removed_response(&mut self, link: Arc<Link>, response: &pb::GetLeaderResponse) {
         if response.leader_id == response.node_id {
-            self.removed_leader.get_or_insert(Leader::at(link, response.node_id, response.term));
+            self.removed_leader.get_or_insert(Leader::new(link, response.node_id, response.term));
             return;
         }
-        let why = format!("last known members: {}", response.member_addrs.join(", "));
-        self.reasons.add(link.addr(), Fault::new(FaultKind::Removed, why));
+        let detail = format!("last known members: {}", response.member_addrs.join(", "));
+        self.reasons.add(link.addr(), Fault::new(FaultKind::Removed, detail));
     }
 
     /// Whether this node's cluster is the client's cluster.
     fn is_ours(&self, identity: &NodeIdentity) -> bool {
-        self.directory.binding.chosen.has_cluster_id() || self.responders.is_backed(identity)
+        self.directory.binding.chosen.has_cluster_id() || self.responders.is_in_majority(identity)
     }
 
     /// Whether an outstanding response could show that the ones so far come from a different
@@ -337,7 +338,7 @@ impl Search<'_> {
     }
 
     /// A leader that the client can use without waiting for other responses.
-    fn certain_leader(&self) -> Option<Leader> {
+    fn trusted_leader(&self) -> Option<Leader> {
         let is_certain = |(leader, identity): &&LeaderCandidate| {
             self.known_term <= leader.term && self.is_ours(identity)
         };
@@ -351,32 +352,32 @@ impl Search<'_> {
     /// of the same term or of a later term.
     fn contradicts(&self, leader: &Leader, identity: &NodeIdentity) -> bool {
         let known = self.directory.known.borrow();
-        let led_before = known.route.suspect().is_some_and(|suspect| {
+        let was_leader = known.route.suspect().is_some_and(|suspect| {
             suspect.addr == *leader.link.addr() && suspect.term == leader.term
         });
         !known.members.addrs().is_empty()
             && !self.is_ours(identity)
             && leader.term <= self.known_term
-            && !led_before
+            && !was_leader
     }
 
     /// Decides based on the responses that arrived in time.
-    fn end(mut self) -> Result<Leader, Reasons> {
+    fn finish(mut self) -> Result<Leader, Reasons> {
         let choice = self.responders.choice();
         // Without a leader, one of the clusters may still be electing its first leader.
         if choice == ClusterChoice::Ambiguous && !self.candidates.is_empty() {
             self.reasons = self.responders.conflict(self.reasons);
         }
         for link in self.directory.links() {
-            let silent = Fault::new(FaultKind::TimedOut, "");
-            self.reasons.by_addr.entry(Arc::clone(link.addr())).or_insert(silent.into());
+            let timed_out = Fault::new(FaultKind::TimedOut, "");
+            self.reasons.by_addr.entry(Arc::clone(link.addr())).or_insert(timed_out.into());
         }
         if choice == ClusterChoice::Ambiguous {
             return Err(self.reasons);
         }
         for (addr, node) in self.responders.nodes() {
             if !is_chosen(&self.responders, &choice, node) {
-                self.reasons.add(addr, foreign(node));
+                self.reasons.add(addr, foreign_cluster_fault(node));
             }
         }
 
@@ -384,10 +385,12 @@ impl Search<'_> {
         // another cluster that responds later.
         let nodes = self.responders.nodes();
         let known = match &choice {
-            ClusterChoice::Most(chosen) => {
+            ClusterChoice::Majority(chosen) => {
                 chosen.first().map(|&position| self.responders.identity_at(position))
             }
-            _ => nodes.iter().map(|(_, node)| node).find(|node| self.responders.is_backed(node)),
+            _ => {
+                nodes.iter().map(|(_, node)| node).find(|node| self.responders.is_in_majority(node))
+            }
         };
         if let Some(node) = known {
             self.directory.choose(node);
@@ -417,19 +420,19 @@ impl Search<'_> {
     }
 }
 
-async fn ask_who_leads(
+async fn send_get_leader(
     link: Arc<Link>,
-    within: Duration,
+    timeout: Duration,
 ) -> Result<(pb::GetLeaderResponse, Arc<NodeIdentity>), NodeFault> {
     let call = async |mut api: Api| api.get_leader(pb::GetLeaderRequest {}).await;
-    ask_untraced(&link, within, call).await
+    query_untraced(&link, timeout, call).await
 }
 
 /// Whether this node belongs to the selected cluster.
 fn is_chosen(responders: &Responders, choice: &ClusterChoice, node: &Arc<NodeIdentity>) -> bool {
     match choice {
         ClusterChoice::Only => true,
-        ClusterChoice::Most(nodes) => {
+        ClusterChoice::Majority(nodes) => {
             nodes.iter().any(|&at| Arc::ptr_eq(responders.identity_at(at), node))
         }
         ClusterChoice::Ambiguous => false,

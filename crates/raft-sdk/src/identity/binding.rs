@@ -27,7 +27,7 @@ pub(crate) struct ClusterBinding {
 
 impl ClusterBinding {
     /// The client may use any cluster with this name, or any cluster at all if it has no name.
-    pub(crate) fn to(name: Option<String>, certificate: Option<ClientCertificate>) -> Self {
+    pub(crate) fn new(name: Option<String>, certificate: Option<ClientCertificate>) -> Self {
         Self { name, certificate, ..Self::default() }
     }
 
@@ -42,7 +42,7 @@ impl ClusterBinding {
     }
 
     /// Records (address, fallback) pairs, if detours are enabled.
-    pub(crate) fn note_detours<'a>(&self, pairs: impl Iterator<Item = (&'a str, &'a str)>) {
+    pub(crate) fn record_detours<'a>(&self, pairs: impl Iterator<Item = (&'a str, &'a str)>) {
         if let Some(detours) = self.detours.get() {
             let pairs = pairs.filter(|(addr, detour)| addr != detour);
             let pairs = pairs.map(|(addr, detour)| (addr.to_owned(), detour.to_owned()));
@@ -54,7 +54,7 @@ impl ClusterBinding {
     fn check_name(&self, found: &str) -> Result<(), NodeFault> {
         match &self.name {
             Some(expected) if !found.is_empty() && expected != found => {
-                Err(NodeFault::of_other_name(found, expected))
+                Err(NodeFault::cluster_name_mismatch(found, expected))
             }
             _ => Ok(()),
         }

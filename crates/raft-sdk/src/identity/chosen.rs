@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 
-use super::{NodeIdentity, foreign};
+use super::{NodeIdentity, foreign_cluster_fault};
 use crate::cause::NodeFault;
 use crate::{Fault, FaultKind};
 
@@ -40,13 +40,13 @@ impl ChosenCluster {
     /// Selects this node's cluster. Does nothing if the cluster ID is already known.
     pub(crate) fn choose(&self, node: &NodeIdentity) {
         if !self.has_cluster_id() {
-            self.note_members(node.members.clone());
+            self.record_members(node.members.clone());
             self.cluster_id.store(node.cluster_id, Ordering::Relaxed);
         }
     }
 
     /// Stores the members, as a leader of the client's cluster reported them.
-    pub(crate) fn note_members(&self, members: BTreeMap<u64, String>) {
+    pub(crate) fn record_members(&self, members: BTreeMap<u64, String>) {
         *self.members.lock().unwrap_or_else(PoisonError::into_inner) = members;
     }
 
@@ -58,24 +58,24 @@ impl ChosenCluster {
             node.cluster_id == chosen_id
         } else {
             let members = self.members.lock().unwrap_or_else(PoisonError::into_inner);
-            let knows_another = || {
+            let shares_member = || {
                 let shared =
                     |(id, addr): (&u64, &String)| *id != node.node && members.get(id) == Some(addr);
                 node.members.iter().any(shared)
             };
             let is_alone = members.keys().all(|id| *id == node.node);
-            is_alone || node.members.is_empty() || knows_another()
+            is_alone || node.members.is_empty() || shares_member()
         };
         if is_ours {
             Ok(())
-        } else if knows_id && !node.has_cluster_id() && node.is_member_somewhere() {
-            let why = format!(
+        } else if knows_id && !node.has_cluster_id() && node.has_cluster() {
+            let detail = format!(
                 "n{} does not know the ID of this cluster: its data directory may be new",
                 node.node
             );
-            Err(Fault::new(FaultKind::OtherCluster, why).into())
+            Err(Fault::new(FaultKind::OtherCluster, detail).into())
         } else {
-            Err(foreign(node).into())
+            Err(foreign_cluster_fault(node).into())
         }
     }
 }

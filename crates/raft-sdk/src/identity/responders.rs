@@ -19,7 +19,7 @@ pub(crate) enum ClusterChoice {
     /// All nodes that responded belong to the same cluster, or to none.
     Only,
     /// More than half of the addresses belong to the cluster of the nodes at these positions.
-    Most(Vec<usize>),
+    Majority(Vec<usize>),
     /// No cluster has more than half of the addresses.
     Ambiguous,
 }
@@ -45,7 +45,7 @@ impl Responders {
 
     /// Whether more than half of the addresses belong to this node's cluster. No other cluster can
     /// have as many, so the client need not wait for further responses.
-    pub(crate) fn is_backed(&self, node: &NodeIdentity) -> bool {
+    pub(crate) fn is_in_majority(&self, node: &NodeIdentity) -> bool {
         let is_ours = |other: &NodeIdentity| node.shares_cluster_with(other);
         self.has_majority(is_ours, |addr| node.members.values().any(|member| member == addr))
     }
@@ -58,13 +58,13 @@ impl Responders {
         let has_majority = |cluster: &&Vec<usize>| {
             let nodes = || cluster.iter().map(|&position| &**self.identity_at(position));
             let is_ours = |node: &NodeIdentity| nodes().any(|ours| std::ptr::eq(ours, node));
-            let lists =
+            let is_listed =
                 |addr: &str| nodes().any(|ours| ours.members.values().any(|member| member == addr));
-            self.has_majority(is_ours, lists)
+            self.has_majority(is_ours, is_listed)
         };
         let mut found = clusters.iter().filter(has_majority);
         match (found.next(), found.next()) {
-            (Some(cluster), None) => ClusterChoice::Most(cluster.clone()),
+            (Some(cluster), None) => ClusterChoice::Majority(cluster.clone()),
             _ => ClusterChoice::Ambiguous,
         }
     }
@@ -75,14 +75,14 @@ impl Responders {
     fn has_majority(
         &self,
         is_ours: impl Fn(&NodeIdentity) -> bool,
-        lists: impl Fn(&str) -> bool,
+        is_listed: impl Fn(&str) -> bool,
     ) -> bool {
         let belongs = |addr: &&String| {
             let mut responded = self.nodes.iter().filter(|(at, _)| **at == ***addr).peekable();
             if responded.peek().is_some() {
                 responded.any(|(_, node)| is_ours(node))
             } else {
-                lists(addr)
+                is_listed(addr)
             }
         };
         self.addrs.len() < 2 * self.addrs.iter().filter(belongs).count()
@@ -95,9 +95,9 @@ impl Responders {
     /// Describes which nodes belong together, if no cluster has more than half of the addresses.
     pub(crate) fn conflict(&self, mut reasons: Reasons) -> Reasons {
         for (addr, node) in &self.nodes {
-            if !reasons.knows(addr) {
-                let why = format!("n{} belongs to one of several clusters", node.node);
-                reasons.add(addr, Fault::new(FaultKind::OtherCluster, why));
+            if !reasons.contains_addr(addr) {
+                let detail = format!("n{} belongs to one of several clusters", node.node);
+                reasons.add(addr, Fault::new(FaultKind::OtherCluster, detail));
             }
         }
         let name = |&position: &usize| {

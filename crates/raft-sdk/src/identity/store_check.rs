@@ -38,7 +38,7 @@ impl StoreCheck {
         };
         self.other_machine.get_or_init(|| name.to_owned());
         if self.needs_store.load(Ordering::Relaxed) {
-            return Err(NodeFault::of_other_state_machine(name));
+            return Err(NodeFault::state_machine_mismatch(name));
         }
         Ok(())
     }

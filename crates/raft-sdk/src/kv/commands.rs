@@ -88,7 +88,7 @@ impl Client {
         // A read accepts the same keys as a write.
         raft_kv::validate(&Command::Delete { key: key.clone() }.encode())
             .map_err(ClientError::out_of_bounds)?;
-        self.look_up(Query::Get { key }, consistency, |response| match response {
+        self.run_query(Query::Get { key }, consistency, |response| match response {
             Answer::Value(value) => Some(value),
             Answer::Pairs { .. } => None,
         })
@@ -105,7 +105,7 @@ impl Client {
         consistency: Consistency,
     ) -> Result<Found<Page>, ClientError> {
         let query = Query::Range { start, end, limit };
-        self.look_up(query, consistency, |response| match response {
+        self.run_query(query, consistency, |response| match response {
             Answer::Pairs { pairs, more } => Some(Page { pairs, more }),
             Answer::Value(_) => None,
         })
@@ -123,7 +123,7 @@ impl Client {
             self.propose(command).await.map_err(|error| self.with_cause(error))?;
         let reply = Reply::decode(&result).map_err(|error| undecodable_result(&error))?;
         if let Reply::Invalid(reason) = reply {
-            return Err(ClientError::refusal(
+            return Err(ClientError::rejection(
                 FailedKind::Invalid,
                 Fault::new(FaultKind::Invalid, reason),
             ));
@@ -140,7 +140,7 @@ impl Client {
         if is_invalid { self.missing_store_error().unwrap_or(error) } else { error }
     }
 
-    async fn look_up<T>(
+    async fn run_query<T>(
         &self,
         query: Query,
         consistency: Consistency,
@@ -156,15 +156,15 @@ impl Client {
 }
 
 /// The client cannot decode the response, so the server has a different state machine.
-pub(crate) fn undecodable_response(why: &dyn std::fmt::Display) -> ClientError {
-    let fault = Fault::new(FaultKind::Rejected, format!("invalid response: {why}"));
-    ClientError::refusal(FailedKind::Rejected, fault)
+pub(crate) fn undecodable_response(reason: &dyn std::fmt::Display) -> ClientError {
+    let fault = Fault::new(FaultKind::Rejected, format!("invalid response: {reason}"));
+    ClientError::rejection(FailedKind::Rejected, fault)
 }
 
 /// The state machine applied the command, but the client cannot decode the result.
-pub(crate) fn undecodable_result(why: &dyn std::fmt::Display) -> ClientError {
+pub(crate) fn undecodable_result(reason: &dyn std::fmt::Display) -> ClientError {
     let mut reasons = Reasons::default();
-    let detail = format!("invalid result: {why}");
+    let detail = format!("invalid result: {reason}");
     reasons.add(&"the state machine".into(), Fault::new(FaultKind::OutcomeUnknown, detail));
     let after = std::time::Duration::ZERO;
     ClientError::Unknown(Unknown { after, session_lost: false, reasons })

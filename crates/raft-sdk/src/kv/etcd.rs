@@ -43,16 +43,16 @@ pub(crate) enum EtcdReply {
     Range(RangeResponse),
     Txn(TxnResponse),
     Watch(Box<WatchStream>),
-    /// The lease lasts at least `ttl` seconds from the time at which this attempt was `sent`.
+    /// The lease lasts at least `ttl` seconds from `sent_at`, when this attempt was sent.
     Lease {
         ttl: i64,
-        sent: Instant,
+        sent_at: Instant,
     },
     Revoked,
     TimeToLive(LeaseTimeToLiveResponse),
     Leases(LeaseLeasesResponse),
     /// The store has rejected the request, so another attempt would not help.
-    Refused(Refusal),
+    Rejected(Refusal),
 }
 
 impl EtcdRequest {
@@ -77,26 +77,26 @@ impl EtcdRequest {
         link: &Link,
         channel: &Channel,
     ) -> Result<Result<EtcdReply, AttemptError>, Status> {
-        let sent = Instant::now();
+        let sent_at = Instant::now();
         let response = match self {
             Self::Range(range) => {
                 unary(channel, "/etcdserverpb.KV/Range", range).await.map(EtcdReply::Range)
             }
             Self::Txn(txn) => unary(channel, "/etcdserverpb.KV/Txn", txn).await.map(EtcdReply::Txn),
-            Self::Watch(create) => match link.with_own_connection().connection(0).await {
-                Ok(own) => WatchStream::open(&own.channel, create.clone())
+            Self::Watch(create) => match link.with_dedicated_connection().connection(0).await {
+                Ok(connection) => WatchStream::open(&connection.channel, create.clone())
                     .await
                     .map(|stream| EtcdReply::Watch(Box::new(stream))),
                 Err(fault) => return Ok(Err(fault.into())),
             },
             Self::Grant(grant) => unary(channel, "/etcdserverpb.Lease/LeaseGrant", grant)
                 .await
-                .map(|LeaseGrantResponse { ttl, .. }| EtcdReply::Lease { ttl, sent }),
+                .map(|LeaseGrantResponse { ttl, .. }| EtcdReply::Lease { ttl, sent_at }),
             // A stream with a single request is the same as a unary call.
             &Self::Renew(id) => {
                 unary(channel, "/etcdserverpb.Lease/LeaseKeepAlive", &LeaseKeepAliveRequest { id })
                     .await
-                    .map(|LeaseKeepAliveResponse { ttl, .. }| EtcdReply::Lease { ttl, sent })
+                    .map(|LeaseKeepAliveResponse { ttl, .. }| EtcdReply::Lease { ttl, sent_at })
             }
             &Self::Revoke(id) => {
                 unary(channel, "/etcdserverpb.Lease/LeaseRevoke", &LeaseRevokeRequest { id })
@@ -129,17 +129,17 @@ async fn unary<A: prost::Message + Default>(
 
 /// Classifies a status. The messages are part of etcd's protocol.
 fn classify(status: Status) -> Result<Result<EtcdReply, AttemptError>, Status> {
-    let refused = |refusal| Ok(Ok(EtcdReply::Refused(refusal)));
+    let rejected = |refusal| Ok(Ok(EtcdReply::Rejected(refusal)));
     let failed = |kind, reason| {
         Ok(Err(NodeFault::with_reason(Fault::new(kind, status.message()), reason).into()))
     };
     match (status.code(), status.message().strip_prefix("etcdserver: ").unwrap_or_default()) {
         // A status with a source is a transport error, not a response from the node.
         _ if status.source().is_some() => Err(status),
-        (_, "mvcc: required revision has been compacted") => refused(Refusal::Compacted),
-        (_, "mvcc: required revision is a future revision") => refused(Refusal::FutureRevision),
-        (_, "requested lease not found") => refused(Refusal::LeaseNotFound),
-        (_, "lease already exists") => refused(Refusal::LeaseExists),
+        (_, "mvcc: required revision has been compacted") => rejected(Refusal::Compacted),
+        (_, "mvcc: required revision is a future revision") => rejected(Refusal::FutureRevision),
+        (_, "requested lease not found") => rejected(Refusal::LeaseNotFound),
+        (_, "lease already exists") => rejected(Refusal::LeaseExists),
         (_, "no leader") => failed(FaultKind::NotLeader, Reason::Other),
         (_, "too many requests") => failed(FaultKind::Overloaded, Reason::Other),
         (_, "mvcc: database space exceeded") => failed(FaultKind::Rejected, Reason::OverQuota),
@@ -147,9 +147,9 @@ fn classify(status: Status) -> Result<Result<EtcdReply, AttemptError>, Status> {
         (_, "invalid auth token" | "user name is empty") => {
             failed(FaultKind::Rejected, Reason::Credentials)
         }
-        (Code::Unimplemented | Code::FailedPrecondition, _) => refused(Refusal::NotUpgraded),
+        (Code::Unimplemented | Code::FailedPrecondition, _) => rejected(Refusal::NotUpgraded),
         // The response exceeds a limit of the node or of this client.
-        (Code::ResourceExhausted | Code::OutOfRange, _) => refused(Refusal::ReadsTooMuch),
+        (Code::ResourceExhausted | Code::OutOfRange, _) => rejected(Refusal::ReadsTooMuch),
         (Code::Unavailable, _) => failed(FaultKind::OutcomeUnknown, Reason::Other),
         _ => Err(status),
     }
@@ -159,7 +159,7 @@ impl EtcdReply {
     /// Converts an unexpected reply into an error.
     pub(super) fn into_error(self) -> StoreError {
         match self {
-            Self::Refused(refusal) => StoreError::from_refusal(refusal),
+            Self::Rejected(refusal) => StoreError::from_refusal(refusal),
             _ => undecodable_response(&"unexpected response type").into(),
         }
     }
@@ -168,10 +168,10 @@ impl EtcdReply {
 impl Client {
     /// Sends the request with the default timeout.
     pub(super) async fn call(&self, request: &EtcdRequest) -> Result<EtcdReply, StoreError> {
-        self.call_with(request, &mut self.tries()).await
+        self.call_with(request, &mut self.new_retry_state()).await
     }
 
-    pub(super) fn tries(&self) -> RetryState {
+    pub(super) fn new_retry_state(&self) -> RetryState {
         RetryState::new(self.options(), self.call_timeout())
     }
 
@@ -179,25 +179,25 @@ impl Client {
     pub(super) async fn call_with(
         &self,
         request: &EtcdRequest,
-        tries: &mut RetryState,
+        retry: &mut RetryState,
     ) -> Result<EtcdReply, StoreError> {
-        let ask = LeaderRequest::Etcd(request);
+        let leader_request = LeaderRequest::Etcd(request);
         let reply = match request {
             EtcdRequest::Watch(_) | EtcdRequest::Range(RangeRequest { serializable: true, .. }) => {
-                Box::pin(self.ask_any_member(ask, ReadFrom::Any, tries)).await
+                Box::pin(self.send_to_any_member(leader_request, ReadFrom::Any, retry)).await
             }
-            _ if request.is_write() => Box::pin(self.ask_leader(ask, tries)).await,
-            _ => Box::pin(self.read_from_leader(None, ask, tries)).await,
+            _ if request.is_write() => Box::pin(self.send_to_leader(leader_request, retry)).await,
+            _ => Box::pin(self.read_from_leader(None, leader_request, retry)).await,
         };
         match reply {
             Ok(reply) => match *reply.etcd.expect("each `EtcdRequest` gets an `EtcdReply`") {
-                EtcdReply::Refused(Refusal::NotUpgraded) => Err(self
+                EtcdReply::Rejected(Refusal::NotUpgraded) => Err(self
                     .missing_store_error()
                     .map_or(StoreError::NotUpgraded, StoreError::from)),
                 reply => Ok(reply),
             },
             Err(RequestError::Final(error)) => Err(error.into()),
-            Err(RequestError::SessionGone) => Err(tries.end(FailedKind::Rejected).into()),
+            Err(RequestError::SessionExpired) => Err(retry.fail(FailedKind::Rejected).into()),
         }
     }
 }

@@ -75,10 +75,10 @@ pub struct KeyValue {
 }
 
 impl KeyValue {
-    pub(super) fn of(message: messages::KeyValue) -> Self {
+    pub(super) fn from_wire(message: messages::KeyValue) -> Self {
         let messages::KeyValue { key, create_revision, mod_revision, version, value, lease } =
             message;
-        let lease = LeaseId::of(lease);
+        let lease = LeaseId::from_wire(lease);
         Self { key, value, create_revision, mod_revision, version, lease }
     }
 }

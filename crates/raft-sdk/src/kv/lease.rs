@@ -25,7 +25,7 @@ pub struct LeaseId(pub NonZeroI64);
 
 impl LeaseId {
     /// Converts a wire value, where 0 means no lease.
-    pub(super) fn of(number: i64) -> Option<Self> {
+    pub(super) fn from_wire(number: i64) -> Option<Self> {
         NonZeroI64::new(number).map(Self)
     }
 }
@@ -54,7 +54,7 @@ pub struct Lease {
     /// The TTL: how long the lease lasts after its grant and after each renewal.
     pub ttl: Duration,
     /// When the client sent the request that the cluster has confirmed.
-    sent: Instant,
+    sent_at: Instant,
 }
 
 /// The state of a lease.
@@ -74,21 +74,21 @@ fn seconds(count: i64) -> Duration {
 }
 
 impl Lease {
-    fn of(id: LeaseId, reply: EtcdReply) -> Result<Self, StoreError> {
+    fn from_reply(id: LeaseId, reply: EtcdReply) -> Result<Self, StoreError> {
         match reply {
             EtcdReply::Lease { ttl: ..=0, .. } => Err(StoreError::LeaseNotFound),
-            EtcdReply::Lease { ttl, sent } => Ok(Self { id, ttl: seconds(ttl), sent }),
+            EtcdReply::Lease { ttl, sent_at } => Ok(Self { id, ttl: seconds(ttl), sent_at }),
             other => Err(other.into_error()),
         }
     }
 
     fn renewal_due(&self) -> Instant {
-        self.sent + self.ttl / 4
+        self.sent_at + self.ttl / 4
     }
 
     /// When four fifths of the TTL will have elapsed. See [`KeepAlive`].
     fn lost_at(&self) -> Instant {
-        self.sent + self.ttl / 5 * 4
+        self.sent_at + self.ttl / 5 * 4
     }
 }
 
@@ -104,25 +104,25 @@ impl Client {
         }
         // The client chooses the ID, so that a retry does not create a second lease.
         let id = (crate::random::number() >> 1).max(1).cast_signed();
-        let id = LeaseId::of(id).expect("the number is positive");
+        let id = LeaseId::from_wire(id).expect("the number is positive");
         match self.call(&EtcdRequest::Grant(LeaseGrantRequest { ttl, id: id.0.get() })).await? {
-            EtcdReply::Refused(Refusal::LeaseExists) => self.renew_lease(id).await,
-            reply => Lease::of(id, reply),
+            EtcdReply::Rejected(Refusal::LeaseExists) => self.renew_lease(id).await,
+            reply => Lease::from_reply(id, reply),
         }
     }
 
     /// Renews a lease, resetting its TTL.
     pub async fn renew_lease(&self, id: LeaseId) -> Result<Lease, StoreError> {
-        Lease::of(id, self.call(&EtcdRequest::Renew(id.0.get())).await?)
+        Lease::from_reply(id, self.call(&EtcdRequest::Renew(id.0.get())).await?)
     }
 
     /// Revokes a lease and deletes its keys.
     pub async fn revoke_lease(&self, id: LeaseId) -> Result<(), StoreError> {
-        let mut tries = self.tries();
-        match self.call_with(&EtcdRequest::Revoke(id.0.get()), &mut tries).await? {
+        let mut retry = self.new_retry_state();
+        match self.call_with(&EtcdRequest::Revoke(id.0.get()), &mut retry).await? {
             EtcdReply::Revoked => Ok(()),
             // An earlier attempt may have revoked the lease.
-            EtcdReply::Refused(Refusal::LeaseNotFound) if tries.may_have_happened => Ok(()),
+            EtcdReply::Rejected(Refusal::LeaseNotFound) if retry.maybe_applied => Ok(()),
             other => Err(other.into_error()),
         }
     }
@@ -130,11 +130,11 @@ impl Client {
     /// Reads the remaining time and the keys of a lease.
     pub async fn lease_status(&self, id: LeaseId) -> Result<LeaseStatus, StoreError> {
         match self.call(&EtcdRequest::TimeToLive(id.0.get())).await? {
-            EtcdReply::TimeToLive(found) if found.ttl < 0 => Err(StoreError::LeaseNotFound),
-            EtcdReply::TimeToLive(found) => Ok(LeaseStatus {
-                ttl: seconds(found.granted_ttl),
-                remaining: seconds(found.ttl),
-                keys: found.keys,
+            EtcdReply::TimeToLive(response) if response.ttl < 0 => Err(StoreError::LeaseNotFound),
+            EtcdReply::TimeToLive(response) => Ok(LeaseStatus {
+                ttl: seconds(response.granted_ttl),
+                remaining: seconds(response.ttl),
+                keys: response.keys,
             }),
             other => Err(other.into_error()),
         }
@@ -143,9 +143,11 @@ impl Client {
     /// Lists all leases.
     pub async fn leases(&self) -> Result<Vec<LeaseId>, StoreError> {
         match self.call(&EtcdRequest::Leases).await? {
-            EtcdReply::Leases(found) => {
-                Ok(found.leases.iter().filter_map(|lease| LeaseId::of(lease.id)).collect())
-            }
+            EtcdReply::Leases(response) => Ok(response
+                .leases
+                .iter()
+                .filter_map(|lease| LeaseId::from_wire(lease.id))
+                .collect()),
             other => Err(other.into_error()),
         }
     }
@@ -203,14 +205,14 @@ impl KeepAlive {
     /// The earliest time at which the lease can expire, by this machine's clock.
     pub fn expires_at(&self) -> std::time::Instant {
         let lease = *self.lease.borrow();
-        (lease.sent + lease.ttl).into_std()
+        (lease.sent_at + lease.ttl).into_std()
     }
 
-    /// Also counts the lease as lost when `ended` completes.
-    pub(super) fn lose_after(&mut self, ended: impl Future<Output = ()> + Send + 'static) {
+    /// Also counts the lease as lost when `signal` completes.
+    pub(super) fn mark_lost_after(&mut self, signal: impl Future<Output = ()> + Send + 'static) {
         let lease = self.lease.clone();
         self.tasks.spawn(async move {
-            ended.await;
+            signal.await;
             lease.send_modify(|lease| lease.ttl = Duration::ZERO);
         });
     }
@@ -247,7 +249,7 @@ mod tests {
 
     #[test]
     fn lease_id_round_trips_through_text() {
-        for id in [1, -1, i64::MAX, i64::MIN].map(|id| LeaseId::of(id).unwrap()) {
+        for id in [1, -1, i64::MAX, i64::MIN].map(|id| LeaseId::from_wire(id).unwrap()) {
             assert_eq!(id.to_string().parse(), Ok(id));
         }
         assert!("0".parse::<LeaseId>().is_err());

@@ -63,7 +63,7 @@ impl Drop for OwnedLease {
             let client = self.client.clone();
             let id = self.keep_alive.id();
             // If the revocation fails, the lease expires.
-            self.client.release_later(async move { drop(client.revoke_lease(id).await) });
+            self.client.spawn_release(async move { drop(client.revoke_lease(id).await) });
         }
     }
 }
@@ -137,9 +137,9 @@ impl Client {
     /// The election winner's key and value, if there is a candidate.
     pub async fn elected(&self, name: impl Into<Bytes>) -> Result<Option<KeyValue>, StoreError> {
         match self.call(&EtcdRequest::Range(locks::holder(&name.into()))).await? {
-            EtcdReply::Range(found) => {
-                check_holder(&found)?;
-                Ok(found.kvs.into_iter().next().map(KeyValue::of))
+            EtcdReply::Range(response) => {
+                check_holder(&response)?;
+                Ok(response.kvs.into_iter().next().map(KeyValue::from_wire))
             }
             other => Err(other.into_error()),
         }
@@ -173,7 +173,7 @@ impl Client {
         // The lock is lost when its key is deleted, and also if the holder cannot watch the key.
         lease
             .keep_alive
-            .lose_after(async move { drop(client.wait_for_deletion(key, revision).await) });
+            .mark_lost_after(async move { drop(client.wait_for_deletion(key, revision).await) });
         if !is_first {
             tokio::select! {
                 turn = self.wait_for_turn(&name, &claim) => turn?,
@@ -214,18 +214,18 @@ impl Client {
             match self.watch_deletion(Keys::one(key.clone()), revision).await {
                 Err(StoreError::Compacted { .. }) => (),
                 Err(error) if error.is_transient() => (),
-                ended => return ended,
+                result => return result,
             }
             sleep(self.options().backoff_max).await;
         }
     }
 
     async fn watch_deletion(&self, key: Keys, revision: i64) -> Result<(), StoreError> {
-        let now = self.read(Read::new(key.clone()).keys_only()).await?;
-        if now.pairs.first().is_none_or(|pair| pair.create_revision > revision) {
+        let listing = self.read(Read::new(key.clone()).keys_only()).await?;
+        if listing.pairs.first().is_none_or(|pair| pair.create_revision > revision) {
             return Ok(());
         }
-        let mut watch = self.watch_after(key, now.revision).await?;
+        let mut watch = self.watch_after(key, listing.revision).await?;
         while !watch.next().await?.iter().any(|event| matches!(event, Event::Delete { .. })) {}
         Ok(())
     }

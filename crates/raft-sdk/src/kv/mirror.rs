@@ -29,9 +29,9 @@ pub struct Mirror {
 
 impl Mirror {
     pub(super) async fn read(client: &Client, keys: Keys) -> Result<Self, StoreError> {
-        let found = client.read(keys.clone()).await?;
-        let watch = client.watch_after(keys.clone(), found.revision).await?.through_outages();
-        let values = found.pairs.into_iter().map(|pair| (pair.key, pair.value)).collect();
+        let listing = client.read(keys.clone()).await?;
+        let watch = client.watch_after(keys.clone(), listing.revision).await?.retry_on_outage();
+        let values = listing.pairs.into_iter().map(|pair| (pair.key, pair.value)).collect();
         Ok(Self { client: client.without_deadline(), keys, values, watch })
     }
 

@@ -7,7 +7,7 @@ use raft_kv::messages::{RangeRequest, RangeResponse};
 use raft_kv::request::{StoreError as Refusal, check_range};
 
 use super::etcd::{EtcdReply, EtcdRequest};
-use super::{KeyValue, Keys, StoreError, revision_of};
+use super::{KeyValue, Keys, StoreError, header_revision};
 use crate::Client;
 
 /// The number of keys in the first page. Later pages have up to `PAGE_KEYS_MAX`.
@@ -95,8 +95,8 @@ impl Pages {
     }
 
     /// Sets the deadline of the next page.
-    pub(crate) fn ending_after(self, limit: Option<Duration>) -> Self {
-        Self { client: self.client.ending_after(limit), ..self }
+    pub(crate) fn with_deadline_after(self, limit: Option<Duration>) -> Self {
+        Self { client: self.client.with_deadline_after(limit), ..self }
     }
 
     /// Reads the next page, or returns `None` after the last. There is always a first page, even if
@@ -104,28 +104,28 @@ impl Pages {
     pub async fn next(&mut self) -> Result<Option<Listing>, StoreError> {
         let Some(Read { range, limit }) = &mut self.rest else { return Ok(None) };
         check_range(range).map_err(StoreError::from_refusal)?;
-        let found = loop {
+        let response = loop {
             let keys = self.page_keys.min(*limit);
             range.limit = keys.cast_signed();
             range.count_only = keys == 0;
             match self.client.call(&EtcdRequest::Range(range.clone())).await? {
-                EtcdReply::Range(found) => break found,
-                EtcdReply::Refused(Refusal::ReadsTooMuch) if keys > 1 => {
+                EtcdReply::Range(response) => break response,
+                EtcdReply::Rejected(Refusal::ReadsTooMuch) if keys > 1 => {
                     self.page_keys = keys.div_ceil(16);
                 }
                 // This node is behind the node that served the first page.
-                EtcdReply::Refused(Refusal::FutureRevision) if range.serializable => {
+                EtcdReply::Rejected(Refusal::FutureRevision) if range.serializable => {
                     range.serializable = false;
                 }
                 other => return Err(other.into_error()),
             }
         };
 
-        let RangeResponse { header, kvs, more, count } = found;
+        let RangeResponse { header, kvs, more, count } = response;
         let reads_current_revision = range.revision <= 0;
         if reads_current_revision {
             // Later pages read at the revision of this page.
-            range.revision = revision_of(header);
+            range.revision = header_revision(header);
         }
         let revision = range.revision;
         *limit = limit.saturating_sub(kvs.len() as u64);
@@ -134,13 +134,17 @@ impl Pages {
                 // The next page starts at the smallest possible key after `last`.
                 range.key = Bytes::from([&last.key[..], &[0]].concat());
                 let sizes = kvs.iter().map(|kv| KEY_OVERHEAD + kv.key.len() + kv.value.len());
-                let fitting = PAGE_BYTES / (sizes.sum::<usize>() / kvs.len());
-                self.page_keys = (fitting as u64).clamp(1, PAGE_KEYS_MAX);
+                let keys_per_page = PAGE_BYTES / (sizes.sum::<usize>() / kvs.len());
+                self.page_keys = (keys_per_page as u64).clamp(1, PAGE_KEYS_MAX);
             }
             _ => self.rest = None,
         }
         let count = *self.count.get_or_insert(count.unsigned_abs());
-        Ok(Some(Listing { revision, pairs: kvs.into_iter().map(KeyValue::of).collect(), count }))
+        Ok(Some(Listing {
+            revision,
+            pairs: kvs.into_iter().map(KeyValue::from_wire).collect(),
+            count,
+        }))
     }
 }
 

@@ -28,7 +28,7 @@ use crate::{Client, KeyValue, Keys, Listing, Pages, StoreError};
 /// revision meanwhile, the scan ends with [`StoreError::Compacted`].
 #[must_use = "a scan does nothing unless it is read"]
 pub struct Scan {
-    limit: Option<Duration>,
+    timeout: Option<Duration>,
     page: vec::IntoIter<KeyValue>,
     /// `None` while a page is being read, and after the last page.
     pages: Option<Pages>,
@@ -42,12 +42,12 @@ type PageRead = BoxFuture<'static, (Result<Option<Listing>, StoreError>, Pages)>
 impl Scan {
     pub(super) fn new(client: &Client, keys: Keys) -> Self {
         let pages = Some(client.read_pages(keys));
-        Self { limit: None, page: vec::IntoIter::default(), pages, reading: None, revision: None }
+        Self { timeout: None, page: vec::IntoIter::default(), pages, reading: None, revision: None }
     }
 
     /// Sets the timeout for each page.
-    pub fn within(self, limit: Duration) -> Self {
-        Self { limit: Some(limit), ..self }
+    pub fn within(self, timeout: Duration) -> Self {
+        Self { timeout: Some(timeout), ..self }
     }
 
     /// Reads from any node, so the result may be stale.
@@ -84,7 +84,7 @@ impl Scan {
     /// Reads the next page. Returns whether there was one.
     fn poll_page(&mut self, context: &mut Context<'_>) -> Poll<Result<bool, StoreError>> {
         if let Some(pages) = self.pages.take() {
-            let mut pages = pages.ending_after(self.limit);
+            let mut pages = pages.with_deadline_after(self.timeout);
             self.reading = Some(Box::pin(async move { (pages.next().await, pages) }));
         }
         let Some(reading) = &mut self.reading else { return Poll::Ready(Ok(false)) };
@@ -117,6 +117,6 @@ impl Stream for Scan {
 
 impl fmt::Debug for Scan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Scan").field("limit", &self.limit).finish_non_exhaustive()
+        f.debug_struct("Scan").field("limit", &self.timeout).finish_non_exhaustive()
     }
 }

@@ -9,7 +9,7 @@ use raft_kv::messages::{
 use raft_kv::request::{OPERATIONS_MAX, Request, Response};
 
 use super::lease::NO_LEASE;
-use super::{KeyValue, Keys, LeaseId, StoreError, copy, revision_of, undecodable_result};
+use super::{KeyValue, Keys, LeaseId, StoreError, copy, header_revision, undecodable_result};
 use crate::{Applied, Client, ClientError, FailedKind, Found};
 
 /// An atomic if/then/else. The store runs the first list of operations if all conditions hold, and
@@ -187,20 +187,20 @@ pub enum OpResult {
 }
 
 impl TxnResult {
-    fn of(response: TxnResponse) -> Option<Self> {
+    fn from_response(response: TxnResponse) -> Option<Self> {
         let results = response.responses.into_iter().map(|op| match op.response? {
             response_op::Response::ResponsePut(_) => Some(OpResult::Put),
             response_op::Response::ResponseDeleteRange(done) => {
                 Some(OpResult::Deleted(done.deleted.unsigned_abs()))
             }
             response_op::Response::ResponseRange(found) => {
-                Some(OpResult::Read(found.kvs.into_iter().map(KeyValue::of).collect()))
+                Some(OpResult::Read(found.kvs.into_iter().map(KeyValue::from_wire).collect()))
             }
             response_op::Response::ResponseTxn(_) => None,
         });
         Some(Self {
             succeeded: response.succeeded,
-            revision: revision_of(response.header),
+            revision: header_revision(response.header),
             results: results.collect::<Option<_>>()?,
         })
     }
@@ -212,7 +212,7 @@ impl Client {
     /// Runs a transaction. Retries are deduplicated, so it is never applied twice.
     pub async fn txn(&self, txn: Txn) -> Result<Found<TxnResult>, StoreError> {
         let Found { value, receipt } = self.run_txn(txn.0).await?;
-        let value = TxnResult::of(value);
+        let value = TxnResult::from_response(value);
         let value = value.ok_or_else(|| undecodable_result(&"unexpected response type"))?;
         Ok(Found { value, receipt })
     }

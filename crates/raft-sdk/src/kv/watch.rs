@@ -17,7 +17,7 @@ use tonic::metadata::MetadataValue;
 use tonic::{Code, Request, Status, Streaming};
 
 use super::etcd::{EtcdReply, EtcdRequest};
-use super::{KeyValue, Keys, Read, StoreError, revision_of};
+use super::{KeyValue, Keys, Read, StoreError, header_revision};
 use crate::Client;
 
 /// The idle time after which a watch requests a progress notification. This lets an idle watch
@@ -60,11 +60,11 @@ impl Event {
         }
     }
 
-    fn of(event: messages::Event) -> Self {
+    fn from_wire(event: messages::Event) -> Self {
         let kind = event.r#type();
         let pair = event.kv.unwrap_or_default();
         match kind {
-            EventType::Put => Self::Put(KeyValue::of(pair)),
+            EventType::Put => Self::Put(KeyValue::from_wire(pair)),
             EventType::Delete => Self::Delete { key: pair.key, revision: pair.mod_revision },
         }
     }
@@ -82,7 +82,7 @@ pub struct Watch {
     revision: i64,
     stream: Option<Box<WatchStream>>,
     /// Whether the watch hides transient errors.
-    waits_through_outages: bool,
+    retries_on_outage: bool,
 }
 
 impl Watch {
@@ -96,17 +96,17 @@ impl Watch {
     pub async fn next(&mut self) -> Result<Vec<Event>, StoreError> {
         loop {
             match self.next_events().await {
-                Err(error) if self.waits_through_outages && error.is_transient() => {
+                Err(error) if self.retries_on_outage && error.is_transient() => {
                     tracing::debug!(%error, "watch is waiting for the cluster");
                     sleep(self.client.options().backoff_max).await;
                 }
-                ended => return ended,
+                result => return result,
             }
         }
     }
 
-    pub(crate) fn through_outages(self) -> Self {
-        Self { client: self.client.without_deadline(), waits_through_outages: true, ..self }
+    pub(crate) fn retry_on_outage(self) -> Self {
+        Self { client: self.client.without_deadline(), retries_on_outage: true, ..self }
     }
 
     async fn next_events(&mut self) -> Result<Vec<Event>, StoreError> {
@@ -120,9 +120,10 @@ impl Watch {
             };
             match stream.next().await {
                 Ok(Some(response)) if !response.canceled => {
-                    let events: Vec<Event> = response.events.into_iter().map(Event::of).collect();
+                    let events: Vec<Event> =
+                        response.events.into_iter().map(Event::from_wire).collect();
                     let reached =
-                        events.last().map_or(revision_of(response.header), Event::revision);
+                        events.last().map_or(header_revision(response.header), Event::revision);
                     self.revision = self.revision.max(reached);
                     if !events.is_empty() {
                         return Ok(events);
@@ -180,13 +181,8 @@ impl Client {
     }
 
     pub(crate) async fn watch_after(&self, keys: Keys, revision: i64) -> Result<Watch, StoreError> {
-        let mut watch = Watch {
-            client: self.clone(),
-            keys,
-            revision,
-            stream: None,
-            waits_through_outages: false,
-        };
+        let mut watch =
+            Watch { client: self.clone(), keys, revision, stream: None, retries_on_outage: false };
         watch.open().await?;
         Ok(watch)
     }

@@ -11,13 +11,13 @@ use crate::identity::NodeIdentity;
 
 /// The latest connection of a slot, and what the client knows about its node.
 ///
-/// Invariant: all fields describe the connection with this `number`, so a request that still uses
-/// an older [`Connection`] changes nothing here. `channel` and `streams` are both set or both
+/// Invariant: all fields describe the connection with this `generation`, so a request that still
+/// uses an older [`Connection`] changes nothing here. `channel` and `streams` are both set or both
 /// unset.
 #[derive(Debug, Default)]
 pub(super) struct CurrentConnection {
     /// Number of connections made in this slot so far.
-    number: u64,
+    generation: u64,
     channel: Option<Arc<Channel>>,
     /// The identity of the node, and when the client learnt it.
     identity: Arc<NodeIdentity>,
@@ -38,12 +38,12 @@ impl CurrentConnection {
             identity: Arc::clone(&self.identity),
             trusted_for: self.trusted_for,
             slot,
-            number: self.number,
+            generation: self.generation,
         })
     }
 
     pub(super) fn was_ever_open(&self) -> bool {
-        self.number > 0
+        self.generation > 0
     }
 
     /// The last node's identity, which outlives the connection.
@@ -64,7 +64,7 @@ impl CurrentConnection {
         identified_at: Instant,
     ) -> u64 {
         *self = Self {
-            number: self.number + 1,
+            generation: self.generation + 1,
             channel: Some(Arc::clone(channel)),
             identity: Arc::clone(identity),
             identified_at: Some(identified_at),
@@ -72,24 +72,24 @@ impl CurrentConnection {
             streams: Some(Arc::clone(streams)),
             stream_replaced_at: None,
         };
-        self.number
+        self.generation
     }
 
-    pub(super) fn set_identity(&mut self, number: u64, identity: &Arc<NodeIdentity>) {
-        if self.number == number {
+    pub(super) fn set_identity(&mut self, generation: u64, identity: &Arc<NodeIdentity>) {
+        if self.generation == generation {
             self.identity = Arc::clone(identity);
             self.identified_at = Some(Instant::now());
         }
     }
 
-    pub(super) fn trust(&mut self, number: u64, cluster_id: u64) {
-        if self.number == number {
+    pub(super) fn trust(&mut self, generation: u64, cluster_id: u64) {
+        if self.generation == generation {
             self.trusted_for = Some(cluster_id);
         }
     }
 
-    pub(super) fn discard(&mut self, number: u64) {
-        if self.number == number {
+    pub(super) fn discard(&mut self, generation: u64) {
+        if self.generation == generation {
             self.channel = None;
             self.streams = None;
         }
@@ -98,14 +98,14 @@ impl CurrentConnection {
     /// Discards a connection of at least this age, unless `addr` is its node's advertised address.
     pub(super) fn discard_if_indirect(&mut self, addr: &str, age: Duration) {
         let is_old = self.identified_at.is_some_and(|at| age <= at.elapsed());
-        if is_old && self.identity.own_address() != Some(addr) {
-            self.discard(self.number);
+        if is_old && self.identity.advertised_addr() != Some(addr) {
+            self.discard(self.generation);
         }
     }
 
-    /// Replaces the streams, unless another task has replaced them after `began`.
-    pub(super) fn replace_streams(&mut self, began: Instant) {
-        if self.stream_replaced_at.is_none_or(|at| at <= began) {
+    /// Replaces the streams, unless another task has replaced them after `started_at`.
+    pub(super) fn replace_streams(&mut self, started_at: Instant) {
+        if self.stream_replaced_at.is_none_or(|at| at <= started_at) {
             self.streams = self.channel.as_deref().map(new_streams);
             self.stream_replaced_at = Some(Instant::now());
         }
@@ -118,7 +118,7 @@ mod tests {
 
     #[test]
     fn older_connection_changes_neither_identity_nor_trust() {
-        let mut current = CurrentConnection { number: 2, ..CurrentConnection::default() };
+        let mut current = CurrentConnection { generation: 2, ..CurrentConnection::default() };
         let identity = Arc::new(NodeIdentity { node: 3, ..NodeIdentity::default() });
         current.set_identity(1, &identity);
         current.trust(1, 7);

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use tonic::{Code, Response, Status};
 
 use super::api;
-use crate::attempt::of_status;
+use crate::attempt::fault_from_status;
 use crate::cause::NodeFault;
 use crate::connect::{Greeting, KEEPALIVE, MESSAGE_BYTES_MAX, channel_in_steps};
 use crate::identity::{ClusterBinding, NodeIdentity};
@@ -35,12 +35,12 @@ pub(super) struct Dialer {
 }
 
 /// Estimates how many milliseconds a node's clock is ahead of the local one. The node read its
-/// clock between `asked_at` and now.
-fn clock_ahead(clock_ms: u64, asked_at: SystemTime) -> Option<i64> {
-    let half_round_trip = asked_at.elapsed().unwrap_or_default() / 2;
-    let ours = (asked_at + half_round_trip).duration_since(UNIX_EPOCH).ok()?.as_millis();
-    let theirs = i64::try_from(clock_ms).ok().filter(|clock_ms| *clock_ms != 0)?;
-    theirs.checked_sub(i64::try_from(ours).ok()?)
+/// clock between `sent_at` and now.
+fn clock_ahead(clock_ms: u64, sent_at: SystemTime) -> Option<i64> {
+    let half_round_trip = sent_at.elapsed().unwrap_or_default() / 2;
+    let local_ms = (sent_at + half_round_trip).duration_since(UNIX_EPOCH).ok()?.as_millis();
+    let remote_ms = i64::try_from(clock_ms).ok().filter(|clock_ms| *clock_ms != 0)?;
+    remote_ms.checked_sub(i64::try_from(local_ms).ok()?)
 }
 
 impl Dialer {
@@ -68,13 +68,13 @@ impl Dialer {
         self.is_untrusted.store(cause == Some(FaultCause::UntrustedNode), Ordering::Relaxed);
         let channel = result?;
         let identity = self.identify(&channel).await?;
-        self.note_step();
+        self.record_step();
         Ok((channel, identity))
     }
 
     async fn channel(&self, addr: &str) -> Result<Channel, NodeFault> {
         let certificate = self.binding.certificate();
-        let on_step = || self.note_step();
+        let on_step = || self.record_step();
         channel_in_steps(
             addr,
             self.connect_timeout,
@@ -86,7 +86,7 @@ impl Dialer {
         .await
     }
 
-    fn note_step(&self) {
+    fn record_step(&self) {
         *self.last_step.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
     }
 
@@ -96,20 +96,20 @@ impl Dialer {
 
     /// See [`Link::fault`](super::Link::fault).
     pub(super) fn fault(&self, status: &Status) -> NodeFault {
-        let fault = of_status(status);
+        let fault = fault_from_status(status);
         if fault.kind.is_answer() { fault } else { self.greeting.fault().unwrap_or(fault) }
     }
 
     /// Fetches the node's identity. Older versions only report the members.
     pub(super) async fn identify(&self, channel: &Channel) -> Result<NodeIdentity, NodeFault> {
-        let span = Span::begin(self.tracer.as_ref(), &self.addr, "identity");
+        let span = Span::start(self.tracer.as_ref(), &self.addr, "identity");
         let mut cluster =
             ClusterRpcClient::new(channel.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX);
-        let asked_at = SystemTime::now();
+        let sent_at = SystemTime::now();
         let mut response = cluster
             .get_identity(pb::GetIdentityRequest {})
             .await
-            .map(|response| self.identity_of(response, asked_at));
+            .map(|response| self.parse_identity(response, sent_at));
         if response.as_ref().is_err_and(|status| status.code() == Code::Unimplemented) {
             let request = pb::GetConfigurationRequest {};
             response = match api(channel).get_configuration(request).await {
@@ -125,10 +125,10 @@ impl Dialer {
     }
 
     /// Reads the identity from a response and its metadata, and records the detours that they show.
-    fn identity_of(
+    fn parse_identity(
         &self,
         response: Response<pb::GetIdentityResponse>,
-        asked_at: SystemTime,
+        sent_at: SystemTime,
     ) -> NodeIdentity {
         let metadata = response.metadata();
         let file = metadata.get(EXPIRING_FILE);
@@ -137,14 +137,15 @@ impl Dialer {
         let state_machine =
             name.and_then(|name| String::from_utf8(name.to_bytes().ok()?.into()).ok());
         let detours = metadata.get_all(DETOURS).iter();
-        self.binding.note_detours(detours.filter_map(|value| value.to_str().ok()?.split_once('=')));
+        self.binding
+            .record_detours(detours.filter_map(|value| value.to_str().ok()?.split_once('=')));
         let has_query_stream = metadata.contains_key(HAS_QUERY_STREAM);
 
         let response = response.into_inner();
-        let clock_ahead_ms = clock_ahead(response.clock_ms, asked_at);
+        let clock_ahead_ms = clock_ahead(response.clock_ms, sent_at);
         let identity = NodeIdentity::from(response);
-        let own = identity.own_address().map(|own| (own, &*self.addr));
-        self.binding.note_detours(own.into_iter());
+        let own = identity.advertised_addr().map(|own| (own, &*self.addr));
+        self.binding.record_detours(own.into_iter());
         NodeIdentity { clock_ahead_ms, expiring_file, state_machine, has_query_stream, ..identity }
     }
 }

@@ -22,7 +22,7 @@ use crate::{Client, ClientError, FailedKind, Reasons};
 
 /// Time reserved after the last attempt to read the resulting configuration. That takes a leader
 /// search and a read, so several round trips.
-const FINAL_READ_TIME_MAX: Duration = Duration::from_secs(1);
+const FINAL_READ_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A change from a previously read configuration to a target configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -144,9 +144,9 @@ impl MembershipChange {
     }
 
     fn progress(&self, found: &Configuration) -> ChangeProgress {
-        let base = Roles::of(&self.base.members);
-        let target = Roles::of(&self.target);
-        let now = Roles::of(&found.members);
+        let base = Roles::from_members(&self.base.members);
+        let target = Roles::from_members(&self.target);
+        let current = Roles::from_members(&found.members);
         if found.is_joint {
             // A joint configuration shows a leaving voter as outgoing, even if it becomes a
             // learner.
@@ -155,13 +155,13 @@ impl MembershipChange {
                 learners: target.learners.difference(&base.voters).copied().collect(),
                 voters: target.voters,
             };
-            return if now == joint { ChangeProgress::Joint } else { ChangeProgress::Diverged };
+            return if current == joint { ChangeProgress::Joint } else { ChangeProgress::Diverged };
         }
-        let newcomers = target.all_members().difference(&base.all_members()).copied().collect();
-        let staged = Roles { learners: &base.learners | &newcomers, ..base.clone() };
-        if now == target {
+        let new_members = target.all_members().difference(&base.all_members()).copied().collect();
+        let staged = Roles { learners: &base.learners | &new_members, ..base.clone() };
+        if current == target {
             ChangeProgress::Reached
-        } else if now == base || now == staged {
+        } else if current == base || current == staged {
             ChangeProgress::Pending
         } else {
             ChangeProgress::Diverged
@@ -172,10 +172,10 @@ impl MembershipChange {
     fn request(&self, found: &Configuration) -> pb::SetConfigurationRequest {
         let member = |member: &Member| {
             let before = self.base.member(member.id);
-            let moves =
-                before.is_none_or(|old| member.completed_from(old).addresses() != old.addresses());
+            let has_new_address = before
+                .is_none_or(|old| member.with_defaults_from(old).addresses() != old.addresses());
             let mut wire = member_to_wire(member);
-            if !moves {
+            if !has_new_address {
                 // Omit unchanged addresses. The leader may have read them from its cluster file,
                 // and the log may not contain them.
                 wire.peer_addr.clear();
@@ -200,7 +200,7 @@ struct Roles {
 }
 
 impl Roles {
-    fn of(members: &[Member]) -> Self {
+    fn from_members(members: &[Member]) -> Self {
         let ids_with = |role| {
             members.iter().filter(|member| member.role == role).map(|member| member.id).collect()
         };
@@ -222,16 +222,16 @@ impl Client {
     pub async fn change_membership(
         &self,
         change: &MembershipChange,
-        within: Duration,
+        timeout: Duration,
     ) -> Result<Changed, ChangeError> {
-        let tries = RetryState::new(self.options(), within);
-        let last_attempt_deadline = tries.deadline - FINAL_READ_TIME_MAX.min(within / 4);
+        let retry = RetryState::new(self.options(), timeout);
+        let last_attempt_deadline = retry.deadline - FINAL_READ_TIMEOUT.min(timeout / 4);
         let found = change.base.clone();
         let term = found.term;
         let running = RunningChange {
             client: self,
             change,
-            tries,
+            retry,
             last_attempt_deadline,
             found,
             term,
@@ -245,7 +245,7 @@ impl Client {
 struct RunningChange<'a> {
     client: &'a Client,
     change: &'a MembershipChange,
-    tries: RetryState,
+    retry: RetryState,
     last_attempt_deadline: Instant,
     /// The last configuration that the client read.
     found: Configuration,
@@ -260,10 +260,10 @@ impl RunningChange<'_> {
             self.refresh().await?;
             match self.change.progress(&self.found) {
                 ChangeProgress::Diverged => return Err(self.interfered()),
-                ChangeProgress::Joint => self.pause().await?,
+                ChangeProgress::Joint => self.back_off().await?,
                 // Only the leader's response shows that the target is committed.
                 ChangeProgress::Pending | ChangeProgress::Reached => {
-                    if self.ask().await? {
+                    if self.request_change().await? {
                         break;
                     }
                 }
@@ -271,13 +271,13 @@ impl RunningChange<'_> {
         }
         self.refresh().await?;
         while self.found.is_joint {
-            self.pause().await?;
+            self.back_off().await?;
             self.refresh().await?;
         }
         if self.change.progress(&self.found) != ChangeProgress::Reached {
             return Err(self.interfered());
         }
-        let took = self.tries.started.elapsed();
+        let took = self.retry.started_at.elapsed();
         Ok(Changed { configuration: self.found, took, attempts: self.attempts })
     }
 
@@ -288,28 +288,33 @@ impl RunningChange<'_> {
     /// Reads the configuration again.
     async fn refresh(&mut self) -> Result<(), ChangeError> {
         loop {
-            let read = self.client.read_configuration(&mut self.tries).await;
+            let read = self.client.read_configuration(&mut self.retry).await;
             let found = read.map_err(|error| self.convert_error(error))?;
             if self.term <= found.term {
                 self.term = found.term;
                 self.found = found;
                 return Ok(());
             }
-            self.pause().await?; // This leader does not know that it was deposed.
+            self.back_off().await?; // This leader does not know that it was deposed.
         }
     }
 
     /// Requests the target. Returns whether the cluster has reached it.
-    async fn ask(&mut self) -> Result<bool, ChangeError> {
-        let leader = self.client.leader(&mut self.tries).await;
+    async fn request_change(&mut self) -> Result<bool, ChangeError> {
+        let leader = self.client.leader(&mut self.retry).await;
         let leader = leader.map_err(|error| self.convert_error(error))?;
         if self.last_attempt_deadline <= Instant::now() {
             return Err(self.unfinished());
         }
         self.attempts += 1;
         let request = self.change.request(&self.found);
-        let ask = LeaderRequest::SetConfiguration(&request);
-        let attempt = self.client.attempt(ask, &leader, Instant::now(), self.last_attempt_deadline);
+        let leader_request = LeaderRequest::SetConfiguration(&request);
+        let attempt = self.client.attempt(
+            leader_request,
+            &leader,
+            Instant::now(),
+            self.last_attempt_deadline,
+        );
         let error = match attempt.await {
             Ok(reply) => {
                 self.term = self.term.max(reply.receipt.term);
@@ -317,39 +322,39 @@ impl RunningChange<'_> {
             }
             Err(error) => error,
         };
-        self.note(&leader.link, &error.fault);
-        let refused = |why| {
+        self.record_fault(&leader.link, &error.fault);
+        let rejected = |why| {
             let message = error.fault.detail.clone();
             Err(ChangeError::Refused { why, message })
         };
         match error.refusal {
-            Refusal::MembershipSenseless => return refused(Refused::Senseless),
-            Refusal::MembershipTooMany => return refused(Refused::TooMany),
-            Refusal::MembershipUnreachable => return refused(Refused::Unreachable),
-            Refusal::MembershipBehind => return refused(Refused::Behind),
+            Refusal::MembershipSenseless => return rejected(Refused::Senseless),
+            Refusal::MembershipTooMany => return rejected(Refused::TooMany),
+            Refusal::MembershipUnreachable => return rejected(Refused::Unreachable),
+            Refusal::MembershipBehind => return rejected(Refused::Behind),
             Refusal::MembershipTooEarly
             | Refusal::MembershipInProgress
-            | Refusal::MembershipChanged => self.pause().await?,
+            | Refusal::MembershipChanged => self.back_off().await?,
             _ => {
-                if let Some(error) = self.tries.final_error(error.fault.kind) {
+                if let Some(error) = self.retry.final_error(error.fault.kind) {
                     return Err(error.into());
                 }
-                if self.client.on_leader_error(&leader, error, &mut self.tries) {
-                    self.pause().await?;
+                if self.client.on_leader_error(&leader, error, &mut self.retry) {
+                    self.back_off().await?;
                 }
             }
         }
         Ok(false)
     }
 
-    fn note(&mut self, link: &Link, fault: &NodeFault) {
+    fn record_fault(&mut self, link: &Link, fault: &NodeFault) {
         self.client.tally().fault(fault.kind);
-        self.tries.reasons.add(link.addr(), fault.clone());
+        self.retry.reasons.add(link.addr(), fault.clone());
     }
 
-    async fn pause(&mut self) -> Result<(), ChangeError> {
-        let paused = self.tries.pause(FailedKind::Unserved).await;
-        paused.map_err(|error| self.convert_error(error))
+    async fn back_off(&mut self) -> Result<(), ChangeError> {
+        let result = self.retry.back_off(FailedKind::Unserved).await;
+        result.map_err(|error| self.convert_error(error))
     }
 
     /// Converts the error that ended the client's attempts. After a request, the change may still
@@ -357,7 +362,7 @@ impl RunningChange<'_> {
     fn convert_error(&mut self, error: ClientError) -> ChangeError {
         match error {
             ClientError::Failed(failed) if self.attempts > 0 && !failed.kind.is_refusal() => {
-                self.tries.reasons = failed.reasons;
+                self.retry.reasons = failed.reasons;
                 self.unfinished()
             }
             error => ChangeError::Client(error),
@@ -366,9 +371,9 @@ impl RunningChange<'_> {
 
     fn unfinished(&mut self) -> ChangeError {
         ChangeError::Unfinished {
-            after: self.tries.started.elapsed(),
+            after: self.retry.started_at.elapsed(),
             found: Box::new(self.found.clone()),
-            obstacles: std::mem::take(&mut self.tries.reasons),
+            obstacles: std::mem::take(&mut self.retry.reasons),
         }
     }
 }

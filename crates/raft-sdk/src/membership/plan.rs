@@ -82,8 +82,8 @@ impl Edit {
 
 /// The members after these edits. `base` must not be a joint configuration.
 pub fn edited(base: &Configuration, edits: &[Edit]) -> Result<Vec<Member>, PlanError> {
-    let mut named = BTreeSet::new();
-    if let Some(edit) = edits.iter().find(|edit| !named.insert(edit.id())) {
+    let mut edited_ids = BTreeSet::new();
+    if let Some(edit) = edits.iter().find(|edit| !edited_ids.insert(edit.id())) {
         return Err(PlanError::Twice(edit.id()));
     }
     let mut members: BTreeMap<u64, Member> =
@@ -98,7 +98,7 @@ pub fn edited(base: &Configuration, edits: &[Edit]) -> Result<Vec<Member>, PlanE
                     return Err(PlanError::AlreadyThat { id, role });
                 }
                 let member = match before {
-                    Some(old) => new.completed_from(old),
+                    Some(old) => new.with_defaults_from(old),
                     None => new.clone(),
                 };
                 members.insert(id, member);

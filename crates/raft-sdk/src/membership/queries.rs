@@ -8,7 +8,7 @@ use raft_api::pb;
 use tokio::time::Instant;
 
 use super::{Configuration, Member};
-use crate::attempt::ask_node;
+use crate::attempt::query_node;
 use crate::connect::Api;
 use crate::retry::RetryState;
 use crate::{Client, ClientError, Failed, FailedKind, Fault, FaultKind, Reasons, Unknown};
@@ -26,38 +26,38 @@ pub struct Lagging {
 impl Client {
     /// Reads the configuration from the leader.
     pub async fn configuration(&self) -> Result<Configuration, ClientError> {
-        let mut tries = RetryState::new(self.options(), self.options().operation_timeout);
-        self.read_configuration(&mut tries).await
+        let mut retry = RetryState::new(self.options(), self.options().operation_timeout);
+        self.read_configuration(&mut retry).await
     }
 
     /// Reads the configuration from the leader, waiting for any membership change to complete.
     pub async fn settled_configuration(
         &self,
-        within: Duration,
+        timeout: Duration,
     ) -> Result<Configuration, ClientError> {
-        let mut tries = RetryState::new(self.options(), within);
+        let mut retry = RetryState::new(self.options(), timeout);
         loop {
-            let found = self.read_configuration(&mut tries).await?;
+            let found = self.read_configuration(&mut retry).await?;
             if !found.is_joint {
                 return Ok(found);
             }
             let in_progress =
                 Fault::new(FaultKind::Reconfiguration, "a membership change is in progress");
             let leader = format!("n{}", found.leader);
-            tries.reasons.add(&leader.as_str().into(), in_progress);
-            tries.pause(FailedKind::Unserved).await?;
+            retry.reasons.add(&leader.as_str().into(), in_progress);
+            retry.back_off(FailedKind::Unserved).await?;
         }
     }
 
     pub(crate) async fn read_configuration(
         &self,
-        tries: &mut RetryState,
+        retry: &mut RetryState,
     ) -> Result<Configuration, ClientError> {
         let directory = self.directory();
         loop {
-            let leader = self.leader(tries).await?;
-            let within = tries.attempt_deadline().saturating_duration_since(Instant::now());
-            let fault = match directory.members_from(&leader, within).await {
+            let leader = self.leader(retry).await?;
+            let timeout = retry.attempt_deadline().saturating_duration_since(Instant::now());
+            let fault = match directory.fetch_members(&leader, timeout).await {
                 Ok(response) if response.leader_id == response.node_id => {
                     return Ok(response.into());
                 }
@@ -65,13 +65,13 @@ impl Client {
                 Err(fault) => fault,
             };
             let kind = fault.kind;
-            tries.timeouts += u32::from(kind == FaultKind::TimedOut);
-            tries.note_reason(leader.link.addr(), fault);
-            if let Some(error) = tries.final_error(kind) {
+            retry.timeouts += u32::from(kind == FaultKind::TimedOut);
+            retry.record_reason(leader.link.addr(), fault);
+            if let Some(error) = retry.final_error(kind) {
                 return Err(error);
             }
             directory.suspect(&leader);
-            tries.pause_after(leader.link.addr()).await?;
+            retry.back_off_after(leader.link.addr()).await?;
         }
     }
 
@@ -80,71 +80,71 @@ impl Client {
     pub async fn wait_until_applied(
         &self,
         members: &[Member],
-        within: Duration,
+        timeout: Duration,
     ) -> Result<u64, Lagging> {
-        let mut tries = RetryState::new(self.options(), within);
-        let goal = self.commit_index(&mut tries).await.map_err(|error| {
+        let mut retry = RetryState::new(self.options(), timeout);
+        let goal = self.commit_index(&mut retry).await.map_err(|error| {
             let (ClientError::Failed(Failed { reasons, .. })
             | ClientError::Unknown(Unknown { reasons, .. })) = error;
             Lagging { goal: 0, reasons }
         })?;
-        let mut left: BTreeMap<u64, &Member> =
+        let mut pending: BTreeMap<u64, &Member> =
             members.iter().map(|member| (member.id, member)).collect();
         loop {
-            let queries = left.values().map(|member| self.lag(member, goal, tries.left()));
+            let queries = pending.values().map(|member| self.lag(member, goal, retry.remaining()));
             let lags = join_all(queries).await;
             let mut reasons = Reasons::default();
-            for (member, lag) in left.clone().into_values().zip(lags) {
+            for (member, lag) in pending.clone().into_values().zip(lags) {
                 match lag {
-                    None => drop(left.remove(&member.id)),
+                    None => drop(pending.remove(&member.id)),
                     Some(fault) if member.client.is_empty() => {
                         reasons.add(&format!("n{}", member.id).into(), fault);
                     }
                     Some(fault) => reasons.add(&member.client.as_str().into(), fault),
                 }
             }
-            if left.is_empty() {
+            if pending.is_empty() {
                 return Ok(goal);
             }
-            if tries.pause(FailedKind::Unserved).await.is_err() {
+            if retry.back_off(FailedKind::Unserved).await.is_err() {
                 return Err(Lagging { goal, reasons });
             }
         }
     }
 
     /// The leader's commit index.
-    async fn commit_index(&self, tries: &mut RetryState) -> Result<u64, ClientError> {
+    async fn commit_index(&self, retry: &mut RetryState) -> Result<u64, ClientError> {
         loop {
-            let leader = self.leader(tries).await?;
-            let within = tries.attempt_deadline().saturating_duration_since(Instant::now());
+            let leader = self.leader(retry).await?;
+            let timeout = retry.attempt_deadline().saturating_duration_since(Instant::now());
             let call = async |mut api: Api| api.status(pb::StatusRequest::default()).await;
-            let fault = match ask_node(&leader.link, within, call).await {
+            let fault = match query_node(&leader.link, timeout, call).await {
                 Ok(status) if status.role() == pb::Role::Leader => return Ok(status.commit_index),
                 Ok(_) => Fault::new(FaultKind::NotLeader, "").into(),
                 Err(fault) => fault,
             };
-            tries.note_reason(leader.link.addr(), fault);
+            retry.record_reason(leader.link.addr(), fault);
             self.directory().suspect(&leader);
-            tries.pause_after(leader.link.addr()).await?;
+            retry.back_off_after(leader.link.addr()).await?;
         }
     }
 
     /// Asks a member for its progress. Returns a fault if it has not applied the entries up to
     /// `goal`.
-    async fn lag(&self, member: &Member, goal: u64, left: Duration) -> Option<Fault> {
+    async fn lag(&self, member: &Member, goal: u64, timeout: Duration) -> Option<Fault> {
         if member.client.is_empty() {
             return Some(Fault::new(FaultKind::Unreachable, "its address is unknown"));
         }
-        let asked = tokio::time::timeout(left, self.status(&member.client)).await;
-        match asked.map(|node| node.status) {
+        let response = tokio::time::timeout(timeout, self.status(&member.client)).await;
+        match response.map(|node| node.status) {
             Ok(Ok(status)) if status.node_id != member.id => {
-                let who = format!("n{} responds there, not n{}", status.node_id, member.id);
-                Some(Fault::new(FaultKind::Behind, who))
+                let detail = format!("n{} responds there, not n{}", status.node_id, member.id);
+                Some(Fault::new(FaultKind::Behind, detail))
             }
             Ok(Ok(status)) if goal <= status.applied_index => None,
             Ok(Ok(status)) => {
-                let at = format!("at index {} of {goal}", status.applied_index);
-                Some(Fault::new(FaultKind::Behind, at))
+                let detail = format!("at index {} of {goal}", status.applied_index);
+                Some(Fault::new(FaultKind::Behind, detail))
             }
             Ok(Err(fault)) => Some(fault),
             Err(_elapsed) => Some(Fault::new(FaultKind::TimedOut, "")),

@@ -28,9 +28,9 @@ pub enum Leadership {
 }
 
 impl Leadership {
-    /// Evaluates the reports of the responding nodes. `silent` counts the other nodes. If `voters`
-    /// is empty, all nodes count as voters.
-    pub fn of(reports: &[&StatusResponse], silent: usize, voters: &BTreeSet<u64>) -> Self {
+    /// Evaluates the reports of the responding nodes. `unresponsive` counts the other nodes. If
+    /// `voters` is empty, all nodes count as voters.
+    pub fn of(reports: &[&StatusResponse], unresponsive: usize, voters: &BTreeSet<u64>) -> Self {
         if reports.is_empty() && voters.is_empty() {
             return Self::Unreachable;
         }
@@ -41,9 +41,9 @@ impl Leadership {
             claims.sort_by_key(|(_, term)| *term);
             return Self::Several(claims);
         }
-        let counts = |id: u64| voters.is_empty() || voters.contains(&id);
-        let up = reports.iter().filter(|report| counts(report.node_id)).count();
-        let all = if voters.is_empty() { reports.len() + silent } else { voters.len() };
+        let is_voter = |id: u64| voters.is_empty() || voters.contains(&id);
+        let up = reports.iter().filter(|report| is_voter(report.node_id)).count();
+        let all = if voters.is_empty() { reports.len() + unresponsive } else { voters.len() };
         let voters = VoterCount { up, all };
         let latest = reports.iter().map(|report| (report.term, report.leader_id)).max();
         // A leader ID of 0 means unknown.
