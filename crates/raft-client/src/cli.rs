@@ -57,17 +57,17 @@ use raft_console::units::{HumanDuration, UnitError};
 use raft_sdk::{Client, Login};
 use tracing_subscriber::EnvFilter;
 
-use bytes::{bare_value, bytes_of, printable, quoted, shortened, value_of};
+use bytes::{bare_value, into_bytes, printable, quoted, read_value, shortened};
 use failure::Failure;
 use format::{Format, RequestedFormat};
-use output::{Done, emit, finish, print_stderr, say};
+use output::{Done, emit, finish, print_message, print_stderr};
 use target::ClusterTarget;
 
 /// Default command timeout.
-const TIMEOUT: Duration = Duration::from_secs(5);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Help heading for the global options.
-const CLUSTER: &str = "Cluster options";
+const CLUSTER_HEADING: &str = "Cluster options";
 
 /// The footer of `-h`.
 const EXAMPLES: &str = "\
@@ -97,7 +97,7 @@ struct Arguments {
     /// Defaults to `RAFT_CONFIG`, then ./cluster.yaml, then ./configs/cluster.yaml. If
     /// `chaos-ctl up` is running a generated cluster here instead of the one in those two files,
     /// that cluster is used. If nothing is found, the client tries 127.0.0.1:7101 to 7103.
-    #[arg(short = 'f', long, global = true, value_name = "FILE", help_heading = CLUSTER)]
+    #[arg(short = 'f', long, global = true, value_name = "FILE", help_heading = CLUSTER_HEADING)]
     config: Option<PathBuf>,
 
     /// Client addresses of one or more nodes.
@@ -110,24 +110,24 @@ struct Arguments {
         global = true,
         value_delimiter = ',',
         value_name = "HOST:PORT,...",
-        help_heading = CLUSTER
+        help_heading = CLUSTER_HEADING
     )]
     endpoints: Vec<String>,
 
     /// Client certificate, for clusters that use TLS [env: `RAFT_CERT`] [default: admin.pem in the
     /// cluster's certificate directory].
-    #[arg(long, global = true, value_name = "FILE", hide_short_help = true, help_heading = CLUSTER)]
+    #[arg(long, global = true, value_name = "FILE", hide_short_help = true, help_heading = CLUSTER_HEADING)]
     cert: Option<PathBuf>,
 
     /// User name for authentication [env: `RAFT_USER`].
     ///
     /// A password after the colon is visible to other local users. To avoid this, use
     /// --password-file, `RAFT_PASSWORD` or `RAFT_PASSWORD_FILE`.
-    #[arg(long, global = true, value_name = "NAME[:PASSWORD]", hide_short_help = true, help_heading = CLUSTER)]
+    #[arg(long, global = true, value_name = "NAME[:PASSWORD]", hide_short_help = true, help_heading = CLUSTER_HEADING)]
     user: Option<String>,
 
     /// Read the password from this one-line file.
-    #[arg(long, global = true, value_name = "FILE", hide_short_help = true, help_heading = CLUSTER)]
+    #[arg(long, global = true, value_name = "FILE", hide_short_help = true, help_heading = CLUSTER_HEADING)]
     password_file: Option<PathBuf>,
 
     /// Command timeout, including retries [default: 5s, 1m for `set-config` and `--can-stop`, none
@@ -141,7 +141,7 @@ struct Arguments {
         env = "RAFT_TIMEOUT",
         hide_env_values = true,
         hide_short_help = true,
-        help_heading = CLUSTER
+        help_heading = CLUSTER_HEADING
     )]
     timeout: Option<HumanDuration>,
 
@@ -153,7 +153,7 @@ struct Arguments {
         hide_env_values = true,
         value_parser = clap::builder::FalseyValueParser::new(),
         hide_short_help = true,
-        help_heading = CLUSTER
+        help_heading = CLUSTER_HEADING
     )]
     trace: bool,
 
@@ -305,7 +305,7 @@ fn run_command_line() -> ExitCode {
         let arguments = Arguments::from_arg_matches(&matches);
         Ok((
             arguments.map_err(|error| error.format(&mut parser()))?,
-            format::chosen(&matches, Format::Text),
+            format::resolve(&matches, Format::Text),
             format::requested_format(&matches),
         ))
     });
@@ -412,28 +412,28 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
         (target, _) => target?,
     };
     if let Some(note) = target.source.as_ref().and(ClusterSpec::substitution(config.as_deref())) {
-        say(format, "note", &format!("note: {note}"));
+        print_message(format, "note", &format!("note: {note}"));
     }
     if let Some(warning) = target.login.as_ref().and_then(Login::warning) {
-        say(format, "warning", &format!("warning: {warning}"));
+        print_message(format, "warning", &format!("warning: {warning}"));
     }
 
-    let client = target.client(timeout.unwrap_or(TIMEOUT));
+    let client = target.client(timeout.unwrap_or(DEFAULT_TIMEOUT));
     let context = Context { target, client, timeout, format, is_shell: false };
     let outcome = command.run(&context).await;
     for addr in context.client.removed_endpoints() {
-        say(format, "note", &format!("note: {addr} is not a member of the cluster"));
+        print_message(format, "note", &format!("note: {addr} is not a member of the cluster"));
     }
-    if context.target.is_assumed { outcome.map_err(Failure::without_a_target) } else { outcome }
+    if context.target.is_default { outcome.map_err(Failure::with_no_cluster_hint) } else { outcome }
 }
 
 impl Command {
     async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let writes = self.writes();
+        let is_write = self.is_write();
         context.client.set_needs_store(self.needs_store());
         let done = self.execute(context).await?;
         // `cas` changes nothing if the comparison fails.
-        let has_written = writes && done.code != ProgramExit::NotFound;
+        let has_written = is_write && done.code != ProgramExit::NotFound;
         let may_have_changed = done.may_have_changed || has_written;
         Ok(Done { may_have_changed, ..done })
     }
@@ -463,8 +463,8 @@ impl Command {
             Self::Health(command) => command.run(context).await,
             Self::Hash(command) => command.run(context).await,
             Self::Shell(command) => Box::pin(command.run(context)).await,
-            Self::Completions(command) => Ok(Done::with(command.run(parser()))),
-            Self::Man(command) => Ok(Done::with(command.run(parser())?)),
+            Self::Completions(command) => Ok(Done::from_data(command.run(parser()))),
+            Self::Man(command) => Ok(Done::from_data(command.run(parser())?)),
             Self::Bench(command) => Box::pin(command.run(&context.target, context.format)).await,
         }
     }
@@ -489,7 +489,7 @@ impl Command {
     }
 
     /// Whether the command changes data, members or the leader.
-    fn writes(&self) -> bool {
+    fn is_write(&self) -> bool {
         match self {
             Self::TransferLeader(_)
             | Self::Upgrade(_)
@@ -499,11 +499,11 @@ impl Command {
             | Self::Cas(_)
             | Self::Txn(_)
             | Self::Shell(_) => true,
-            Self::Bench(command) => command.runs(),
-            Self::Lease(command) => command.writes(),
-            Self::SetConfig(command) => command.change_options.writes(),
-            Self::Member(command) => command.writes(),
-            Self::Config(command) => command.writes(),
+            Self::Bench(command) => command.runs_workload(),
+            Self::Lease(command) => command.is_write(),
+            Self::SetConfig(command) => command.change_options.is_write(),
+            Self::Member(command) => command.is_write(),
+            Self::Config(command) => command.is_write(),
             Self::GetLeader(_)
             | Self::GetConfig(_)
             | Self::Get(_)
@@ -523,17 +523,17 @@ impl Command {
 
 /// Bounds for duration options. No request can succeed in less time, and anything longer is surely
 /// a typo.
-const WAIT_MIN: Duration = Duration::from_millis(1);
-const WAIT_MAX: Duration = Duration::from_hours(24 * 365);
+const TIMEOUT_MIN: Duration = Duration::from_millis(1);
+const TIMEOUT_MAX: Duration = Duration::from_hours(24 * 365);
 
 /// Parses a timeout.
 fn parse_timeout(text: &str) -> Result<HumanDuration, String> {
-    let wait: HumanDuration = text.parse().map_err(|error: UnitError| error.to_string())?;
-    if wait.0 < WAIT_MIN {
+    let timeout: HumanDuration = text.parse().map_err(|error: UnitError| error.to_string())?;
+    if timeout.0 < TIMEOUT_MIN {
         Err("the minimum is 1ms".to_owned())
-    } else if WAIT_MAX < wait.0 {
+    } else if TIMEOUT_MAX < timeout.0 {
         Err("the maximum is one year".to_owned())
     } else {
-        Ok(wait)
+        Ok(timeout)
     }
 }

@@ -6,12 +6,12 @@ use raft_api::address;
 const CLIENT_PORT_OFFSET: u16 = 100;
 const HTTP_PORT_OFFSET: u16 = 200;
 
-const EXAMPLE: &str =
+const SYNTAX_HINT: &str =
     "expected ID, ID=HOST:PORT or ID=PEER/CLIENT/HTTP, for example 4=127.0.0.1:7004";
 
 /// The addresses of a node, each as `host:port`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Contact {
+pub(crate) struct NodeAddrs {
     pub(crate) peer: String,
     pub(crate) client: String,
     pub(crate) http: String,
@@ -23,7 +23,7 @@ pub(crate) struct Contact {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct NewMember {
     pub(crate) id: u64,
-    pub(crate) contact: Option<Contact>,
+    pub(crate) addrs: Option<NodeAddrs>,
 }
 
 impl NewMember {
@@ -33,11 +33,11 @@ impl NewMember {
             Some((id, addr)) => (id, Some(addr)),
             None => (text, None),
         };
-        Ok(Self { id: node_id(id)?, contact: addr.map(Contact::parse).transpose()? })
+        Ok(Self { id: node_id(id)?, addrs: addr.map(NodeAddrs::parse).transpose()? })
     }
 }
 
-impl Contact {
+impl NodeAddrs {
     fn parse(text: &str) -> Result<Self, String> {
         let parts: Vec<&str> = text.split('/').collect();
         match *parts {
@@ -67,7 +67,7 @@ impl Contact {
                     is_derived: false,
                 })
             }
-            _ => Err(EXAMPLE.to_owned()),
+            _ => Err(SYNTAX_HINT.to_owned()),
         }
     }
 }
@@ -75,10 +75,10 @@ impl Contact {
 /// Parses `4` or `n4`.
 pub(crate) fn node_id(text: &str) -> Result<u64, String> {
     let digits = text.strip_prefix('n').unwrap_or(text);
-    let plain = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
+    let is_numeric = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
     match digits.parse() {
         Ok(0) => Err("IDs start at 1".to_owned()),
-        Ok(id) if plain => Ok(id),
+        Ok(id) if is_numeric => Ok(id),
         _ => Err(format!("invalid node ID `{text}`: expected an ID such as 4 or n4")),
     }
 }
@@ -86,7 +86,7 @@ pub(crate) fn node_id(text: &str) -> Result<u64, String> {
 fn host_and_port(text: &str) -> Result<(&str, u16), String> {
     address::check(text)?;
     let parts = text.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse().ok()?)));
-    parts.ok_or_else(|| EXAMPLE.to_owned())
+    parts.ok_or_else(|| SYNTAX_HINT.to_owned())
 }
 
 #[cfg(test)]
@@ -95,14 +95,14 @@ mod tests {
 
     #[test]
     fn new_member_has_three_formats() {
-        assert_eq!(NewMember::parse("n4"), Ok(NewMember { id: 4, contact: None }));
-        let contact = |text: &str| NewMember::parse(text).unwrap().contact.unwrap();
-        let short = contact("4=[::1]:7004");
+        assert_eq!(NewMember::parse("n4"), Ok(NewMember { id: 4, addrs: None }));
+        let addrs = |text: &str| NewMember::parse(text).unwrap().addrs.unwrap();
+        let short = addrs("4=[::1]:7004");
         assert_eq!(
             [&*short.peer, &short.client, &short.http],
             ["[::1]:7004", "[::1]:7104", "[::1]:7204"]
         );
-        let long = contact("4=a:1/b-c.d:2/e:3");
+        let long = addrs("4=a:1/b-c.d:2/e:3");
         assert_eq!([&*long.peer, &long.client, &long.http], ["a:1", "b-c.d:2", "e:3"]);
     }
 

@@ -63,7 +63,7 @@ struct BackupReport {
 }
 
 /// Why a transfer failed.
-enum TransferFault {
+enum TransferError {
     /// The node failed, so another node may succeed.
     Node(Fault),
     /// The file cannot be written.
@@ -83,7 +83,7 @@ impl Backup {
             self.check_file()?;
         }
 
-        let working = async {
+        let transfer = async {
             if is_pipe {
                 self.write_pipe(context).await
             } else {
@@ -91,8 +91,8 @@ impl Backup {
             }
         };
         let report = match context.timeout {
-            None => working.await,
-            Some(within) => timeout(within, working).await.unwrap_or_else(|_elapsed| {
+            None => transfer.await,
+            Some(duration) => timeout(duration, transfer).await.unwrap_or_else(|_elapsed| {
                 let message = "timed out: no backup was created".to_owned();
                 let hint = "increase or omit --timeout. `raft-client status` shows the nodes, and \
                      whether a disk is full";
@@ -100,19 +100,19 @@ impl Backup {
             }),
         }?;
 
-        let shown = report.shown(context.format);
+        let output = report.render(context.format);
         if report.is_on_stdout {
-            print_stderr(String::from_utf8_lossy(&shown).trim_end());
+            print_stderr(String::from_utf8_lossy(&output).trim_end());
             return Ok(Done::default());
         }
-        Ok(Done::with(shown))
+        Ok(Done::from_data(output))
     }
 
     /// Fails early on errors that would otherwise only surface after the transfer.
     fn check_file(&self) -> Result<(), Failure> {
         let path = self.path.display();
         if self.path.symlink_metadata().is_ok() {
-            return Err(exists(&self.path));
+            return Err(already_exists_failure(&self.path));
         }
         let parent = self.path.parent().filter(|parent| !parent.as_os_str().is_empty());
         match parent {
@@ -149,7 +149,7 @@ impl Backup {
                     let deleted = Vec::new();
                     return Ok(BackupReport { path, node, index, bytes, deleted, is_on_stdout });
                 }
-                Err(TransferFault::Node(_)) if transfers < TRANSFERS_MAX && !pipe.is_used => (),
+                Err(TransferError::Node(_)) if transfers < TRANSFERS_MAX && !pipe.has_written => (),
                 Err(fault) => return Err(fault.into_failure(node)),
             }
         }
@@ -173,7 +173,7 @@ impl Backup {
             };
             let file = match receive(stream, &target).await {
                 Ok(file) => file,
-                Err(TransferFault::Node(_)) if transfers < TRANSFERS_MAX => continue,
+                Err(TransferError::Node(_)) if transfers < TRANSFERS_MAX => continue,
                 Err(fault) => return Err(fault.into_failure(node)),
             };
 
@@ -193,7 +193,7 @@ impl Backup {
     }
 }
 
-impl TransferFault {
+impl TransferError {
     fn into_failure(self, node: u64) -> Failure {
         match self {
             Self::Node(fault) => {
@@ -207,13 +207,13 @@ impl TransferFault {
 }
 
 /// Writes backup chunks as they arrive. Returns once the file is verified and durable.
-async fn receive(mut stream: BackupStream, target: &Path) -> Result<UnfinishedFile, TransferFault> {
-    let file_fault = |error| TransferFault::File(target.to_owned(), error);
-    let mut file = UnfinishedFile::create(target).map_err(file_fault)?;
-    while let Some(chunk) = stream.next().await.map_err(TransferFault::Node)? {
-        file = file.write(chunk).await.map_err(file_fault)?;
+async fn receive(mut stream: BackupStream, target: &Path) -> Result<UnfinishedFile, TransferError> {
+    let file_error = |error| TransferError::File(target.to_owned(), error);
+    let mut file = UnfinishedFile::create(target).map_err(file_error)?;
+    while let Some(chunk) = stream.next().await.map_err(TransferError::Node)? {
+        file = file.write(chunk).await.map_err(file_error)?;
     }
-    file.sync().await.map_err(file_fault)
+    file.sync().await.map_err(file_error)
 }
 
 fn request_failure(error: ClientError) -> Failure {
@@ -231,14 +231,14 @@ fn request_failure(error: ClientError) -> Failure {
     }
 }
 
-fn exists(path: &Path) -> Failure {
+fn already_exists_failure(path: &Path) -> Failure {
     let hint = "specify a new file, or a directory to have each backup named automatically";
     Failure::usage(format!("{} already exists", path.display()), Some(hint))
 }
 
 fn write_failure(path: &Path, error: &io::Error) -> Failure {
     if error.kind() == io::ErrorKind::AlreadyExists {
-        return exists(path);
+        return already_exists_failure(path);
     }
     Failure::internal(format!("could not write the backup to {}: {error}", path.display()))
 }
@@ -252,7 +252,7 @@ fn deletion_failure(path: &Path, error: &io::Error) -> Failure {
 }
 
 impl BackupReport {
-    fn shown(&self, format: Format) -> Vec<u8> {
+    fn render(&self, format: Format) -> Vec<u8> {
         let Self { path, node, index, bytes, deleted, .. } = self;
         if format == Format::Json {
             return line(&json!({

@@ -25,7 +25,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::time::sleep;
 
 use super::target::ClusterTarget;
-use super::{Done, Failure, Format, emit, print_stderr, say};
+use super::{Done, Failure, Format, emit, print_message, print_stderr};
 
 use baselines::{Baselines, Evaluation};
 use leader_poller::LeaderPoller;
@@ -34,11 +34,11 @@ use options::BenchCommand;
 use screen::{Screen, View};
 
 /// Grace period for in-flight operations when a run is interrupted.
-const DRAIN: Duration = Duration::from_secs(5);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl BenchArguments {
     /// Whether the command runs a workload. Its subcommands only read files.
-    pub(crate) fn runs(&self) -> bool {
+    pub(crate) fn runs_workload(&self) -> bool {
         self.command.is_none()
     }
 
@@ -59,20 +59,25 @@ impl BenchArguments {
 
         // `--clean` deletes the keys even after a failed run.
         let Some(written) = written else { return done };
-        let within = self.wait();
-        let options = Options { operation_timeout: within, attempt_timeout: within / 4, ..options };
-        let (why, code) = tokio::select! {
+        let timeout = self.wait();
+        let options =
+            Options { operation_timeout: timeout, attempt_timeout: timeout / 4, ..options };
+        let (reason, code) = tokio::select! {
             deleted = written.delete(system, options, target.certificate.clone(), target.login.clone()) => match deleted {
                 Ok(0) => return done,
                 Ok(count) => {
-                    say(format, "note", &format!("deleted this run's keys: {count}"));
+                    print_message(format, "note", &format!("deleted this run's keys: {count}"));
                     return done;
                 }
-                Err(why) => (why, ProgramExit::NotAllDone),
+                Err(reason) => (reason, ProgramExit::NotAllDone),
             },
             () = signals.next() => ("interrupted".to_owned(), ProgramExit::Interrupted),
         };
-        say(format, "warning", &format!("*** keys from this run remain under bench/: {why} ***"));
+        print_message(
+            format,
+            "warning",
+            &format!("*** keys from this run remain under bench/: {reason} ***"),
+        );
         done.map(|done| Done { code: done.code.max(code), ..done })
     }
 
@@ -87,8 +92,8 @@ impl BenchArguments {
         let baselines = self.baselines(target);
         let options = self.options(target, &plan);
         let baseline = baselines.prepare(&plan, &extras, options.connections)?;
-        warn_of_replacement(&plan, format);
-        let goal = live::Goal { requests: plan.requests, duration: plan.duration };
+        warn_on_history_overwrite(&plan, format);
+        let limit = live::RunLimit { requests: plan.requests, duration: plan.duration };
         if self.tui() && !std::io::stderr().is_terminal() {
             let hint = "without --tui, the benchmark prints one line per second";
             let message = "--tui requires a terminal on standard error".to_owned();
@@ -105,9 +110,9 @@ impl BenchArguments {
         bench.open_history().map_err(|error| {
             Failure::usage(format!("could not open the --history file: {error}"), None)
         })?;
-        warn_of_debug_builds(&bench, format);
-        warn_of_overrun(&bench, format);
-        warn_of_strange_endpoints(&bench, format);
+        warn_on_debug_builds(&bench, format);
+        warn_on_warmup_overrun(&bench, format);
+        warn_on_non_member_endpoints(&bench, format);
 
         let stop_handle = bench.stop_handle();
         let watch = bench.watch();
@@ -118,8 +123,8 @@ impl BenchArguments {
         let notice_format = (!self.tui()).then_some(format);
         let progress = async {
             match screen {
-                Some(screen) => screen.show(watch, goal, leader_poller).await,
-                None => live::show(watch, goal, leader_poller, &region, format).await,
+                Some(screen) => screen.show(watch, limit, leader_poller).await,
+                None => live::show(watch, limit, leader_poller, &region, format).await,
             }
         };
         let mut summary = tokio::select! {
@@ -130,11 +135,11 @@ impl BenchArguments {
         drop(region); // The report replaces the progress display.
         signals.keys = None; // The shell needs the terminal again.
 
-        if let Some(wrong) = summary.wrong_client() {
-            return Err(Failure::from(wrong).with_unknown_outcome());
+        if let Some(error) = summary.wrong_client() {
+            return Err(Failure::from(error).with_unknown_outcome());
         }
-        let evaluation = baselines.judge(&mut summary, baseline.as_ref())?;
-        let missed = missed_faults::remark(&plan, &summary);
+        let evaluation = baselines.evaluate(&mut summary, baseline.as_ref())?;
+        let missed = missed_faults::note(&plan, &summary);
         let (data, note) = if format == Format::Json {
             json_report(&summary, &evaluation, missed)?
         } else {
@@ -144,7 +149,7 @@ impl BenchArguments {
         };
         let verdict = summary.verdict().max(evaluation.verdict);
         if format == Format::Json && verdict != ProgramExit::Done {
-            print_stderr(&failure(verdict, &summary, &evaluation).to_string());
+            print_stderr(&error_json(verdict, &summary, &evaluation).to_string());
         }
         let verdict = verdict.max(print(data, signals).await?);
         Ok(Done { note, code: verdict, ..Done::default() })
@@ -191,7 +196,7 @@ fn json_report(
     missed: Option<String>,
 ) -> Result<(String, Option<String>), Failure> {
     if let Some(missed) = missed {
-        say(Format::Json, "note", missed.trim_end());
+        print_message(Format::Json, "note", missed.trim_end());
     }
     let is_clean = evaluation.verdict == ProgramExit::Done && evaluation.saved;
     Ok((as_json(summary)?, (!is_clean).then(|| evaluation.text.clone())))
@@ -210,7 +215,7 @@ async fn print(report: String, signals: &mut Signals) -> Result<ProgramExit, Fai
 }
 
 /// The machine-readable error for an unsuccessful run.
-fn failure(verdict: ProgramExit, summary: &Summary, evaluation: &Evaluation) -> Value {
+fn error_json(verdict: ProgramExit, summary: &Summary, evaluation: &Evaluation) -> Value {
     let unsuccessful = summary.failed + summary.unknown + summary.dropped;
     let (kind, message) = match verdict {
         ProgramExit::Unsafe => {
@@ -253,13 +258,13 @@ fn run_command(
                 Some(names) => names.into(),
                 None => {
                     let [before, after] = baselines.last_two()?;
-                    say(format, "note", &format!("before: {before}\nafter:  {after}"));
+                    print_message(format, "note", &format!("before: {before}\nafter:  {after}"));
                     [before, after]
                 }
             };
             let comparison =
                 Comparison::of(&baselines.find(&before)?, &baselines.find(&after)?, *noise);
-            let comparison = comparison.map_err(baselines::unusable)?;
+            let comparison = comparison.map_err(baselines::compare_failure)?;
             let verdict = match comparison.ending() {
                 Ending::NoWorse => ProgramExit::Done,
                 Ending::Worse => ProgramExit::TooSlow,
@@ -271,9 +276,9 @@ fn run_command(
             } else {
                 comparison.without_zeros().text()
             };
-            Ok(Done { code: verdict, ..Done::with(data) })
+            Ok(Done { code: verdict, ..Done::from_data(data) })
         }
-        BenchCommand::Explain { topic } => Ok(Done::with(explain::text(*topic))),
+        BenchCommand::Explain { topic } => Ok(Done::from_data(explain::text(*topic))),
     }
 }
 
@@ -286,12 +291,12 @@ struct Signals {
     hangup: Option<Signal>,
     /// The keyboard, while the TUI is open.
     keys: Option<keys::Keys>,
-    requests: StopRequests<Request>,
+    requests: StopRequests<StopSource>,
 }
 
 /// The source of a shutdown request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Request {
+enum StopSource {
     Interrupt,
     Terminate,
     HangUp,
@@ -323,7 +328,7 @@ impl Signals {
         }
     }
 
-    async fn receive(&mut self) -> Request {
+    async fn receive(&mut self) -> StopSource {
         let hangup = async {
             match &mut self.hangup {
                 Some(hangup) => hangup.recv().await,
@@ -337,10 +342,10 @@ impl Signals {
             }
         };
         tokio::select! {
-            _ = self.interrupt.recv() => Request::Interrupt,
-            _ = self.terminate.recv() => Request::Terminate,
-            _ = hangup => Request::HangUp,
-            () = quit => Request::Key,
+            _ = self.interrupt.recv() => StopSource::Interrupt,
+            _ = self.terminate.recv() => StopSource::Terminate,
+            _ = hangup => StopSource::HangUp,
+            () = quit => StopSource::Key,
         }
     }
 }
@@ -361,14 +366,14 @@ async fn handle_signals(
     }
     let notice = "interrupted: waiting for pending operations. Interrupt again to abandon them";
     match notice_format {
-        Some(Format::Json) => say(Format::Json, "note", notice),
+        Some(Format::Json) => print_message(Format::Json, "note", notice),
         Some(_) => print_stderr(&region.replace_with(notice)),
         None => (), // The screen shows it.
     }
     stop_handle.stop();
     let has_second_signal = tokio::select! {
         () = signals.next() => true,
-        () = sleep(DRAIN) => false,
+        () = sleep(DRAIN_TIMEOUT) => false,
     };
     stop_handle.abort();
     if !has_second_signal {
@@ -389,53 +394,61 @@ fn raise_open_file_limit() {
     }
 }
 
-fn warn_of_strange_endpoints(bench: &Bench, format: Format) {
+fn warn_on_non_member_endpoints(bench: &Bench, format: Format) {
     for addr in bench.strange_endpoints() {
         let name = &bench.cluster().name;
-        let what =
+        let message =
             format!("no member of cluster {name} has the address {addr}, so it receives no reads");
-        say(format, "warning", &format!("*** {what} ***"));
+        print_message(format, "warning", &format!("*** {message} ***"));
     }
 }
 
-fn warn_of_debug_builds(bench: &Bench, format: Format) {
+fn warn_on_debug_builds(bench: &Bench, format: Format) {
     let server = bench.cluster().debug_build;
-    let what = match (server, cfg!(debug_assertions)) {
+    let message = match (server, cfg!(debug_assertions)) {
         (true, true) => "SERVER AND CLIENT ARE DEBUG BUILDS",
         (true, false) => "THE SERVER IS A DEBUG BUILD",
         (false, true) => "THIS CLIENT IS A DEBUG BUILD",
         (false, false) => return,
     };
-    say(format, "warning", &format!("*** {what}. Use --release for valid results. ***"));
+    print_message(
+        format,
+        "warning",
+        &format!("*** {message}. Use --release for valid results. ***"),
+    );
 }
 
-fn warn_of_replacement(plan: &Plan, format: Format) {
-    let is_there = |path: &PathBuf| path.metadata().is_ok_and(|metadata| metadata.len() > 0);
-    if let Some(path) = plan.history.as_ref().filter(|path| is_there(path)) {
+fn warn_on_history_overwrite(plan: &Plan, format: Format) {
+    let has_content = |path: &PathBuf| path.metadata().is_ok_and(|metadata| metadata.len() > 0);
+    if let Some(path) = plan.history.as_ref().filter(|path| has_content(path)) {
         let path = path.display();
-        say(format, "warning", &format!("*** this run overwrites the history in {path} ***"));
+        print_message(
+            format,
+            "warning",
+            &format!("*** this run overwrites the history in {path} ***"),
+        );
     }
 }
 
 /// Warns if the warm-up took too long. The report does not include the warm-up, so it would hide
 /// this.
-fn warn_of_overrun(bench: &Bench, format: Format) {
-    if let Some((wanted, took)) = bench.overrun() {
-        let wanted = wanted.as_secs_f64();
-        let took = took.as_secs_f64();
-        say(
+fn warn_on_warmup_overrun(bench: &Bench, format: Format) {
+    if let Some((planned, elapsed)) = bench.overrun() {
+        let planned = planned.as_secs_f64();
+        let elapsed = elapsed.as_secs_f64();
+        print_message(
             format,
             "warning",
             &format!(
-                "*** the warm-up took {took:.1} s instead of {wanted:.1} s, because operations \
+                "*** the warm-up took {elapsed:.1} s instead of {planned:.1} s, because operations \
                  stalled. The report does not include this time. -w 0s disables the warm-up. ***"
             ),
         );
     }
 }
 
-fn as_json(found: &impl Serialize) -> Result<String, Failure> {
-    serde_json::to_string(found)
+fn as_json(value: &impl Serialize) -> Result<String, Failure> {
+    serde_json::to_string(value)
         .map(|json| json + "\n")
         .map_err(|error| Failure::internal(format!("could not write JSON: {error}")))
 }

@@ -8,13 +8,13 @@ use std::path::Path;
 
 use bytes::Bytes;
 
-use super::failure::COMMAND_LIMIT;
+use super::failure::COMMAND_LIMIT_HINT;
 use super::{Context, Failure};
 
 /// Resolves a value argument: `-` reads standard input, `@FILE` reads a file, and `@@` escapes a
 /// leading `@`.
-pub(crate) fn value_of(argument: OsString, context: &Context) -> Result<Bytes, Failure> {
-    let argument = bytes_of(argument);
+pub(crate) fn read_value(argument: OsString, context: &Context) -> Result<Bytes, Failure> {
+    let argument = into_bytes(argument);
     match argument.split_first() {
         Some((b'-', [])) if context.is_shell => {
             let hint = "pass the value directly, or read it from a file with @FILE";
@@ -41,52 +41,55 @@ pub(crate) fn value_of(argument: OsString, context: &Context) -> Result<Bytes, F
 
 fn read_bounded(source: impl Read, name: &str) -> Result<Bytes, Failure> {
     let mut data = Vec::new();
-    let bound = raft_kv::VALUE_BYTES_MAX;
+    let limit = raft_kv::VALUE_BYTES_MAX;
     // Read one byte more than the limit, to detect that the value is too long.
-    match source.take(bound as u64 + 1).read_to_end(&mut data) {
-        Ok(read) if bound < read => Err(Failure::usage(
-            format!("{name} exceeds the maximum value size of {bound} bytes"),
-            Some(COMMAND_LIMIT),
+    match source.take(limit as u64 + 1).read_to_end(&mut data) {
+        Ok(read) if limit < read => Err(Failure::usage(
+            format!("{name} exceeds the maximum value size of {limit} bytes"),
+            Some(COMMAND_LIMIT_HINT),
         )),
         Ok(_) => Ok(data.into()),
         Err(error) => Err(Failure::usage(format!("could not read {name}: {error}"), None)),
     }
 }
 
-pub(crate) fn bytes_of(argument: OsString) -> Bytes {
+pub(crate) fn into_bytes(argument: OsString) -> Bytes {
     argument.into_vec().into()
 }
 
 /// Converts bytes to text. Escapes backslashes, control characters and invalid UTF-8, so that
 /// different contents never look the same.
 pub(crate) fn printable(bytes: &[u8]) -> String {
-    let mut shown = String::with_capacity(bytes.len());
+    let mut text = String::with_capacity(bytes.len());
     for chunk in bytes.utf8_chunks() {
-        for symbol in chunk.valid().chars() {
-            if symbol == '\\' || symbol.is_control() {
-                let mut place = [0; 4];
-                let escaped = symbol.encode_utf8(&mut place).as_bytes().escape_ascii();
-                shown.extend(escaped.map(char::from));
+        for ch in chunk.valid().chars() {
+            if ch == '\\' || ch.is_control() {
+                let mut buffer = [0; 4];
+                let escaped = ch.encode_utf8(&mut buffer).as_bytes().escape_ascii();
+                text.extend(escaped.map(char::from));
             } else {
-                shown.push(symbol);
+                text.push(ch);
             }
         }
-        shown.extend(chunk.invalid().escape_ascii().map(char::from));
+        text.extend(chunk.invalid().escape_ascii().map(char::from));
     }
-    shown
+    text
 }
 
 /// Keys and values in messages are truncated to this many bytes.
-const SHOWN_MAX: usize = 64;
+const DISPLAY_BYTES_MAX: usize = 64;
 
 /// A key or value, truncated for a message.
 pub(crate) fn shortened(bytes: &[u8]) -> String {
-    if bytes.len() <= SHOWN_MAX {
+    if bytes.len() <= DISPLAY_BYTES_MAX {
         return printable(bytes);
     }
     // Truncate at a character boundary, skipping up to three UTF-8 continuation bytes (`10xxxxxx`).
-    let begins_character = |place: &usize| bytes[*place] & 0xc0 != 0x80;
-    let end = (SHOWN_MAX - 3..=SHOWN_MAX).rev().find(begins_character).unwrap_or(SHOWN_MAX);
+    let is_char_boundary = |index: &usize| bytes[*index] & 0xc0 != 0x80;
+    let end = (DISPLAY_BYTES_MAX - 3..=DISPLAY_BYTES_MAX)
+        .rev()
+        .find(is_char_boundary)
+        .unwrap_or(DISPLAY_BYTES_MAX);
     format!("{}… ({} bytes)", printable(&bytes[..end]), bytes.len())
 }
 

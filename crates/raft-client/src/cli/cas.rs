@@ -6,8 +6,8 @@ use raft_console::exit::ProgramExit;
 use raft_sdk::CasOutcome;
 use serde_json::json;
 
-use super::format::{Format, bytes_json, written};
-use super::{Context, Done, Failure, bytes_of, quoted, shortened, value_of};
+use super::format::{Format, bytes_json, render_write};
+use super::{Context, Done, Failure, into_bytes, quoted, read_value, shortened};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Cas {
@@ -22,7 +22,7 @@ pub(crate) struct Cas {
 
 impl Cas {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let key = bytes_of(self.key);
+        let key = into_bytes(self.key);
         let name = quoted(&key);
         if self.old == "-" && self.new == "-" {
             let message = "only one of the values can come from standard input".to_owned();
@@ -32,11 +32,11 @@ impl Cas {
             ));
         }
 
-        let old = value_of(self.old, context)?;
-        let new = value_of(self.new, context)?;
+        let old = read_value(self.old, context)?;
+        let new = read_value(self.new, context)?;
         let outcome =
             context.client.cas(key.clone(), Some(old), Some(new)).await.map_err(|error| {
-                Failure::from(error).during(&format!("could not change {name}"))
+                Failure::from(error).context(&format!("could not change {name}"))
             })?;
 
         let (swapped, actual, note) = match &outcome.value {
@@ -51,7 +51,7 @@ impl Cas {
         let fields = json!({ "key": bytes_json(&key), "swapped": swapped, "actual": actual });
         let data = match context.format {
             Format::Table | Format::Raw if !swapped => Vec::new(),
-            format => written(format, "cas", &outcome.receipt, String::new(), fields),
+            format => render_write(format, "cas", &outcome.receipt, String::new(), fields),
         };
         let note = if context.format == Format::Json { None } else { note };
         Ok(Done {

@@ -10,17 +10,17 @@ use raft_sdk::{Client, Configuration, Fault, Member, MemberRole, NodeIdentity};
 use tokio::time::Instant;
 
 use super::format::Format;
-use super::say;
+use super::print_message;
 
 /// Timeout for finding the leader in one poll.
 pub(super) const POLL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A follower is not healthy if the leader has not heard from it for longer than this. A command
 /// that stops or removes a node needs a stricter limit than `status`.
-const HEARD_MAX: Duration = SILENCE_MAX.checked_div(2).unwrap();
+const CONTACT_TIMEOUT: Duration = SILENCE_MAX.checked_div(2).unwrap();
 
 /// A reason for waiting is printed once it has persisted this long.
-const NOTE_AFTER: Duration = Duration::from_secs(1);
+const REPORT_DELAY: Duration = Duration::from_secs(1);
 
 /// A node's self-reported state.
 #[derive(Clone, Debug, Default)]
@@ -45,7 +45,7 @@ pub(super) struct ClusterView {
 }
 
 impl NodeResponse {
-    pub(super) async fn of(client: &Client, addr: &str) -> Result<Self, Fault> {
+    pub(super) async fn fetch(client: &Client, addr: &str) -> Result<Self, Fault> {
         let identity = client.identity(addr).await?;
         Ok(Self { identity, status: client.status(addr).await.status? })
     }
@@ -56,13 +56,13 @@ impl NodeResponse {
 }
 
 impl LeaderView {
-    async fn of(client: &Client) -> Option<Self> {
+    async fn fetch(client: &Client) -> Option<Self> {
         let configuration = client.configuration().await.ok()?;
         let addr = &configuration.member(configuration.leader)?.client;
-        let response = NodeResponse::of(client, addr).await.ok()?;
+        let response = NodeResponse::fetch(client, addr).await.ok()?;
         let status = &response.status;
-        let leads = status.role() == Role::Leader && status.term == configuration.term;
-        (leads && status.commit_index > 0).then_some(Self { configuration, response })
+        let is_leader = status.role() == Role::Leader && status.term == configuration.term;
+        (is_leader && status.commit_index > 0).then_some(Self { configuration, response })
     }
 
     pub(super) fn voters(&self) -> Vec<&Member> {
@@ -81,24 +81,24 @@ impl LeaderView {
 
     /// Whether the node is replicating from this leader, or is the leader.
     pub(super) fn is_followed_by(&self, node: &NodeResponse) -> bool {
-        let own = &self.response.status;
+        let leader_status = &self.response.status;
         let status = &node.status;
         node.has_data()
-            && (status.leader_id, status.term) == (own.node_id, own.term)
-            && self.silence(status.node_id) <= HEARD_MAX
+            && (status.leader_id, status.term) == (leader_status.node_id, leader_status.term)
+            && self.silence(status.node_id) <= CONTACT_TIMEOUT
     }
 }
 
 impl ClusterView {
     /// Queries the client's endpoints, and the members that they report.
-    pub(super) async fn take(client: &Client) -> Self {
+    pub(super) async fn fetch(client: &Client) -> Self {
         let mut view = Self::default();
         view.query(client, client.options().endpoints.iter().cloned().collect()).await;
         let known = view.responses().flat_map(|node| node.identity.members.values());
         let discovered = known.filter(|addr| !view.nodes.contains_key(*addr)).cloned().collect();
         view.query(client, discovered).await;
         if view.has_followers() {
-            view.leader = LeaderView::of(client).await;
+            view.leader = LeaderView::fetch(client).await;
         }
 
         // Query the nodes again, so that their responses are newer than the leader's.
@@ -116,7 +116,7 @@ impl ClusterView {
     async fn query(&mut self, client: &Client, addrs: BTreeSet<String>) {
         let addrs = addrs.into_iter().filter(|addr| !addr.is_empty());
         let responses = addrs.map(async |addr| {
-            let response = NodeResponse::of(client, &addr).await;
+            let response = NodeResponse::fetch(client, &addr).await;
             (addr, response)
         });
         self.nodes.extend(join_all(responses).await);
@@ -132,7 +132,7 @@ impl ClusterView {
     }
 
     /// This node's response, or the reason why there is none.
-    pub(super) fn response_of(&self, node: &Member) -> Result<&NodeResponse, String> {
+    pub(super) fn response_from(&self, node: &Member) -> Result<&NodeResponse, String> {
         let id = node.id;
         let addr = &node.client;
         match self.nodes.get(addr) {
@@ -149,7 +149,7 @@ impl ClusterView {
     /// space left.
     pub(super) fn is_healthy(&self, member: &Member) -> bool {
         let Some(leader) = &self.leader else { return false };
-        let Ok(node) = self.response_of(member) else { return false };
+        let Ok(node) = self.response_from(member) else { return false };
         leader.is_followed_by(node)
             && leader.response.status.commit_index <= node.status.durable_index
             && node.status.disk_space() != DiskSpace::Out
@@ -158,23 +158,23 @@ impl ClusterView {
 
 /// Reports why a command is waiting. Reasons are debounced, and printed only once.
 #[derive(Debug, Default)]
-pub(super) struct WaitNotes {
+pub(super) struct WaitReporter {
     /// The current reason, and when it first appeared.
     current: Option<(String, Instant)>,
     printed: String,
 }
 
-impl WaitNotes {
+impl WaitReporter {
     /// Returns how long the reason has been unchanged.
-    pub(super) fn note(&mut self, format: Format, reason: &str) -> Duration {
+    pub(super) fn report(&mut self, format: Format, reason: &str) -> Duration {
         self.current.take_if(|(current, _)| current != reason);
         let (_, since) = self.current.get_or_insert_with(|| (reason.to_owned(), Instant::now()));
-        let lasts = since.elapsed();
-        if NOTE_AFTER <= lasts && self.printed != reason {
-            say(format, "note", &format!("waiting: {reason}"));
+        let elapsed = since.elapsed();
+        if REPORT_DELAY <= elapsed && self.printed != reason {
+            print_message(format, "note", &format!("waiting: {reason}"));
             reason.clone_into(&mut self.printed);
         }
-        lasts
+        elapsed
     }
 }
 
@@ -227,7 +227,7 @@ pub(super) mod samples {
                 members.iter().map(|member| (member.id, member.client.clone())).collect();
         }
         if nodes.starts_with('H') {
-            let mut response = view.response_of(&voter(1)).unwrap().clone();
+            let mut response = view.response_from(&voter(1)).unwrap().clone();
             response.status.peers = peers;
             let configuration = Configuration {
                 cluster: String::new(),

@@ -6,8 +6,8 @@ use bytes::Bytes;
 use raft_sdk::Keys;
 use serde_json::json;
 
-use super::format::{Format, bytes_json, written};
-use super::{Context, Done, Failure, bytes_of, quoted};
+use super::format::{Format, bytes_json, render_write};
+use super::{Context, Done, Failure, into_bytes, quoted};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Del {
@@ -24,7 +24,7 @@ pub(crate) struct Del {
 
 impl Del {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let key = self.key.map(bytes_of).unwrap_or_default();
+        let key = self.key.map(into_bytes).unwrap_or_default();
         if self.prefix && key.is_empty() {
             let hint = "nothing was deleted. `del --all` deletes all keys";
             return Err(Failure::usage("the prefix is empty".to_owned(), Some(hint)));
@@ -32,15 +32,15 @@ impl Del {
         if self.prefix || self.all {
             return delete_many(key, context).await;
         }
-        let what = format!("could not delete {}", quoted(&key));
+        let error_prefix = format!("could not delete {}", quoted(&key));
         let outcome = context.client.delete(key.clone()).await;
-        let done = outcome.map_err(|error| Failure::from(error).during(&what))?;
+        let done = outcome.map_err(|error| Failure::from(error).context(&error_prefix))?;
         let existed = done.value;
         let needs_note = !existed && context.format != Format::Json;
         let note = needs_note.then(|| format!("{} was not set", quoted(&key)));
         let fields = json!({ "key": bytes_json(&key), "existed": existed });
-        let data = written(context.format, "del", &done.receipt, String::new(), fields);
-        Ok(Done { note, ..Done::with(data) })
+        let data = render_write(context.format, "del", &done.receipt, String::new(), fields);
+        Ok(Done { note, ..Done::from_data(data) })
     }
 }
 
@@ -48,8 +48,9 @@ impl Del {
 async fn delete_many(prefix: Bytes, context: &Context) -> Result<Done, Failure> {
     let keys = if prefix.is_empty() { Keys::all() } else { Keys::prefix(prefix.clone()) };
     let outcome = context.client.delete_keys(keys).await;
-    let done = outcome.map_err(|error| Failure::from(error).during("could not delete the keys"))?;
+    let done =
+        outcome.map_err(|error| Failure::from(error).context("could not delete the keys"))?;
     let text = format!("deleted {} key{}\n", done.value, if done.value == 1 { "" } else { "s" });
     let fields = json!({ "prefix": bytes_json(&prefix), "deleted": done.value });
-    Ok(Done::with(written(context.format, "del-prefix", &done.receipt, text, fields)))
+    Ok(Done::from_data(render_write(context.format, "del-prefix", &done.receipt, text, fields)))
 }

@@ -31,18 +31,18 @@ pub(crate) struct Failure {
 const SEE_HELP: &str = "see `--help`";
 
 /// The last line of the parser's messages.
-const HELP: &str = "For more information, try '--help'.";
+const CLAP_FOOTER: &str = "For more information, try '--help'.";
 
 /// The hint about key and value size limits.
-const LIMITS: &str = "keys can be 1 to 4096 bytes, and values up to 8 MiB. The server setting `raft.command_max` \
+const SIZE_LIMITS_HINT: &str = "keys can be 1 to 4096 bytes, and values up to 8 MiB. The server setting `raft.command_max` \
      limits the total write size (4 MiB by default)";
 
 /// The hint about the limit that applies to every state machine.
-pub(crate) const COMMAND_LIMIT: &str =
+pub(crate) const COMMAND_LIMIT_HINT: &str =
     "the server setting `raft.command_max` limits the write size (4 MiB by default)";
 
 /// The hint if a key-value command is run against a custom state machine.
-const OTHER_STATE_MACHINE: &str =
+const STATE_MACHINE_HINT: &str =
     "`raft-client propose --raw DATA` and `raft-client query DATA` work with any state machine";
 
 /// The hint if no cluster was specified and no node responded.
@@ -81,7 +81,7 @@ impl Failure {
     /// Formats a parser error as human-readable text. Its tips become the hint on the last line.
     pub(crate) fn parse_error_text(error: &clap::Error) -> String {
         let message = error.to_string();
-        let Some(message) = message.trim_end().strip_suffix(HELP) else { return message };
+        let Some(message) = message.trim_end().strip_suffix(CLAP_FOOTER) else { return message };
         let (tips, rest): (Vec<&str>, Vec<&str>) =
             message.lines().partition(|line| line.trim_start().starts_with("tip: "));
         let mut text = String::new();
@@ -97,8 +97,8 @@ impl Failure {
         let variable = variable_hint(error);
         let mut advice: Vec<&str> = Vec::new();
         advice.extend(variable.as_deref());
-        match other_command(error) {
-            Some(instead) => advice.push(instead),
+        match etcdctl_hint(error) {
+            Some(hint) => advice.push(hint),
             None => advice.extend(tips),
         }
         advice.push(SEE_HELP);
@@ -109,15 +109,15 @@ impl Failure {
     /// the rest becomes the hint.
     pub(crate) fn from_parse_error(error: &clap::Error) -> Self {
         let message = error.to_string();
-        let message = message.trim_end().trim_end_matches(HELP);
+        let message = message.trim_end().trim_end_matches(CLAP_FOOTER);
         let mut parts = message.splitn(2, "\n\n");
-        let what = parts.next().unwrap_or_default();
-        let what = what.strip_prefix("error: ").unwrap_or(what);
-        let what: Vec<&str> = what.lines().map(str::trim).collect();
+        let summary = parts.next().unwrap_or_default();
+        let summary = summary.strip_prefix("error: ").unwrap_or(summary);
+        let summary: Vec<&str> = summary.lines().map(str::trim).collect();
         let advice = parts.next().map(str::trim).filter(|advice| !advice.is_empty());
         let advice = advice.map(|advice| advice.strip_prefix("tip: ").unwrap_or(advice));
         let variable = variable_hint(error);
-        Self::usage(what.join(" "), variable.as_deref().or(other_command(error)).or(advice))
+        Self::usage(summary.join(" "), variable.as_deref().or(etcdctl_hint(error)).or(advice))
     }
 
     /// Converts the error from a raw state machine request, to which key limits do not apply.
@@ -129,7 +129,7 @@ impl Failure {
                 let message = format!("the state machine rejected it: {}", fault.detail);
                 Self { base: exit::Failure::new(ProgramExit::Refused, message), ..error.into() }
             }
-            (FailedKind::TooLarge, _) => Self::from(error).with_hint(COMMAND_LIMIT.to_owned()),
+            (FailedKind::TooLarge, _) => Self::from(error).with_hint(COMMAND_LIMIT_HINT.to_owned()),
             _ => error.into(),
         }
     }
@@ -140,13 +140,13 @@ impl Failure {
     }
 
     /// Marks the error as one that occurred after the command had changed something.
-    pub(super) fn after_a_change(self) -> Self {
+    pub(super) fn after_change(self) -> Self {
         let hint = "the change was made, and only its output was lost: do not retry the command";
         self.with_unknown_outcome().with_hint(hint.to_owned())
     }
 
     /// Attaches the last response or error from each node.
-    pub(crate) fn because(self, reasons: Reasons) -> Self {
+    pub(crate) fn with_reasons(self, reasons: Reasons) -> Self {
         Self { reasons, ..self }
     }
 
@@ -166,7 +166,7 @@ impl Failure {
     }
 
     /// Replaces the hint, because no cluster was specified.
-    pub(crate) fn without_a_target(self) -> Self {
+    pub(crate) fn with_no_cluster_hint(self) -> Self {
         if self.base.code != ProgramExit::NotReady || self.keeps_hint {
             return self;
         }
@@ -192,8 +192,8 @@ impl Failure {
     }
 
     /// Adds what the command was doing.
-    pub(crate) fn during(mut self, what: &str) -> Self {
-        self.base.error = format!("{what}: {}", self.base.error);
+    pub(crate) fn context(mut self, prefix: &str) -> Self {
+        self.base.error = format!("{prefix}: {}", self.base.error);
         self
     }
 }
@@ -211,7 +211,7 @@ impl From<exit::Failure> for Failure {
     }
 }
 
-const NOT_UNDERSTOOD: &str = "check that the client and server versions match. For a custom state machine, use \
+const INVALID_REQUEST_HINT: &str = "check that the client and server versions match. For a custom state machine, use \
      `raft-client propose --raw DATA` and `raft-client query DATA`";
 
 impl From<ClientError> for Failure {
@@ -246,14 +246,14 @@ impl From<ClientError> for Failure {
 fn exit_code_and_hint(failed: &Failed) -> (ProgramExit, &'static str) {
     let Failed { kind, after, reasons } = failed;
     if reasons.conflict().is_some() {
-        return (ProgramExit::NotReady, SEVERAL_CLUSTERS);
+        return (ProgramExit::NotReady, SPLIT_BRAIN_HINT);
     }
     match kind {
-        FailedKind::OutOfBounds => (ProgramExit::Usage, LIMITS),
-        FailedKind::TooLarge => (ProgramExit::Refused, LIMITS),
+        FailedKind::OutOfBounds => (ProgramExit::Usage, SIZE_LIMITS_HINT),
+        FailedKind::TooLarge => (ProgramExit::Refused, SIZE_LIMITS_HINT),
         // The client has checked the limits, so the node is running a different version, or
         // does not report its state machine.
-        FailedKind::Invalid => (ProgramExit::Refused, NOT_UNDERSTOOD),
+        FailedKind::Invalid => (ProgramExit::Refused, INVALID_REQUEST_HINT),
         _ if reached_other_service(reasons) => (
             ProgramExit::NotReady,
             "use the node's client port. In a local cluster, node 1 has peer port 7001 \
@@ -263,7 +263,7 @@ fn exit_code_and_hint(failed: &Failed) -> (ProgramExit, &'static str) {
             ProgramExit::NotReady,
             "the timeout was too short for a response: use a longer --timeout",
         ),
-        FailedKind::NoCluster | FailedKind::NoLeader if have_other_name(reasons) => (
+        FailedKind::NoCluster | FailedKind::NoLeader if is_name_mismatch(reasons) => (
             ProgramExit::NotReady,
             "the nodes belong to a cluster with a different name. If it is the right \
              cluster, use its cluster file, or correct `cluster.name` in yours. Otherwise \
@@ -333,8 +333,8 @@ fn other_state_machine(error: &ClientError) -> Option<Failure> {
     let is_other = |addr| reasons.cause(addr) == Some(FaultCause::OtherStateMachine);
     let (_, fault) = reasons.iter().find(|(addr, _)| is_other(addr))?;
     let failure =
-        Failure::new(ProgramExit::Refused, fault.detail.clone(), Some(OTHER_STATE_MACHINE));
-    Some(Failure { kind: "other_state_machine", ..failure.because(reasons.clone()) })
+        Failure::new(ProgramExit::Refused, fault.detail.clone(), Some(STATE_MACHINE_HINT));
+    Some(Failure { kind: "other_state_machine", ..failure.with_reasons(reasons.clone()) })
 }
 
 /// Whether the client gave up before a node could have responded.
@@ -343,9 +343,9 @@ fn is_timeout_too_short(after: Duration, reasons: &Reasons) -> bool {
 }
 
 /// The hint for `etcdctl` commands and flags, where the parser's suggestion would be misleading.
-fn other_command(error: &clap::Error) -> Option<&'static str> {
-    let word = error.get(ContextKind::InvalidSubcommand).or(error.get(ContextKind::InvalidArg))?;
-    match word.to_string().as_str() {
+fn etcdctl_hint(error: &clap::Error) -> Option<&'static str> {
+    let arg = error.get(ContextKind::InvalidSubcommand).or(error.get(ContextKind::InvalidArg))?;
+    match arg.to_string().as_str() {
         "elect" => Some("`lock NAME --value VALUE -- COMMAND` runs a command as the leader"),
         "--consistency" => Some("reads are linearizable unless you pass `--stale`"),
         "compact" | "compaction" => Some("the nodes compact their history automatically"),
@@ -359,21 +359,23 @@ fn variable_hint(error: &clap::Error) -> Option<String> {
     let Some(ContextValue::String(value)) = error.get(ContextKind::InvalidValue) else {
         return None;
     };
-    let has_it = |name: &&str| std::env::var(name).is_ok_and(|actual| actual == *value);
-    let variable = ["RAFT_TIMEOUT", "RAFT_OUTPUT", "RAFT_TRACE"].into_iter().find(has_it)?;
-    let is_typed = std::env::args_os().any(|word| word.to_string_lossy().ends_with(value.as_str()));
-    (!is_typed).then(|| format!("the value comes from the environment variable {variable}"))
+    let has_value = |name: &&str| std::env::var(name).is_ok_and(|actual| actual == *value);
+    let variable = ["RAFT_TIMEOUT", "RAFT_OUTPUT", "RAFT_TRACE"].into_iter().find(has_value)?;
+    let is_on_command_line =
+        std::env::args_os().any(|arg| arg.to_string_lossy().ends_with(value.as_str()));
+    (!is_on_command_line)
+        .then(|| format!("the value comes from the environment variable {variable}"))
 }
 
 /// Whether all responding nodes report an unexpected cluster name.
-fn have_other_name(reasons: &Reasons) -> bool {
+fn is_name_mismatch(reasons: &Reasons) -> bool {
     let mut responses = reasons.iter().filter(|(_, fault)| fault.kind.is_answer()).peekable();
     responses.peek().is_some()
         && responses.all(|(addr, _)| reasons.cause(addr) == Some(FaultCause::OtherName))
 }
 
 /// The hint if the nodes belong to different clusters.
-const SEVERAL_CLUSTERS: &str = "a node started without --join can bootstrap a separate cluster with the same name. \
+const SPLIT_BRAIN_HINT: &str = "a node started without --join can bootstrap a separate cluster with the same name. \
      `raft-client status` shows the nodes in each cluster, and what to do. To choose a cluster, \
      list only its nodes in --endpoints";
 

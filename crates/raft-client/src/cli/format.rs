@@ -81,7 +81,7 @@ pub(crate) enum RequestedFormat {
     Explicit(Format),
     /// Requested by the environment variable. Applies only if the command supports this format.
     FromEnvironment(Format),
-    Nothing,
+    Unspecified,
 }
 
 fn formats(path: &str) -> Option<&'static [Format]> {
@@ -103,8 +103,8 @@ fn with_output_at(command: Command, path: &str) -> Command {
         None => command,
     };
     command.mut_subcommands(|sub| {
-        let below = format!("{path} {}", sub.get_name()).trim_start().to_owned();
-        with_output_at(sub, &below)
+        let sub_path = format!("{path} {}", sub.get_name()).trim_start().to_owned();
+        with_output_at(sub, &sub_path)
     })
 }
 
@@ -146,28 +146,28 @@ pub(crate) fn requested_format(matches: &ArgMatches) -> RequestedFormat {
             RequestedFormat::FromEnvironment(*format)
         }
         (_, Ok(Some(format))) => RequestedFormat::Explicit(*format),
-        _ => RequestedFormat::Nothing,
+        _ => RequestedFormat::Unspecified,
     };
-    let below = matches.subcommand().map(|(_, below)| requested_format(below));
-    below.filter(|below| *below != RequestedFormat::Nothing).unwrap_or(own)
+    let nested = matches.subcommand().map(|(_, nested)| requested_format(nested));
+    nested.filter(|nested| *nested != RequestedFormat::Unspecified).unwrap_or(own)
 }
 
 /// The output format to use.
-pub(crate) fn chosen(matches: &ArgMatches, otherwise: Format) -> Result<Format, Failure> {
+pub(crate) fn resolve(matches: &ArgMatches, default: Format) -> Result<Format, Failure> {
     let mut path = String::new();
     let mut level = matches;
-    while let Some((name, below)) = level.subcommand() {
+    while let Some((name, nested)) = level.subcommand() {
         if !path.is_empty() {
             path.push(' ');
         }
         path.push_str(name);
-        level = below;
+        level = nested;
     }
-    let has =
+    let is_supported =
         |format: Format| format == Format::Text || formats(&path).unwrap_or(&[]).contains(&format);
     match requested_format(matches) {
         RequestedFormat::Explicit(format) | RequestedFormat::FromEnvironment(format)
-            if has(format) =>
+            if is_supported(format) =>
         {
             Ok(format)
         }
@@ -182,29 +182,30 @@ pub(crate) fn chosen(matches: &ArgMatches, otherwise: Format) -> Result<Format, 
             let message = format!("`{path}` does not support the format {}", format.name());
             Err(Failure::usage(message, Some(&hint)))
         }
-        RequestedFormat::Nothing if has(otherwise) => Ok(otherwise),
-        RequestedFormat::FromEnvironment(_) | RequestedFormat::Nothing => Ok(Format::Text),
+        RequestedFormat::Unspecified if is_supported(default) => Ok(default),
+        RequestedFormat::FromEnvironment(_) | RequestedFormat::Unspecified => Ok(Format::Text),
     }
 }
 
 /// Whether arguments that failed to parse request JSON. The parser cannot tell: it stops at the
 /// first error, and `--output` may come later.
 pub(crate) fn args_request_json(args: &[std::ffi::OsString]) -> bool {
-    let mut before = None;
-    let mut asked = None;
-    for word in args.iter().map(|word| word.to_string_lossy()) {
+    let mut previous = None;
+    let mut wants_json = None;
+    for arg in args.iter().map(|arg| arg.to_string_lossy()) {
         let attached = ["--output=", "--write-out=", "-o=", "-w=", "-o", "-w"]
             .iter()
-            .find_map(|option| word.strip_prefix(option));
-        match (before.as_deref(), attached) {
-            _ if word == "--json" => asked = Some(true),
-            (Some("-o" | "-w" | "--output" | "--write-out"), _) => asked = Some(word == "json"),
-            (_, Some(value)) if !value.is_empty() => asked = Some(value == "json"),
+            .find_map(|option| arg.strip_prefix(option));
+        match (previous.as_deref(), attached) {
+            _ if arg == "--json" => wants_json = Some(true),
+            (Some("-o" | "-w" | "--output" | "--write-out"), _) => wants_json = Some(arg == "json"),
+            (_, Some(value)) if !value.is_empty() => wants_json = Some(value == "json"),
             _ => (),
         }
-        before = Some(word);
+        previous = Some(arg);
     }
-    asked.unwrap_or_else(|| std::env::var_os("RAFT_OUTPUT").is_some_and(|value| value == "json"))
+    wants_json
+        .unwrap_or_else(|| std::env::var_os("RAFT_OUTPUT").is_some_and(|value| value == "json"))
 }
 
 /// Bytes in JSON: a string if they are valid UTF-8, and otherwise `{"b64": …}`.
@@ -233,11 +234,11 @@ pub(crate) fn line(value: &Value) -> Vec<u8> {
     format!("{value}\n").into_bytes()
 }
 
-/// An object with its schema's name, these fields, and the fields in `more`.
-pub(crate) fn object(schema: &str, fields: Value, more: Value) -> Value {
+/// An object with its schema's name, these fields, and the fields in `extra`.
+pub(crate) fn object(schema: &str, fields: Value, extra: Value) -> Value {
     let mut object = Map::new();
     object.insert("schema".to_owned(), Value::from(schema));
-    for part in [fields, more] {
+    for part in [fields, extra] {
         if let Value::Object(part) = part {
             object.extend(part);
         }
@@ -259,9 +260,9 @@ pub(crate) fn receipt_json(receipt: &raft_sdk::Receipt) -> Value {
 }
 
 /// The result of a write in the requested format. `text` is the human-readable version.
-pub(crate) fn written(
+pub(crate) fn render_write(
     format: Format,
-    what: &str,
+    command: &str,
     receipt: &raft_sdk::Receipt,
     text: String,
     fields: Value,
@@ -269,7 +270,7 @@ pub(crate) fn written(
     match format {
         Format::Text => text.into(),
         Format::Raw => format!("{}\n", receipt.index).into(),
-        Format::Json => line(&object(&format!("raft-{what}/1"), fields, receipt_json(receipt))),
+        Format::Json => line(&object(&format!("raft-{command}/1"), fields, receipt_json(receipt))),
         Format::Table => {
             let row = [
                 receipt.index.to_string(),

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::format::{Format, bytes_json, cell, line, object, pair_json, receipt_json};
 use super::range::{Selection, keys_to_read};
-use super::{Context, Done, Failure, bare_value, bytes_of, quoted};
+use super::{Context, Done, Failure, bare_value, into_bytes, quoted};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Get {
@@ -25,7 +25,7 @@ pub(crate) struct Get {
 
 impl Get {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let key = bytes_of(self.key);
+        let key = into_bytes(self.key);
         let selection = self.selection;
         if self.prefix || selection.keys_only || selection.count {
             return selection.print(keys_to_read(key, self.prefix), context).await;
@@ -35,26 +35,26 @@ impl Get {
                 .await;
         }
         let consistency = selection.consistency();
-        let what = format!("could not read {}", quoted(&key));
+        let error_prefix = format!("could not read {}", quoted(&key));
         let outcome = context.client.get(key.clone(), consistency).await;
-        let found = outcome.map_err(|error| Failure::from(error).during(&what))?;
-        let at = found.receipt;
+        let found = outcome.map_err(|error| Failure::from(error).context(&error_prefix))?;
+        let receipt = found.receipt;
         let code = if found.value.is_some() { ProgramExit::Done } else { ProgramExit::NotFound };
         if context.format == Format::Json {
             let value = found.value.as_deref().map_or(Value::Null, bytes_json);
             let fields =
                 json!({ "key": bytes_json(&key), "found": found.value.is_some(), "value": value });
-            let data = line(&object("raft-get/1", fields, receipt_json(&at)));
-            return Ok(Done { code, ..Done::with(data) });
+            let data = line(&object("raft-get/1", fields, receipt_json(&receipt)));
+            return Ok(Done { code, ..Done::from_data(data) });
         }
         let Some(value) = found.value else {
             let note = Some(format!("{} is not set", quoted(&key)));
             return Ok(Done { note, code, ..Done::default() });
         };
-        Ok(Done::with(match context.format {
+        Ok(Done::from_data(match context.format {
             Format::Raw => value.to_vec(),
             Format::Table => {
-                let row = [cell(&key), cell(&value), at.index.to_string()];
+                let row = [cell(&key), cell(&value), receipt.index.to_string()];
                 table(["KEY", "VALUE", "INDEX"], [row]).into_bytes()
             }
             Format::Text | Format::Json => bare_value(&value, context),
@@ -63,27 +63,30 @@ impl Get {
 }
 
 async fn at_revision(key: &Bytes, read: Read, context: &Context) -> Result<Done, Failure> {
-    let what = format!("could not read {}", quoted(key));
-    let found =
-        context.client.read(read).await.map_err(|error| Failure::from(error).during(&what))?;
+    let error_prefix = format!("could not read {}", quoted(key));
+    let found = context
+        .client
+        .read(read)
+        .await
+        .map_err(|error| Failure::from(error).context(&error_prefix))?;
     let revision = found.revision;
     let pair = found.pairs.first();
     let code = if pair.is_some() { ProgramExit::Done } else { ProgramExit::NotFound };
     let done = match (pair, context.format) {
         (_, Format::Json) => {
             let fields = json!({ "key": bytes_json(key), "found": pair.is_some(), "value": null, "revision": revision });
-            Done::with(line(&object("raft-get/1", fields, pair.map(pair_json).into())))
+            Done::from_data(line(&object("raft-get/1", fields, pair.map(pair_json).into())))
         }
         (None, _) => {
             let note = Some(format!("{} is not set at revision {revision}", quoted(key)));
             Done { note, ..Done::default() }
         }
-        (Some(pair), Format::Raw) => Done::with(pair.value.to_vec()),
+        (Some(pair), Format::Raw) => Done::from_data(pair.value.to_vec()),
         (Some(pair), Format::Table) => {
             let row = [cell(key), cell(&pair.value), pair.mod_revision.to_string()];
-            Done::with(table(["KEY", "VALUE", "REVISION"], [row]))
+            Done::from_data(table(["KEY", "VALUE", "REVISION"], [row]))
         }
-        (Some(pair), Format::Text) => Done::with(bare_value(&pair.value, context)),
+        (Some(pair), Format::Text) => Done::from_data(bare_value(&pair.value, context)),
     };
     Ok(Done { code, ..done })
 }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::format::{Format, line};
 use super::set_config::member_json;
-use super::survey::outdated_note;
+use super::survey::stale_membership_note;
 use super::{Context, Done, Failure};
 
 #[derive(Debug, clap::Args)]
@@ -35,26 +35,26 @@ impl GetConfig {
             }
         };
         if context.format == Format::Text {
-            let more = match outdated_by {
-                Some(by) => outdated_note(by),
+            let notes = match outdated_by {
+                Some(node) => stale_membership_note(node),
                 None => {
                     let members = configuration.members.iter().map(|member| member.id);
                     context.target.differences(&members.collect::<Vec<_>>()).concat()
                 }
             };
-            data.extend_from_slice(more.as_bytes());
+            data.extend_from_slice(notes.as_bytes());
         }
         let code = if outdated_by.is_some() { ProgramExit::Degraded } else { ProgramExit::Done };
-        Ok(Done { code, ..Done::with(data) })
+        Ok(Done { code, ..Done::from_data(data) })
     }
 }
 
 /// The voters as the nodes of a cluster file.
 fn yaml(configuration: &Configuration, outdated_by: Option<u64>) -> Result<Done, Failure> {
-    if let Some(by) = outdated_by {
+    if let Some(node) = outdated_by {
         return Err(Failure::new(
             ProgramExit::Degraded,
-            outdated_note(by).trim_end().to_owned(),
+            stale_membership_note(node).trim_end().to_owned(),
             None,
         ));
     }
@@ -77,7 +77,7 @@ fn yaml(configuration: &Configuration, outdated_by: Option<u64>) -> Result<Done,
         let learners = names(others.iter().map(|member| member.id));
         format!("note: a cluster file contains only voters, not the learners {learners}")
     });
-    Ok(Done { note, ..Done::with(yaml) })
+    Ok(Done { note, ..Done::from_data(yaml) })
 }
 
 fn text(configuration: &Configuration) -> String {
@@ -105,13 +105,13 @@ fn json(configuration: &Configuration, outdated_by: Option<u64>) -> Value {
 /// The members as a table, with a row for each member.
 pub(super) fn member_table(members: &[Member], leader: u64) -> String {
     let rows = members.iter().map(|member| {
-        let leads = if member.id == leader { "leader" } else { "" };
+        let leader_label = if member.id == leader { "leader" } else { "" };
         [
             format!("n{}", member.id),
             member.role.to_string(),
             member.client.clone(),
             member.peer.clone(),
-            leads.to_owned(),
+            leader_label.to_owned(),
         ]
     });
     table(["NODE", "ROLE", "CLIENTS", "PEERS", ""], rows)

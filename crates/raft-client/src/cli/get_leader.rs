@@ -12,10 +12,10 @@ use super::format::{Format, line};
 use super::{Context, Done, Failure, emit, parse_timeout};
 
 /// Poll interval for `--watch`.
-const INTERVAL: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// `--watch` reports no leader once the leader has been unresponsive for this long.
-const SILENCE: Duration = Duration::from_millis(700);
+const LEADER_TIMEOUT: Duration = Duration::from_millis(700);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct GetLeader {
@@ -39,11 +39,11 @@ impl GetLeader {
             leader?;
             return watch(context).await;
         }
-        Ok(Done::with(shown(&leader?, context.format)))
+        Ok(Done::from_data(render(&leader?, context.format)))
     }
 }
 
-fn shown(leader: &LeaderInfo, format: Format) -> Vec<u8> {
+fn render(leader: &LeaderInfo, format: Format) -> Vec<u8> {
     let LeaderInfo { node, addr, term } = leader;
     match format {
         Format::Text => format!("n{node} {addr} term {term}\n").into_bytes(),
@@ -67,27 +67,27 @@ fn with_timeout(context: &Context, operation_timeout: Duration) -> Client {
 
 /// The leader, if it confirms its leadership.
 async fn confirmed_leader(client: &Client) -> Result<LeaderInfo, ClientError> {
-    let known = client.configuration().await?;
-    let addr = match known.member(known.leader) {
+    let configuration = client.configuration().await?;
+    let addr = match configuration.member(configuration.leader) {
         Some(member) if !member.client.is_empty() => member.client.clone(),
         _ => client.get_leader().await?.addr,
     };
-    Ok(LeaderInfo { node: known.leader, addr, term: known.term })
+    Ok(LeaderInfo { node: configuration.leader, addr, term: configuration.term })
 }
 
 /// Prints every leader change until standard output is closed.
 async fn watch(context: &Context) -> Result<Done, Failure> {
-    let client = with_timeout(context, SILENCE);
+    let client = with_timeout(context, LEADER_TIMEOUT);
     // The last printed state. `Some(None)` means that there was no leader.
     let mut last: Option<Option<LeaderInfo>> = None;
     loop {
-        let next = Instant::now() + INTERVAL;
-        let now = confirmed_leader(&client).await.ok();
-        if last.as_ref() != Some(&now) {
-            if !emit(&event(now.as_ref(), context.format))? {
+        let next = Instant::now() + POLL_INTERVAL;
+        let current = confirmed_leader(&client).await.ok();
+        if last.as_ref() != Some(&current) {
+            if !emit(&event(current.as_ref(), context.format))? {
                 return Ok(Done::default());
             }
-            last = Some(now);
+            last = Some(current);
         }
         sleep_until(next).await;
     }

@@ -30,7 +30,7 @@ struct SeenHashes {
     hashes: StateHashes,
     nodes: BTreeSet<u64>,
     /// The first index at which two nodes had different states.
-    differ_at: Option<u64>,
+    diverged_at: Option<u64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,7 +51,7 @@ enum HashComparison {
 
 impl SeenHashes {
     /// Stores the nodes' hashes, except for nodes that belong to another cluster.
-    fn note(&mut self, nodes: &[NodeStatus], foreign_addrs: &[String]) {
+    fn record_all(&mut self, nodes: &[NodeStatus], foreign_addrs: &[String]) {
         let nodes = nodes.iter().filter(|node| !foreign_addrs.contains(&node.addr));
         nodes.filter_map(|node| node.status.as_ref().ok()).for_each(|report| self.record(report));
     }
@@ -59,19 +59,19 @@ impl SeenHashes {
     fn record(&mut self, report: &StatusResponse) {
         self.nodes.insert(report.node_id);
         let divergence = self.hashes.record(report);
-        self.differ_at = self.differ_at.or(divergence.map(|divergence| divergence.index));
+        self.diverged_at = self.diverged_at.or(divergence.map(|divergence| divergence.index));
     }
 
     /// Whether these hashes, which include digests, take precedence over the `plain` ones. Older
     /// nodes may have no digest. In that case these hashes only count if they show that the other
     /// nodes diverge.
-    fn outranks(&self, plain: &Self) -> bool {
+    fn takes_precedence(&self, plain: &Self) -> bool {
         let is_complete = !self.nodes.is_empty() && self.nodes == plain.nodes;
-        plain.differ_at.is_none() && (is_complete || self.differ_at.is_some())
+        plain.diverged_at.is_none() && (is_complete || self.diverged_at.is_some())
     }
 
-    fn finding(&self) -> HashComparison {
-        if let Some(index) = self.differ_at {
+    fn comparison(&self) -> HashComparison {
+        if let Some(index) = self.diverged_at {
             return HashComparison::Differ { index };
         }
         match (self.nodes.len(), self.hashes.compared(self.nodes.len(), 0)) {
@@ -97,28 +97,29 @@ impl HashCommand {
         let foreign_addrs = survey.foreign_addrs();
         let (seen, has_digests) = loop {
             survey.nodes = raft_sdk::survey::poll(client, &addrs).await;
-            plain.note(&survey.nodes, &foreign_addrs);
-            digests.note(&with_digests(client, &survey.nodes).await, &foreign_addrs);
-            let has_digests = digests.outranks(&plain);
+            plain.record_all(&survey.nodes, &foreign_addrs);
+            digests.record_all(&with_digests(client, &survey.nodes).await, &foreign_addrs);
+            let has_digests = digests.takes_precedence(&plain);
             let seen = if has_digests { &digests } else { &plain };
-            let took = survey.nodes.iter().map(|node| node.round_trip).max().unwrap_or_default();
-            let is_open = matches!(
-                seen.finding(),
+            let round_trip =
+                survey.nodes.iter().map(|node| node.round_trip).max().unwrap_or_default();
+            let is_undecided = matches!(
+                seen.comparison(),
                 HashComparison::NoCommonIndex | HashComparison::NothingApplied
             );
-            if !is_open || deadline < Instant::now() + POLL_INTERVAL + took {
+            if !is_undecided || deadline < Instant::now() + POLL_INTERVAL + round_trip {
                 break (seen, has_digests);
             }
             sleep(POLL_INTERVAL).await;
         };
 
         survey.sort();
-        let finding = seen.finding();
-        let (mut summary, mut code) = judge(seen, finding, survey.nodes.len());
-        if code == ProgramExit::Done && !survey.knows_members() {
+        let comparison = seen.comparison();
+        let (mut summary, mut code) = summarize(seen, comparison, survey.nodes.len());
+        if code == ProgramExit::Done && !survey.has_members() {
             UNKNOWN_MEMBERS.clone_into(&mut summary);
             code = ProgramExit::Inconclusive;
-        } else if has_digests && matches!(finding, HashComparison::Equal { .. }) {
+        } else if has_digests && matches!(comparison, HashComparison::Equal { .. }) {
             summary.push_str(", and their data has the same digest");
         }
         if !foreign_addrs.is_empty() {
@@ -128,13 +129,13 @@ impl HashCommand {
                  shows the clusters"
             );
         }
-        let rows = rows(&survey, seen, finding);
+        let rows = rows(&survey, seen, comparison);
         let data = match context.format {
-            Format::Json => line(&json(&rows, finding, &summary)),
-            Format::Table | Format::Raw => shown(rows).into_bytes(),
-            Format::Text => format!("{}{summary}\n", shown(rows)).into_bytes(),
+            Format::Json => line(&json(&rows, comparison, &summary)),
+            Format::Table | Format::Raw => render_table(rows).into_bytes(),
+            Format::Text => format!("{}{summary}\n", render_table(rows)).into_bytes(),
         };
-        Ok(Done { code, ..Done::with(data) })
+        Ok(Done { code, ..Done::from_data(data) })
     }
 }
 
@@ -144,26 +145,26 @@ const UNKNOWN_MEMBERS: &str =
 const NO_COMMON_INDEX: &str = "not compared: the nodes never responded at the same index. `raft-client status` shows \
      whether a node is lagging. If not, retry under less load, or with a longer --timeout";
 
-fn judge(seen: &SeenHashes, finding: HashComparison, all: usize) -> (String, ProgramExit) {
+fn summarize(seen: &SeenHashes, comparison: HashComparison, total: usize) -> (String, ProgramExit) {
     let responded = seen.nodes.len();
-    let if_all = |code| if responded == all { code } else { ProgramExit::Degraded };
-    match finding {
-        HashComparison::NoResponse => (format!("0/{all} up"), ProgramExit::NotReady),
-        HashComparison::OneResponse if all == 1 => {
+    let if_all = |code| if responded == total { code } else { ProgramExit::Degraded };
+    match comparison {
+        HashComparison::NoResponse => (format!("0/{total} up"), ProgramExit::NotReady),
+        HashComparison::OneResponse if total == 1 => {
             ("the cluster has only one node".to_owned(), ProgramExit::Done)
         }
         HashComparison::OneResponse => {
-            (format!("not compared: only one of {all} nodes responded"), ProgramExit::Degraded)
+            (format!("not compared: only one of {total} nodes responded"), ProgramExit::Degraded)
         }
         HashComparison::NothingApplied => (
             "not compared: no node has applied an entry yet".to_owned(),
             if_all(ProgramExit::Inconclusive),
         ),
         HashComparison::Equal { index } => {
-            let some = || format!("the {responded} of {all} nodes that responded");
-            let who = if responded == all { format!("all {all} nodes") } else { some() };
-            let what = "applied the same entries with the same results";
-            (format!("{who} {what} up to index {index}"), if_all(ProgramExit::Done))
+            let some = || format!("the {responded} of {total} nodes that responded");
+            let subject = if responded == total { format!("all {total} nodes") } else { some() };
+            let outcome = "applied the same entries with the same results";
+            (format!("{subject} {outcome} up to index {index}"), if_all(ProgramExit::Done))
         }
         HashComparison::Differ { index } => {
             (format!("STATES DIFFER at index {index}"), ProgramExit::Unsafe)
@@ -179,12 +180,12 @@ struct NodeHash {
     /// The index and the hash.
     state: Option<(u64, u64)>,
     /// Why the node did not respond.
-    why: Option<String>,
+    error: Option<String>,
 }
 
 /// The state of each node at the index that was compared, or else its last state.
-fn rows(survey: &Survey, seen: &SeenHashes, finding: HashComparison) -> Vec<NodeHash> {
-    let compared = match finding {
+fn rows(survey: &Survey, seen: &SeenHashes, comparison: HashComparison) -> Vec<NodeHash> {
+    let compared = match comparison {
         HashComparison::Equal { index } | HashComparison::Differ { index } => Some(index),
         _ => None,
     };
@@ -196,34 +197,34 @@ fn rows(survey: &Survey, seen: &SeenHashes, finding: HashComparison) -> Vec<Node
         });
         let last =
             node.status.as_ref().ok().map(|status| (status.applied_index, status.state_hash));
-        let why = node.status.as_ref().err().map(ToString::to_string);
-        NodeHash { id, addr: node.addr.clone(), state: at_compared.or(last), why }
+        let error = node.status.as_ref().err().map(ToString::to_string);
+        NodeHash { id, addr: node.addr.clone(), state: at_compared.or(last), error }
     };
     survey.nodes.iter().map(row).collect()
 }
 
-fn shown(rows: Vec<NodeHash>) -> String {
-    let rows = rows.into_iter().map(|NodeHash { id, addr, state, why }| {
+fn render_table(rows: Vec<NodeHash>) -> String {
+    let rows = rows.into_iter().map(|NodeHash { id, addr, state, error }| {
         let (index, hash) = match state {
             Some((index, hash)) => (index.to_string(), format!("{hash:016x}")),
             None => (String::new(), "DOWN".to_owned()),
         };
-        [name(id), addr, index, hash, why.unwrap_or_default()]
+        [name(id), addr, index, hash, error.unwrap_or_default()]
     });
     table(["NODE", "ADDRESS", "INDEX", "HASH", ""], rows)
 }
 
-fn json(rows: &[NodeHash], finding: HashComparison, summary: &str) -> Value {
-    let node = |NodeHash { id, addr, state, why }: &NodeHash| {
+fn json(rows: &[NodeHash], comparison: HashComparison, summary: &str) -> Value {
+    let node = |NodeHash { id, addr, state, error }: &NodeHash| {
         json!({
             "id": id,
             "addr": addr,
             "index": state.map(|(index, _)| index),
             "hash": state.map(|(_, hash)| format!("{hash:016x}")),
-            "error": why,
+            "error": error,
         })
     };
-    let (equal, index) = match finding {
+    let (equal, index) = match comparison {
         HashComparison::Equal { index } => (Some(true), Some(index)),
         HashComparison::Differ { index } => (Some(false), Some(index)),
         _ => (None, None),
@@ -269,8 +270,8 @@ mod tests {
             // Two different states are enough, even if the third node is at another index.
             (&[(1, 5, 50), (2, 5, 51), (3, 6, 60)], HashComparison::Differ { index: 5 }),
         ];
-        for (samples, finding) in table {
-            assert_eq!(seen(samples).finding(), finding, "{samples:?}");
+        for (samples, comparison) in table {
+            assert_eq!(seen(samples).comparison(), comparison, "{samples:?}");
         }
     }
 }

@@ -35,12 +35,12 @@ impl HealthCommand {
     /// Returns the `--can-stop` request, if any.
     pub(super) fn stop_request(&self) -> Result<Option<StopRequest>, Failure> {
         let Some(id) = self.can_stop else { return Ok(None) };
-        let is_own = id.is_none();
+        let is_local = id.is_none();
         let id = match id {
             Some(id) => id,
-            None => own_id()?,
+            None => local_id()?,
         };
-        Ok(Some(StopRequest { id, is_own, allows_shutdown: self.allow_shutdown }))
+        Ok(Some(StopRequest { id, is_local, allows_shutdown: self.allow_shutdown }))
     }
 
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
@@ -48,7 +48,7 @@ impl HealthCommand {
             let connect = || Ok(context.target.clone());
             return request.run(context.format, context.timeout, connect).await;
         }
-        let survey = Survey::take(context).await;
+        let survey = Survey::collect(context).await;
         let verdict = survey.verdict();
         let data = match context.format {
             Format::Json => line(&json(&survey, &verdict)),
@@ -56,18 +56,18 @@ impl HealthCommand {
             Format::Table => nodes(&survey, &verdict).into_bytes(),
             Format::Text => text(&survey, &verdict).into_bytes(),
         };
-        Ok(Done { code: verdict.health.code(), ..Done::with(data) })
+        Ok(Done { code: verdict.health.code(), ..Done::from_data(data) })
     }
 }
 
 /// The local node's ID, from the environment.
-fn own_id() -> Result<u64, Failure> {
+fn local_id() -> Result<u64, Failure> {
     let hint = Some("use --can-stop ID, or set RAFT_ID");
     let id = std::env::var("RAFT_ID").unwrap_or_default();
     if id.is_empty() {
         return Err(Failure::usage("--can-stop requires a node ID".to_owned(), hint));
     }
-    node_id(&id).map_err(|why| Failure::usage(format!("RAFT_ID: {why}"), hint))
+    node_id(&id).map_err(|reason| Failure::usage(format!("RAFT_ID: {reason}"), hint))
 }
 
 fn text(survey: &Survey, verdict: &ClusterVerdict) -> String {
@@ -76,7 +76,7 @@ fn text(survey: &Survey, verdict: &ClusterVerdict) -> String {
     for problem in verdict.problems.iter().filter(|problem| problem.node.is_none()) {
         text.extend([&problem.text, "\n"]);
     }
-    let Some(terminal) = Terminal::of(&std::io::stdout()) else { return text };
+    let Some(terminal) = Terminal::detect(&std::io::stdout()) else { return text };
     text.lines().map(|line| terminal.fold(line, 2) + "\n").collect()
 }
 
@@ -84,43 +84,43 @@ fn text(survey: &Survey, verdict: &ClusterVerdict) -> String {
 struct NodeHealth {
     id: Option<u64>,
     addr: String,
-    word: &'static str,
-    why: String,
+    status: &'static str,
+    reason: String,
 }
 
-fn health_of_nodes(survey: &Survey, verdict: &ClusterVerdict) -> Vec<NodeHealth> {
-    let judge = |node: &raft_sdk::NodeStatus| {
+fn node_health(survey: &Survey, verdict: &ClusterVerdict) -> Vec<NodeHealth> {
+    let evaluate = |node: &raft_sdk::NodeStatus| {
         let id = survey.id(node);
-        let (word, why) = match &node.status {
+        let (status, reason) = match &node.status {
             Err(fault) => ("DOWN", fault.to_string()),
             Ok(report) => {
                 let problems = verdict.problems.iter().filter(|problem| problem.node == id);
-                let mut why: Vec<&str> = problems.map(|problem| &*problem.text).collect();
+                let mut reason: Vec<&str> = problems.map(|problem| &*problem.text).collect();
                 if report.leader_id == 0 {
-                    why.push("it has no leader");
+                    reason.push("it has no leader");
                 } else if verdict.leader != Some((report.leader_id, report.term)) {
-                    why.push("it is not following the leader of the latest term");
+                    reason.push("it is not following the leader of the latest term");
                 }
-                (if why.is_empty() { "ready" } else { "degraded" }, why.join("; "))
+                (if reason.is_empty() { "ready" } else { "degraded" }, reason.join("; "))
             }
         };
-        NodeHealth { id, addr: node.addr.clone(), word, why }
+        NodeHealth { id, addr: node.addr.clone(), status, reason }
     };
-    survey.nodes.iter().map(judge).collect()
+    survey.nodes.iter().map(evaluate).collect()
 }
 
 fn nodes(survey: &Survey, verdict: &ClusterVerdict) -> String {
-    let rows = health_of_nodes(survey, verdict).into_iter();
-    let rows = rows.map(|node| [name(node.id), node.addr, node.word.to_owned(), node.why]);
+    let rows = node_health(survey, verdict).into_iter();
+    let rows = rows.map(|node| [name(node.id), node.addr, node.status.to_owned(), node.reason]);
     table(["NODE", "ADDRESS", "HEALTH", ""], rows)
 }
 
 fn json(survey: &Survey, verdict: &ClusterVerdict) -> Value {
-    let node = |NodeHealth { id, addr, word, why }| {
-        let why = (!why.is_empty()).then_some(why);
-        json!({ "id": id, "addr": addr, "health": word.to_ascii_lowercase(), "error": why })
+    let node = |NodeHealth { id, addr, status, reason }| {
+        let reason = (!reason.is_empty()).then_some(reason);
+        json!({ "id": id, "addr": addr, "health": status.to_ascii_lowercase(), "error": reason })
     };
-    let nodes: Vec<Value> = health_of_nodes(survey, verdict).into_iter().map(node).collect();
+    let nodes: Vec<Value> = node_health(survey, verdict).into_iter().map(node).collect();
     let problems: Vec<&str> = verdict.all_problems().map(|problem| &*problem.text).collect();
     json!({
         "schema": "raft-health/1",

@@ -59,12 +59,12 @@ pub(crate) fn parse_ttl(text: &str) -> Result<Duration, String> {
 }
 
 impl LeaseCommand {
-    pub(crate) fn writes(&self) -> bool {
+    pub(crate) fn is_write(&self) -> bool {
         !matches!(self, Self::Ttl { .. } | Self::List)
     }
 
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let what = match self {
+        let error_prefix = match self {
             Self::Grant { .. } => "could not create a lease".to_owned(),
             Self::KeepAlive { id, .. } => format!("could not renew lease {id}"),
             Self::Revoke { id } => format!("could not revoke lease {id}"),
@@ -72,16 +72,20 @@ impl LeaseCommand {
             Self::List => "could not list the leases".to_owned(),
         };
         let outcome = self.execute(context).await;
-        let (text, json) = outcome.map_err(|error| Failure::from(error).during(&what))?;
-        Ok(if context.format == Format::Json { Done::with(line(&json)) } else { Done::with(text) })
+        let (text, json) = outcome.map_err(|error| Failure::from(error).context(&error_prefix))?;
+        Ok(if context.format == Format::Json {
+            Done::from_data(line(&json))
+        } else {
+            Done::from_data(text)
+        })
     }
 
     /// Returns the result as text and as JSON.
     async fn execute(self, context: &Context) -> Result<(String, Value), StoreError> {
         let client = &context.client;
-        let about =
-            |id: LeaseId, more| object("raft-lease/1", json!({ "id": id.to_string() }), more);
-        let renewed = |lease: Lease| about(lease.id, json!({ "ttl_us": micros(lease.ttl) }));
+        let lease_json =
+            |id: LeaseId, fields| object("raft-lease/1", json!({ "id": id.to_string() }), fields);
+        let renewed = |lease: Lease| lease_json(lease.id, json!({ "ttl_us": micros(lease.ttl) }));
         match self {
             Self::Grant { ttl } => {
                 let lease = client.grant_lease(ttl).await?;
@@ -96,7 +100,7 @@ impl LeaseCommand {
             }
             Self::Revoke { id } => {
                 client.revoke_lease(id).await?;
-                Ok((String::new(), about(id, Value::Null)))
+                Ok((String::new(), lease_json(id, Value::Null)))
             }
             Self::Ttl { id } => {
                 let status = client.lease_status(id).await?;
@@ -107,8 +111,8 @@ impl LeaseCommand {
                     writeln!(text, "{}", cell(key)).expect("writing to a string cannot fail");
                 }
                 let keys: Vec<Value> = status.keys.iter().map(|key| bytes_json(key)).collect();
-                let more = json!({ "ttl_us": micros(ttl), "remaining_us": micros(remaining), "keys": keys });
-                Ok((text, about(id, more)))
+                let fields = json!({ "ttl_us": micros(ttl), "remaining_us": micros(remaining), "keys": keys });
+                Ok((text, lease_json(id, fields)))
             }
             Self::List => {
                 let ids: Vec<String> =

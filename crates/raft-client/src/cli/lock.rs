@@ -17,10 +17,13 @@ use tokio::time::{Instant, sleep, timeout};
 use self::job::{Job, JobSignals};
 use super::format::{Format, line, object, pair_json};
 use super::lease::parse_ttl;
-use super::{Context, Done, Failure, bare_value, bytes_of, parse_timeout, quoted, say, value_of};
+use super::{
+    Context, Done, Failure, bare_value, into_bytes, parse_timeout, print_message, quoted,
+    read_value,
+};
 
 /// Delay before a waiting notice is shown on a terminal.
-const QUIET: Duration = Duration::from_secs(1);
+const NOTICE_DELAY: Duration = Duration::from_secs(1);
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -57,11 +60,11 @@ pub(crate) struct LockCommand {
 
 impl LockCommand {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let name = bytes_of(self.name.clone());
+        let name = into_bytes(self.name.clone());
         if self.holder {
             return holder(name, context).await;
         }
-        let value = self.value.clone().map(|value| value_of(value, context)).transpose()?;
+        let value = self.value.clone().map(|value| read_value(value, context)).transpose()?;
         let mut signals = JobSignals::listen()?;
         let acquired = tokio::select! {
             lock = self.acquire(&name, value.unwrap_or_default(), context) => lock.map(Some),
@@ -74,14 +77,14 @@ impl LockCommand {
             return Ok(Done { note, code: ProgramExit::Interrupted, ..Done::default() });
         };
 
-        let ended = self.supervise(&name, &lock, &mut signals).await;
+        let result = self.supervise(&name, &lock, &mut signals).await;
         if let Err(error) = lock.unlock().await
-            && ended.is_ok()
+            && result.is_ok()
         {
             let line = format!("warning: the lock remains held until its lease expires: {error}");
-            say(context.format, "warning", &line);
+            print_message(context.format, "warning", &line);
         }
-        Ok(Done { exit_code: Some(ended?), ..Done::default() })
+        Ok(Done { exit_code: Some(result?), ..Done::default() })
     }
 
     async fn acquire(
@@ -92,20 +95,24 @@ impl LockCommand {
     ) -> Result<Lock, Failure> {
         let acquiring = async {
             let mut lock = pin!(context.client.campaign(name.clone(), value, self.ttl));
-            if let Ok(lock) = timeout(QUIET, &mut lock).await {
+            if let Ok(lock) = timeout(NOTICE_DELAY, &mut lock).await {
                 return lock;
             }
             if std::io::stderr().is_terminal() {
-                say(context.format, "note", &format!("waiting for the lock {}", quoted(name)));
+                print_message(
+                    context.format,
+                    "note",
+                    &format!("waiting for the lock {}", quoted(name)),
+                );
             }
             lock.await
         };
-        let what = format!("could not acquire the lock {}", quoted(name));
+        let error_prefix = format!("could not acquire the lock {}", quoted(name));
         tokio::select! {
-            lock = acquiring => lock.map_err(|error| Failure::from(error).during(&what)),
+            lock = acquiring => lock.map_err(|error| Failure::from(error).context(&error_prefix)),
             () = sleep(self.wait.map_or(Duration::MAX, |wait| wait.0)) => {
                 let hint = "the command has not run. `lock NAME --holder --json` shows the holder";
-                Err(Failure::new(ProgramExit::TimedOut, format!("{what} in time"), Some(hint)))
+                Err(Failure::new(ProgramExit::TimedOut, format!("{error_prefix} in time"), Some(hint)))
             }
         }
     }
@@ -129,26 +136,32 @@ impl LockCommand {
         // The processes must exit before the lease expires, and within a fifth of its TTL. Half of
         // this time is reserved for SIGKILL and clock drift.
         let now = Instant::now();
-        let left = Instant::from_std(lock.keep_alive().expires_at()).saturating_duration_since(now);
-        job.end(left.min(self.ttl / 5) / 2).await;
+        let remaining =
+            Instant::from_std(lock.keep_alive().expires_at()).saturating_duration_since(now);
+        job.terminate(remaining.min(self.ttl / 5) / 2).await;
         exit_code.ok_or_else(|| {
-            let what = format!("lost the lock {}, and terminated the command", quoted(name));
-            Failure::from(StoreError::LeaseLost).during(&what).with_unknown_outcome()
+            let error_prefix =
+                format!("lost the lock {}, and terminated the command", quoted(name));
+            Failure::from(StoreError::LeaseLost).context(&error_prefix).with_unknown_outcome()
         })
     }
 }
 
 async fn holder(name: Bytes, context: &Context) -> Result<Done, Failure> {
-    let what = format!("could not read the lock {}", quoted(&name));
+    let error_prefix = format!("could not read the lock {}", quoted(&name));
     let found = context.client.elected(name.clone()).await;
-    let found = found.map_err(|error| Failure::from(error).during(&what))?;
+    let found = found.map_err(|error| Failure::from(error).context(&error_prefix))?;
     let code = if found.is_some() { ProgramExit::Done } else { ProgramExit::NotFound };
     let done = match (found, context.format) {
         (found, Format::Json) => {
             let fields = json!({ "found": found.is_some() });
-            Done::with(line(&object("raft-lock/1", fields, found.as_ref().map(pair_json).into())))
+            Done::from_data(line(&object(
+                "raft-lock/1",
+                fields,
+                found.as_ref().map(pair_json).into(),
+            )))
         }
-        (Some(found), _) => Done::with(bare_value(&found.value, context)),
+        (Some(found), _) => Done::from_data(bare_value(&found.value, context)),
         (None, _) => Done { note: Some(format!("{} is free", quoted(&name))), ..Done::default() },
     };
     Ok(Done { code, ..done })

@@ -59,13 +59,13 @@ pub(crate) enum ConfigCommand {
 
 impl MemberCommand {
     /// Whether the command changes the membership.
-    pub(super) fn writes(&self) -> bool {
+    pub(super) fn is_write(&self) -> bool {
         match self {
             Self::List(_) => false,
             Self::Add(Add { change_options, .. })
             | Self::Remove(Nodes { change_options, .. })
             | Self::Promote(Nodes { change_options, .. })
-            | Self::Demote(Nodes { change_options, .. }) => change_options.writes(),
+            | Self::Demote(Nodes { change_options, .. }) => change_options.is_write(),
         }
     }
 
@@ -92,10 +92,10 @@ impl MemberCommand {
 
 impl ConfigCommand {
     /// Whether the command changes the membership.
-    pub(super) fn writes(&self) -> bool {
+    pub(super) fn is_write(&self) -> bool {
         match self {
             Self::Get(_) => false,
-            Self::Set(command) => command.change_options.writes(),
+            Self::Set(command) => command.change_options.is_write(),
         }
     }
 

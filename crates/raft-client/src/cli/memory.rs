@@ -13,9 +13,9 @@ use super::survey::{Survey, name};
 use super::{Context, Done, Failure};
 
 /// The quota usage, in percent, at which `status` starts to mention it.
-const NOTABLE: u64 = 90;
+const QUOTA_WARN_PERCENT: u64 = 90;
 
-const REMEDY: &str = "delete data, or raise `storage.quota` and `storage.memory` in the cluster file and restart the nodes";
+const QUOTA_HINT: &str = "delete data, or raise `storage.quota` and `storage.memory` in the cluster file and restart the nodes";
 
 const COLUMNS: [&str; 9] =
     ["NODE", "PROCESS", "STATE", "HISTORY", "LOG", "SNAPSHOT", "BUDGET", "REQUESTS", "QUOTA"];
@@ -26,7 +26,7 @@ pub(super) struct Memory(BTreeMap<String, NodeMemory>);
 
 impl Memory {
     /// Queries the nodes that have responded.
-    pub(super) async fn of(client: &Client, nodes: &[NodeStatus]) -> Self {
+    pub(super) async fn fetch(client: &Client, nodes: &[NodeStatus]) -> Self {
         let responded = nodes.iter().filter(|node| node.status.is_ok());
         let memory = responded.map(async |node| {
             let memory = client.memory(&node.addr).await.ok()?;
@@ -38,13 +38,13 @@ impl Memory {
     /// A note if the state is close to the quota. Exceeding the quota is reported as a problem
     /// instead.
     pub(super) fn note(&self) -> Option<String> {
-        let within = self.0.values().filter(|memory| memory.state <= memory.quota);
-        let fullest = within.max_by_key(|memory| percent(memory.state, memory.quota))?;
-        (percent(fullest.state, fullest.quota) >= NOTABLE).then(|| {
+        let under_quota = self.0.values().filter(|memory| memory.state <= memory.quota);
+        let fullest = under_quota.max_by_key(|memory| percent(memory.state, memory.quota))?;
+        (percent(fullest.state, fullest.quota) >= QUOTA_WARN_PERCENT).then(|| {
             let used = used_quota(fullest);
             format!(
                 "the state uses {used}. The cluster rejects writes that would exceed the quota: \
-                 {REMEDY}\n"
+                 {QUOTA_HINT}\n"
             )
         })
     }
@@ -54,7 +54,7 @@ impl Memory {
     pub(super) fn over_quota(&self, id: u64, addr: &str) -> Option<String> {
         let memory = self.0.get(addr).filter(|memory| memory.quota < memory.state)?;
         let used = used_quota(memory);
-        Some(format!("n{id} may run out of memory: the state uses {used}; {REMEDY}"))
+        Some(format!("n{id} may run out of memory: the state uses {used}; {QUOTA_HINT}"))
     }
 
     /// Whether the node at this address has no space for its next snapshot.
@@ -130,7 +130,7 @@ pub(super) async fn run(context: &Context) -> Result<Done, Failure> {
             table(COLUMNS, rows).into_bytes()
         }
     };
-    Ok(Done { code: survey.verdict().health.code(), ..Done::with(data) })
+    Ok(Done { code: survey.verdict().health.code(), ..Done::from_data(data) })
 }
 
 #[cfg(test)]

@@ -27,7 +27,7 @@ pub(crate) struct Done {
 }
 
 impl Done {
-    pub(crate) fn with(data: impl Into<Vec<u8>>) -> Self {
+    pub(crate) fn from_data(data: impl Into<Vec<u8>>) -> Self {
         Self { data: data.into(), ..Self::default() }
     }
 }
@@ -54,7 +54,7 @@ pub(crate) fn emit(data: &[u8]) -> Result<bool, Failure> {
 pub(crate) struct Stderr;
 
 /// How long to wait for the reader to drain the messages.
-const READ_MAX: Duration = Duration::from_secs(1);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The thread that writes standard error. It starts with the first message. `None` if the system
 /// cannot start a thread.
@@ -71,10 +71,10 @@ impl Stderr {
         Self::writer().is_none_or(QueuedWriter::is_idle)
     }
 
-    /// Waits up to [`READ_MAX`] for all messages to be written.
+    /// Waits up to [`FLUSH_TIMEOUT`] for all messages to be written.
     pub(crate) fn finish() {
         if let Some(Some(writer)) = STDERR.get() {
-            writer.flush(READ_MAX);
+            writer.flush(FLUSH_TIMEOUT);
         }
     }
 }
@@ -100,10 +100,10 @@ pub(crate) fn print_stderr(line: &str) {
 
 /// Writes a message to standard error. With `--output json`, the message is an object that contains
 /// its level.
-pub(crate) fn say(format: Format, level: &str, line: &str) {
+pub(crate) fn print_message(format: Format, level: &str, line: &str) {
     match format {
         Format::Json => print_stderr(&json!({ "level": level, "message": line }).to_string()),
-        Format::Text | Format::Table | Format::Raw => match Terminal::of(&io::stderr()) {
+        Format::Text | Format::Table | Format::Raw => match Terminal::detect(&io::stderr()) {
             Some(terminal) => print_stderr(&terminal.fold(line, 0)),
             None => print_stderr(line),
         },
@@ -113,13 +113,13 @@ pub(crate) fn say(format: Format, level: &str, line: &str) {
 /// Prints the result of a command, and waits briefly until it has been read. Returns the exit code.
 pub(crate) fn finish(outcome: Result<Done, Failure>, format: Format) -> u8 {
     let written = outcome.and_then(|done| match emit(&done.data) {
-        Err(failure) if done.may_have_changed => Err(failure.after_a_change()),
+        Err(failure) if done.may_have_changed => Err(failure.after_change()),
         written => written.map(|_is_open| done),
     });
     let code = match written {
         Ok(done) => {
             if let Some(note) = done.note {
-                say(format, "note", &note);
+                print_message(format, "note", &note);
             }
             done.exit_code.unwrap_or(done.code.exit_code())
         }

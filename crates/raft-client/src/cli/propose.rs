@@ -7,8 +7,8 @@ use raft_console::table::table;
 use raft_sdk::{ClientError, Consistency, Receipt};
 use serde_json::json;
 
-use super::format::{Format, bytes_json, cell, line, object, receipt_json, written};
-use super::{Context, Done, Failure, bare_value, value_of};
+use super::format::{Format, bytes_json, cell, line, object, receipt_json, render_write};
+use super::{Context, Done, Failure, bare_value, read_value};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = r#"Examples:
@@ -26,20 +26,21 @@ pub(crate) struct Propose {
 
 impl Propose {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let data = value_of(self.data, context)?;
+        let data = read_value(self.data, context)?;
         if self.raw {
-            let done = context.client.propose(data).await.map_err(failed("command"))?;
+            let done = context.client.propose(data).await.map_err(to_failure("command"))?;
             return Ok(result("raft-propose-raw/1", &done.result, &done.receipt, context));
         }
         let done = context
             .client
             .propose_data(data)
             .await
-            .map_err(|error| Failure::from(error).during("could not append the entry"))?;
-        let at = done.receipt;
-        let text = format!("index {} term {} leader n{}\n", at.index, at.term, at.leader);
+            .map_err(|error| Failure::from(error).context("could not append the entry"))?;
+        let receipt = done.receipt;
+        let text =
+            format!("index {} term {} leader n{}\n", receipt.index, receipt.term, receipt.leader);
         let fields = json!({ "count": done.value });
-        Ok(Done::with(written(context.format, "propose", &at, text, fields)))
+        Ok(Done::from_data(render_write(context.format, "propose", &receipt, text, fields)))
     }
 }
 
@@ -56,28 +57,30 @@ pub(crate) struct Query {
 
 impl Query {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let query = value_of(self.data, context)?;
+        let query = read_value(self.data, context)?;
         let consistency = if self.stale { Consistency::Stale } else { Consistency::Linearizable };
-        let found = context.client.query(query, consistency).await.map_err(failed("query"))?;
+        let found = context.client.query(query, consistency).await.map_err(to_failure("query"))?;
         Ok(result("raft-query/1", &found.value, &found.receipt, context))
     }
 }
 
 /// Converts a command or query error.
-fn failed(what: &str) -> impl Fn(ClientError) -> Failure {
+fn to_failure(kind: &str) -> impl Fn(ClientError) -> Failure {
     move |error| {
-        Failure::from_state_machine_error(error).during(&format!("could not run the {what}"))
+        Failure::from_state_machine_error(error).context(&format!("could not run the {kind}"))
     }
 }
 
 /// The state machine's result in the requested format.
-fn result(schema: &str, result: &Bytes, at: &Receipt, context: &Context) -> Done {
-    Done::with(match context.format {
+fn result(schema: &str, result: &Bytes, receipt: &Receipt, context: &Context) -> Done {
+    Done::from_data(match context.format {
         Format::Text => bare_value(result, context),
         Format::Raw => result.to_vec(),
-        Format::Table => table(["RESULT", "INDEX"], [[cell(result), at.index.to_string()]]).into(),
+        Format::Table => {
+            table(["RESULT", "INDEX"], [[cell(result), receipt.index.to_string()]]).into()
+        }
         Format::Json => {
-            line(&object(schema, json!({ "result": bytes_json(result) }), receipt_json(at)))
+            line(&object(schema, json!({ "result": bytes_json(result) }), receipt_json(receipt)))
         }
     })
 }

@@ -5,9 +5,9 @@ use std::ffi::OsString;
 use raft_sdk::LeaseId;
 use serde_json::json;
 
-use super::format::{bytes_json, written};
+use super::format::{bytes_json, render_write};
 use super::lease::lease_id;
-use super::{Context, Done, Failure, bytes_of, quoted, value_of};
+use super::{Context, Done, Failure, into_bytes, quoted, read_value};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Put {
@@ -23,23 +23,23 @@ pub(crate) struct Put {
 
 impl Put {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let key = bytes_of(self.key);
-        let what = format!("could not put {}", quoted(&key));
+        let key = into_bytes(self.key);
+        let error_prefix = format!("could not put {}", quoted(&key));
         let mut fields = json!({ "key": bytes_json(&key) });
-        let value = value_of(self.value, context)?;
-        let at = if let Some(lease) = self.lease {
+        let value = read_value(self.value, context)?;
+        let receipt = if let Some(lease) = self.lease {
             let outcome = context.client.put_with_lease(key, value, lease).await;
-            let done = outcome.map_err(|error| Failure::from(error).during(&what))?;
+            let done = outcome.map_err(|error| Failure::from(error).context(&error_prefix))?;
             fields["lease"] = lease.to_string().into();
             fields["revision"] = done.value.into();
             done.receipt
         } else {
             let outcome = context.client.put(key, value).await;
-            let done = outcome.map_err(|error| Failure::from(error).during(&what))?;
+            let done = outcome.map_err(|error| Failure::from(error).context(&error_prefix))?;
             fields["replaced"] = done.value.into();
             done.receipt
         };
-        let text = format!("index {} term {}\n", at.index, at.term);
-        Ok(Done::with(written(context.format, "put", &at, text, fields)))
+        let text = format!("index {} term {}\n", receipt.index, receipt.term);
+        Ok(Done::from_data(render_write(context.format, "put", &receipt, text, fields)))
     }
 }

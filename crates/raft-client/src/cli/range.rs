@@ -9,7 +9,7 @@ use raft_sdk::{Consistency, KeyValue, Keys, Read};
 use serde_json::{Value, json};
 
 use super::format::{Format, bytes_json, cell, line, object, pair_json};
-use super::{Context, Done, Failure, bytes_of, emit};
+use super::{Context, Done, Failure, emit, into_bytes};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Range {
@@ -66,11 +66,11 @@ impl Selection {
 
     /// Prints keys that are all from the same revision.
     pub(super) async fn print(&self, keys: Keys, context: &Context) -> Result<Done, Failure> {
-        let failed = |error| Failure::from(error).during("could not read the keys");
+        let failed = |error| Failure::from(error).context("could not read the keys");
         if self.count {
             let found = context.client.read(self.read(keys).limit(0)).await.map_err(failed)?;
             let fields = json!({ "count": found.count, "revision": found.revision });
-            return Ok(Done::with(match context.format {
+            return Ok(Done::from_data(match context.format {
                 Format::Json => line(&object("raft-count/1", fields, Value::Null)),
                 Format::Table => table(["COUNT"], [[found.count.to_string()]]).into(),
                 Format::Text | Format::Raw => format!("{}\n", found.count).into(),
@@ -79,15 +79,15 @@ impl Selection {
         let read = self.read(keys).limit(self.limit.map_or(u64::MAX, u64::from));
         let mut pages =
             context.client.read_pages(if self.keys_only { read.keys_only() } else { read });
-        let mut printer = Printer { has_values: !self.keys_only, ..Printer::begin(context.format) };
+        let mut printer = Printer { has_values: !self.keys_only, ..Printer::new(context.format) };
         let mut rows = 0;
         let mut count = 0;
         loop {
             let page = match pages.next().await {
                 Ok(Some(page)) => page,
-                Ok(None) => return Ok(Done::with(printer.end(rows == count))),
+                Ok(None) => return Ok(Done::from_data(printer.finish(rows == count))),
                 Err(error) => {
-                    emit(&printer.end(false))?;
+                    emit(&printer.finish(false))?;
                     return Err(failed(error));
                 }
             };
@@ -110,7 +110,7 @@ impl Range {
         let consistency = self.selection.consistency();
         let (mut start, end) = match self.prefix {
             Some(prefix) => {
-                let prefix = bytes_of(prefix);
+                let prefix = into_bytes(prefix);
                 // For the end of the store, `prefix_end` returns the byte 0, but a query needs an
                 // empty end.
                 let mut end = prefix_end(&prefix);
@@ -120,42 +120,43 @@ impl Range {
                 (prefix, end)
             }
             None => {
-                let start = self.start.map(bytes_of).unwrap_or_default();
-                let end = self.end.map(bytes_of).unwrap_or_default();
+                let start = self.start.map(into_bytes).unwrap_or_default();
+                let end = self.end.map(into_bytes).unwrap_or_default();
                 (start, end)
             }
         };
         if keys_only || count || revision.is_some() {
-            let start = if start.is_empty() { just_after(&start) } else { start };
+            let start = if start.is_empty() { next_key(&start) } else { start };
             return self.selection.print(Keys::range(start, end), context).await;
         }
 
-        let mut left = limit.unwrap_or(u32::MAX);
-        let mut printer = Printer::begin(context.format);
+        let mut remaining = limit.unwrap_or(u32::MAX);
+        let mut printer = Printer::new(context.format);
         let mut complete = false;
-        while left > 0 {
+        while remaining > 0 {
             // 0 requests the store's maximum page size.
-            let bound = if limit.is_some() { left } else { 0 };
-            let page = context.client.range(start, end.clone(), bound, consistency).await;
+            let page_limit = if limit.is_some() { remaining } else { 0 };
+            let page = context.client.range(start, end.clone(), page_limit, consistency).await;
             let page = match page {
                 Ok(found) => found.value,
                 Err(error) => {
-                    emit(&printer.end(false))?;
-                    return Err(Failure::from(error).during("could not read the keys"));
+                    emit(&printer.finish(false))?;
+                    return Err(Failure::from(error).context("could not read the keys"));
                 }
             };
-            left = left.saturating_sub(u32::try_from(page.pairs.len()).unwrap_or(u32::MAX));
-            let last = page.pairs.last().map(|(key, _)| just_after(key));
-            let keeps_going = emit(&printer.page(&page.pairs))?;
+            remaining =
+                remaining.saturating_sub(u32::try_from(page.pairs.len()).unwrap_or(u32::MAX));
+            let last = page.pairs.last().map(|(key, _)| next_key(key));
+            let is_open = emit(&printer.page(&page.pairs))?;
             match last {
-                Some(next) if keeps_going && page.more => start = next,
+                Some(next) if is_open && page.more => start = next,
                 Some(_) | None => {
                     complete = !page.more;
                     break;
                 }
             }
         }
-        Ok(Done::with(printer.end(complete)))
+        Ok(Done::from_data(printer.finish(complete)))
     }
 }
 
@@ -171,7 +172,7 @@ struct Printer {
 }
 
 impl Printer {
-    fn begin(format: Format) -> Self {
+    fn new(format: Format) -> Self {
         Self { format, rows: Vec::new(), is_first: true, has_values: true, revision: None }
     }
 
@@ -199,18 +200,18 @@ impl Printer {
                 {
                     fields.remove("value");
                 }
-                format!("{}{pair}", if is_first { HEAD } else { "," }).into()
+                format!("{}{pair}", if is_first { JSON_PREFIX } else { "," }).into()
             }
         }
     }
 
-    fn end(&mut self, complete: bool) -> Vec<u8> {
+    fn finish(&mut self, complete: bool) -> Vec<u8> {
         let rows = std::mem::take(&mut self.rows);
         match self.format {
             Format::Table if self.has_values => table(["KEY", "VALUE"], rows).into_bytes(),
             Format::Table => table(["KEY"], rows.into_iter().map(|[key, _]| [key])).into_bytes(),
             Format::Json => {
-                let head = if self.is_first { HEAD } else { "" };
+                let head = if self.is_first { JSON_PREFIX } else { "" };
                 let revision = self
                     .revision
                     .map(|revision| format!(",\"revision\":{revision}"))
@@ -223,10 +224,10 @@ impl Printer {
 }
 
 /// The beginning of the JSON object. Its last field is known only when all keys have been read.
-const HEAD: &str = "{\"schema\":\"raft-range/1\",\"pairs\":[";
+const JSON_PREFIX: &str = "{\"schema\":\"raft-range/1\",\"pairs\":[";
 
 /// The smallest key that is greater than this key.
-fn just_after(key: &[u8]) -> Bytes {
+fn next_key(key: &[u8]) -> Bytes {
     let mut next = BytesMut::with_capacity(key.len() + 1);
     next.put_slice(key);
     next.put_u8(0);

@@ -20,10 +20,10 @@ use raft_sdk::{
 };
 use tokio::time::Instant;
 
-use super::address::{Contact, NewMember, node_id};
+use super::address::{NewMember, NodeAddrs, node_id};
 use super::format::Format;
 use super::target::ClusterTarget;
-use super::{Context, Done, Failure, emit, say};
+use super::{Context, Done, Failure, emit, print_message};
 
 use failed::{
     failed, lagging_learner_hint, lost_disk_hint, plan_failure, unreachable_node_hint,
@@ -37,18 +37,18 @@ use report::{Report, describe, move_warning};
 pub(crate) const TIMEOUT: Duration = Duration::from_mins(1);
 
 /// The command warns once all nodes have refused connections for this long.
-const REFUSED_MAX: Duration = Duration::from_secs(5);
+const REFUSED_WARN_DELAY: Duration = Duration::from_secs(5);
 
-const WOULD_BE_REFUSED: &str =
+const REFUSED_WARNING: &str =
     "warning: all nodes refused the connection. Waiting up to a minute for them";
 
 /// How long to wait for an election after the leader has removed itself.
-const ELECTION_WAIT: Duration = Duration::from_secs(2);
+const ELECTION_TIMEOUT: Duration = Duration::from_secs(2);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The minimum timeout for `--wait`, even if the change itself was slow.
-const WAIT_MIN: Duration = Duration::from_secs(1);
+const WAIT_TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -135,7 +135,7 @@ pub(crate) struct ChangeOptions {
 
 impl ChangeOptions {
     /// Whether the command changes the membership.
-    pub(super) fn writes(&self) -> bool {
+    pub(super) fn is_write(&self) -> bool {
         !self.dry_run
     }
 }
@@ -143,13 +143,15 @@ impl ChangeOptions {
 impl SetConfig {
     /// The file used by --reconcile and its variants.
     pub(super) fn reconciled_file(&self) -> Option<&Path> {
-        if self.reconcile_options.is_chosen() { self.file.as_deref() } else { None }
+        if self.reconcile_options.is_enabled() { self.file.as_deref() } else { None }
     }
 
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
         if let Some(file) = self.reconciled_file() {
-            let waits = self.change_options.wait;
-            return Reconciler::new(context, &self.reconcile_options, file, waits)?.run().await;
+            let should_wait = self.change_options.wait;
+            return Reconciler::new(context, &self.reconcile_options, file, should_wait)?
+                .run()
+                .await;
         }
 
         let target = &context.target;
@@ -157,7 +159,7 @@ impl SetConfig {
         let timeout = context.timeout.unwrap_or(TIMEOUT);
         let deadline = Instant::now() + timeout;
         let client = target.client(timeout);
-        let base = base(&client, context.timeout, format).await?;
+        let base = current_membership(&client, context.timeout, format).await?;
         let change = self.plan(base.clone(), target)?;
         let differences = change.differences();
 
@@ -165,7 +167,7 @@ impl SetConfig {
             emit(describe(&differences).as_bytes())?;
         }
         if let Some(warning) = move_warning(&differences) {
-            say(format, "warning", &warning);
+            print_message(format, "warning", &warning);
         }
         if !self.change_options.force {
             last_copy::check(&client, &differences, format).await?;
@@ -173,11 +175,11 @@ impl SetConfig {
         if self.change_options.dry_run {
             let report =
                 Report { change: &change, configuration: &base, done: None, applied: None };
-            return Ok(report.shown(format));
+            return Ok(report.render(format));
         }
 
-        let left = deadline.saturating_duration_since(Instant::now());
-        let done = client.change_membership(&change, left).await;
+        let remaining = deadline.saturating_duration_since(Instant::now());
+        let done = client.change_membership(&change, remaining).await;
         let done = match done {
             Ok(done) => done,
             Err(error) => return Err(failure_with_hint(&client, error, &differences).await),
@@ -191,7 +193,7 @@ impl SetConfig {
         let configuration =
             &wait_for_member_to_lead(&client, done.configuration.clone(), deadline).await;
         let report = Report { change: &change, configuration, done: Some(&done), applied };
-        Ok(report.shown(format))
+        Ok(report.render(format))
     }
 
     fn plan(
@@ -200,7 +202,7 @@ impl SetConfig {
         target: &ClusterTarget,
     ) -> Result<MembershipChange, Failure> {
         let members = match &self.file {
-            Some(file) => members_of(&ClusterSpec::load(file)?, &base)?,
+            Some(file) => members_from_spec(&ClusterSpec::load(file)?, &base)?,
             None => {
                 edited(&base, &self.edits(&base, target)?).map_err(|error| plan_failure(&error))?
             }
@@ -214,13 +216,13 @@ impl SetConfig {
     fn edits(&self, base: &Configuration, target: &ClusterTarget) -> Result<Vec<Edit>, Failure> {
         let role = if self.learner { MemberRole::Learner } else { MemberRole::Voter };
         let mut edits = Vec::new();
-        for newcomer in &self.add {
-            let id = newcomer.id;
-            let known = base.member(id).is_some();
-            let Contact { peer, client, http, .. } = match &newcomer.contact {
-                Some(contact) => target.complete_contact(id, contact),
-                None if known => Contact::default(), // The member keeps its addresses.
-                None => target.contact(id)?,
+        for new_member in &self.add {
+            let id = new_member.id;
+            let is_member = base.member(id).is_some();
+            let NodeAddrs { peer, client, http, .. } = match &new_member.addrs {
+                Some(addrs) => target.complete_addrs(id, addrs),
+                None if is_member => NodeAddrs::default(), // The member keeps its addresses.
+                None => target.addrs(id)?,
             };
             edits.push(Edit::Add(Member { id, role, peer, client, http }));
         }
@@ -233,7 +235,7 @@ impl SetConfig {
 
 /// The membership before the change. If all nodes refuse the connection, warns and keeps waiting,
 /// because a script may be starting the cluster concurrently.
-async fn base(
+async fn current_membership(
     client: &Client,
     timeout: Option<Duration>,
     format: Format,
@@ -241,12 +243,12 @@ async fn base(
     if let Some(timeout) = timeout {
         return client.settled_configuration(timeout).await;
     }
-    match client.settled_configuration(REFUSED_MAX).await {
+    match client.settled_configuration(REFUSED_WARN_DELAY).await {
         Err(error) => {
             if is_refused_by_all(&error) {
-                say(format, "warning", WOULD_BE_REFUSED);
+                print_message(format, "warning", REFUSED_WARNING);
             }
-            client.settled_configuration(TIMEOUT.saturating_sub(REFUSED_MAX)).await
+            client.settled_configuration(TIMEOUT.saturating_sub(REFUSED_WARN_DELAY)).await
         }
         found => found,
     }
@@ -267,11 +269,11 @@ async fn failure_with_hint(
 ) -> Failure {
     let error = with_current_members(client, error).await;
     let is_behind = matches!(error, ChangeError::Refused { why: Refused::Behind, .. });
-    let is_late = matches!(error, ChangeError::Unfinished { .. });
+    let is_timed_out = matches!(error, ChangeError::Unfinished { .. });
     let failure = failed(error, differences);
     let advice = match lost_disk_hint(client, differences).await {
         None if is_behind => lagging_learner_hint(client, differences).await,
-        None if is_late => unreachable_node_hint(client, differences).await,
+        None if is_timed_out => unreachable_node_hint(client, differences).await,
         advice => advice,
     };
     match advice {
@@ -287,13 +289,13 @@ async fn wait_for_member_to_lead(
     last: Configuration,
     deadline: Instant,
 ) -> Configuration {
-    let election_deadline = deadline.min(Instant::now() + ELECTION_WAIT);
+    let election_deadline = deadline.min(Instant::now() + ELECTION_TIMEOUT);
     let mut polls = tokio::time::interval(POLL_INTERVAL);
     let mut last = last;
     while last.member(last.leader).is_none() && Instant::now() < election_deadline {
         polls.tick().await;
-        let left = election_deadline.saturating_duration_since(Instant::now());
-        last = client.settled_configuration(left).await.unwrap_or(last);
+        let remaining = election_deadline.saturating_duration_since(Instant::now());
+        last = client.settled_configuration(remaining).await.unwrap_or(last);
     }
     last
 }
@@ -301,7 +303,7 @@ async fn wait_for_member_to_lead(
 /// The members that `--wait` waits for. Learners that do not change are left out, because they may
 /// be stopped without any effect on the cluster.
 fn members_to_await(configuration: &Configuration, differences: &[Difference]) -> Vec<Member> {
-    let idle: Vec<u64> = differences
+    let unchanged_learners: Vec<u64> = differences
         .iter()
         .filter_map(|difference| match difference {
             Difference::Same(member) if member.role == MemberRole::Learner => Some(member.id),
@@ -309,20 +311,20 @@ fn members_to_await(configuration: &Configuration, differences: &[Difference]) -
         })
         .collect();
     let members = configuration.members.iter();
-    members.filter(|member| !idle.contains(&member.id)).cloned().collect()
+    members.filter(|member| !unchanged_learners.contains(&member.id)).cloned().collect()
 }
 
 async fn wait(client: &Client, members: &[Member], deadline: Instant) -> Result<u64, Failure> {
-    let left = deadline.saturating_duration_since(Instant::now()).max(WAIT_MIN);
-    client.wait_until_applied(members, left).await.map_err(|lagging| {
+    let remaining = deadline.saturating_duration_since(Instant::now()).max(WAIT_TIMEOUT_MIN);
+    client.wait_until_applied(members, remaining).await.map_err(|lagging| {
         let message = format!("the membership has changed, but {lagging}");
         let hint = "`raft-client status` shows their progress";
-        Failure::new(ProgramExit::TimedOut, message, Some(hint)).because(lagging.reasons)
+        Failure::new(ProgramExit::TimedOut, message, Some(hint)).with_reasons(lagging.reasons)
     })
 }
 
 /// The nodes of a cluster file as voters, if the file describes this cluster.
-fn members_of(file: &ClusterSpec, base: &Configuration) -> Result<Vec<Member>, Failure> {
+fn members_from_spec(file: &ClusterSpec, base: &Configuration) -> Result<Vec<Member>, Failure> {
     // A file without a cluster name uses `default`.
     if file.name != base.cluster && file.name != "default" {
         let path = file.path.display();
@@ -333,10 +335,10 @@ fn members_of(file: &ClusterSpec, base: &Configuration) -> Result<Vec<Member>, F
             Some("use a file with the name of this cluster, or without a name"),
         ));
     }
-    Ok(voters_of(file))
+    Ok(spec_voters(file))
 }
 
-fn voters_of(file: &ClusterSpec) -> Vec<Member> {
+fn spec_voters(file: &ClusterSpec) -> Vec<Member> {
     let member = |node: &NodeConfig| Member {
         id: node.id.0,
         role: MemberRole::Voter,
@@ -349,7 +351,7 @@ fn voters_of(file: &ClusterSpec) -> Vec<Member> {
 
 impl ClusterTarget {
     /// The addresses of a new node in the cluster file.
-    fn contact(&self, id: u64) -> Result<Contact, Failure> {
+    fn addrs(&self, id: u64) -> Result<NodeAddrs, Failure> {
         let Some(config) = self.cluster_file()? else {
             let message = format!("the address of n{id} is unknown: there is no cluster.yaml");
             let hint = format!("use --add {id}=HOST:PORT, with the peer port of n{id}");
@@ -359,15 +361,15 @@ impl ClusterTarget {
             Some(node) => node.clone(),
             None => config.newcomer(NodeId(id), None).map_err(|error| {
                 let path = config.path.display();
-                let why = format!("--add {id}: n{id} is not in {path}, and {}", error.reason());
+                let message = format!("--add {id}: n{id} is not in {path}, and {}", error.reason());
                 Failure::usage(
-                    why,
+                    message,
                     Some(&format!("use --add {id}=HOST:PORT, with the peer port of n{id}")),
                 )
             })?,
         };
         let NodeConfig { peer, client, http, .. } = node;
-        Ok(Contact { peer, client, http, is_derived: false })
+        Ok(NodeAddrs { peer, client, http, is_derived: false })
     }
 
     /// The file with the node addresses: the one used to find the cluster, or else the default
@@ -380,14 +382,14 @@ impl ClusterTarget {
     }
 
     /// Completes a peer address with the node's other addresses from the cluster file.
-    fn complete_contact(&self, id: u64, contact: &Contact) -> Contact {
+    fn complete_addrs(&self, id: u64, addrs: &NodeAddrs) -> NodeAddrs {
         let config = self.cluster_file().ok().flatten();
         let node = config.as_ref().and_then(|config| config.node(NodeId(id)));
-        match node.filter(|node| contact.is_derived && node.peer == contact.peer) {
+        match node.filter(|node| addrs.is_derived && node.peer == addrs.peer) {
             Some(node) => {
-                Contact { client: node.client.clone(), http: node.http.clone(), ..contact.clone() }
+                NodeAddrs { client: node.client.clone(), http: node.http.clone(), ..addrs.clone() }
             }
-            None => contact.clone(),
+            None => addrs.clone(),
         }
     }
 }

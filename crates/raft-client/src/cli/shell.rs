@@ -58,10 +58,10 @@ impl ShellCommand {
         let mut editor = editor(history.as_deref())?;
         let mut code = 0;
         loop {
-            let (back, line) = read(editor).await?;
-            editor = back;
+            let (returned_editor, line) = read(editor).await?;
+            editor = returned_editor;
             match line {
-                Ok(line) => match words(&line) {
+                Ok(line) => match split_line(&line) {
                     Ok(words) if words.is_empty() => (),
                     Ok(words) if matches!(&*words[0], "exit" | "quit") => break,
                     Ok(words) => {
@@ -69,8 +69,8 @@ impl ShellCommand {
                         drop(editor.add_history_entry(&*line));
                         code = execute(&words, context).await?;
                     }
-                    Err(SplitError { why, hint }) => {
-                        let failure = Failure::usage(why.to_owned(), Some(hint));
+                    Err(SplitError { reason, hint }) => {
+                        let failure = Failure::usage(reason.to_owned(), Some(hint));
                         code = finish(Err(failure), context.format);
                     }
                 },
@@ -139,13 +139,13 @@ async fn execute(words: &[String], context: &Context) -> Result<u8, Failure> {
     let mut line = parser();
     let parsed = line.try_get_matches_from_mut(words).and_then(|matches| {
         let line = ShellLine::from_arg_matches(&matches)?;
-        Ok((line.command, format::chosen(&matches, context.format)))
+        Ok((line.command, format::resolve(&matches, context.format)))
     });
     let (command, chosen) = match parsed {
         Ok(parsed) => parsed,
         Err(error) if error.use_stderr() => {
             let failure = Failure::from_parse_error(&error);
-            let failure = match advice(&line, &words[0], error.kind()) {
+            let failure = match unknown_command_hint(&line, &words[0], error.kind()) {
                 Some(hint) => failure.with_hint(hint),
                 None => failure.in_shell(&words[0]),
             };
@@ -158,8 +158,8 @@ async fn execute(words: &[String], context: &Context) -> Result<u8, Failure> {
     };
     let format = match chosen {
         Ok(_) if matches!(command, Command::Shell(_)) => {
-            let why = "the shell cannot start another shell".to_owned();
-            let failure = Failure::usage(why, Some("use `exit` to leave this shell"));
+            let reason = "the shell cannot start another shell".to_owned();
+            let failure = Failure::usage(reason, Some("use `exit` to leave this shell"));
             return Ok(finish(Err(failure), context.format));
         }
         Ok(format) => format,
@@ -177,7 +177,7 @@ async fn execute(words: &[String], context: &Context) -> Result<u8, Failure> {
         .map_err(|error| Failure::internal(format!("could not listen for signals: {error}")))?;
     // After a signal, a benchmark still prints its report, and `lock` still terminates its command.
     let handles_signals = matches!(command, Command::Bench(_) | Command::Lock(_));
-    let writes = command.writes();
+    let is_write = command.is_write();
     let running = Box::pin(command.run(&context));
     if handles_signals {
         return Ok(finish(running.await, format));
@@ -185,15 +185,15 @@ async fn execute(words: &[String], context: &Context) -> Result<u8, Failure> {
     tokio::select! {
         outcome = running => Ok(finish(outcome, format)),
         _ = interrupts.recv() => {
-            let doubt = if writes { ": the change may have taken effect" } else { "" };
-            let note = Some(format!("interrupted{doubt}"));
+            let suffix = if is_write { ": the change may have taken effect" } else { "" };
+            let note = Some(format!("interrupted{suffix}"));
             Ok(finish(Ok(Done { note, code: ProgramExit::Interrupted, ..Done::default() }), format))
         }
     }
 }
 
 /// The hint for an unknown command or subcommand.
-fn advice(parser: &clap::Command, first: &str, error: ErrorKind) -> Option<String> {
+fn unknown_command_hint(parser: &clap::Command, first: &str, error: ErrorKind) -> Option<String> {
     if parser.find_subcommand(first).is_none() {
         Some("`help` lists the commands".to_owned())
     } else if error == ErrorKind::InvalidSubcommand {
@@ -205,36 +205,40 @@ fn advice(parser: &clap::Command, first: &str, error: ErrorKind) -> Option<Strin
 
 /// The default path of the history.
 fn default_history_path() -> Option<PathBuf> {
-    let set = |name| std::env::var_os(name).filter(|value: &OsString| !value.is_empty());
-    let state = set("XDG_STATE_HOME").map(PathBuf::from);
-    let state = state.or_else(|| Some(PathBuf::from(set("HOME")?).join(".local/state")))?;
+    let env_var = |name| std::env::var_os(name).filter(|value: &OsString| !value.is_empty());
+    let state = env_var("XDG_STATE_HOME").map(PathBuf::from);
+    let state = state.or_else(|| Some(PathBuf::from(env_var("HOME")?).join(".local/state")))?;
     Some(state.join("raft-client/history"))
 }
 
 /// Why a line cannot be split into words, and how to correct it.
 #[derive(Debug)]
 struct SplitError {
-    why: &'static str,
+    reason: &'static str,
     hint: &'static str,
 }
 
-const UNCLOSED: SplitError = SplitError {
-    why: "a closing quote is missing",
+const UNCLOSED_QUOTE: SplitError = SplitError {
+    reason: "a closing quote is missing",
     hint: "close the quote. To use a quote in a value, escape it with a backslash, or wrap the \
          value in the other kind of quotes",
 };
 
-const UNFINISHED: SplitError = SplitError {
-    why: "the line ends with a backslash",
+const TRAILING_BACKSLASH: SplitError = SplitError {
+    reason: "the line ends with a backslash",
     hint: "put the whole command on one line. To use a backslash in a value, double it",
 };
 
 /// Splits a line into words as `sh` does, but without expanding variables and patterns.
-fn words(line: &str) -> Result<Vec<String>, SplitError> {
-    let words = shell_words::split(line).map_err(|_error| UNCLOSED)?;
+fn split_line(line: &str) -> Result<Vec<String>, SplitError> {
+    let words = shell_words::split(line).map_err(|_error| UNCLOSED_QUOTE)?;
     // In `sh`, a backslash at the end continues the line.
     let continued = shell_words::split(&format!("{line}\n"));
-    if continued.is_ok_and(|continued| continued == words) { Ok(words) } else { Err(UNFINISHED) }
+    if continued.is_ok_and(|continued| continued == words) {
+        Ok(words)
+    } else {
+        Err(TRAILING_BACKSLASH)
+    }
 }
 
 /// The names of all commands.
@@ -256,9 +260,9 @@ impl Completer for CommandCompleter {
         position: usize,
         _: &rustyline::Context<'_>,
     ) -> rustyline::Result<(usize, Vec<String>)> {
-        let begun = &line[..position];
-        let fitting = self.0.iter().filter(|name| name.starts_with(begun));
-        Ok((0, fitting.map(|name| format!("{name} ")).collect()))
+        let prefix = &line[..position];
+        let candidates = self.0.iter().filter(|name| name.starts_with(prefix));
+        Ok((0, candidates.map(|name| format!("{name} ")).collect()))
     }
 }
 
@@ -292,10 +296,10 @@ mod tests {
             (r"put k v # a\", &["put", "k", "v"]),
         ];
         for (line, expected) in table {
-            assert_eq!(words(line).unwrap(), expected, "{line}");
+            assert_eq!(split_line(line).unwrap(), expected, "{line}");
         }
         for line in ["put 'k", "put \"k", "put k\\"] {
-            assert!(words(line).is_err(), "{line}");
+            assert!(split_line(line).is_err(), "{line}");
         }
     }
 

@@ -27,7 +27,7 @@ const PINGS: usize = 200;
 const LEADER_STAGES: [&str; 4] = ["queue", "commit", "apply", "reply"];
 
 /// Stages within `commit`: the leader writes to disk in parallel with the followers.
-const DISK: [&str; 3] = ["wal wait", "wal write", "fsync"];
+const DISK_STAGES: [&str; 3] = ["wal wait", "wal write", "fsync"];
 const FOLLOW: &str = "follow";
 
 /// The measurements of a node between the two requests.
@@ -54,55 +54,56 @@ pub(super) async fn run(context: &Context, window: Duration) -> Result<Done, Fai
     sleep(window).await;
     survey.nodes = poll().await;
     let pairs = survey.nodes.iter().zip(&survey.earlier);
-    let mut all: Vec<NodeStages> = pairs
+    let mut samples: Vec<NodeStages> = pairs
         .map(|(now, before)| NodeStages {
             node: now.clone(),
             id: survey.id(now),
-            stages: between(before.status.as_ref().ok(), now.status.as_ref().ok()),
+            stages: stage_deltas(before.status.as_ref().ok(), now.status.as_ref().ok()),
         })
         .collect();
-    all.sort_by_key(|node| node.id.unwrap_or(u64::MAX));
+    samples.sort_by_key(|node| node.id.unwrap_or(u64::MAX));
     survey.sort();
-    let medians = medians(client, &all).await;
+    let medians = medians(client, &samples).await;
     let data = match context.format {
-        Format::Json => line(&json(&all, medians.as_ref(), window)),
-        Format::Table | Format::Raw => rows(&all).into_bytes(),
-        Format::Text => text(&all, medians.as_ref()).into_bytes(),
+        Format::Json => line(&json(&samples, medians.as_ref(), window)),
+        Format::Table | Format::Raw => rows(&samples).into_bytes(),
+        Format::Text => text(&samples, medians.as_ref()).into_bytes(),
     };
-    Ok(Done { code: survey.verdict().health.code(), ..Done::with(data) })
+    Ok(Done { code: survey.verdict().health.code(), ..Done::from_data(data) })
 }
 
 /// The measurements between two reports of a node. If the node was restarted in between, all
 /// measurements since then.
-fn between(
+fn stage_deltas(
     before: Option<&StatusResponse>,
     now: Option<&StatusResponse>,
 ) -> Vec<(String, Histogram<u64>)> {
     let Some(now) = now else { return Vec::new() };
     let before = before.filter(|before| before.pid == now.pid && before.uptime_ms <= now.uptime_ms);
-    let earlier =
-        |name: &str| before?.stages.iter().find(|stage| stage.name == name).and_then(times);
+    let earlier = |name: &str| {
+        before?.stages.iter().find(|stage| stage.name == name).and_then(decode_histogram)
+    };
     let stages = now.stages.iter().filter_map(|stage| {
-        let now = times(stage)?;
-        let mut since = now.clone();
-        let fits = earlier(&stage.name).is_none_or(|earlier| since.subtract(&earlier).is_ok());
-        Some((stage.name.clone(), if fits { since } else { now }))
+        let now = decode_histogram(stage)?;
+        let mut delta = now.clone();
+        let is_valid = earlier(&stage.name).is_none_or(|earlier| delta.subtract(&earlier).is_ok());
+        Some((stage.name.clone(), if is_valid { delta } else { now }))
     });
     stages.collect()
 }
 
 /// `None` if the histogram cannot be read.
-fn times(stage: &Stage) -> Option<Histogram<u64>> {
+fn decode_histogram(stage: &Stage) -> Option<Histogram<u64>> {
     Deserializer::new().deserialize(&mut stage.histogram.as_ref()).ok()
 }
 
 impl NodeStages {
     fn median(&self, stage: &str) -> Option<u64> {
-        let (_, times) = self.stages.iter().find(|(name, _)| name == stage)?;
-        (!times.is_empty()).then(|| times.value_at_quantile(0.5))
+        let (_, histogram) = self.stages.iter().find(|(name, _)| name == stage)?;
+        (!histogram.is_empty()).then(|| histogram.value_at_quantile(0.5))
     }
 
-    fn leads(&self) -> bool {
+    fn is_leader(&self) -> bool {
         self.node.status.as_ref().is_ok_and(|report| report.role() == Role::Leader)
     }
 
@@ -112,8 +113,8 @@ impl NodeStages {
 }
 
 /// The stage medians, if there is a leader and it handled writes during the window.
-async fn medians(client: &Client, all: &[NodeStages]) -> Option<StageMedians> {
-    let leader = all.iter().filter(|node| node.leads()).max_by_key(|node| node.term())?;
+async fn medians(client: &Client, samples: &[NodeStages]) -> Option<StageMedians> {
+    let leader = samples.iter().filter(|node| node.is_leader()).max_by_key(|node| node.term())?;
     let stages = LEADER_STAGES.iter().map(|stage| Some((*stage, leader.median(stage)?)));
     let stages = stages.collect::<Option<Vec<_>>>()?;
     let mut round_trips = Vec::with_capacity(PINGS);
@@ -134,19 +135,19 @@ impl StageMedians {
     }
 }
 
-fn text(all: &[NodeStages], medians: Option<&StageMedians>) -> String {
-    let rows = rows(all);
+fn text(samples: &[NodeStages], medians: Option<&StageMedians>) -> String {
+    let rows = rows(samples);
     let Some(medians) = medians else {
         return format!("{rows}no leader executed a write during the measurement\n");
     };
     let (leading, following): (Vec<&NodeStages>, Vec<&NodeStages>) =
-        all.iter().partition(|node| node.id == Some(medians.leader));
+        samples.iter().partition(|node| node.id == Some(medians.leader));
     let stages: Vec<String> = medians
         .stages
         .iter()
         .map(|(stage, nanos)| format!(" + {stage} {}", tenths_of_micros(*nanos)))
         .collect();
-    let disk: u64 = DISK.iter().filter_map(|stage| leading.first()?.median(stage)).sum();
+    let disk: u64 = DISK_STAGES.iter().filter_map(|stage| leading.first()?.median(stage)).sum();
     let followers: Vec<String> = following
         .iter()
         .filter_map(|node| {
@@ -160,48 +161,56 @@ fn text(all: &[NodeStages], medians: Option<&StageMedians>) -> String {
         tenths_of_micros(medians.round_trip),
         stages.concat(),
         tenths_of_micros(medians.sum()),
-        DISK.join(" + "),
+        DISK_STAGES.join(" + "),
         tenths_of_micros(disk),
         if followers.is_empty() { "not measured".to_owned() } else { followers.join(", ") },
     )
 }
 
 /// A row for each stage that a node measured.
-fn rows(all: &[NodeStages]) -> String {
-    let rows = all.iter().flat_map(|sample| {
-        let what = match &sample.node.status {
+fn rows(samples: &[NodeStages]) -> String {
+    let rows = samples.iter().flat_map(|sample| {
+        let role_label = match &sample.node.status {
             Ok(report) => role(report).to_owned(),
             Err(fault) => format!("DOWN: {fault}"),
         };
-        let node = [name(sample.id), what];
-        let measured = sample.stages.iter().filter(|(_, times)| !times.is_empty());
+        let node = [name(sample.id), role_label];
+        let measured = sample.stages.iter().filter(|(_, histogram)| !histogram.is_empty());
         let mut rows: Vec<[String; 7]> = measured
-            .map(|(stage, times)| {
-                let [node, what] = node.clone();
-                let at = |quantile| tenths_of_micros(times.value_at_quantile(quantile));
-                let max = tenths_of_micros(times.max());
-                [node, what, stage.clone(), times.len().to_string(), at(0.5), at(0.99), max]
+            .map(|(stage, histogram)| {
+                let [node, role_label] = node.clone();
+                let at = |quantile| tenths_of_micros(histogram.value_at_quantile(quantile));
+                let max = tenths_of_micros(histogram.max());
+                [
+                    node,
+                    role_label,
+                    stage.clone(),
+                    histogram.len().to_string(),
+                    at(0.5),
+                    at(0.99),
+                    max,
+                ]
             })
             .collect();
         if rows.is_empty() {
-            let [node, what] = node;
+            let [node, role_label] = node;
             let dash = || "-".to_owned();
-            rows.push([node, what, dash(), dash(), dash(), dash(), dash()]);
+            rows.push([node, role_label, dash(), dash(), dash(), dash(), dash()]);
         }
         rows
     });
     table(["NODE", "ROLE", "STAGE", "COUNT", "P50 \u{b5}s", "P99 \u{b5}s", "MAX \u{b5}s"], rows)
 }
 
-fn json(all: &[NodeStages], medians: Option<&StageMedians>, window: Duration) -> Value {
-    let nodes = all.iter().map(|sample| {
+fn json(samples: &[NodeStages], medians: Option<&StageMedians>, window: Duration) -> Value {
+    let nodes = samples.iter().map(|sample| {
         let report = sample.node.status.as_ref().ok();
         let fault = sample.node.status.as_ref().err();
-        let stages = sample.stages.iter().map(|(stage, times)| {
-            let at = |quantile| (!times.is_empty()).then(|| times.value_at_quantile(quantile));
+        let stages = sample.stages.iter().map(|(stage, histogram)| {
+            let at = |quantile| (!histogram.is_empty()).then(|| histogram.value_at_quantile(quantile));
             json!({
                 "name": stage,
-                "count": times.len(),
+                "count": histogram.len(),
                 "p50_ns": at(0.5),
                 "p99_ns": at(0.99),
                 "max_ns": at(1.0),

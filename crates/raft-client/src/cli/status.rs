@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep_until};
 
 use super::failure::no_cluster_hint;
 use super::format::{Format, line};
-use super::survey::{ClusterVerdict, Health, Survey, name, outdated_note};
+use super::survey::{ClusterVerdict, Health, Survey, name, stale_membership_note};
 use super::terminal::Terminal;
 use super::{Context, Done, Failure, emit, memory, parse_timeout, stages};
 
@@ -50,39 +50,40 @@ pub(crate) struct StatusCommand {
     window: Option<HumanDuration>,
 }
 
-const WINDOW: Duration = Duration::from_secs(5);
+const DEFAULT_WINDOW: Duration = Duration::from_secs(5);
 
 impl StatusCommand {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
         if self.stages {
-            return stages::run(context, self.window.map_or(WINDOW, |window| window.0)).await;
+            return stages::run(context, self.window.map_or(DEFAULT_WINDOW, |window| window.0))
+                .await;
         }
         if self.memory {
             return memory::run(context).await;
         }
-        let terminal = Terminal::of(&io::stdout());
-        let Some(every) = self.watch else {
-            let survey = Survey::take(context).await;
+        let terminal = Terminal::detect(&io::stdout());
+        let Some(interval) = self.watch else {
+            let survey = Survey::collect(context).await;
             let verdict = survey.verdict();
             let found_no_cluster =
-                context.target.is_assumed && verdict.health == Health::Unreachable;
+                context.target.is_default && verdict.health == Health::Unreachable;
             return Ok(Done {
-                data: shown(&survey, &verdict, context.format, terminal, None),
+                data: render(&survey, &verdict, context.format, terminal, None),
                 note: found_no_cluster.then(|| format!("hint: {}", no_cluster_hint())),
                 code: verdict.health.code(),
                 ..Done::default()
             });
         };
-        let mut led_at = None;
+        let mut leader_seen_at = None;
         loop {
-            let next = Instant::now() + every.0;
-            let survey = Survey::take(context).await;
+            let next = Instant::now() + interval.0;
+            let survey = Survey::collect(context).await;
             let verdict = survey.verdict();
             if verdict.leadership.has_leader() {
-                led_at = Some(Instant::now());
+                leader_seen_at = Some(Instant::now());
             }
-            let leaderless = led_at.map(|at| at.elapsed());
-            let mut data = shown(&survey, &verdict, context.format, terminal, leaderless);
+            let leaderless = leader_seen_at.map(|at| at.elapsed());
+            let mut data = render(&survey, &verdict, context.format, terminal, leaderless);
             if context.format != Format::Json {
                 let at = format!("{}\n", humantime::format_rfc3339_seconds(SystemTime::now()));
                 data = match terminal {
@@ -98,7 +99,7 @@ impl StatusCommand {
     }
 }
 
-fn shown(
+fn render(
     survey: &Survey,
     verdict: &ClusterVerdict,
     format: Format,
@@ -111,16 +112,16 @@ fn shown(
         is_untrusted: survey.is_untrusted(node),
     };
     let nodes: Vec<_> = survey.nodes.iter().map(row).collect();
-    let remarks = remarks(survey, verdict);
+    let notices = render_notices(survey, verdict);
     let text = match (format, terminal) {
         (Format::Json, _) => return line(&json(survey, verdict)),
         (Format::Table | Format::Raw, _) => table(&nodes, terminal),
         // Scripts count the lines of the table, so it comes first.
-        (Format::Text, None) => format!("{}{}\n{remarks}", table(&nodes, None), verdict.line()),
+        (Format::Text, None) => format!("{}{}\n{notices}", table(&nodes, None), verdict.line()),
         (Format::Text, Some(terminal)) => {
             let ClusterVerdict { leadership, cluster, nodes_up, states, .. } = verdict;
             let cluster = cluster.as_deref();
-            StatusPage { leadership, leaderless, cluster, nodes_up, nodes, states, remarks }
+            StatusPage { leadership, leaderless, cluster, nodes_up, nodes, states, notices }
                 .text(terminal)
         }
     };
@@ -128,16 +129,16 @@ fn shown(
 }
 
 /// Formats the problems and notes, one per line.
-fn remarks(survey: &Survey, verdict: &ClusterVerdict) -> String {
+fn render_notices(survey: &Survey, verdict: &ClusterVerdict) -> String {
     let mut text = cluster_ids(survey);
     for problem in &verdict.problems {
         text.extend([&problem.text, "\n"]);
     }
     match survey.outdated_by {
-        Some(by) => text.push_str(&outdated_note(by)),
+        Some(node) => text.push_str(&stale_membership_note(node)),
         None => text.extend(survey.differences.iter().map(String::as_str)),
     }
-    text.extend(survey.notes.iter().map(String::as_str));
+    text.extend(survey.notices.iter().map(String::as_str));
     text
 }
 
@@ -176,7 +177,7 @@ fn json(survey: &Survey, verdict: &ClusterVerdict) -> Value {
         "nodes": nodes,
         "problems": problems,
         "unlike_the_file": differences,
-        "notes": survey.notes.iter().map(|line| line.trim_end()).collect::<Vec<_>>(),
+        "notes": survey.notices.iter().map(|line| line.trim_end()).collect::<Vec<_>>(),
         "outdated_by": survey.outdated_by,
     })
 }

@@ -47,17 +47,17 @@ pub(super) struct Survey {
     /// The memory of the nodes that report it.
     pub(super) memory: Memory,
     /// Notes that do not affect the health status, one per line.
-    pub(super) notes: Vec<String>,
+    pub(super) notices: Vec<String>,
     /// The removed node that reported the members, if no member responded.
     pub(super) outdated_by: Option<u64>,
 }
 
 impl Survey {
-    pub(super) async fn take(context: &Context) -> Self {
-        let began = Instant::now();
+    pub(super) async fn collect(context: &Context) -> Self {
+        let started_at = Instant::now();
         let mut survey = Self::prepare(context).await;
         let client = &context.client;
-        let deadline = began + client.options().operation_timeout;
+        let deadline = started_at + client.options().operation_timeout;
         survey.earlier = survey::poll_again(client, &mut survey.nodes, deadline).await;
         survey.digests = with_digests(client, &survey.nodes).await;
         let upgrade = [
@@ -65,7 +65,7 @@ impl Survey {
             levels::pending_upgrade(&survey),
             levels::shared_sessions(&survey),
         ];
-        survey.notes.extend(upgrade.into_iter().flatten());
+        survey.notices.extend(upgrade.into_iter().flatten());
         survey.sort();
         survey
     }
@@ -73,7 +73,7 @@ impl Survey {
     /// Sorts the nodes by ID. Nodes without a known ID come last.
     pub(super) fn sort(&mut self) {
         let ids = &self.ids;
-        self.nodes.sort_by_key(|node| id_of(node, ids).unwrap_or(u64::MAX));
+        self.nodes.sort_by_key(|node| node_id(node, ids).unwrap_or(u64::MAX));
     }
 
     /// Polls all nodes for the first time.
@@ -84,9 +84,9 @@ impl Survey {
         let configuration = survey::members(client).await;
         // A removed node reports a stale membership, which is only used if no other node responds.
         let members = configuration.members;
-        let outdated = configuration.removed;
+        let is_stale = configuration.removed;
         let is_non_member = |id: u64| {
-            !outdated && !members.is_empty() && members.iter().all(|member| member.id != id)
+            !is_stale && !members.is_empty() && members.iter().all(|member| member.id != id)
         };
         let member_ids: Vec<u64> = members.iter().map(|member| member.id).collect();
         let (non_members, configured): (Vec<_>, Vec<_>) =
@@ -94,7 +94,7 @@ impl Survey {
         let listed: BTreeSet<String> =
             members.iter().map(|member| member.client_addr.clone()).collect();
         let mut known = BTreeMap::new();
-        if !outdated {
+        if !is_stale {
             known.extend(members.iter().map(|member| (member.id, member.clone())));
         }
 
@@ -110,7 +110,7 @@ impl Survey {
             }
             ids.entry(member.client_addr).or_insert(member.id);
         }
-        let differences = if outdated { Vec::new() } else { target.differences(&member_ids) };
+        let differences = if is_stale { Vec::new() } else { target.differences(&member_ids) };
 
         // A non-member from the cluster file is only shown if it belongs to another cluster with
         // the same name.
@@ -120,24 +120,24 @@ impl Survey {
             other_addrs.map(|addr| timeout(survey::optional_timeout(client), client.status(addr)));
         let (mut nodes, others) = tokio::join!(survey::poll(client, &addrs), join_all(polls));
         let member_count = nodes.len();
-        nodes.extend(others.into_iter().flatten().filter(follows_a_leader));
+        nodes.extend(others.into_iter().flatten().filter(has_leader));
         let (identities, memory) =
-            tokio::join!(survey::identities(client, &nodes), Memory::of(client, &nodes));
+            tokio::join!(survey::identities(client, &nodes), Memory::fetch(client, &nodes));
         let identities = Identities(identities);
         let others = nodes.split_off(member_count);
         let is_split_off = |node: &NodeStatus| identities.is_in_same_name_cluster(node, &nodes);
         let others: Vec<NodeStatus> = others.into_iter().filter(is_split_off).collect();
         nodes.extend(others);
 
-        let mut remarks =
-            if outdated { Vec::new() } else { rows::drop_removed(&mut nodes, &member_ids) };
-        remarks.extend(rows::deduplicate(&mut nodes, &identities, &ids, &listed));
-        remarks.extend(unstarted_notes(&known, &nodes, &ids));
-        remarks.extend(identities.copies(&nodes, &known));
-        remarks.extend(identities.open(&nodes));
-        remarks.extend(identities.expiring(&nodes, target.certificate.as_ref()));
-        remarks.extend(memory.note());
-        remarks.extend(clocks::note(identities.clocks(&nodes), SystemTime::now()));
+        let mut notices =
+            if is_stale { Vec::new() } else { rows::drop_removed(&mut nodes, &member_ids) };
+        notices.extend(rows::deduplicate(&mut nodes, &identities, &ids, &listed));
+        notices.extend(unstarted_notes(&known, &nodes, &ids));
+        notices.extend(identities.copied_data_dir_warning(&nodes, &known));
+        notices.extend(identities.insecure_nodes_warning(&nodes));
+        notices.extend(identities.cert_expiry_warnings(&nodes, target.certificate.as_ref()));
+        notices.extend(memory.note());
+        notices.extend(clocks::note(identities.clocks(&nodes), SystemTime::now()));
         Self {
             client: client.clone(),
             nodes,
@@ -149,21 +149,21 @@ impl Survey {
             differences,
             identities,
             memory,
-            notes: remarks,
-            outdated_by: outdated.then_some(configuration.node_id),
+            notices,
+            outdated_by: is_stale.then_some(configuration.node_id),
         }
     }
 
     /// The addresses of nodes outside the largest cluster. Their states cannot be compared.
     pub(super) fn foreign_addrs(&self) -> Vec<String> {
         let clusters = self.identities.clusters(&self.nodes);
-        clusters.iter().skip(1).flatten().map(|&at| self.nodes[at].addr.clone()).collect()
+        clusters.iter().skip(1).flatten().map(|&index| self.nodes[index].addr.clone()).collect()
     }
 
     /// The random ID of the node's cluster, which also distinguishes clusters with the same
     /// name. `None` if the node does not know it.
     pub(super) fn cluster_id(&self, node: &NodeStatus) -> Option<u64> {
-        let identity = self.identities.at(&node.addr)?;
+        let identity = self.identities.get(&node.addr)?;
         Some(identity.cluster_id).filter(|&id| id != 0)
     }
 
@@ -179,11 +179,11 @@ impl Survey {
 
     /// A node's ID, if possible from its own report.
     pub(super) fn id(&self, node: &NodeStatus) -> Option<u64> {
-        id_of(node, &self.ids)
+        node_id(node, &self.ids)
     }
 
     /// Whether a member has reported the membership. Otherwise the survey may be incomplete.
-    pub(super) fn knows_members(&self) -> bool {
+    pub(super) fn has_members(&self) -> bool {
         !self.members.is_empty()
     }
 
@@ -199,11 +199,11 @@ impl Survey {
     }
 
     pub(super) fn verdict(&self) -> ClusterVerdict {
-        ClusterVerdict::of(self)
+        ClusterVerdict::from_survey(self)
     }
 }
 
-fn id_of(node: &NodeStatus, ids: &BTreeMap<String, u64>) -> Option<u64> {
+fn node_id(node: &NodeStatus, ids: &BTreeMap<String, u64>) -> Option<u64> {
     match &node.status {
         Ok(report) => Some(report.node_id),
         Err(_) => ids.get(&node.addr).copied(),
@@ -211,7 +211,7 @@ fn id_of(node: &NodeStatus, ids: &BTreeMap<String, u64>) -> Option<u64> {
 }
 
 /// Whether a node responded and belongs to a cluster with a leader.
-fn follows_a_leader(node: &NodeStatus) -> bool {
+fn has_leader(node: &NodeStatus) -> bool {
     node.status.as_ref().is_ok_and(|report| report.leader_id != 0 && !report.removed)
 }
 
@@ -227,7 +227,7 @@ fn unstarted_notes(
     nodes: &[NodeStatus],
     ids: &BTreeMap<String, u64>,
 ) -> Vec<String> {
-    let has_row = |id: u64| nodes.iter().any(|node| id_of(node, ids) == Some(id));
+    let has_row = |id: u64| nodes.iter().any(|node| node_id(node, ids) == Some(id));
     let unstarted =
         members.values().filter(|member| member.client_addr.is_empty() && !has_row(member.id));
     let note = |pb::Member { id, peer_addr, .. }: &pb::Member| {
@@ -237,7 +237,7 @@ fn unstarted_notes(
 }
 
 /// The note for a membership that only a removed node has reported.
-pub(super) fn outdated_note(node: u64) -> String {
+pub(super) fn stale_membership_note(node: u64) -> String {
     format!(
         "no member is responding. The list shows the membership at the time n{node} was removed. \
          If it has changed since, specify a current member with --endpoints\n"

@@ -14,7 +14,7 @@ use super::failure::Failure;
 const DEFAULT_ENDPOINTS: [&str; 3] = ["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"];
 
 /// The environment variable for the client certificate.
-const CERTIFICATE: &str = "RAFT_CERT";
+const CERT_VARIABLE: &str = "RAFT_CERT";
 
 /// The configured nodes of the cluster.
 #[derive(Clone, Debug, Default)]
@@ -22,7 +22,7 @@ pub(crate) struct ClusterTarget {
     /// Each node's ID, if it is known, and its client address.
     pub(crate) nodes: Vec<(Option<u64>, String)>,
     /// Whether the user configured no cluster, so that the client tries the default addresses.
-    pub(crate) is_assumed: bool,
+    pub(crate) is_default: bool,
     /// Whether an endpoint is an `https://` URL.
     pub(super) requires_tls: bool,
     /// The cluster file that the user specified. The nodes may come from elsewhere.
@@ -64,15 +64,15 @@ impl ClusterTarget {
         endpoints.retain(|endpoint| !endpoint.is_empty());
         let requires_tls = endpoints.iter().any(|endpoint| endpoint.starts_with("https://"));
         let endpoints: Vec<String> =
-            endpoints.iter().map(|endpoint| address_of(endpoint).to_owned()).collect();
-        if let Some(why) = endpoints.iter().find_map(|endpoint| address::check(endpoint).err()) {
+            endpoints.iter().map(|endpoint| strip_scheme(endpoint).to_owned()).collect();
+        if let Some(reason) = endpoints.iter().find_map(|endpoint| address::check(endpoint).err()) {
             let hint = "specify client addresses, for example 127.0.0.1:7101,127.0.0.1:7102";
-            return Err(Failure::usage(format!("{origin}: {why}"), Some(hint)));
+            return Err(Failure::usage(format!("{origin}: {reason}"), Some(hint)));
         }
 
-        let unnamed = |addrs: Vec<String>, spec| Self {
+        let from_addrs = |addrs: Vec<String>, spec| Self {
             nodes: addrs.into_iter().map(|addr| (None, addr)).collect(),
-            is_assumed: false,
+            is_default: false,
             requires_tls,
             spec,
             file: file.clone(),
@@ -84,21 +84,21 @@ impl ClusterTarget {
             login: None,
         };
         if !endpoints.is_empty() {
-            return Ok(unnamed(endpoints, config.and_then(|file| ClusterSpec::load(file).ok())));
+            return Ok(from_addrs(endpoints, config.and_then(|file| ClusterSpec::load(file).ok())));
         }
 
         let config = match discovery::find(config)? {
             Discovered::One(config) => *config,
             Discovered::Nothing => {
                 let addrs = DEFAULT_ENDPOINTS.map(str::to_owned).into();
-                return Ok(Self { is_assumed: true, ..unnamed(addrs, None) });
+                return Ok(Self { is_default: true, ..from_addrs(addrs, None) });
             }
             Discovered::Several(configs) => {
                 let files: Vec<String> =
                     configs.iter().map(|config| config.path.display().to_string()).collect();
-                let what = format!("{} clusters are running in this directory", files.len());
+                let message = format!("{} clusters are running in this directory", files.len());
                 let hint = format!("choose one with --config: {}", files.join(", "));
-                return Err(Failure::usage(what, Some(&hint)));
+                return Err(Failure::usage(message, Some(&hint)));
             }
         };
         let nodes = config.nodes.iter().map(|node| (Some(node.id.0), node.client.clone()));
@@ -108,7 +108,7 @@ impl ClusterTarget {
         let cluster = Some(config.name.clone());
         Ok(Self {
             nodes,
-            is_assumed: false,
+            is_default: false,
             requires_tls,
             file,
             source: Some(config.path.clone()),
@@ -136,10 +136,12 @@ impl ClusterTarget {
             return Vec::new();
         }
         let source = source.display();
-        let gone = configured.iter().filter(|id| !members.contains(id));
+        let removed = configured.iter().filter(|id| !members.contains(id));
         let joined = members.iter().filter(|id| !configured.contains(id));
-        let gone = gone.map(|id| format!("n{id} is listed in {source} but is not a member\n"));
-        gone.chain(joined.map(|id| format!("n{id} is a member and is not listed in {source}\n")))
+        let removed =
+            removed.map(|id| format!("n{id} is listed in {source} but is not a member\n"));
+        removed
+            .chain(joined.map(|id| format!("n{id} is a member and is not listed in {source}\n")))
             .collect()
     }
 
@@ -163,10 +165,10 @@ impl ClusterTarget {
     /// certificate directory. Returns `None` if the cluster does not use TLS.
     pub(super) fn find_certificate(
         &self,
-        named: Option<&Path>,
+        explicit_path: Option<&Path>,
     ) -> Result<Option<ClientCertificate>, Failure> {
         let mode = self.spec.as_ref().map(|spec| spec.tls.clone()).unwrap_or_default();
-        let in_environment = std::env::var_os(CERTIFICATE).filter(|value| !value.is_empty());
+        let env_path = std::env::var_os(CERT_VARIABLE).filter(|value| !value.is_empty());
         // With `tls.dir`, the certificate must contain a client name.
         let read = if matches!(mode, TlsMode::On(_)) {
             ClientCertificate::read
@@ -174,16 +176,16 @@ impl ClusterTarget {
             ClientCertificate::read_any
         };
         let has_tls = mode.client_scheme() == "https";
-        let (path, is_optional) = match (named, mode) {
+        let (path, is_optional) = match (explicit_path, mode) {
             (Some(path), TlsMode::On(files)) => (path.to_owned(), files.optional),
             (Some(path), _) => (path.to_owned(), false),
             (None, TlsMode::On(files)) => {
-                let usual = || files.dir.join("admin.pem");
-                (in_environment.map_or_else(usual, PathBuf::from), files.optional)
+                let default_path = || files.dir.join("admin.pem");
+                (env_path.map_or_else(default_path, PathBuf::from), files.optional)
             }
             // According to its file, this cluster does not use TLS.
             (None, _) if self.source.is_some() && !has_tls => return Ok(None),
-            (None, _) => match in_environment {
+            (None, _) => match env_path {
                 Some(path) => (path.into(), false),
                 None => return Ok(None),
             },
@@ -223,7 +225,7 @@ pub(super) fn find_login(
 }
 
 /// The address of an endpoint, which may be a URL, as for `etcdctl`.
-fn address_of(endpoint: &str) -> &str {
+fn strip_scheme(endpoint: &str) -> &str {
     match endpoint.split_once("://") {
         Some(("http" | "https", address)) => address.strip_suffix('/').unwrap_or(address),
         _ => endpoint,

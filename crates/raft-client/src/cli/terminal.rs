@@ -7,7 +7,7 @@ use raft_console::fold::fold;
 use raft_console::width::terminal_columns;
 
 /// Width of a terminal that does not report its size.
-const COLUMNS: usize = 80;
+const DEFAULT_COLUMNS: usize = 80;
 
 /// An output terminal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,11 +24,11 @@ pub(crate) enum Colour {
 
 impl Terminal {
     /// The terminal that shows this stream. `None` if the stream is a file or a pipe.
-    pub(crate) fn of(stream: &(impl IsTerminal + AsFd)) -> Option<Self> {
+    pub(crate) fn detect(stream: &(impl IsTerminal + AsFd)) -> Option<Self> {
         if !stream.is_terminal() {
             return None;
         }
-        let columns = terminal_columns(stream).unwrap_or(COLUMNS);
+        let columns = terminal_columns(stream).unwrap_or(DEFAULT_COLUMNS);
         let is_plain = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty())
             || std::env::var_os("TERM").is_some_and(|name| name == "dumb");
         Some(Self { columns, has_colours: !is_plain })

@@ -12,12 +12,12 @@ use super::print_stderr;
 
 /// Prints every step to standard error.
 pub(crate) fn tracer(format: Format) -> Tracer {
-    let began = Instant::now();
+    let started_at = Instant::now();
     Tracer::new(move |step| {
-        let at = began.elapsed();
+        let elapsed = started_at.elapsed();
         print_stderr(&match format {
-            Format::Json => json(step, at),
-            Format::Text | Format::Table | Format::Raw => text(step, at),
+            Format::Json => json(step, elapsed),
+            Format::Text | Format::Table | Format::Raw => text(step, elapsed),
         });
     })
 }
@@ -25,8 +25,8 @@ pub(crate) fn tracer(format: Format) -> Tracer {
 /// The client already had another response, or ran out of time.
 const CANCELLED: &str = "cancelled before a response arrived";
 
-fn text(step: &Step<'_>, at: Duration) -> String {
-    let printed = match step {
+fn text(step: &Step<'_>, elapsed: Duration) -> String {
+    let description = match step {
         Step::Asked { addr, what, took, outcome } => {
             let result = match outcome {
                 Outcome::Answered(summary) => summary.clone(),
@@ -40,10 +40,10 @@ fn text(step: &Step<'_>, at: Duration) -> String {
         }
         Step::Follow { node, addr } => format!("{:<21}  trying n{node} at {addr} next", ""),
     };
-    format!("trace {:>10}  {printed}", tenths_of_millis(at))
+    format!("trace {:>10}  {description}", tenths_of_millis(elapsed))
 }
 
-fn json(step: &Step<'_>, at: Duration) -> String {
+fn json(step: &Step<'_>, elapsed: Duration) -> String {
     let step = match step {
         Step::Asked { addr, what, took, outcome } => {
             let (response, error) = match outcome {
@@ -59,7 +59,7 @@ fn json(step: &Step<'_>, at: Duration) -> String {
         Step::Pause(time) => json!({ "pause_us": micros(*time) }),
         Step::Follow { node, addr } => json!({ "follows": node, "addr": addr }),
     };
-    let mut line = json!({ "level": "trace", "at_us": micros(at) });
+    let mut line = json!({ "level": "trace", "at_us": micros(elapsed) });
     if let Some(line) = line.as_object_mut()
         && let serde_json::Value::Object(step) = step
     {

@@ -27,10 +27,10 @@ pub(crate) struct TransferLeader {
 impl TransferLeader {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
         let client = &context.client;
-        let within = client.options().operation_timeout;
-        let done = match client.transfer_leadership(self.to, within).await {
+        let timeout = client.options().operation_timeout;
+        let done = match client.transfer_leadership(self.to, timeout).await {
             Ok(done) => done,
-            Err(error) => return Err(self.failed(error, client).await),
+            Err(error) => return Err(self.to_failure(error, client).await),
         };
         let LeaderInfo { node, addr, term } = &done.to;
         let text = match context.format {
@@ -54,16 +54,16 @@ impl TransferLeader {
                     "to": leader(&done.to),
                     "elapsed_us": micros(done.took),
                 });
-                return Ok(Done::with(line(&report)));
+                return Ok(Done::from_data(line(&report)));
             }
         };
-        Ok(Done::with(text))
+        Ok(Done::from_data(text))
     }
 }
 
 impl TransferLeader {
     /// Converts an error. For a non-member, the leader would only report that it is not a voter.
-    async fn failed(&self, error: TransferError, client: &Client) -> Failure {
+    async fn to_failure(&self, error: TransferError, client: &Client) -> Failure {
         if matches!(error, TransferError::Refused { .. })
             && let Some(to) = self.to
             && let Ok(configuration) = client.configuration().await
@@ -76,11 +76,11 @@ impl TransferLeader {
                 Some(hint),
             );
         }
-        failed(error)
+        to_failure(error)
     }
 }
 
-fn failed(error: TransferError) -> Failure {
+fn to_failure(error: TransferError) -> Failure {
     match error {
         TransferError::Refused { by, message } => Failure::new(
             ProgramExit::Refused,

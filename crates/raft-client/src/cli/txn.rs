@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::format::{Format, cell, line, object, pair_json, receipt_json};
 use super::lease::lease_id;
-use super::{Context, Done, Failure, bytes_of, value_of};
+use super::{Context, Done, Failure, into_bytes, read_value};
 
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = "\
@@ -91,7 +91,7 @@ impl TxnCommand {
                 let message = "only one value can come from standard input".to_owned();
                 return Err(Failure::usage(message, Some("read the others with @FILE")));
             }
-            value_of(word, context)
+            read_value(word, context)
         };
         let mut txn = Txn::new();
         for text in &self.conditions {
@@ -106,7 +106,7 @@ impl TxnCommand {
 
         let outcome = context.client.txn(txn).await;
         let done = outcome
-            .map_err(|error| Failure::from(error).during("could not run the transaction"))?;
+            .map_err(|error| Failure::from(error).context("could not run the transaction"))?;
         let result = done.value;
         let mut note = None;
         let data = if context.format == Format::Json {
@@ -129,7 +129,7 @@ impl TxnCommand {
         };
         let code = if result.succeeded { ProgramExit::Done } else { ProgramExit::NotFound };
         let may_have_changed = !self.otherwise.is_empty();
-        Ok(Done { note, code, may_have_changed, ..Done::with(data) })
+        Ok(Done { note, code, may_have_changed, ..Done::from_data(data) })
     }
 }
 
@@ -182,12 +182,12 @@ fn operation(
     let operation = words.and_then(|words| Operation::try_parse_from(words).ok());
     let invalid = || Failure::usage(format!("`{text}` is not an operation"), Some(OPERATIONS));
     let keys = |Operand { key, prefix }| {
-        if prefix { Keys::prefix(bytes_of(key)) } else { Keys::one(bytes_of(key)) }
+        if prefix { Keys::prefix(into_bytes(key)) } else { Keys::one(into_bytes(key)) }
     };
     Ok(match operation.ok_or_else(invalid)? {
-        Operation::Put { key, value, lease: None } => Op::put(bytes_of(key), read(value)?),
+        Operation::Put { key, value, lease: None } => Op::put(into_bytes(key), read(value)?),
         Operation::Put { key, value, lease: Some(lease) } => {
-            Op::put_with_lease(bytes_of(key), read(value)?, lease)
+            Op::put_with_lease(into_bytes(key), read(value)?, lease)
         }
         Operation::Get(operand) => Op::get(keys(operand)),
         Operation::Del(operand) => Op::delete(keys(operand)),

@@ -24,16 +24,16 @@ pub(crate) struct Upgrade {}
 
 impl Upgrade {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let within = context.client.options().operation_timeout;
+        let timeout = context.client.options().operation_timeout;
         let Upgraded { level, level_before, rules, rules_before, .. } =
-            context.client.upgrade(within).await.map_err(failed)?;
+            context.client.upgrade(timeout).await.map_err(to_failure)?;
         let has_new_rules = rules_before < rules;
         let changed = level_before < level || has_new_rules;
         if !changed {
             check_leader_is_newest(&context.client, level, rules).await?;
         }
         if context.format == Format::Json {
-            return Ok(Done::with(line(&json!({
+            return Ok(Done::from_data(line(&json!({
                 "schema": "raft-upgrade/1",
                 "changed": changed,
                 "level": level,
@@ -51,7 +51,7 @@ impl Upgrade {
         let text: String = raised.into_iter().chain(changed_rules).collect();
         let nothing =
             || format!("nothing to do: the cluster is already at format version {level}\n");
-        Ok(Done::with(if changed { text } else { nothing() }))
+        Ok(Done::from_data(if changed { text } else { nothing() }))
     }
 }
 
@@ -66,10 +66,10 @@ async fn check_leader_is_newest(client: &Client, level: u32, rules: u32) -> Resu
     let is_newer = |node: &NodeIdentity| level < node.level_max || has_newer_rules(node);
     let Some(newer) = identities.into_iter().flatten().find(is_newer) else { return Ok(()) };
     let message = format!("the leader is running an older version than n{}", newer.node);
-    Err(failed(UpgradeError::Refused { message }))
+    Err(to_failure(UpgradeError::Refused { message }))
 }
 
-fn failed(error: UpgradeError) -> Failure {
+fn to_failure(error: UpgradeError) -> Failure {
     match error {
         UpgradeError::Refused { message } => Failure::new(
             ProgramExit::Refused,
@@ -88,7 +88,7 @@ fn failed(error: UpgradeError) -> Failure {
             Some("retry: the command changes nothing if the cluster is already upgraded"),
         )
         .with_unknown_outcome()
-        .because(unknown.reasons),
+        .with_reasons(unknown.reasons),
         UpgradeError::Client(error) => error.into(),
         _ => Failure::internal(error.to_string()),
     }

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::format::{Format, bytes_json, cell, line, object, pair_json};
 use super::range::keys_to_read;
-use super::{Context, Done, Failure, bytes_of, emit, quoted, say};
+use super::{Context, Done, Failure, emit, into_bytes, print_message, quoted};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct WatchCommand {
@@ -30,20 +30,20 @@ pub(crate) struct WatchCommand {
 
 impl WatchCommand {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let key = bytes_of(self.key);
-        let what = format!("could not watch {}", quoted(&key));
-        let failed = |error: StoreError| Failure::from(error).during(&what);
+        let key = into_bytes(self.key);
+        let error_prefix = format!("could not watch {}", quoted(&key));
+        let failed = |error: StoreError| Failure::from(error).context(&error_prefix);
         let client = &context.client;
         let keys = keys_to_read(key, self.prefix);
-        let mut left = self.limit.unwrap_or(u64::MAX);
+        let mut remaining = self.limit.unwrap_or(u64::MAX);
         // Returns whether to keep watching.
         let mut print = |events: Vec<Event>| {
             let mut data = Vec::new();
-            for event in events.iter().take(usize::try_from(left).unwrap_or(usize::MAX)) {
+            for event in events.iter().take(usize::try_from(remaining).unwrap_or(usize::MAX)) {
                 data.extend(event_line(event, context.format));
-                left -= 1;
+                remaining -= 1;
             }
-            emit(&data).map(|is_open| is_open && left > 0)
+            emit(&data).map(|is_open| is_open && remaining > 0)
         };
 
         let mut from = self.from;
@@ -74,7 +74,7 @@ impl WatchCommand {
                 Err(error) if warned_at != Some(watch.revision()) => {
                     warned_at = Some(watch.revision());
                     let line = format!("warning: the watch is waiting for the cluster: {error}");
-                    say(context.format, "warning", &line);
+                    print_message(context.format, "warning", &line);
                 }
                 Err(_) => (),
             }

@@ -14,7 +14,7 @@ const SUFFIX: &str = ".backup";
 
 /// The start of the snapshot header (see docs/dev/storage-formats.md): 8 magic bytes, the format
 /// version, the header length, and an 8-byte hash of the cluster name.
-const HEAD_BYTES: usize = 24;
+const HEADER_BYTES: usize = 24;
 
 /// The name of a backup in progress. It is fixed, so only one backup per cluster can be written to
 /// a directory at a time.
@@ -24,14 +24,14 @@ pub(super) fn unfinished_name(cluster: &str) -> String {
 
 /// Renames a complete backup to its final name in `dir`.
 pub(super) fn publish(file: UnfinishedFile, dir: &Path, cluster: &str) -> io::Result<PathBuf> {
-    let mut at = SystemTime::now();
+    let mut timestamp = SystemTime::now();
     loop {
-        let path = dir.join(name(cluster, at));
+        let path = dir.join(name(cluster, timestamp));
         if path.symlink_metadata().is_err() {
             return file.publish(&path).map(|()| path);
         }
         // Another backup was made in the same second.
-        at += Duration::from_secs(1);
+        timestamp += Duration::from_secs(1);
     }
 }
 
@@ -39,14 +39,14 @@ pub(super) fn publish(file: UnfinishedFile, dir: &Path, cluster: &str) -> io::Re
 /// paths. Only files whose name and header match this cluster are considered.
 pub(super) fn delete_old(newest: &Path, cluster: &str, keep: u64) -> io::Result<Vec<PathBuf>> {
     let dir = newest.parent().unwrap_or(Path::new("."));
-    let head = head(newest)?;
+    let header = read_header(newest)?;
     let mut others = Vec::new();
     for entry in fs::read_dir(dir)? {
         let path = entry?.path();
         let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
         if path != newest
-            && is_name(name, cluster)
-            && self::head(&path).is_ok_and(|other| other == head)
+            && is_backup_name(name, cluster)
+            && read_header(&path).is_ok_and(|other| other == header)
         {
             others.push(path);
         }
@@ -59,36 +59,36 @@ pub(super) fn delete_old(newest: &Path, cluster: &str, keep: u64) -> io::Result<
     Ok(others)
 }
 
-fn name(cluster: &str, at: SystemTime) -> String {
-    let time = humantime::format_rfc3339_seconds(at).to_string().replace(['-', ':'], "");
+fn name(cluster: &str, timestamp: SystemTime) -> String {
+    let time = humantime::format_rfc3339_seconds(timestamp).to_string().replace(['-', ':'], "");
     format!("{}-{time}{SUFFIX}", sanitized(cluster))
 }
 
 /// Whether [`name`] could have generated this name for the cluster.
-fn is_name(name: &str, cluster: &str) -> bool {
+fn is_backup_name(name: &str, cluster: &str) -> bool {
     let time = name.strip_prefix(&sanitized(cluster)).and_then(|rest| rest.strip_prefix('-'));
     let Some(time) = time.and_then(|rest| rest.strip_suffix(SUFFIX)) else { return false };
     // The timestamp format is `20260101T000000Z`.
-    let form = |(at, symbol): (usize, char)| match at {
-        8 => symbol == 'T',
-        15 => symbol == 'Z',
-        _ => symbol.is_ascii_digit(),
+    let matches_format = |(index, ch): (usize, char)| match index {
+        8 => ch == 'T',
+        15 => ch == 'Z',
+        _ => ch.is_ascii_digit(),
     };
-    time.len() == 16 && time.chars().enumerate().all(form)
+    time.len() == 16 && time.chars().enumerate().all(matches_format)
 }
 
 /// The cluster name, restricted to characters that are safe in file names.
 fn sanitized(cluster: &str) -> String {
-    let is_usual = |symbol: char| symbol.is_alphanumeric() || ['-', '_'].contains(&symbol);
-    cluster.chars().map(|symbol| if is_usual(symbol) { symbol } else { '_' }).collect()
+    let is_safe = |ch: char| ch.is_alphanumeric() || ['-', '_'].contains(&ch);
+    cluster.chars().map(|ch| if is_safe(ch) { ch } else { '_' }).collect()
 }
 
 /// Reads the header fields shared by all backups of a cluster.
-fn head(path: &Path) -> io::Result<[[u8; 8]; 2]> {
-    let mut head = [0; HEAD_BYTES];
-    File::open(path)?.read_exact(&mut head)?;
-    let part = |at: usize| std::array::from_fn(|place| head[at + place]);
-    Ok([part(0), part(HEAD_BYTES - 8)])
+fn read_header(path: &Path) -> io::Result<[[u8; 8]; 2]> {
+    let mut header = [0; HEADER_BYTES];
+    File::open(path)?.read_exact(&mut header)?;
+    let field = |offset: usize| std::array::from_fn(|index| header[offset + index]);
+    Ok([field(0), field(HEADER_BYTES - 8)])
 }
 
 #[cfg(test)]
@@ -130,6 +130,6 @@ mod tests {
         let at = SystemTime::UNIX_EPOCH + Duration::from_hours(490_896);
         assert_eq!(name("prod", at), "prod-20260101T000000Z.backup");
         assert_eq!(name("a/b c", at), "a_b_c-20260101T000000Z.backup");
-        assert!(is_name(&name("a/b c", at), "a/b c"));
+        assert!(is_backup_name(&name("a/b c", at), "a/b c"));
     }
 }

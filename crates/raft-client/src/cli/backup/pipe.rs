@@ -12,7 +12,7 @@ use raft_sdk::BackupStream;
 use rustix::process::geteuid;
 use tokio::task::spawn_blocking;
 
-use super::{Failure, TransferFault, write_failure};
+use super::{Failure, TransferError, write_failure};
 
 const ROOT_UID: u32 = 0;
 
@@ -23,7 +23,7 @@ pub(super) struct BackupPipe {
     pub(super) name: PathBuf,
     pub(super) is_stdout: bool,
     /// Whether any backup data has been written.
-    pub(super) is_used: bool,
+    pub(super) has_written: bool,
 }
 
 impl BackupPipe {
@@ -54,36 +54,37 @@ impl BackupPipe {
             let hint = "to give all data to this user, redirect the output of `backup -` there";
             return Err(Failure::usage(message, Some(hint)));
         }
-        Ok(Self { file: Arc::new(file), name, is_stdout, is_used: false })
+        Ok(Self { file: Arc::new(file), name, is_stdout, has_written: false })
     }
 
     /// Writes backup chunks as they arrive. The last chunk is held back until the backup is
     /// verified, so a failed transfer always leaves output that is shorter than its header
     /// declares.
-    pub(super) async fn receive(&mut self, mut stream: BackupStream) -> Result<(), TransferFault> {
+    pub(super) async fn receive(&mut self, mut stream: BackupStream) -> Result<(), TransferError> {
         let mut last_chunk = Bytes::new();
-        while let Some(chunk) = stream.next().await.map_err(TransferFault::Node)? {
+        while let Some(chunk) = stream.next().await.map_err(TransferError::Node)? {
             if !chunk.is_empty() {
                 self.write(std::mem::replace(&mut last_chunk, chunk)).await?;
             }
         }
         self.write(last_chunk).await?;
         // Standard output may be a file.
-        self.work(|file| if file.metadata()?.is_file() { file.sync_all() } else { Ok(()) }).await
+        self.run_blocking(|file| if file.metadata()?.is_file() { file.sync_all() } else { Ok(()) })
+            .await
     }
 
-    async fn write(&mut self, data: Bytes) -> Result<(), TransferFault> {
-        self.is_used |= !data.is_empty();
-        self.work(move |mut file| file.write_all(&data)).await
+    async fn write(&mut self, data: Bytes) -> Result<(), TransferError> {
+        self.has_written |= !data.is_empty();
+        self.run_blocking(move |mut file| file.write_all(&data)).await
     }
 
-    async fn work(
+    async fn run_blocking(
         &self,
         work: impl FnOnce(&File) -> io::Result<()> + Send + 'static,
-    ) -> Result<(), TransferFault> {
+    ) -> Result<(), TransferError> {
         let file = Arc::clone(&self.file);
         let done = blocking(move || work(&file)).await;
-        done.map_err(|error| TransferFault::File(self.name.clone(), error))
+        done.map_err(|error| TransferError::File(self.name.clone(), error))
     }
 }
 

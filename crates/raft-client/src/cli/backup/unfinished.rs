@@ -30,7 +30,7 @@ impl UnfinishedFile {
         remove_leftover(&path)?;
         // The backup contains all data, so only its owner may read it.
         let file = match OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path) {
-            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => return Err(busy()),
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => return Err(busy_error()),
             created => created?,
         };
         lock(&file, &path)?;
@@ -40,26 +40,26 @@ impl UnfinishedFile {
     /// Appends data on a blocking thread. Otherwise a slow disk with a full cache would delay
     /// responses to the node's pings.
     pub(super) async fn write(self, data: Bytes) -> io::Result<Self> {
-        self.work(move |mut file| file.write_all(&data)).await
+        self.run_blocking(move |mut file| file.write_all(&data)).await
     }
 
     /// Makes the content durable.
     pub(super) async fn sync(self) -> io::Result<Self> {
-        self.work(File::sync_all).await
+        self.run_blocking(File::sync_all).await
     }
 
-    async fn work(
+    async fn run_blocking(
         self,
         work: impl FnOnce(&File) -> io::Result<()> + Send + 'static,
     ) -> io::Result<Self> {
-        let working = spawn_blocking(move || work(&self.file).map(|()| self));
-        working.await.map_err(io::Error::other)?
+        let task = spawn_blocking(move || work(&self.file).map(|()| self));
+        task.await.map_err(io::Error::other)?
     }
 
     /// Renames the durable file into place. Returns `AlreadyExists` if the name is taken.
     pub(super) fn publish(mut self, path: &Path) -> io::Result<()> {
-        if !has_name(&self.file, &self.path) {
-            return Err(busy());
+        if !is_at_path(&self.file, &self.path) {
+            return Err(busy_error());
         }
         match renameat_with(CWD, &self.path, CWD, path, RenameFlags::NOREPLACE) {
             // The file system does not support the flag.
@@ -79,7 +79,7 @@ impl UnfinishedFile {
 
 impl Drop for UnfinishedFile {
     fn drop(&mut self) {
-        if !self.is_published && has_name(&self.file, &self.path) {
+        if !self.is_published && is_at_path(&self.file, &self.path) {
             drop(fs::remove_file(&self.path));
         }
     }
@@ -88,9 +88,9 @@ impl Drop for UnfinishedFile {
 /// Unlinks the path, unless a running process is writing its backup there. Never modifies the
 /// contents.
 fn remove_leftover(path: &Path) -> io::Result<()> {
-    let Ok(found) = path.symlink_metadata() else { return Ok(()) };
+    let Ok(metadata) = path.symlink_metadata() else { return Ok(()) };
     let remove = || {
-        if !found.is_file() {
+        if !metadata.is_file() {
             return fs::remove_file(path);
         }
         // Hold the lock until the file is unlinked. Network file systems only lock writable files.
@@ -106,14 +106,14 @@ fn remove_leftover(path: &Path) -> io::Result<()> {
 fn lock(file: &File, path: &Path) -> io::Result<()> {
     // Some network file systems do not support locks.
     let is_locked = matches!(file.try_lock(), Err(TryLockError::WouldBlock));
-    if is_locked || !has_name(file, path) { Err(busy()) } else { Ok(()) }
+    if is_locked || !is_at_path(file, path) { Err(busy_error()) } else { Ok(()) }
 }
 
-fn has_name(file: &File, path: &Path) -> bool {
+fn is_at_path(file: &File, path: &Path) -> bool {
     matches!((file.metadata(), path.symlink_metadata()), (Ok(open), Ok(named)) if open.ino() == named.ino())
 }
 
-fn busy() -> io::Error {
+fn busy_error() -> io::Error {
     io::Error::new(io::ErrorKind::ResourceBusy, "another backup is being written there")
 }
 

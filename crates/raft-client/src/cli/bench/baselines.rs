@@ -50,11 +50,11 @@ pub(super) struct Evaluation {
 }
 
 impl Evaluation {
-    fn worsen(&mut self, verdict: ProgramExit) {
+    fn escalate(&mut self, verdict: ProgramExit) {
         self.verdict = self.verdict.max(verdict);
     }
 
-    fn say(&mut self, line: std::fmt::Arguments<'_>) {
+    fn push_line(&mut self, line: std::fmt::Arguments<'_>) {
         writeln!(self.text, "{}", fold(&line.to_string(), 80, 4))
             .expect("writing to a string cannot fail");
     }
@@ -62,16 +62,17 @@ impl Evaluation {
     /// Prints a path without wrapping, so that it can be copied. Paths under the current directory
     /// are made relative.
     fn print_path(&mut self, label: &str, path: &Path) {
-        let here = std::env::current_dir().unwrap_or_default();
-        let near = path.strip_prefix(here).ok().filter(|near| near.file_name().is_some());
-        writeln!(self.text, "{label} {}", near.unwrap_or(path).display())
+        let cwd = std::env::current_dir().unwrap_or_default();
+        let relative =
+            path.strip_prefix(cwd).ok().filter(|relative| relative.file_name().is_some());
+        writeln!(self.text, "{label} {}", relative.unwrap_or(path).display())
             .expect("writing to a string cannot fail");
     }
 
-    fn could_not_write(&mut self, path: &Path, error: &std::io::Error) {
+    fn record_write_error(&mut self, path: &Path, error: &std::io::Error) {
         self.saved = false;
-        self.worsen(ProgramExit::Internal);
-        self.say(format_args!("NOT SAVED: could not write {}: {error}", path.display()));
+        self.escalate(ProgramExit::Internal);
+        self.push_line(format_args!("NOT SAVED: could not write {}: {error}", path.display()));
     }
 }
 
@@ -84,60 +85,61 @@ impl Baselines<'_> {
         extras: &Extras,
         connections: usize,
     ) -> Result<Option<Run>, Failure> {
-        let unwritable = |what: &str, path: &Path, why: String| {
-            Failure::usage(format!("{what} {}: {why}", path.display()), None)
+        let unwritable = |prefix: &str, path: &Path, reason: String| {
+            Failure::usage(format!("{prefix} {}: {reason}", path.display()), None)
         };
         if let Some(name) = self.save {
             let path = self.baseline_path(name);
             writable::check(&path, REPORT_BYTES)
-                .map_err(|why| unwritable("--save: could not write", &path, why))?;
+                .map_err(|reason| unwritable("--save: could not write", &path, reason))?;
         }
         if let Some(path) = &plan.history {
             let lines = plan.requests.unwrap_or(1).min(HISTORY_LINES_MAX);
             let lines = usize::try_from(lines).expect("a small number");
             writable::check(path, lines * HISTORY_LINE_BYTES)
-                .map_err(|why| unwritable("--history: could not write", path, why))?;
-            if let Some(why) = writable::overwrite_error(path) {
+                .map_err(|reason| unwritable("--history: could not write", path, reason))?;
+            if let Some(reason) = writable::overwrite_error(path) {
                 let hint = "choose a new file, or delete this file first";
-                let message = format!("--history {}: {why}", path.display());
+                let message = format!("--history {}: {reason}", path.display());
                 return Err(Failure::usage(message, Some(hint)));
             }
         }
         if let Some(out) = self.out {
-            Summary::check_place(out).map_err(|why| {
+            Summary::check_place(out).map_err(|reason| {
                 let hint = "choose a new or empty directory, or the directory of an older run";
-                Failure::usage(format!("--out {}: {why}", out.display()), Some(hint))
+                Failure::usage(format!("--out {}: {reason}", out.display()), Some(hint))
             })?;
             writable::check(&out.join("bench.json"), FILES_BYTES)
-                .map_err(|why| unwritable("--out", out, why))?;
+                .map_err(|reason| unwritable("--out", out, reason))?;
         }
         if let Some((dir, name)) = self.new_dir()
             && self.local_home().is_some()
         {
-            writable::check(&dir.join(name).join("bench.json"), FILES_BYTES).map_err(|why| {
+            writable::check(&dir.join(name).join("bench.json"), FILES_BYTES).map_err(|reason| {
                 let hint = "choose another directory with --out, or pass --no-files";
-                let message = format!("could not write files in {}: {why}", dir.display());
+                let message = format!("could not write files in {}: {reason}", dir.display());
                 Failure::usage(message, Some(hint))
             })?;
         }
 
-        let Some(wanted) = self.against else { return Ok(None) };
-        let baseline = self.find(wanted)?;
-        let unlike = |error: CompareError| unusable(error).during(&format!("--against {wanted}"));
-        baseline.check_with_extras(plan, extras, connections).map_err(unlike)?;
+        let Some(run_name) = self.against else { return Ok(None) };
+        let baseline = self.find(run_name)?;
+        let incompatible =
+            |error: CompareError| compare_failure(error).context(&format!("--against {run_name}"));
+        baseline.check_with_extras(plan, extras, connections).map_err(incompatible)?;
         Ok(Some(baseline))
     }
 
     /// Finds a run by its directory, its file, or the name of its baseline.
-    pub(super) fn find(&self, wanted: &str) -> Result<Run, Failure> {
-        let path = Path::new(wanted);
+    pub(super) fn find(&self, run_name: &str) -> Result<Run, Failure> {
+        let path = Path::new(run_name);
         if path.exists() {
-            return Run::load(path).map_err(unusable);
+            return Run::load(path).map_err(compare_failure);
         }
         for home in self.homes() {
-            let candidates = [baseline_in(home, wanted), home.join("bench").join(wanted)];
+            let candidates = [baseline_in(home, run_name), home.join("bench").join(run_name)];
             if let Some(path) = candidates.iter().find(|path| path.exists()) {
-                return Run::load(path).map_err(unusable);
+                return Run::load(path).map_err(compare_failure);
             }
         }
         let names = self.names();
@@ -146,7 +148,7 @@ impl Baselines<'_> {
         } else {
             format!("the saved runs are: {}", names.join(", "))
         };
-        Err(Failure::usage(format!("run `{wanted}` not found"), Some(&hint)))
+        Err(Failure::usage(format!("run `{run_name}` not found"), Some(&hint)))
     }
 
     /// The directories of the last two runs on this cluster, the earlier one first.
@@ -163,9 +165,10 @@ impl Baselines<'_> {
                 .collect()
         };
         let dirs = homes.iter().filter_map(|home| std::fs::read_dir(home.join("bench")).ok());
-        let ended =
+        let with_mtime =
             |dir: PathBuf| Some((dir.join("bench.json").metadata().ok()?.modified().ok()?, dir));
-        let mut runs: Vec<_> = dirs.flatten().filter_map(|dir| ended(dir.ok()?.path())).collect();
+        let mut runs: Vec<_> =
+            dirs.flatten().filter_map(|dir| with_mtime(dir.ok()?.path())).collect();
         runs.sort_unstable();
         let Some(last) = runs.last_chunk::<2>() else {
             let hint = "run the benchmark twice, or specify two runs: `bench compare BEFORE AFTER`";
@@ -210,7 +213,7 @@ impl Baselines<'_> {
     }
 
     /// Writes the files, and compares the run with its expectations and its baseline.
-    pub(super) fn judge(
+    pub(super) fn evaluate(
         &self,
         summary: &mut Summary,
         baseline: Option<&Run>,
@@ -222,16 +225,16 @@ impl Baselines<'_> {
             summary.expectations.push(expectation.judged(&verdict));
             let (mark, shown) = match verdict {
                 Kept::Yes(shown) => ("met", shown),
-                Kept::Untold(why) if expectation.needs_verification() => {
-                    evaluation.worsen(ProgramExit::Inconclusive);
-                    ("NOT MET", why)
+                Kept::Untold(reason) if expectation.needs_verification() => {
+                    evaluation.escalate(ProgramExit::Inconclusive);
+                    ("NOT MET", reason)
                 }
-                Kept::No(why) | Kept::Untold(why) => {
-                    evaluation.worsen(ProgramExit::TooSlow);
-                    ("NOT MET", why)
+                Kept::No(reason) | Kept::Untold(reason) => {
+                    evaluation.escalate(ProgramExit::TooSlow);
+                    ("NOT MET", reason)
                 }
             };
-            evaluation.say(format_args!("expect  {expectation}  {mark}: {shown}"));
+            evaluation.push_line(format_args!("expect  {expectation}  {mark}: {shown}"));
         }
 
         if let Some(baseline) = baseline {
@@ -241,20 +244,20 @@ impl Baselines<'_> {
                 Ok(comparison) => {
                     match comparison.ending() {
                         Ending::NoWorse => (),
-                        Ending::Worse => evaluation.worsen(ProgramExit::TooSlow),
+                        Ending::Worse => evaluation.escalate(ProgramExit::TooSlow),
                         // This run's lost writes already appear in its report.
                         Ending::Inconclusive | Ending::Unsafe => {
-                            evaluation.worsen(ProgramExit::Inconclusive);
+                            evaluation.escalate(ProgramExit::Inconclusive);
                         }
                     }
                     let shown =
                         if self.has_details { comparison } else { comparison.without_zeros() };
                     evaluation.text.push_str(&shown.text());
                 }
-                Err(why) => {
-                    evaluation.worsen(ProgramExit::TooSlow);
-                    evaluation.say(format_args!(
-                        "against {}  NOT COMPARED: {why}",
+                Err(reason) => {
+                    evaluation.escalate(ProgramExit::TooSlow);
+                    evaluation.push_line(format_args!(
+                        "against {}  NOT COMPARED: {reason}",
                         self.against.unwrap_or("")
                     ));
                 }
@@ -269,22 +272,24 @@ impl Baselines<'_> {
 
     /// Writes the run's files to the `--out` directory, or to a new one by default.
     fn write_files(&self, summary: &Summary, evaluation: &mut Evaluation) {
-        let (wanted, made) = match (self.out, self.new_dir()) {
+        let (path, created) = match (self.out, self.new_dir()) {
             (Some(out), _) => (out.to_owned(), Ok(out.to_owned())),
-            (None, Some((dir, name))) => (dir.join(&name), writable::make_new(&dir, &name)),
+            (None, Some((dir, name))) => {
+                (dir.join(&name), writable::create_unique_dir(&dir, &name))
+            }
             (None, None) => return,
         };
-        let written = made.and_then(|dir| summary.write_files(&dir).map(|()| dir));
+        let written = created.and_then(|dir| summary.write_files(&dir).map(|()| dir));
         match written {
             Ok(dir) => evaluation.print_path("saved the details in", &dir),
             // A client must also work in a read-only working directory, as in a container.
             Err(error) if self.out.is_none() && self.local_home().is_none() => {
                 evaluation.saved = false;
-                evaluation.say(format_args!(
+                evaluation.push_line(format_args!(
                     "NOT SAVED: could not write {FALLBACK_HOME}: {error}; choose a directory with --out"
                 ));
             }
-            Err(error) => evaluation.could_not_write(&wanted, &error),
+            Err(error) => evaluation.record_write_error(&path, &error),
         }
     }
 
@@ -293,7 +298,7 @@ impl Baselines<'_> {
         let Some(name) = self.save else { return };
         if summary.interrupted || summary.gave_up {
             evaluation.saved = false;
-            evaluation.say(format_args!("NOT SAVED as {name}: the run ended early"));
+            evaluation.push_line(format_args!("NOT SAVED as {name}: the run ended early"));
         } else {
             let path = self.baseline_path(name);
             let replacement_note = if path.exists() { ", replacing an older run" } else { "" };
@@ -302,13 +307,13 @@ impl Baselines<'_> {
                     evaluation.print_path(&format!("saved as {name}{replacement_note}:"), &path);
                     let unsuccessful = summary.failed + summary.unknown + summary.dropped;
                     if unsuccessful > 0 {
-                        evaluation.say(format_args!(
+                        evaluation.push_line(format_args!(
                             "  warning: {unsuccessful} operations in this run did not succeed. \
                              Every comparison with it will say so"
                         ));
                     }
                 }
-                Err(error) => evaluation.could_not_write(&path, &error),
+                Err(error) => evaluation.record_write_error(&path, &error),
             }
         }
     }
@@ -320,8 +325,7 @@ impl Baselines<'_> {
             return None;
         }
         let now = humantime::format_rfc3339_seconds(SystemTime::now()).to_string();
-        let stamp: String =
-            now.chars().filter(|symbol| symbol.is_ascii_digit() || *symbol == 'T').collect();
+        let stamp: String = now.chars().filter(|ch| ch.is_ascii_digit() || *ch == 'T').collect();
         Some((self.runs_dir(), stamp.replace('T', "-")))
     }
 }
@@ -345,6 +349,6 @@ fn save(path: &Path, summary: &Summary) -> std::io::Result<()> {
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "map_err passes the error by value")]
-pub(super) fn unusable(error: CompareError) -> Failure {
+pub(super) fn compare_failure(error: CompareError) -> Failure {
     Failure::usage(error.to_string(), None)
 }

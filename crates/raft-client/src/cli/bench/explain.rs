@@ -164,7 +164,7 @@ cost
 ";
 
 pub(super) fn text(topic: Option<Topic>) -> String {
-    let one = |topic: &Topic| match topic {
+    let topic_text = |topic: &Topic| match topic {
         Topic::Report => REPORT,
         Topic::Latency => LATENCY,
         Topic::Co => CO,
@@ -176,8 +176,8 @@ pub(super) fn text(topic: Option<Topic>) -> String {
         Topic::Cost => COST,
     };
     match topic {
-        Some(topic) => one(&topic).to_owned(),
-        None => Topic::value_variants().iter().map(one).collect::<Vec<_>>().join("\n"),
+        Some(topic) => topic_text(&topic).to_owned(),
+        None => Topic::value_variants().iter().map(topic_text).collect::<Vec<_>>().join("\n"),
     }
 }
 

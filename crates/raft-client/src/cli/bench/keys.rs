@@ -13,19 +13,19 @@ use tokio::io::unix::AsyncFd;
 /// The keyboard, without echo. Dropping it restores the terminal's settings.
 pub(super) struct Keys {
     tty: AsyncFd<File>,
-    restore: Restore,
+    restore: SavedTermios,
 }
 
 /// The terminal's settings from before the run.
-pub(super) struct Restore {
+pub(super) struct SavedTermios {
     tty: File,
-    before: Termios,
+    original: Termios,
 }
 
-impl Restore {
+impl SavedTermios {
     /// Restores the settings and discards unread input, which was meant for the screen.
     pub(super) fn restore(&self) {
-        tcsetattr(&self.tty, OptionalActions::Flush, &self.before).ok();
+        tcsetattr(&self.tty, OptionalActions::Flush, &self.original).ok();
     }
 }
 
@@ -39,25 +39,25 @@ impl Keys {
         if tcgetpgrp(&tty).ok()? != rustix::process::getpgrp() {
             return None;
         }
-        let before = tcgetattr(&tty).ok()?;
-        let restore = Restore { tty: tty.try_clone().ok()?, before: before.clone() };
+        let original = tcgetattr(&tty).ok()?;
+        let restore = SavedTermios { tty: tty.try_clone().ok()?, original: original.clone() };
         #[expect(deprecated, reason = "an owned descriptor stays valid until it is dropped")]
         let keys = Self { tty: AsyncFd::new(tty).ok()?, restore };
-        let mut silent = before;
-        silent.local_modes -= LocalModes::ECHO | LocalModes::ICANON;
+        let mut no_echo = original;
+        no_echo.local_modes -= LocalModes::ECHO | LocalModes::ICANON;
         // Disable the suspend and quit keys, which would leave the alternate screen active. 0 means
         // no key.
         for code in [SpecialCodeIndex::VSUSP, SpecialCodeIndex::VQUIT] {
-            silent.special_codes[code] = 0;
+            no_echo.special_codes[code] = 0;
         }
-        tcsetattr(&keys.restore.tty, OptionalActions::Now, &silent).ok()?;
+        tcsetattr(&keys.restore.tty, OptionalActions::Now, &no_echo).ok()?;
         Some(keys)
     }
 
     /// A copy of the settings that a panic handler can restore.
-    pub(super) fn restore(&self) -> Option<Restore> {
-        let Restore { tty, before } = &self.restore;
-        Some(Restore { tty: tty.try_clone().ok()?, before: before.clone() })
+    pub(super) fn restore(&self) -> Option<SavedTermios> {
+        let SavedTermios { tty, original } = &self.restore;
+        Some(SavedTermios { tty: tty.try_clone().ok()?, original: original.clone() })
     }
 
     /// Returns when `q` is pressed.

@@ -9,7 +9,7 @@ use raft_sdk::survey::Leadership;
 use tokio::task::JoinSet;
 
 /// The leader is presumed lost after this long without an acknowledged operation.
-const SILENCE: Duration = Duration::from_millis(100);
+const STALL_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// Timeout for fetching the membership.
 const MEMBERS_TIMEOUT: Duration = Duration::from_millis(500);
@@ -42,7 +42,7 @@ impl LeaderPoller {
 
     /// Returns immediately. During an outage, a background task queries the nodes.
     pub(super) fn headline(&mut self, now: &Progress) -> Headline {
-        if now.silence < SILENCE || now.reading_back {
+        if now.silence < STALL_TIMEOUT || now.reading_back {
             self.query = JoinSet::new();
             self.response = None;
         } else {
@@ -55,7 +55,7 @@ impl LeaderPoller {
                 self.query.spawn(query_leadership(client.clone()));
             }
         }
-        Headline::of(now, self.response.as_ref())
+        Headline::new(now, self.response.as_ref())
     }
 }
 
@@ -73,11 +73,11 @@ async fn query_leadership(client: Client) -> Leadership {
 
 impl Headline {
     /// `response` is what the nodes reported during the current outage.
-    pub(super) fn of(now: &Progress, response: Option<&Leadership>) -> Self {
+    pub(super) fn new(now: &Progress, response: Option<&Leadership>) -> Self {
         if now.reading_back {
             return Self { text: "verifying the writes".to_owned(), ..Self::default() };
         }
-        if now.silence < SILENCE {
+        if now.silence < STALL_TIMEOUT {
             let text = match now.leader {
                 Some((node, _)) => format!("node n{node} is the leader"),
                 None if now.ok > 0 => "the responses report no leader".to_owned(),
@@ -85,11 +85,11 @@ impl Headline {
             };
             return Self { text, is_alarm: false, leader: now.leader };
         }
-        let nothing = format!("nothing acknowledged for {:.1} s", now.silence.as_secs_f64());
+        let stall_text = format!("nothing acknowledged for {:.1} s", now.silence.as_secs_f64());
         let (text, leader) = match response {
-            None => (nothing, None),
+            None => (stall_text, None),
             Some(Leadership::Leader { node, term, .. }) => {
-                (format!("node n{node} is the leader, but {nothing}"), Some((*node, *term)))
+                (format!("node n{node} is the leader, but {stall_text}"), Some((*node, *term)))
             }
             Some(response) => (response.text(Some(now.silence)), None),
         };
@@ -107,14 +107,14 @@ mod tests {
     fn outage_shows_only_a_responding_leader() {
         let silence = Duration::from_millis(3_140);
         let now = Progress { leader: Some((2, 7)), silence, ..Progress::default() };
-        let headline = |response: Option<Leadership>| Headline::of(&now, response.as_ref());
+        let headline = |response: Option<Leadership>| Headline::new(&now, response.as_ref());
         assert_eq!(headline(None).text, "nothing acknowledged for 3.1 s");
         let nobody = headline(Some(Leadership::Nobody(VoterCount { up: 1, all: 3 })));
         assert_eq!(nobody.text, "no leader for 3.1 s: 1 of 3 nodes up, 2 needed");
         assert_eq!((nobody.is_alarm, nobody.leader), (true, None));
         let next = headline(Some(Leadership::Leader { node: 3, term: 8, is_known_to_all: true }));
         assert_eq!(next.text, "node n3 is the leader, but nothing acknowledged for 3.1 s");
-        let healthy = Headline::of(&Progress { silence: Duration::ZERO, ..now }, None);
+        let healthy = Headline::new(&Progress { silence: Duration::ZERO, ..now }, None);
         assert_eq!((&*healthy.text, healthy.is_alarm), ("node n2 is the leader", false));
     }
 }

@@ -18,23 +18,23 @@ use super::super::terminal::{Colour, Terminal};
 use super::leader_poller::{Headline, LeaderPoller};
 
 /// Time before the first output. Shorter runs show no progress.
-const QUIET: Duration = Duration::from_secs(2);
+const INITIAL_DELAY: Duration = Duration::from_secs(2);
 
 /// Intervals between updates on a terminal, and between lines in a file or pipe.
-const ON_A_TERMINAL: Duration = Duration::from_millis(250);
-const ELSEWHERE: Duration = Duration::from_secs(1);
+const TERMINAL_INTERVAL: Duration = Duration::from_millis(250);
+const LOG_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Width of the progress bar in columns.
-const BAR: usize = 20;
+const BAR_WIDTH: usize = 20;
 
-/// Each bar of the sparkline covers `SLOTS` tenths of a second. The sparkline shows the last `BARS`
-/// bars.
-const SLOTS: usize = 5;
+/// Each bar of the sparkline covers `SLOTS_PER_BAR` tenths of a second. The sparkline shows the
+/// last `BARS` bars.
+const SLOTS_PER_BAR: usize = 5;
 const BARS: usize = 50;
 
 /// The number of operations or the duration after which the run ends.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Goal {
+pub(super) struct RunLimit {
     pub(super) requests: Option<u64>,
     pub(super) duration: Option<Duration>,
 }
@@ -49,14 +49,14 @@ pub(super) struct Region {
 /// Shows the progress on standard error until this future is dropped.
 pub(super) async fn show(
     watch: impl Fn() -> Progress,
-    goal: Goal,
+    limit: RunLimit,
     mut leader_poller: LeaderPoller,
     region: &Region,
     format: Format,
 ) -> Infallible {
-    let is_terminal = Terminal::of(&io::stderr()).is_some();
-    let every = if is_terminal { ON_A_TERMINAL } else { ELSEWHERE };
-    let mut ticks = interval_at(Instant::now() + QUIET, every);
+    let is_terminal = Terminal::detect(&io::stderr()).is_some();
+    let interval = if is_terminal { TERMINAL_INTERVAL } else { LOG_INTERVAL };
+    let mut ticks = interval_at(Instant::now() + INITIAL_DELAY, interval);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut before = Progress::default();
     loop {
@@ -68,11 +68,11 @@ pub(super) async fn show(
         let now = watch();
         let headline = leader_poller.headline(&now);
         // The terminal may have been resized.
-        if let Some(terminal) = Terminal::of(&io::stderr()) {
-            let drawn = region.draw(&render(&now, &before, goal, &headline), terminal, &headline);
+        if let Some(terminal) = Terminal::detect(&io::stderr()) {
+            let drawn = region.draw(&render(&now, &before, limit, &headline), terminal, &headline);
             drop(io::Write::write_all(&mut Stderr, drawn.as_bytes()));
         } else if format == Format::Json {
-            print_stderr(&object(&now, &before, &headline));
+            print_stderr(&progress_json(&now, &before, &headline));
         } else {
             print_stderr(&line(&now, &before, &headline));
         }
@@ -93,14 +93,14 @@ fn totals(now: &Progress) -> String {
         (now.unknown, "with unknown outcome"),
         (now.dropped, "never sent"),
     ];
-    for (count, what) in others.into_iter().filter(|(count, _)| *count > 0) {
-        push(&mut text, format_args!(", {} {what}", grouped(count)));
+    for (count, label) in others.into_iter().filter(|(count, _)| *count > 0) {
+        push(&mut text, format_args!(", {} {label}", grouped(count)));
     }
     text
 }
 
 /// The throughput since the last update, and the latencies in the last interval.
-fn speed(now: &Progress, before: &Progress) -> String {
+fn throughput_text(now: &Progress, before: &Progress) -> String {
     let rate = grouped(u64::try_from(rate(now, before)).unwrap_or(u64::MAX));
     let mut text = format!("now {rate} per second");
     if let Some(recent) = now.recent {
@@ -114,7 +114,8 @@ fn speed(now: &Progress, before: &Progress) -> String {
 /// verification, and after a leader change.
 fn line(now: &Progress, before: &Progress, headline: &Headline) -> String {
     let seconds = now.elapsed.as_secs_f64();
-    let mut line = format!("after {seconds:.0} s: {}; {}", totals(now), speed(now, before));
+    let mut line =
+        format!("after {seconds:.0} s: {}; {}", totals(now), throughput_text(now, before));
     let has_new_leader = before.leader.is_some() && now.leader != before.leader;
     if headline.is_alarm || now.reading_back || has_new_leader {
         push(&mut line, format_args!("; {}", headline.text));
@@ -123,7 +124,7 @@ fn line(now: &Progress, before: &Progress, headline: &Headline) -> String {
 }
 
 /// The progress as JSON.
-fn object(now: &Progress, before: &Progress, headline: &Headline) -> String {
+fn progress_json(now: &Progress, before: &Progress, headline: &Headline) -> String {
     let [p50, p99, max] = match now.recent {
         Some(recent) => recent.map(|nanos| Some(nanos / 1000)),
         None => [None; 3],
@@ -150,16 +151,16 @@ fn object(now: &Progress, before: &Progress, headline: &Headline) -> String {
 }
 
 /// The progress in four lines, for a terminal.
-fn render(now: &Progress, before: &Progress, goal: Goal, headline: &Headline) -> String {
+fn render(now: &Progress, before: &Progress, limit: RunLimit, headline: &Headline) -> String {
     let (_, cells) = cells(now, BARS);
-    let shown: Vec<u64> =
+    let sums: Vec<u64> =
         cells.iter().map(|cell| cell.iter().map(|count| u64::from(*count)).sum()).collect();
     let seconds = now.elapsed.as_secs_f64();
     let lines = [
         headline.text.clone(),
-        format!("[{}] after {seconds:.1} s: {}", bar(part(now, goal)), totals(now)),
-        speed(now, before),
-        format!("rate over time {}", sparkline(&shown).replace(' ', "_")),
+        format!("[{}] after {seconds:.1} s: {}", bar(completed_fraction(now, limit)), totals(now)),
+        throughput_text(now, before),
+        format!("rate over time {}", sparkline(&sums).replace(' ', "_")),
     ];
     lines.join("\n")
 }
@@ -170,11 +171,12 @@ fn render(now: &Progress, before: &Progress, goal: Goal, headline: &Headline) ->
 pub(super) fn cells(now: &Progress, count_max: usize) -> (usize, Vec<Vec<u32>>) {
     let tenths = if now.reading_back { 0 } else { now.elapsed.as_millis() / 100 };
     let tenths = usize::try_from(tenths).unwrap_or(0);
-    let end = tenths.max(now.slots.len()) / SLOTS;
-    let begin = end.saturating_sub(count_max);
+    let end = tenths.max(now.slots.len()) / SLOTS_PER_BAR;
+    let start = end.saturating_sub(count_max);
     let count = |slot: usize| now.slots.get(slot).copied().unwrap_or(0);
-    let cell = |number: usize| (number * SLOTS..(number + 1) * SLOTS).map(count).collect();
-    (begin, (begin..end).map(cell).collect())
+    let cell =
+        |number: usize| (number * SLOTS_PER_BAR..(number + 1) * SLOTS_PER_BAR).map(count).collect();
+    (start, (start..end).map(cell).collect())
 }
 
 fn push(text: &mut String, more: std::fmt::Arguments<'_>) {
@@ -183,10 +185,10 @@ fn push(text: &mut String, more: std::fmt::Arguments<'_>) {
 
 /// The completed fraction of the run, from 0 to 1.
 #[expect(clippy::cast_precision_loss, reason = "it is drawn in a few columns")]
-pub(super) fn part(now: &Progress, goal: Goal) -> f64 {
-    let ended = (now.ok + now.failed + now.unknown) as f64;
-    let by_count = goal.requests.map_or(0.0, |requests| ended / requests.max(1) as f64);
-    let by_time = goal.duration.map_or(0.0, |all| now.elapsed.as_secs_f64() / all.as_secs_f64());
+pub(super) fn completed_fraction(now: &Progress, limit: RunLimit) -> f64 {
+    let completed = (now.ok + now.failed + now.unknown) as f64;
+    let by_count = limit.requests.map_or(0.0, |requests| completed / requests.max(1) as f64);
+    let by_time = limit.duration.map_or(0.0, |all| now.elapsed.as_secs_f64() / all.as_secs_f64());
     by_count.max(by_time).clamp(0.0, 1.0)
 }
 
@@ -196,9 +198,9 @@ pub(super) fn part(now: &Progress, goal: Goal) -> f64 {
     clippy::cast_precision_loss,
     reason = "between 0 and the width of the bar"
 )]
-fn bar(part: f64) -> String {
-    let full = (part * BAR as f64) as usize;
-    "#".repeat(full) + &"-".repeat(BAR - full)
+fn bar(fraction: f64) -> String {
+    let full = (fraction * BAR_WIDTH as f64) as usize;
+    "#".repeat(full) + &"-".repeat(BAR_WIDTH - full)
 }
 
 impl Region {
@@ -207,9 +209,9 @@ impl Region {
         let mut drawn = cursor_up(self.lines.replace(text.lines().count()));
         for (row, line) in text.lines().enumerate() {
             // Erasing the rest of a full line would erase its last character.
-            let cut: String = line.chars().take(terminal.columns - 1).collect();
+            let truncated: String = line.chars().take(terminal.columns - 1).collect();
             let is_alarm = row == 0 && headline.is_alarm;
-            let line = if is_alarm { terminal.paint(Colour::Red, &cut) } else { cut };
+            let line = if is_alarm { terminal.paint(Colour::Red, &truncated) } else { truncated };
             push(&mut drawn, format_args!("{line}\x1b[K\n"));
         }
         drawn + ERASE_BELOW
@@ -250,7 +252,7 @@ mod tests {
     use super::*;
     use crate::cli::golden;
 
-    const GOAL: Goal = Goal { requests: None, duration: Some(Duration::from_mins(1)) };
+    const LIMIT: RunLimit = RunLimit { requests: None, duration: Some(Duration::from_mins(1)) };
 
     fn progress() -> Progress {
         let mut slots = vec![600; 384];
@@ -284,8 +286,8 @@ mod tests {
         emulator.feed("$ raft-client bench\n");
         let mut before = Progress::default();
         for now in moments {
-            let headline = Headline::of(now, Some(&DOWN));
-            let text = render(now, &before, GOAL, &headline);
+            let headline = Headline::new(now, Some(&DOWN));
+            let text = render(now, &before, LIMIT, &headline);
             emulator.feed(&region.draw(&text, terminal, &headline));
             before = now.clone();
         }
@@ -310,7 +312,7 @@ mod tests {
     #[test]
     fn reading_back_is_not_an_outage() {
         let bars = |now: &Progress| {
-            let text = render(now, now, GOAL, &Headline::of(now, None));
+            let text = render(now, now, LIMIT, &Headline::new(now, None));
             text.lines().last().unwrap().to_owned()
         };
         let elapsed = Duration::from_secs(70);
@@ -345,7 +347,7 @@ mod tests {
         let before =
             Progress { elapsed: Duration::from_millis(37_400), ok: 230_909, ..Progress::default() };
         let now = progress();
-        let headline = Headline::of(&progress(), None);
+        let headline = Headline::new(&progress(), None);
         assert_eq!(
             line(&now, &before, &headline),
             "after 38 s: 237 110 requests done; now 6 201 per second, median latency 1.70 ms, maximum 48 ms"
@@ -353,11 +355,11 @@ mod tests {
         let with_other_leader = Progress { leader: Some((1, 1)), ..before.clone() };
         assert!(line(&now, &with_other_leader, &headline).ends_with("; node n3 is the leader"));
         let json: serde_json::Value =
-            serde_json::from_str(&object(&now, &before, &headline)).unwrap();
+            serde_json::from_str(&progress_json(&now, &before, &headline)).unwrap();
         assert_eq!((&json["level"], &json["ok"]), (&json!("progress"), &json!(237_110)));
         assert_eq!((&json["ops_per_s"], &json["p99_us"]), (&json!(6201), &json!(3200)));
         let now = outage();
-        let headline = Headline::of(&outage(), Some(&DOWN));
+        let headline = Headline::new(&outage(), Some(&DOWN));
         let line = line(&now, &now, &headline);
         let end = "now 0 per second; no leader for 3.1 s: 1 of 3 nodes up, 2 needed";
         assert!(line.ends_with(end), "{line}");

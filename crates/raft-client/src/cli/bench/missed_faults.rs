@@ -4,13 +4,13 @@
 use raft_bench::{Plan, Summary};
 
 /// A note for a run that missed the failovers. `None` if it had one, or if no fault is planned.
-pub(super) fn remark(plan: &Plan, summary: &Summary) -> Option<String> {
+pub(super) fn note(plan: &Plan, summary: &Summary) -> Option<String> {
     if !summary.failovers.is_empty() || plan.faults.is_some() {
         return None;
     }
     let home = plan.events.as_ref()?.parent()?;
     let will_kill_leader = raft_api::discovery::will_kill_leader(home)?;
-    let what = if summary.events.is_empty() {
+    let message = if summary.events.is_empty() {
         "no fault occurred during this run, although chaos-ctl is injecting random faults"
     } else {
         "the faults during this run caused no failover"
@@ -20,41 +20,41 @@ pub(super) fn remark(plan: &Plan, summary: &Summary) -> Option<String> {
     } else {
         "start this command, then run `chaos-ctl kill leader` in another terminal"
     };
-    let words = std::env::args_os().map(|word| word.to_string_lossy().into_owned());
-    Some(format!("{what}\nhint: {hint}:\n  {}\n", until_failover(words)))
+    let args = std::env::args_os().map(|arg| arg.to_string_lossy().into_owned());
+    Some(format!("{message}\nhint: {hint}:\n  {}\n", until_failover(args)))
 }
 
 /// The user's command line, with a failover as the only stop condition, and any password removed.
-fn until_failover(words: impl Iterator<Item = String>) -> String {
-    let mut words = words.flat_map(split_option).peekable();
+fn until_failover(args: impl Iterator<Item = String>) -> String {
+    let mut args = args.flat_map(split_option).peekable();
     let mut kept: Vec<String> = Vec::new();
-    while let Some(word) = words.next() {
-        match word.as_str() {
-            "-n" | "--requests" | "-z" | "--duration" => drop(words.next()),
+    while let Some(arg) = args.next() {
+        match arg.as_str() {
+            "-n" | "--requests" | "-z" | "--duration" => drop(args.next()),
             "--user" => {
-                let user = words.next().unwrap_or_default();
-                kept.extend([word, user.split(':').next().unwrap_or_default().to_owned()]);
+                let user = args.next().unwrap_or_default();
+                kept.extend([arg, user.split(':').next().unwrap_or_default().to_owned()]);
             }
             // `bench 10 10000` specifies the concurrency and the request count.
-            "bench" if words.peek().is_some_and(|next| next.parse::<u16>().is_ok()) => {
-                kept.extend([word, "-c".to_owned()].into_iter().chain(words.next()));
-                words.next();
+            "bench" if args.peek().is_some_and(|next| next.parse::<u16>().is_ok()) => {
+                kept.extend([arg, "-c".to_owned()].into_iter().chain(args.next()));
+                args.next();
             }
-            _ => kept.push(word),
+            _ => kept.push(arg),
         }
     }
     shell_words::join(kept) + " --until-faults 1"
 }
 
 /// Splits one of the options above from its attached value.
-fn split_option(word: String) -> Vec<String> {
-    let starts = ["--requests=", "--duration=", "--user=", "-n", "-z"];
-    let split = |start: &&str| {
-        Some((start.trim_end_matches('=').to_owned(), word.strip_prefix(*start)?.to_owned()))
+fn split_option(arg: String) -> Vec<String> {
+    let prefixes = ["--requests=", "--duration=", "--user=", "-n", "-z"];
+    let split = |prefix: &&str| {
+        Some((prefix.trim_end_matches('=').to_owned(), arg.strip_prefix(*prefix)?.to_owned()))
     };
-    match starts.iter().find_map(split) {
+    match prefixes.iter().find_map(split) {
         Some((option, value)) if !value.is_empty() => vec![option, value],
-        _ => vec![word],
+        _ => vec![arg],
     }
 }
 

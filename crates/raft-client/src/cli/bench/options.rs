@@ -22,7 +22,7 @@ use super::explain::Topic;
 const LARGE_VALUE_CONNECTIONS: usize = 4;
 
 /// etcd's default client address.
-const ETCD: &str = "127.0.0.1:2379";
+const ETCD_ENDPOINT: &str = "127.0.0.1:2379";
 
 /// The headings of `--help`. `-h` shows only the options without a heading.
 const LOAD: &str = "Workload";
@@ -204,7 +204,7 @@ pub(crate) struct BenchArguments {
     /// Consistency level for gets.
     #[arg(long, default_value = "linearizable", value_name = "MODE")]
     #[arg(help_heading = DATA, hide_short_help = true)]
-    consistency: Freshness,
+    consistency: ReadConsistency,
 
     /// Nodes that serve gets. Any node can serve linearizable reads.
     #[arg(long, default_value = "leader", value_name = "NODES")]
@@ -347,8 +347,8 @@ fn percent(text: &str) -> Result<f64, String> {
 
 /// Accepts only names that are valid file names on every system.
 fn baseline_name(text: &str) -> Result<String, String> {
-    let plain = |letter: char| letter.is_ascii_alphanumeric() || "-_.".contains(letter);
-    if text.is_empty() || text.starts_with('.') || !text.chars().all(plain) {
+    let is_allowed = |letter: char| letter.is_ascii_alphanumeric() || "-_.".contains(letter);
+    if text.is_empty() || text.starts_with('.') || !text.chars().all(is_allowed) {
         return Err(
             "use only letters, digits, -, _ and dots, and do not start with a dot".to_owned()
         );
@@ -357,7 +357,7 @@ fn baseline_name(text: &str) -> Result<String, String> {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Freshness {
+enum ReadConsistency {
     /// Every write that was acknowledged before the read is visible.
     Linearizable,
     /// Read a node's local state, which may be stale.
@@ -462,8 +462,8 @@ impl BenchArguments {
     /// The client options for this workload.
     pub(super) fn options(&self, target: &ClusterTarget, plan: &Plan) -> Options {
         let is_small = plan.shape.sizes.max <= SMALL_VALUE_BYTES_MAX;
-        let usual = if is_small { 1 } else { LARGE_VALUE_CONNECTIONS };
-        let connections = self.connections.map_or(usual, usize::from);
+        let default = if is_small { 1 } else { LARGE_VALUE_CONNECTIONS };
+        let connections = self.connections.map_or(default, usize::from);
         Options {
             endpoints: self.endpoints(target),
             connections: connections.min(plan.concurrency),
@@ -488,7 +488,9 @@ impl BenchArguments {
     fn endpoints(&self, target: &ClusterTarget) -> Vec<String> {
         let is_from_cluster_file = target.cluster.is_some();
         match self.system {
-            System::Etcd if target.is_assumed || is_from_cluster_file => vec![ETCD.to_owned()],
+            System::Etcd if target.is_default || is_from_cluster_file => {
+                vec![ETCD_ENDPOINT.to_owned()]
+            }
             System::Etcd | System::Raft => target.options().endpoints,
         }
     }

@@ -26,10 +26,10 @@ use tokio::time::{MissedTickBehavior, interval};
 use super::super::output::Stderr;
 use super::keys::Keys;
 use super::leader_poller::{Headline, LeaderPoller};
-use super::live::{Goal, part, rate};
+use super::live::{RunLimit, completed_fraction, rate};
 
 /// Refresh interval.
-const INTERVAL: Duration = Duration::from_millis(250);
+const REFRESH_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The terminal, switched to its alternate screen. Dropping it returns to the main screen.
 pub(super) struct Screen {
@@ -73,7 +73,7 @@ static IS_OPEN: AtomicBool = AtomicBool::new(false);
 impl Screen {
     pub(super) fn open(view: View, keys: Option<&Keys>) -> io::Result<Self> {
         let terminal = Terminal::new(CrosstermBackend::new(BufWriter::new(Stderr)))?;
-        let before = std::panic::take_hook();
+        let previous_hook = std::panic::take_hook();
         let restore = keys.and_then(Keys::restore);
         std::panic::set_hook(Box::new(move |panic| {
             if IS_OPEN.load(Ordering::Relaxed) {
@@ -82,7 +82,7 @@ impl Screen {
                     restore.restore();
                 }
             }
-            before(panic);
+            previous_hook(panic);
         }));
         IS_OPEN.store(true, Ordering::Relaxed);
         let screen = Self { terminal, view };
@@ -94,23 +94,23 @@ impl Screen {
     pub(super) async fn show(
         mut self,
         watch: impl Fn() -> Progress,
-        goal: Goal,
+        limit: RunLimit,
         mut leader_poller: LeaderPoller,
     ) -> Infallible {
-        let mut ticks = interval(INTERVAL);
+        let mut ticks = interval(REFRESH_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
         let mut before = Progress::default();
         loop {
             ticks.tick().await;
             let now = watch();
-            self.view.learn(&now);
+            self.view.update(&now);
             // If the terminal stalls, skip this update: the run must not wait.
             if !Stderr::is_idle() {
                 continue;
             }
             let headline = leader_poller.headline(&now);
-            let moment = Moment { now: &now, before: &before, goal, headline: &headline };
-            drop(self.terminal.draw(|frame| self.view.draw(frame, &moment)));
+            let state = FrameState { now: &now, before: &before, limit, headline: &headline };
+            drop(self.terminal.draw(|frame| self.view.draw(frame, &state)));
             before = now;
         }
     }
@@ -132,11 +132,11 @@ impl Drop for Screen {
 }
 
 /// The current state of the run.
-struct Moment<'a> {
+struct FrameState<'a> {
     now: &'a Progress,
     /// The progress at the last update.
     before: &'a Progress,
-    goal: Goal,
+    limit: RunLimit,
     headline: &'a Headline,
 }
 
@@ -153,7 +153,7 @@ impl View {
         }
     }
 
-    fn learn(&mut self, now: &Progress) {
+    fn update(&mut self, now: &Progress) {
         let intervals = now.elapsed.as_nanos() / self.interval.as_nanos().max(1);
         let to = self.interval * u32::try_from(intervals).unwrap_or(u32::MAX);
         let is_new = self.latencies.last().is_none_or(|last| last.to < to);
@@ -168,30 +168,30 @@ impl View {
         self.faults = (self.watch_faults)();
     }
 
-    fn draw(&self, frame: &mut Frame<'_>, moment: &Moment<'_>) {
+    fn draw(&self, frame: &mut Frame<'_>, state: &FrameState<'_>) {
         let area = frame.area();
         let is_wide = area.width >= 80;
-        let stats = if is_wide { wide_stats(moment) } else { self.narrow_stats(moment) };
+        let summary_lines = if is_wide { wide_stats(state) } else { self.narrow_stats(state) };
         // In a narrow window, the first line may need a second row.
         let headline_rows = if is_wide { 1 } else { 2 };
-        let [headline_at, stats_at, gauge, charts_at] = Layout::vertical([
+        let [headline_area, stats_area, gauge, charts_area] = Layout::vertical([
             Constraint::Length(headline_rows),
-            Constraint::Length(u16::try_from(stats.len()).unwrap_or(u16::MAX)),
+            Constraint::Length(u16::try_from(summary_lines.len()).unwrap_or(u16::MAX)),
             Constraint::Length(1),
             Constraint::Fill(1),
         ])
         .areas(area);
-        let Headline { text, is_alarm, .. } = moment.headline;
+        let Headline { text, is_alarm, .. } = state.headline;
         let colour = if *is_alarm { Color::Red } else { Color::Green };
         let headline = Paragraph::new(text.as_str()).style(Style::new().fg(colour));
-        frame.render_widget(headline.wrap(Wrap { trim: true }), headline_at);
-        let title = self.title(moment.now);
+        frame.render_widget(headline.wrap(Wrap { trim: true }), headline_area);
+        let title = self.title(state.now);
         if is_wide && text.len() + title.len() + 3 <= usize::from(area.width) {
-            frame.render_widget(Line::from(title).right_aligned(), headline_at);
+            frame.render_widget(Line::from(title).right_aligned(), headline_area);
         }
-        frame.render_widget(Paragraph::new(stats), stats_at);
-        frame.render_widget(progress_bar(moment), gauge);
-        charts::Charts::of(self, moment.now, charts_at.width).draw(frame, charts_at);
+        frame.render_widget(Paragraph::new(summary_lines), stats_area);
+        frame.render_widget(progress_bar(state), gauge);
+        charts::Charts::new(self, state.now, charts_area.width).draw(frame, charts_area);
     }
 
     fn title(&self, now: &Progress) -> String {
@@ -199,7 +199,7 @@ impl View {
     }
 
     /// The statistics, laid out for 40 columns.
-    fn narrow_stats(&self, Moment { now, before, .. }: &Moment<'_>) -> Vec<Line<'static>> {
+    fn narrow_stats(&self, FrameState { now, before, .. }: &FrameState<'_>) -> Vec<Line<'static>> {
         vec![
             self.title(now).into(),
             format!("ok {}  {} op/s", now.ok, rate(now, before)).into(),
@@ -211,7 +211,7 @@ impl View {
 }
 
 /// The statistics, laid out for 80 columns.
-fn wide_stats(Moment { now, before, .. }: &Moment<'_>) -> Vec<Line<'static>> {
+fn wide_stats(FrameState { now, before, .. }: &FrameState<'_>) -> Vec<Line<'static>> {
     let Progress { ok, failed, unknown, retries, in_flight, .. } = now;
     let speed = rate(now, before);
     vec![
@@ -226,12 +226,14 @@ fn latencies(now: &Progress) -> String {
     format!("p50 {p50}  p99 {p99}  max {max} ms   ")
 }
 
-fn progress_bar(Moment { now, goal, .. }: &Moment<'_>) -> Gauge<'static> {
-    let gauge = Gauge::default().ratio(part(now, *goal)).gauge_style(Style::new().fg(Color::Cyan));
+fn progress_bar(FrameState { now, limit, .. }: &FrameState<'_>) -> Gauge<'static> {
+    let gauge = Gauge::default()
+        .ratio(completed_fraction(now, *limit))
+        .gauge_style(Style::new().fg(Color::Cyan));
     match (now.ending && !now.reading_back, now.in_flight) {
         (false, _) => gauge,
         (true, 0) => gauge.label("stopping"),
-        (true, left) => gauge.label(format!("stopping: {left} in flight, q aborts")),
+        (true, in_flight) => gauge.label(format!("stopping: {in_flight} in flight, q aborts")),
     }
 }
 
@@ -261,19 +263,19 @@ mod tests {
             let leader = Some(if *second < 9 { (2, 1) } else { (3, 2) });
             let elapsed = ms(1_000 * second);
             let recent = Some(*nanos);
-            view.learn(&Progress { elapsed, recent, leader, ..Progress::default() });
+            view.update(&Progress { elapsed, recent, leader, ..Progress::default() });
         }
-        view.learn(now);
-        let goal = Goal { requests: None, duration: Some(Duration::from_mins(1)) };
+        view.update(now);
+        let limit = RunLimit { requests: None, duration: Some(Duration::from_mins(1)) };
         let before = Progress { elapsed: now.elapsed.saturating_sub(ms(250)), ..now.clone() };
         let nobody = Leadership::Nobody(VoterCount { up: 1, all: 3 });
-        let headline = Headline::of(now, Some(&nobody));
-        on_terminal(&view, &Moment { now, before: &before, goal, headline: &headline }, size)
+        let headline = Headline::new(now, Some(&nobody));
+        on_terminal(&view, &FrameState { now, before: &before, limit, headline: &headline }, size)
     }
 
-    fn on_terminal(view: &View, moment: &Moment<'_>, [width, height]: [u16; 2]) -> String {
+    fn on_terminal(view: &View, state: &FrameState<'_>, [width, height]: [u16; 2]) -> String {
         let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
-        terminal.draw(|frame| view.draw(frame, moment)).unwrap();
+        terminal.draw(|frame| view.draw(frame, state)).unwrap();
         let mut screen = String::new();
         for row in terminal.backend().buffer().content().chunks(usize::from(width)) {
             let row: String = row.iter().map(Cell::symbol).collect();
@@ -319,13 +321,13 @@ mod tests {
         let mut view = View::new("demo".into(), ms(1_000), Box::new(move || faults.to_vec()));
         for (at, node, term) in [(1_000, 2, 13), (4_000, 3, 14), (9_000, 1, 15)] {
             let leader = Some((node, term));
-            view.learn(&Progress { elapsed: ms(at), leader, ..Progress::default() });
+            view.update(&Progress { elapsed: ms(at), leader, ..Progress::default() });
         }
         let now = Progress { elapsed: ms(36_000), ..Progress::default() };
-        let goal = Goal { requests: None, duration: None };
-        let headline = Headline::of(&now, None);
-        let moment = Moment { now: &now, before: &now, goal, headline: &headline };
-        let screen = on_terminal(&view, &moment, [80, 24]);
+        let limit = RunLimit { requests: None, duration: None };
+        let headline = Headline::new(&now, None);
+        let state = FrameState { now: &now, before: &now, limit, headline: &headline };
+        let screen = on_terminal(&view, &state, [80, 24]);
         let last = "KILL n1^  ^";
         let faults = format!(" faults       ^^KILL n1 ^KILL n1{last:>48}");
         let leaders = " leader   ^     ^n3 t14   ^n1 t15";
@@ -350,7 +352,7 @@ mod tests {
             slots: vec![9000; 6000],
             ..Progress::default()
         };
-        let stats = [
+        let summary_lines = [
             "demo  600 s  q quits",
             "ok 12345678 ",
             "0 op/s",
@@ -363,7 +365,7 @@ mod tests {
         ];
         for size in [[40, 10], [80, 10], [40, 24], [79, 23], [80, 24]] {
             let screen = drawn(&now, &[], size);
-            for part in stats {
+            for part in summary_lines {
                 assert!(screen.contains(part), "{size:?}: {part} in\n{screen}");
             }
         }

@@ -15,26 +15,26 @@ use raft_sdk::{Fault, FaultKind, Member};
 use serde_json::json;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::super::cluster_view::{ClusterView, POLL_TIMEOUT, WaitNotes};
+use super::super::cluster_view::{ClusterView, POLL_TIMEOUT, WaitReporter};
 use super::super::format::{Format, line};
 use super::super::target::ClusterTarget;
-use super::super::{Done, Failure, say};
+use super::super::{Done, Failure, print_message};
 
 /// Default for `--timeout`.
-const TIMEOUT: Duration = Duration::from_mins(1);
+const DEFAULT_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// The longest that an election or a transient network failure should take.
-const TRANSIENT_MAX: Duration = Duration::from_secs(5);
+const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How long signs of a shutdown must persist. This exceeds the common DNS cache TTL of 30 s.
-const SHUTDOWN_AFTER: Duration = Duration::from_secs(40);
+const SHUTDOWN_DELAY: Duration = Duration::from_secs(40);
 
 /// The longest tolerated gap in the signs of a shutdown. On a busy machine, a voter can miss a
 /// poll.
-const SHUTDOWN_PAUSE_MAX: Duration = Duration::from_secs(15);
+const SHUTDOWN_GAP_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The poll interval, with jitter so that two commands do not keep colliding.
-const PAUSE_MS: Range<u64> = 100..400;
+const POLL_INTERVAL_MS: Range<u64> = 100..400;
 
 /// Whether a node can stop, with the reason.
 #[derive(Debug, PartialEq, Eq)]
@@ -44,7 +44,7 @@ enum StopAdvice {
     /// No member has this ID, so the user may have mistyped it.
     NoMember,
     /// The other voters form a healthy quorum.
-    Spared,
+    Safe,
     /// The node responds, but no node reports a leader. An election may be in progress.
     NoLeader,
     /// The cluster needs the node, but no other voter will keep running: each is down, or has
@@ -57,7 +57,7 @@ enum StopAdvice {
 pub(crate) struct StopRequest {
     pub(super) id: u64,
     /// Whether the ID comes from the node's environment.
-    pub(super) is_own: bool,
+    pub(super) is_local: bool,
     pub(crate) allows_shutdown: bool,
 }
 
@@ -70,10 +70,10 @@ impl StopRequest {
         connect: impl Fn() -> Result<ClusterTarget, Failure>,
     ) -> Result<Done, Failure> {
         let id = self.id;
-        let mut obstacle = "the nodes did not respond in time".to_owned();
-        let waiting = Box::pin(self.wait(format, connect, &mut obstacle));
-        let Ok(reason) = timeout(limit.unwrap_or(TIMEOUT), waiting).await else {
-            let message = format!("n{id} cannot stop safely: {obstacle}");
+        let mut wait_reason = "the nodes did not respond in time".to_owned();
+        let waiting = Box::pin(self.wait(format, connect, &mut wait_reason));
+        let Ok(reason) = timeout(limit.unwrap_or(DEFAULT_TIMEOUT), waiting).await else {
+            let message = format!("n{id} cannot stop safely: {wait_reason}");
             return Err(Failure::new(
                 ProgramExit::TimedOut,
                 message,
@@ -81,7 +81,7 @@ impl StopRequest {
             ));
         };
         let reason = reason?;
-        Ok(Done::with(match format {
+        Ok(Done::from_data(match format {
             Format::Json => {
                 line(&json!({ "schema": "raft-can-stop/1", "node": id, "reason": reason }))
             }
@@ -91,14 +91,14 @@ impl StopRequest {
         }))
     }
 
-    /// Returns why the node can stop. Until then, `obstacle` holds the reason why it cannot.
+    /// Returns why the node can stop. Until then, `wait_reason` holds the reason why it cannot.
     async fn wait(
         &self,
         format: Format,
         connect: impl Fn() -> Result<ClusterTarget, Failure>,
-        obstacle: &mut String,
+        wait_reason: &mut String,
     ) -> Result<String, Failure> {
-        let mut notes = WaitNotes::default();
+        let mut reporter = WaitReporter::default();
         let mut target = connect();
         // From the first to the latest poll that showed signs of a shutdown.
         let mut shutdown: Option<Range<Instant>> = None;
@@ -109,11 +109,11 @@ impl StopRequest {
             };
             let now = Instant::now();
             let is_leaderless = advice == StopAdvice::NoLeader;
-            shutdown.take_if(|seen| SHUTDOWN_PAUSE_MAX < now - seen.end);
+            shutdown.take_if(|seen| SHUTDOWN_GAP_TIMEOUT < now - seen.end);
             let reason = match advice {
                 StopAdvice::Now(reason) => return Ok(reason),
-                StopAdvice::NoMember => return self.without_member(&target?),
-                StopAdvice::Spared => {
+                StopAdvice::NoMember => return self.on_non_member(&target?),
+                StopAdvice::Safe => {
                     return Ok("the other voters form a healthy quorum".to_owned());
                 }
                 StopAdvice::NoLeader => "no node reports a leader".to_owned(),
@@ -121,7 +121,7 @@ impl StopRequest {
                     let seen = shutdown.get_or_insert(now..now);
                     seen.end = now;
                     let reason = reason.to_owned();
-                    if self.allows_shutdown && SHUTDOWN_AFTER <= now - seen.start {
+                    if self.allows_shutdown && SHUTDOWN_DELAY <= now - seen.start {
                         return Ok(reason);
                     }
                     reason
@@ -129,12 +129,12 @@ impl StopRequest {
                 StopAdvice::Wait(reason) => reason,
             };
 
-            let has_lasted = notes.note(format, &reason);
-            if is_leaderless && TRANSIENT_MAX <= has_lasted {
+            let elapsed = reporter.report(format, &reason);
+            if is_leaderless && LEADERLESS_TIMEOUT <= elapsed {
                 return Ok(reason);
             }
-            *obstacle = reason;
-            sleep(Duration::from_millis(rand::random_range(PAUSE_MS))).await;
+            *wait_reason = reason;
+            sleep(Duration::from_millis(rand::random_range(POLL_INTERVAL_MS))).await;
             match &mut target {
                 Ok(target) => target.reload_spec(),
                 Err(_) => target = connect(),
@@ -143,9 +143,9 @@ impl StopRequest {
     }
 
     /// A mistyped ID must not allow a voter to be stopped.
-    fn without_member(&self, target: &ClusterTarget) -> Result<String, Failure> {
+    fn on_non_member(&self, target: &ClusterTarget) -> Result<String, Failure> {
         let mut listed = target.spec.iter().flat_map(|spec| &spec.nodes);
-        if self.is_own || listed.any(|node| node.id.0 == self.id) {
+        if self.is_local || listed.any(|node| node.id.0 == self.id) {
             return Ok("it is not a member".to_owned());
         }
         let message = format!("n{} is neither a member nor in the cluster file", self.id);
@@ -159,10 +159,10 @@ impl StopRequest {
         let mut client = target.client(POLL_TIMEOUT);
         let listed = target.spec.as_ref().map_or(0, |spec| spec.nodes.len());
         let id = self.id;
-        let mut view = ClusterView::take(&client).await;
-        let by_names = advice(&view, id, listed, &BTreeSet::new());
-        let is_spared = match by_names {
-            StopAdvice::Spared => true,
+        let mut view = ClusterView::fetch(&client).await;
+        let direct_advice = advice(&view, id, listed, &BTreeSet::new());
+        let is_safe = match direct_advice {
+            StopAdvice::Safe => true,
             // Leave a notice anyway, so that commands for other nodes can detect a shutdown.
             StopAdvice::Wait(_) if self.allows_shutdown => false,
             advice => return advice,
@@ -171,48 +171,48 @@ impl StopRequest {
         let mut faults = view.nodes.values().filter_map(|response| response.as_ref().err());
         // When a whole installation is deleted, the host names stop resolving before the nodes
         // stop.
-        if !is_spared && faults.any(|fault| fault.kind == FaultKind::Unreachable) {
+        if !is_safe && faults.any(|fault| fault.kind == FaultKind::Unreachable) {
             client = target.client(POLL_TIMEOUT);
             client.use_detours();
-            view = ClusterView::take(&client).await;
+            view = ClusterView::fetch(&client).await;
         }
 
         let voters = view.leader.iter().flat_map(|leader| leader.voters());
-        let (own, mut others): (Vec<&Member>, Vec<&Member>) =
+        let (this_node, mut others): (Vec<&Member>, Vec<&Member>) =
             voters.partition(|voter| voter.id == id);
         others.retain(|voter| view.is_healthy(voter));
-        let own = own.first().filter(|own| view.response_of(own).is_ok());
-        if let Some(own) = own
-            && let Err(fault) = client.set_stop_notice(&own.client, true).await
-            && is_spared
+        let this_node = this_node.first().filter(|this_node| view.response_from(this_node).is_ok());
+        if let Some(this_node) = this_node
+            && let Err(fault) = client.set_stop_notice(&this_node.client, true).await
+            && is_safe
         {
             if !is_unsupported(&fault) {
                 return StopAdvice::Wait(format!("n{id} is not responding ({fault})"));
             }
             let warning =
                 format!("warning: other commands cannot see that n{id} will stop: {fault}");
-            say(format, "warning", &warning);
+            print_message(format, "warning", &warning);
         }
 
         let notices =
             join_all(others.iter().map(|other| client.has_stop_notice(&other.client))).await;
-        let stops =
+        let is_stopping =
             |notice: Result<bool, Fault>| notice.unwrap_or_else(|fault| !is_unsupported(&fault));
         let stopping = others
             .iter()
             .zip(notices)
-            .filter_map(|(voter, notice)| stops(notice).then_some(voter.id));
+            .filter_map(|(voter, notice)| is_stopping(notice).then_some(voter.id));
         let advice = advice(&view, id, listed, &stopping.collect());
-        if let Some(own) = own
-            && is_spared
-            && advice != StopAdvice::Spared
+        if let Some(this_node) = this_node
+            && is_safe
+            && advice != StopAdvice::Safe
         {
             // If this fails, the notice eventually expires.
-            drop(client.set_stop_notice(&own.client, false).await);
+            drop(client.set_stop_notice(&this_node.client, false).await);
         }
         // Clients connect by host name, so a quorum that is only reachable through detours does not
         // count.
-        if advice == StopAdvice::Spared { by_names } else { advice }
+        if advice == StopAdvice::Safe { direct_advice } else { advice }
     }
 }
 
@@ -255,7 +255,7 @@ fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) 
     let missing: Vec<u64> = missing.map(|voter| voter.id).collect();
     let missing_after_stop = missing.len() + 1;
     if 2 * missing_after_stop < voters.len() {
-        return StopAdvice::Spared;
+        return StopAdvice::Safe;
     }
     if listed.max(leader.configuration.members.len()) <= 2 {
         return StopAdvice::Now(
@@ -286,9 +286,9 @@ mod tests {
     #[test]
     fn node_can_stop_unless_waiting_would_keep_quorum() {
         for (nodes, id, listed, stopping, expected) in [
-            ("HHH", 1, 3, None, "Spared"),
-            ("HHD", 3, 3, None, "Spared"),
-            ("HHHHD", 2, 5, None, "Spared"),
+            ("HHH", 1, 3, None, "Safe"),
+            ("HHD", 3, 3, None, "Safe"),
+            ("HHHHD", 2, 5, None, "Safe"),
             ("HHD", 2, 3, None, "Wait"),
             ("HHB", 2, 3, None, "Wait"),
             ("HHE", 1, 3, None, "Wait"),

@@ -26,7 +26,7 @@ use crate::cli::Failure;
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// How long to wait after SIGKILL. A process can hang in the kernel, or belong to another user.
-const KILL_TIME_MAX: Duration = Duration::from_secs(5);
+const KILL_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The signals forwarded to the command.
 pub(super) struct JobSignals(Vec<(Signal, unix::Signal)>);
@@ -46,10 +46,10 @@ impl JobSignals {
     pub(super) async fn next(&mut self) -> Signal {
         poll_fn(|context| {
             let mut all = self.0.iter_mut();
-            let arrived = all.find_map(|(signal, stream)| {
+            let received = all.find_map(|(signal, stream)| {
                 stream.poll_recv(context).is_ready().then_some(*signal)
             });
-            arrived.map_or(Poll::Pending, Poll::Ready)
+            received.map_or(Poll::Pending, Poll::Ready)
         })
         .await
     }
@@ -65,8 +65,8 @@ pub(super) struct Job {
 }
 
 impl Job {
-    pub(super) fn start(words: &[OsString], lock: &Lock) -> Result<Self, Failure> {
-        let (program, arguments) = words.split_first().expect("the parser requires a command");
+    pub(super) fn start(argv: &[OsString], lock: &Lock) -> Result<Self, Failure> {
+        let (program, arguments) = argv.split_first().expect("the parser requires a command");
         let exits = listen(Signal::CHILD)?;
         process::set_child_subreaper(Some(process::getpid())).map_err(|error| {
             Failure::internal(format!("could not adopt the command's processes: {error}"))
@@ -109,21 +109,21 @@ impl Job {
     }
 
     /// Terminates all remaining processes with SIGTERM, escalating to SIGKILL after `grace`.
-    pub(super) async fn end(mut self, grace: Duration) {
+    pub(super) async fn terminate(mut self, grace: Duration) {
         let kill_at = Instant::now() + grace;
         let mut signal = Some(Signal::TERM);
-        while Instant::now() < kill_at + KILL_TIME_MAX {
+        while Instant::now() < kill_at + KILL_TIMEOUT {
             // A process that forks and exits during the search stays visible until the next round.
             self.reap();
-            let left = descendants(&self.unrelated);
-            if left.is_empty() {
+            let remaining = descendants(&self.unrelated);
+            if remaining.is_empty() {
                 return;
             }
             if kill_at <= Instant::now() {
                 signal = Some(Signal::KILL);
             }
             if let Some(signal) = signal.take() {
-                send(&left, signal);
+                send(&remaining, signal);
             }
             sleep(POLL_INTERVAL).await;
         }
@@ -143,9 +143,9 @@ impl Job {
 /// If this process is killed, nothing renews the lease, so the child must not keep running.
 #[expect(unsafe_code, reason = "only the child itself can request this signal")]
 fn die_with_parent(command: &mut Command) {
-    let ask = || Ok(process::set_parent_process_death_signal(Some(Signal::KILL))?);
+    let set_death_signal = || Ok(process::set_parent_process_death_signal(Some(Signal::KILL))?);
     // SAFETY: the closure makes a single system call, and allocates nothing.
-    unsafe { command.pre_exec(ask) };
+    unsafe { command.pre_exec(set_death_signal) };
 }
 
 fn send(processes: &[Pid], signal: Signal) {
@@ -168,21 +168,21 @@ fn descendants(unrelated: &[Pid]) -> Vec<Pid> {
     for entry in std::fs::read_dir("/proc").into_iter().flatten().flatten() {
         let pid = entry.file_name().to_str().and_then(|name| Pid::from_raw(name.parse().ok()?));
         if let Some(pid) = pid.filter(|pid| !unrelated.contains(pid))
-            && let Some(parent) = parent_of(pid)
+            && let Some(parent) = parent_pid(pid)
         {
             children.entry(parent).or_default().push(pid);
         }
     }
-    let mut found = vec![process::getpid()];
+    let mut pids = vec![process::getpid()];
     let mut visited = 0;
-    while let Some(pid) = found.get(visited) {
-        found.extend(children.remove(&pid.as_raw_pid()).unwrap_or_default());
+    while let Some(pid) = pids.get(visited) {
+        pids.extend(children.remove(&pid.as_raw_pid()).unwrap_or_default());
         visited += 1;
     }
-    found.split_off(1) // The first element is this process itself.
+    pids.split_off(1) // The first element is this process itself.
 }
 
-fn parent_of(pid: Pid) -> Option<i32> {
+fn parent_pid(pid: Pid) -> Option<i32> {
     let stat = std::fs::read(format!("/proc/{}/stat", pid.as_raw_pid())).ok()?;
     // The name in parentheses can contain any bytes. The state and the parent follow it.
     let after_name = stat.rsplit(|&byte| byte == b')').next()?;

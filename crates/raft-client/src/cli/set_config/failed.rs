@@ -51,8 +51,8 @@ pub(super) async fn lost_disk_hint(client: &Client, differences: &[Difference]) 
             if status.node_id == after.id && has_no_data {
                 let id = after.id;
                 let addr = &after.client;
-                let what = format!("n{id} is responding at {addr}, but has no data.");
-                return Some(format!("{what} {}", rejoin_commands(id)));
+                let symptom = format!("n{id} is responding at {addr}, but has no data.");
+                return Some(format!("{symptom} {}", rejoin_commands(id)));
             }
         }
     }
@@ -65,21 +65,23 @@ pub(super) async fn lagging_learner_hint(
     client: &Client,
     differences: &[Difference],
 ) -> Option<String> {
-    let now = client.configuration().await.ok()?;
+    let configuration = client.configuration().await.ok()?;
     let is_new = |id: u64| {
         differences
             .iter()
             .any(|difference| matches!(difference, Difference::Added(member) if member.id == id))
     };
-    let left =
-        now.members.iter().filter(|member| member.role == MemberRole::Learner && is_new(member.id));
-    let left: Vec<u64> = left.map(|member| member.id).collect();
-    let ids = |prefix: &str, between: &str| {
-        left.iter().map(|id| format!("{prefix}{id}")).collect::<Vec<_>>().join(between)
+    let learners = configuration
+        .members
+        .iter()
+        .filter(|member| member.role == MemberRole::Learner && is_new(member.id));
+    let learners: Vec<u64> = learners.map(|member| member.id).collect();
+    let ids = |prefix: &str, separator: &str| {
+        learners.iter().map(|id| format!("{prefix}{id}")).collect::<Vec<_>>().join(separator)
     };
     let names = ids("n", ", ");
     let numbers = ids("", ",");
-    (!left.is_empty()).then(|| {
+    (!learners.is_empty()).then(|| {
         format!(
             "the cluster added {names} in the non-voting learner role. Start each new node with \
              --join, check that it can reach the leader, and run the same command again to \
@@ -94,7 +96,7 @@ pub(super) async fn unreachable_node_hint(
     differences: &[Difference],
 ) -> Option<String> {
     for difference in differences {
-        let (member, way) = match difference {
+        let (member, remedy) = match difference {
             Difference::Added(member) => (member, "start a new node with --join before you add it"),
             Difference::Altered { before, after } if before.role != after.role => {
                 (after, "restart this node")
@@ -105,7 +107,7 @@ pub(super) async fn unreachable_node_hint(
             let id = member.id;
             let addr = &member.client;
             return Some(format!(
-                "n{id} is not responding at {addr} ({fault}): {way}. Then run the same command \
+                "n{id} is not responding at {addr} ({fault}): {remedy}. Then run the same command \
                  again to continue. The cluster may also finish the change by itself: \
                  `raft-client get-config` shows the members"
             ));
@@ -129,7 +131,8 @@ pub(super) async fn with_current_members(client: &Client, error: ChangeError) ->
 }
 
 pub(super) fn failed(error: ChangeError, differences: &[Difference]) -> Failure {
-    let adds = differences.iter().any(|difference| matches!(difference, Difference::Added(_)));
+    let has_additions =
+        differences.iter().any(|difference| matches!(difference, Difference::Added(_)));
     let (code, message, hint) = match &error {
         ChangeError::Client(_) => return client_failure(error),
         ChangeError::Refused { why, .. } => {
@@ -137,7 +140,7 @@ pub(super) fn failed(error: ChangeError, differences: &[Difference]) -> Failure 
                 Refused::Senseless | Refused::TooMany => {
                     "`raft-client get-config` shows the members"
                 }
-                Refused::Unreachable if adds => {
+                Refused::Unreachable if has_additions => {
                     "start the new nodes first, or skip this check with --force"
                 }
                 Refused::Unreachable => {
@@ -166,7 +169,7 @@ pub(super) fn failed(error: ChangeError, differences: &[Difference]) -> Failure 
         ChangeError::Unfinished { obstacles, .. } => obstacles.clone(),
         _ => Reasons::default(),
     };
-    let failure = Failure::new(code, message, Some(hint)).because(reasons);
+    let failure = Failure::new(code, message, Some(hint)).with_reasons(reasons);
     if matches!(error, ChangeError::Unfinished { .. }) {
         failure.with_unknown_outcome()
     } else {

@@ -11,7 +11,7 @@ use super::super::cluster_view::ClusterView;
 #[derive(Debug, Default)]
 pub(super) struct MemberHistory {
     /// When each node was last seen as a member.
-    member_at: BTreeMap<u64, Instant>,
+    last_seen_at: BTreeMap<u64, Instant>,
     /// The members and the listed nodes at the last poll.
     known: Option<BTreeSet<u64>>,
     /// The members that joined while the file did not list them.
@@ -40,7 +40,7 @@ impl MemberHistory {
         // A partially written file may be missing nodes, so a removal takes two polls.
         let unlisted_before = std::mem::replace(&mut self.unlisted, unlisted);
         let removable = &unlisted_before - &self.added_by_others;
-        self.member_at.extend(members.members.iter().map(|member| (member.id, now)));
+        self.last_seen_at.extend(members.members.iter().map(|member| (member.id, now)));
 
         let mut goal = Vec::new();
         for node in listed {
@@ -50,22 +50,22 @@ impl MemberHistory {
                 None => goal.push(node.clone()),
             }
         }
-        let stays = |id: u64| self.unlisted.contains(&id) && !removable.contains(&id);
-        goal.extend(members.members.iter().filter(|member| stays(member.id)).cloned());
+        let is_retained = |id: u64| self.unlisted.contains(&id) && !removable.contains(&id);
+        goal.extend(members.members.iter().filter(|member| is_retained(member.id)).cloned());
         goal
     }
 
     /// Whether the node's current process was a member earlier. A node that was restarted after its
     /// removal should join again.
     fn was_removed(&self, view: &ClusterView, node: &Member, now: Instant) -> bool {
-        let Some(&at) = self.member_at.get(&node.id) else { return false };
-        let Ok(response) = view.response_of(node) else { return false };
+        let Some(&at) = self.last_seen_at.get(&node.id) else { return false };
+        let Ok(response) = view.response_from(node) else { return false };
         response.has_data() && (now - at).as_millis() <= response.status.uptime_ms.into()
     }
 
     /// Records that this command is removing these members itself.
     pub(super) fn forget(&mut self, ids: &[u64]) {
-        self.member_at.retain(|id, _| !ids.contains(id));
+        self.last_seen_at.retain(|id, _| !ids.contains(id));
     }
 }
 

@@ -13,7 +13,7 @@ use raft_sdk::{Client, Difference, Member};
 use tokio::time::sleep;
 
 use super::super::format::Format;
-use super::super::{Failure, say};
+use super::super::{Failure, print_message};
 
 /// A node whose log conflicts with the leader's truncates it within this time.
 const TRUNCATION_TIMEOUT: Duration = Duration::from_millis(500);
@@ -29,16 +29,16 @@ pub(super) async fn check(
 ) -> Result<(), Failure> {
     for difference in differences {
         let Difference::Removed(member) = difference else { continue };
-        if has_never_taken_part(client, member).await {
+        if has_never_joined(client, member).await {
             let id = member.id;
             let warning = format!(
                 "warning: n{id} is not responding, and has never taken part in this cluster. If \
                  the other members have lost their data directories, n{id} has the only copy of \
                  the old data: keep its directory."
             );
-            say(format, "warning", &warning);
+            print_message(format, "warning", &warning);
         }
-        if let Some(last_index) = only_copy(client, member).await {
+        if let Some(last_index) = only_copy_index(client, member).await {
             let id = member.id;
             let message = format!(
                 "n{id} has log entries up to index {last_index} that the other members do not have. They may \
@@ -55,7 +55,7 @@ pub(super) async fn check(
 }
 
 /// Whether this is an unresponsive initial member that the cluster has never heard from.
-async fn has_never_taken_part(client: &Client, member: &Member) -> bool {
+async fn has_never_joined(client: &Client, member: &Member) -> bool {
     let Ok(leader) = client.get_leader().await else { return false };
     let Ok(leader_info) = client.identity(&leader.addr).await else { return false };
     leader_info.unmet_members.contains(&member.id)
@@ -63,17 +63,17 @@ async fn has_never_taken_part(client: &Client, member: &Member) -> bool {
 }
 
 /// The last index of the member's log, if the log stays longer than the leader's.
-async fn only_copy(client: &Client, member: &Member) -> Option<u64> {
+async fn only_copy_index(client: &Client, member: &Member) -> Option<u64> {
     let mut waited = Duration::ZERO;
     loop {
         // Query the leader last, because its log keeps growing under load.
         let node_info = client.status(&member.client).await.status.ok()?;
         let leader = client.get_leader().await.ok()?;
         let leader = client.status(&leader.addr).await.status.ok()?;
-        if is_of_former_cluster(client, member, &leader).await {
+        if is_from_previous_cluster(client, member, &leader).await {
             return Some(node_info.last_index);
         }
-        if !is_longer(&node_info, &leader) {
+        if !has_longer_log(&node_info, &leader) {
             return None;
         }
         if waited >= TRUNCATION_TIMEOUT {
@@ -85,7 +85,11 @@ async fn only_copy(client: &Client, member: &Member) -> Option<u64> {
 }
 
 /// Whether the node belongs to another cluster, and the leader was a member of that cluster too.
-async fn is_of_former_cluster(client: &Client, member: &Member, leader: &StatusResponse) -> bool {
+async fn is_from_previous_cluster(
+    client: &Client,
+    member: &Member,
+    leader: &StatusResponse,
+) -> bool {
     let node_info = client.identity(&member.client).await;
     let leader_info = client.identity(&leader.leader_addr).await;
     let Ok(node_info) = node_info else { return false };
@@ -95,11 +99,11 @@ async fn is_of_former_cluster(client: &Client, member: &Member, leader: &StatusR
         && node_info.members.contains_key(&leader_info.node)
 }
 
-fn is_longer(node_info: &StatusResponse, leader: &StatusResponse) -> bool {
-    let follows = node_info.leader_id == leader.node_id && node_info.term == leader.term;
+fn has_longer_log(node_info: &StatusResponse, leader: &StatusResponse) -> bool {
+    let is_following = node_info.leader_id == leader.node_id && node_info.term == leader.term;
     leader.role() == Role::Leader
         && node_info.node_id != leader.node_id
-        && !follows
+        && !is_following
         && !node_info.removed
         && leader.last_index < node_info.last_index
 }

@@ -10,7 +10,7 @@ use raft_sdk::{Member, MemberRole};
 use super::super::cluster_view::{ClusterView, LeaderView, NodeResponse};
 
 /// A new learner is empty too, and the leader may need this time to connect to it.
-const LEARNER_SILENCE_MAX: Duration = Duration::from_secs(10);
+const LEARNER_CONTACT_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum NextStep {
@@ -73,7 +73,7 @@ pub(super) fn is_unused(node: &NodeResponse) -> bool {
 }
 
 pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
-    let Some(leader) = &view.leader else { return NextStep::Wait(why_no_leader(view, goal)) };
+    let Some(leader) = &view.leader else { return NextStep::Wait(no_leader_reason(view, goal)) };
     let members = &leader.configuration;
     if members.is_joint {
         return NextStep::Wait("a membership change is in progress".to_owned());
@@ -81,10 +81,10 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
 
     // The IDs of the responding goal nodes that match a predicate, if any. The predicate receives
     // the goal node, the current member with that ID, and the node's response.
-    let nodes_where = |test: &dyn Fn(&Member, Option<&Member>, &NodeResponse) -> bool| {
+    let nodes_where = |predicate: &dyn Fn(&Member, Option<&Member>, &NodeResponse) -> bool| {
         let passes = |node: &&Member| {
-            view.response_of(node)
-                .is_ok_and(|response| test(node, members.member(node.id), response))
+            view.response_from(node)
+                .is_ok_and(|response| predicate(node, members.member(node.id), response))
         };
         let ids: Vec<u64> = goal.iter().filter(passes).map(|node| node.id).collect();
         if ids.is_empty() { None } else { Some(ids) }
@@ -99,9 +99,9 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
         ));
     }
     if let Some(ids) = nodes_where(&|_, member, response| {
-        member.is_some_and(|member| is_lost(member, response, leader))
+        member.is_some_and(|member| has_lost_data(member, response, leader))
     }) {
-        return obstacle_to_removal(view, leader, &ids).unwrap_or(NextStep::RemoveEmpty(ids));
+        return wait_for_quorum(view, leader, &ids).unwrap_or(NextStep::RemoveEmpty(ids));
     }
     if let Some(ids) = nodes_where(&|node, member, response| {
         response.has_data() && member.is_some_and(|member| has_moved(member, node))
@@ -109,7 +109,7 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
         // One at a time, because a wrong address cuts the member off.
         let first = &ids[..1];
         if leader.voters().len() > 2
-            && let Some(wait) = obstacle_to_removal(view, leader, first)
+            && let Some(wait) = wait_for_quorum(view, leader, first)
         {
             return wait;
         }
@@ -118,12 +118,12 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
     if let Some(ids) = nodes_where(&|_, member, _| member.is_none()) {
         return NextStep::AddLearners(ids);
     }
-    let lacks_role = |node: &Member, member: Option<&Member>| {
+    let needs_role_change = |node: &Member, member: Option<&Member>| {
         member.is_none_or(|member| member.role != node.role)
     };
     if let Some(ids) = nodes_where(&|node, member, response| {
         node.role == MemberRole::Voter
-            && lacks_role(node, member)
+            && needs_role_change(node, member)
             && leader.is_followed_by(response)
     }) {
         return NextStep::Promote(ids);
@@ -132,11 +132,11 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
     // The other members stay until all nodes of the goal have taken their place.
     for node in goal {
         let member = members.member(node.id);
-        let is_open =
-            lacks_role(node, member) || member.is_some_and(|member| has_moved(member, node));
-        match view.response_of(node) {
-            Err(why) if is_open => return NextStep::Wait(why),
-            Ok(response) if is_open || !response.has_data() => {
+        let is_pending =
+            needs_role_change(node, member) || member.is_some_and(|member| has_moved(member, node));
+        match view.response_from(node) {
+            Err(reason) if is_pending => return NextStep::Wait(reason),
+            Ok(response) if is_pending || !response.has_data() => {
                 return NextStep::Wait(format!("n{} has not received the data yet", node.id));
             }
             Ok(_) | Err(_) => (),
@@ -147,7 +147,7 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
     if ids.is_empty() {
         return NextStep::Done;
     }
-    obstacle_to_removal(view, leader, &ids).unwrap_or(NextStep::Remove(ids))
+    wait_for_quorum(view, leader, &ids).unwrap_or(NextStep::Remove(ids))
 }
 
 fn has_moved(member: &Member, node: &Member) -> bool {
@@ -181,14 +181,15 @@ fn is_foreign(node: &NodeResponse, leader: &LeaderView) -> bool {
 
 /// Whether the member is running with an empty data directory that the leader rejects. A member
 /// receiving its first snapshot is empty too, but the leader hears from it.
-fn is_lost(member: &Member, node: &NodeResponse, leader: &LeaderView) -> bool {
-    let limit = if member.role == MemberRole::Voter { SILENCE_MAX } else { LEARNER_SILENCE_MAX };
+fn has_lost_data(member: &Member, node: &NodeResponse, leader: &LeaderView) -> bool {
+    let limit =
+        if member.role == MemberRole::Voter { SILENCE_MAX } else { LEARNER_CONTACT_TIMEOUT };
     !node.has_data() && limit < leader.silence(member.id)
 }
 
 /// Joint consensus needs a healthy quorum of both the old and the new voters. Otherwise the change
 /// would start, and then stall the cluster.
-fn obstacle_to_removal(view: &ClusterView, leader: &LeaderView, ids: &[u64]) -> Option<NextStep> {
+fn wait_for_quorum(view: &ClusterView, leader: &LeaderView, ids: &[u64]) -> Option<NextStep> {
     let old = leader.voters();
     let new: Vec<&Member> = old.iter().copied().filter(|voter| !ids.contains(&voter.id)).collect();
     [old, new].into_iter().find_map(|voters| {
@@ -204,8 +205,8 @@ fn obstacle_to_removal(view: &ClusterView, leader: &LeaderView, ids: &[u64]) -> 
     })
 }
 
-fn why_no_leader(view: &ClusterView, goal: &[Member]) -> String {
-    let responses: Vec<_> = goal.iter().map(|node| view.response_of(node)).collect();
+fn no_leader_reason(view: &ClusterView, goal: &[Member]) -> String {
+    let responses: Vec<_> = goal.iter().map(|node| view.response_from(node)).collect();
     if responses.iter().all(|response| response.as_ref().is_ok_and(|node| is_unused(node))) {
         return "all nodes are empty, so there is no cluster. Restore a backup, or bootstrap an empty \
              cluster with --found"
@@ -213,7 +214,7 @@ fn why_no_leader(view: &ClusterView, goal: &[Member]) -> String {
     }
     let reason = |response: Result<&NodeResponse, String>| match response {
         Ok(node) => (!node.has_data()).then(|| format!("n{} is empty", node.status.node_id)),
-        Err(why) => Some(why),
+        Err(error) => Some(error),
     };
     let reasons: Vec<String> = responses.into_iter().filter_map(reason).collect();
     if reasons.is_empty() {

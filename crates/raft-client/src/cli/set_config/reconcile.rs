@@ -12,20 +12,20 @@ use serde_json::json;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::super::cluster_view::{ClusterView, NodeResponse, POLL_TIMEOUT, WaitNotes};
+use super::super::cluster_view::{ClusterView, NodeResponse, POLL_TIMEOUT, WaitReporter};
 use super::super::format::{Format, line};
-use super::super::{Context, Done, Failure, say};
+use super::super::{Context, Done, Failure, print_message};
 use super::failed::plan_failure;
 use super::history::MemberHistory;
 use super::next_step::{NextStep, is_unused, next_step};
-use super::{TIMEOUT, last_copy, member_json, voters_of};
+use super::{TIMEOUT, last_copy, member_json, spec_voters};
 
 /// The poll interval, and the longer one that `--watch` uses when idle.
-const PAUSE: Duration = Duration::from_millis(50);
-const WATCH_PAUSE: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+const WATCH_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Timeout for one step. The next poll resumes it.
-const STEP_MAX: Duration = Duration::from_secs(10);
+const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default, clap::Args)]
 #[group(multiple = false, requires = "file", conflicts_with_all = ["dry_run", "force", "add", "remove", "promote", "demote"])]
@@ -56,7 +56,7 @@ pub(crate) struct ReconcileOptions {
 }
 
 impl ReconcileOptions {
-    pub(super) fn is_chosen(&self) -> bool {
+    pub(super) fn is_enabled(&self) -> bool {
         self.reconcile || self.found || self.shrink || self.watch
     }
 }
@@ -76,7 +76,7 @@ pub(super) struct Reconciler<'a> {
     file: &'a Path,
     spec: ClusterSpec,
     /// Whether to wait until all members are healthy.
-    waits: bool,
+    should_wait: bool,
     /// Cleared at the first sign of a cluster, so that the command does not create an empty cluster
     /// after a later loss of all data.
     may_bootstrap: bool,
@@ -86,7 +86,7 @@ pub(super) struct Reconciler<'a> {
     history: MemberHistory,
     /// The latest reason for waiting.
     reason: String,
-    notes: WaitNotes,
+    reporter: WaitReporter,
 }
 
 impl<'a> Reconciler<'a> {
@@ -94,25 +94,25 @@ impl<'a> Reconciler<'a> {
         context: &'a Context,
         options: &'a ReconcileOptions,
         file: &'a Path,
-        waits: bool,
+        should_wait: bool,
     ) -> Result<Self, Failure> {
         let spec = match &context.target.spec {
             Some(loaded) if context.target.file.as_deref() == Some(file) => loaded.clone(),
             _ => ClusterSpec::load(file)?,
         };
-        let spec = checked(spec)?;
+        let spec = validate_spec(spec)?;
         Ok(Self {
             context,
             options,
             file,
             spec,
-            waits,
+            should_wait,
             may_bootstrap: options.found,
             was_rejected: false,
             has_changed: false,
             history: MemberHistory::default(),
             reason: "the nodes did not respond in time".to_owned(),
-            notes: WaitNotes::default(),
+            reporter: WaitReporter::default(),
         })
     }
 
@@ -146,11 +146,11 @@ impl<'a> Reconciler<'a> {
                 Progress::Finished(view) => return Ok(view),
                 Progress::Changed => (),
                 Progress::Waiting(reason) => {
-                    self.notes.note(self.context.format, &reason);
+                    self.reporter.report(self.context.format, &reason);
                     self.reason = reason;
                 }
             }
-            sleep(PAUSE).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -160,18 +160,24 @@ impl<'a> Reconciler<'a> {
                 Ok(()) => Box::pin(self.poll()).await,
                 Err(failure) => Err(failure),
             };
-            let pause = if matches!(progress, Ok(Progress::Changed)) { PAUSE } else { WATCH_PAUSE };
+            let interval = if matches!(progress, Ok(Progress::Changed)) {
+                POLL_INTERVAL
+            } else {
+                WATCH_INTERVAL
+            };
             match progress.unwrap_or_else(|failure| Progress::Waiting(failure.base.error)) {
-                Progress::Finished(_) => self.notes = WaitNotes::default(),
+                Progress::Finished(_) => self.reporter = WaitReporter::default(),
                 Progress::Changed => (),
-                Progress::Waiting(reason) => drop(self.notes.note(self.context.format, &reason)),
+                Progress::Waiting(reason) => {
+                    self.reporter.report(self.context.format, &reason);
+                }
             }
-            sleep(pause).await;
+            sleep(interval).await;
         }
     }
 
     fn reload(&mut self) -> Result<(), Failure> {
-        self.spec = checked(ClusterSpec::load(self.file)?)?;
+        self.spec = validate_spec(ClusterSpec::load(self.file)?)?;
         Ok(())
     }
 
@@ -191,8 +197,8 @@ impl<'a> Reconciler<'a> {
     /// Polls the cluster and takes at most one step.
     async fn poll(&mut self) -> Result<Progress, Failure> {
         let client = self.client();
-        let listed = voters_of(&self.spec);
-        let view = ClusterView::take(&client).await;
+        let listed = spec_voters(&self.spec);
+        let view = ClusterView::fetch(&client).await;
         if !view.responses().all(is_unused) {
             self.may_bootstrap = false;
         }
@@ -217,7 +223,7 @@ impl<'a> Reconciler<'a> {
                 names(ids(&goal))
             ))),
             (NextStep::Done, _) | (_, None) => {
-                Ok(match goal.iter().find(|node| self.waits && !view.is_healthy(node)) {
+                Ok(match goal.iter().find(|node| self.should_wait && !view.is_healthy(node)) {
                     Some(node) => Progress::Waiting(format!("n{} is down or behind", node.id)),
                     None => Progress::Finished(view.into()),
                 })
@@ -227,12 +233,12 @@ impl<'a> Reconciler<'a> {
                 let target = step.applied_to(&base.members, &goal);
                 let change =
                     MembershipChange::new(base, target).map_err(|error| plan_failure(&error))?;
-                self.make(&client, &step, &change).await
+                self.apply_step(&client, &step, &change).await
             }
         }
     }
 
-    async fn make(
+    async fn apply_step(
         &mut self,
         client: &Client,
         step: &NextStep,
@@ -242,8 +248,8 @@ impl<'a> Reconciler<'a> {
         if let NextStep::Remove(ids) | NextStep::RemoveEmpty(ids) = step {
             self.history.forget(ids);
         }
-        match client.change_membership(change, STEP_MAX).await {
-            Ok(_) => Ok(self.changed(&step.text())),
+        match client.change_membership(change, STEP_TIMEOUT).await {
+            Ok(_) => Ok(self.record_change(&step.text())),
             Err(ChangeError::Client(error)) => match Failure::from(error) {
                 failure if failure.base.code == ProgramExit::Refused => Err(failure),
                 failure => Ok(Progress::Waiting(failure.base.error)),
@@ -263,12 +269,12 @@ impl<'a> Reconciler<'a> {
         let mut view = ClusterView::default();
         let mut initial_member = None;
         for node in &nodes {
-            view.nodes.insert(node.client.clone(), NodeResponse::of(client, &node.client).await);
-            let response = match view.response_of(node) {
+            view.nodes.insert(node.client.clone(), NodeResponse::fetch(client, &node.client).await);
+            let response = match view.response_from(node) {
                 Ok(response) => response,
-                Err(why) => {
+                Err(reason) => {
                     return Ok(Progress::Waiting(format!(
-                        "bootstrapping requires all nodes, but {why}"
+                        "bootstrapping requires all nodes, but {reason}"
                     )));
                 }
             };
@@ -295,16 +301,16 @@ impl<'a> Reconciler<'a> {
             FoundRequest { incarnation, empty_nodes: nodes.iter().map(|node| node.id).collect() };
         let Err(fault) = client.found(&first.client, request).await else {
             self.may_bootstrap = false;
-            return Ok(self.changed(&format!("bootstrapped the cluster on n{}", first.id)));
+            return Ok(self.record_change(&format!("bootstrapped the cluster on n{}", first.id)));
         };
 
-        let why = match fault.kind {
+        let reason = match fault.kind {
             FaultKind::OtherService => {
                 "its version is too old, or permission was denied".to_owned()
             }
             _ => fault.to_string(),
         };
-        let message = format!("n{} did not bootstrap the cluster: {why}", first.id);
+        let message = format!("n{} did not bootstrap the cluster: {reason}", first.id);
         // A concurrent bootstrap may have caused the first rejection. If so, the next poll finds
         // that cluster.
         let is_rejection = matches!(fault.kind, FaultKind::Rejected | FaultKind::OtherService);
@@ -318,26 +324,27 @@ impl<'a> Reconciler<'a> {
         Ok(Progress::Waiting(message))
     }
 
-    fn changed(&mut self, text: &str) -> Progress {
-        say(self.context.format, "note", text);
+    fn record_change(&mut self, text: &str) -> Progress {
+        print_message(self.context.format, "note", text);
         self.has_changed = true;
-        self.notes = WaitNotes::default();
+        self.reporter = WaitReporter::default();
         Progress::Changed
     }
 
     fn report(&self, view: &ClusterView) -> Done {
         let members = view.leader.as_ref().map(|leader| &leader.configuration.members);
-        for why in members.into_iter().flatten().filter_map(|member| view.response_of(member).err())
+        for reason in
+            members.into_iter().flatten().filter_map(|member| view.response_from(member).err())
         {
-            say(self.context.format, "warning", &format!("warning: {why}"));
+            print_message(self.context.format, "warning", &format!("warning: {reason}"));
         }
         if self.context.format == Format::Json {
             let members =
                 members.map(|members| members.iter().map(member_json).collect::<Vec<_>>());
             let report = json!({ "schema": "raft-reconcile/1", "changed": self.has_changed, "members": members });
-            return Done::with(line(&report));
+            return Done::from_data(line(&report));
         }
-        Done::with(match members {
+        Done::from_data(match members {
             Some(members) if self.has_changed => {
                 format!("the members are {}\n", names(members.iter().map(|member| member.id)))
             }
@@ -347,7 +354,7 @@ impl<'a> Reconciler<'a> {
 }
 
 /// Rejects a file whose nodes cannot be queried.
-fn checked(spec: ClusterSpec) -> Result<ClusterSpec, Failure> {
+fn validate_spec(spec: ClusterSpec) -> Result<ClusterSpec, Failure> {
     let Some(node) = spec.nodes.iter().find(|node| node.client.is_empty()) else { return Ok(spec) };
     let message =
         format!("{} does not contain the client address of {}", spec.path.display(), node.id);
@@ -361,7 +368,7 @@ fn has_nothing_to_remove(view: &ClusterView, listed: &[Member]) -> bool {
     if let Some(leader) = &view.leader {
         return leader.configuration.members.iter().all(|member| is_listed(member.id));
     }
-    let is_new = listed.iter().all(|node| view.response_of(node).is_ok_and(is_unused));
+    let is_new = listed.iter().all(|node| view.response_from(node).is_ok_and(is_unused));
     let mut known = view.responses().flat_map(|node| node.identity.members.keys());
     (is_new || view.responses().any(NodeResponse::has_data)) && known.all(|id| is_listed(*id))
 }

@@ -20,8 +20,8 @@ pub(super) fn describe(differences: &[Difference]) -> String {
             let [old, new] = [before, after].map(Member::addresses);
             let moved = old.iter().zip(&new).filter(|(old, new)| old != new);
             let moved: Vec<String> = moved.map(|(old, new)| arrow(old, new)).collect();
-            let at = if moved.is_empty() { after.peer.clone() } else { moved.join(", ") };
-            row('~', after, &role, &at)
+            let addrs = if moved.is_empty() { after.peer.clone() } else { moved.join(", ") };
+            row('~', after, &role, &addrs)
         }
     };
     differences.iter().map(line).collect()
@@ -71,35 +71,35 @@ pub(super) struct Report<'a> {
 }
 
 impl Report<'_> {
-    pub(super) fn shown(&self, format: Format) -> Done {
+    pub(super) fn render(&self, format: Format) -> Done {
         match format {
-            Format::Json => Done::with(line(&self.json())),
-            Format::Text | Format::Table | Format::Raw => Done::with(self.text()),
+            Format::Json => Done::from_data(line(&self.json())),
+            Format::Text | Format::Table | Format::Raw => Done::from_data(self.text()),
         }
     }
 
     fn text(&self) -> String {
-        let nothing = self.change.is_nothing();
+        let is_noop = self.change.is_nothing();
         let mut text = match self.done {
-            _ if nothing => "nothing to do\n".to_owned(),
+            _ if is_noop => "nothing to do\n".to_owned(),
             None => return "dry run: nothing was changed\n".to_owned(),
             Some(done) => {
                 let table = member_table(&self.configuration.members, self.configuration.leader);
-                let took = done.took.as_secs_f64();
+                let seconds = done.took.as_secs_f64();
                 let Configuration { leader, term, .. } = self.configuration;
-                let is_led = self.configuration.member(*leader).is_some();
-                let led = if is_led { "" } else { "   no leader yet" };
+                let has_leader = self.configuration.member(*leader).is_some();
+                let leader_suffix = if has_leader { "" } else { "   no leader yet" };
                 // Show a very fast change as 0.001 s, not 0.00 s.
-                let took = match took {
-                    ..0.1 => format!("{:.3}", took.max(0.001)),
-                    _ => format!("{took:.2}"),
+                let seconds = match seconds {
+                    ..0.1 => format!("{:.3}", seconds.max(0.001)),
+                    _ => format!("{seconds:.2}"),
                 };
-                format!("\n{table}changed in {took} s   term {term}{led}\n")
+                format!("\n{table}changed in {seconds} s   term {term}{leader_suffix}\n")
             }
         };
         if let Some(index) = self.applied {
-            let everybody = "all voters and new members have applied all entries up to index";
-            text = format!("{text}{everybody} {index}\n");
+            let prefix = "all voters and new members have applied all entries up to index";
+            text = format!("{text}{prefix} {index}\n");
         }
         text
     }

@@ -15,7 +15,7 @@ const COLUMNS: [&str; 10] =
     ["NODE", "ADDRESS", "ROLE", "TERM", "COMMIT", "APPLIED", "LAG", "SNAPSHOT", "RTT", "UP"];
 
 /// The columns to drop on a narrow terminal, in order.
-const LEFT_OUT: [&str; 4] = ["SNAPSHOT", "COMMIT", "RTT", "UP"];
+const OPTIONAL_COLUMNS: [&str; 4] = ["SNAPSHOT", "COMMIT", "RTT", "UP"];
 
 /// A node in the table.
 pub(super) struct NodeRow<'a> {
@@ -31,7 +31,7 @@ pub(super) fn table(nodes: &[NodeRow<'_>], terminal: Option<Terminal>) -> String
     let commit = commits.max().unwrap_or(0);
     let rows = nodes.iter().map(|row| cells(row, commit));
     let width = terminal.map(|terminal| TextWidth::of(terminal.columns)).unwrap_or_default();
-    let mut lines = table_within(COLUMNS, rows, width, &LEFT_OUT);
+    let mut lines = table_within(COLUMNS, rows, width, &OPTIONAL_COLUMNS);
     let indent = lines[0].find("TERM").expect("this column is never left out");
     let paint = |line: &str, colour, word| match terminal {
         Some(terminal) => line.replacen(word, &terminal.paint(colour, word), 1),
@@ -43,7 +43,7 @@ pub(super) fn table(nodes: &[NodeRow<'_>], terminal: Option<Terminal>) -> String
             // The reason replaces the remaining columns.
             Err(fault) => {
                 let line = width.fold(&format!("{line:indent$}{fault}"), indent);
-                paint(&line, Colour::Red, fault_word(row, fault))
+                paint(&line, Colour::Red, fault_label(row, fault))
             }
         };
     }
@@ -67,14 +67,14 @@ fn cells(row: &NodeRow<'_>, commit: u64) -> [String; COLUMNS.len()] {
         ],
         Err(fault) => {
             let mut cells =
-                [name(id), node.addr.clone(), fault_word(row, fault).to_owned()].into_iter();
+                [name(id), node.addr.clone(), fault_label(row, fault).to_owned()].into_iter();
             std::array::from_fn(|_| cells.next().unwrap_or_default())
         }
     }
 }
 
 /// Shown instead of the role if a node does not respond, or rejects this client.
-fn fault_word(row: &NodeRow<'_>, fault: &Fault) -> &'static str {
+fn fault_label(row: &NodeRow<'_>, fault: &Fault) -> &'static str {
     match fault.kind {
         _ if row.is_untrusted => "UNTRUSTED",
         FaultKind::Rejected => "DENIED",

@@ -18,7 +18,7 @@ pub(super) struct StatusPage<'a> {
     /// Which nodes have the same state.
     pub(super) states: &'a str,
     /// Problems and notes, one per line.
-    pub(super) remarks: String,
+    pub(super) notices: String,
 }
 
 impl StatusPage<'_> {
@@ -35,7 +35,7 @@ impl StatusPage<'_> {
         }
         text.push('\n');
         text.push_str(&table(&self.nodes, Some(terminal)));
-        for line in self.states.lines().chain(self.remarks.lines()) {
+        for line in self.states.lines().chain(self.notices.lines()) {
             text.extend([&terminal.fold(line, 2), "\n"]);
         }
         text
@@ -75,7 +75,7 @@ mod tests {
         NodeStatus { status, ..node(id, Role::Follower, 0) }
     }
 
-    fn page(nodes: &[NodeStatus], states: &str, remarks: &str) -> String {
+    fn page(nodes: &[NodeStatus], states: &str, notices: &str) -> String {
         let reports: Vec<_> = nodes.iter().filter_map(|node| node.status.as_ref().ok()).collect();
         let silent = nodes.len() - reports.len();
         let page = StatusPage {
@@ -89,7 +89,7 @@ mod tests {
                 .map(|(node, id)| NodeRow { id: Some(id), node, is_untrusted: false })
                 .collect(),
             states,
-            remarks: remarks.to_owned(),
+            notices: notices.to_owned(),
         };
         let text = page.text(TERMINAL);
         assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");

@@ -3,20 +3,20 @@
 use std::time::{Duration, SystemTime};
 
 /// The largest skew that is not reported. This is well above both NTP error and response latency.
-const DIFFERENCE_MAX_MS: u64 = 10_000;
+const SKEW_MAX_MS: u64 = 10_000;
 
 /// A note if the clocks are skewed. `nodes` holds each node's ID, and how many milliseconds it is
 /// ahead of the local clock.
 pub(super) fn note(mut nodes: Vec<(u64, i64)>, now: SystemTime) -> Option<String> {
-    let first = nodes.iter().map(|(_, ahead)| *ahead).min()?;
-    let last = nodes.iter().map(|(_, ahead)| *ahead).max()?;
-    if last.abs_diff(first) <= DIFFERENCE_MAX_MS {
+    let first = nodes.iter().map(|(_, skew_ms)| *skew_ms).min()?;
+    let last = nodes.iter().map(|(_, skew_ms)| *skew_ms).max()?;
+    if last.abs_diff(first) <= SKEW_MAX_MS {
         return None;
     }
     nodes.sort_unstable();
-    let clock = |(id, ahead): (u64, i64)| {
-        let by = Duration::from_millis(ahead.unsigned_abs());
-        let time = if ahead < 0 { now.checked_sub(by) } else { now.checked_add(by) };
+    let clock = |(id, skew_ms): (u64, i64)| {
+        let offset = Duration::from_millis(skew_ms.unsigned_abs());
+        let time = if skew_ms < 0 { now.checked_sub(offset) } else { now.checked_add(offset) };
         Some(format!("n{id} {}", humantime::format_rfc3339_seconds(time?)))
     };
     let clocks: Vec<String> = nodes.into_iter().filter_map(clock).collect();

@@ -20,36 +20,36 @@ struct ClusterGroup<'a> {
 
 /// Describes which nodes belong to which cluster, and gives advice. The first cluster has the most
 /// nodes.
-pub(super) fn split(
+pub(super) fn split_brain_problems(
     nodes: &[NodeStatus],
     identities: &Identities,
     clusters: &[Vec<usize>],
 ) -> Vec<ProblemText> {
     let groups: Vec<ClusterGroup<'_>> =
-        clusters.iter().map(|cluster| ClusterGroup::of(nodes, identities, cluster)).collect();
+        clusters.iter().map(|cluster| ClusterGroup::new(nodes, identities, cluster)).collect();
     let [first, others @ ..] = &*groups else { return Vec::new() };
     if others.is_empty() {
         return Vec::new();
     }
     let cluster_names: BTreeSet<&str> = groups.iter().map(ClusterGroup::cluster).collect();
     let count = groups.len();
-    let members: Vec<String> = groups.iter().map(ClusterGroup::described).collect();
+    let members: Vec<String> = groups.iter().map(ClusterGroup::describe).collect();
     let members = members.join("; ");
-    let what = match (cluster_names.len(), first.cluster()) {
+    let summary = match (cluster_names.len(), first.cluster()) {
         (1, name) => format!("{count} clusters have the name `{name}`: {members}"),
         _ => format!("the nodes belong to {count} clusters: {members}"),
     };
-    let about = |group: &ClusterGroup<'_>, text| ProblemText {
+    let to_problem = |group: &ClusterGroup<'_>, text| ProblemText {
         node: Some(group.first_report().node_id),
         text,
     };
-    let advice = others.iter().filter_map(|other| Some(about(other, advice(first, other)?)));
-    std::iter::once(ProblemText { node: None, text: what }).chain(advice).collect()
+    let advice = others.iter().filter_map(|other| Some(to_problem(other, advice(first, other)?)));
+    std::iter::once(ProblemText { node: None, text: summary }).chain(advice).collect()
 }
 
 /// Explains what to do about two clusters. The first has more nodes or, in a tie, the longer log.
 fn advice(first: &ClusterGroup<'_>, other: &ClusterGroup<'_>) -> Option<String> {
-    if first.knows(other) && other.knows(first) {
+    if first.lists_member_of(other) && other.lists_member_of(first) {
         // These used to be one cluster. Only a quorum can bootstrap a new cluster, so the minority
         // holds the older data.
         let (new, old) = if first.is_majority() { (first, other) } else { (other, first) };
@@ -60,16 +60,16 @@ fn advice(first: &ClusterGroup<'_>, other: &ClusterGroup<'_>) -> Option<String> 
     // `raft-server recover` gives the new cluster a different name, and an accidentally
     // bootstrapped node has a short log. In all other cases, the node may hold data that the user
     // needs.
-    let is_by_mistake = other.is_alone()
+    let is_accidental = other.is_single_node()
         && first.cluster() == other.cluster()
         && other.last_index <= first.last_index;
-    if !is_by_mistake {
+    if !is_accidental {
         return None;
     }
     let report = other.first_report();
     let id = report.node_id;
     let dir = &report.data_dir;
-    let remove = if first.knows(other) {
+    let remove = if first.lists_member_of(other) {
         format!("run `raft-client set-config --remove {id}`, ")
     } else {
         String::new()
@@ -82,11 +82,12 @@ fn advice(first: &ClusterGroup<'_>, other: &ClusterGroup<'_>) -> Option<String> 
 }
 
 impl<'a> ClusterGroup<'a> {
-    fn of(nodes: &'a [NodeStatus], identities: &'a Identities, cluster: &[usize]) -> Self {
-        let reports = cluster.iter().filter_map(|&at| nodes[at].status.as_ref().ok());
+    fn new(nodes: &'a [NodeStatus], identities: &'a Identities, cluster: &[usize]) -> Self {
+        let reports = cluster.iter().filter_map(|&index| nodes[index].status.as_ref().ok());
         let mut reports: Vec<&StatusResponse> = reports.collect();
         reports.sort_by_key(|report| report.node_id);
-        let identities = cluster.iter().filter_map(|&at| identities.at(&nodes[at].addr)).collect();
+        let identities =
+            cluster.iter().filter_map(|&index| identities.get(&nodes[index].addr)).collect();
         Self { reports, identities, last_index: last_index(nodes, cluster) }
     }
 
@@ -103,7 +104,7 @@ impl<'a> ClusterGroup<'a> {
         self.reports.iter().map(|report| report.node_id).collect()
     }
 
-    fn described(&self) -> String {
+    fn describe(&self) -> String {
         let leader = self.reports.iter().find(|report| report.role() == Role::Leader);
         match leader {
             Some(leader) => format!("{} (leader n{})", names(self.ids()), leader.node_id),
@@ -117,7 +118,7 @@ impl<'a> ClusterGroup<'a> {
 
     /// Whether a node of the other cluster has the address of one of our members. Unrelated
     /// clusters use the same IDs at different addresses.
-    fn knows(&self, other: &ClusterGroup<'_>) -> bool {
+    fn lists_member_of(&self, other: &ClusterGroup<'_>) -> bool {
         let is_member = |node: &NodeIdentity| {
             let own = node.members.get(&node.node).filter(|addr| !addr.is_empty());
             self.identities.iter().any(|ours| {
@@ -128,7 +129,7 @@ impl<'a> ClusterGroup<'a> {
         other.identities.iter().any(|node| is_member(node))
     }
 
-    fn is_alone(&self) -> bool {
+    fn is_single_node(&self) -> bool {
         self.members().len() == 1
     }
 

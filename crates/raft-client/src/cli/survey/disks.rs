@@ -7,7 +7,7 @@ use raft_sdk::health::names;
 
 /// The message if full disks have cost the cluster its quorum. `None` if a quorum has space, or the
 /// voters are unknown.
-pub(super) fn stopped(
+pub(super) fn quorum_loss_message(
     reports: &[&StatusResponse],
     voters: &BTreeSet<u64>,
     has_leader: bool,
@@ -37,7 +37,7 @@ pub(super) fn stopped(
 }
 
 /// The message if a node has no space for its next snapshot. Its disk is not full yet.
-pub(super) fn without_snapshots(report: &StatusResponse) -> Option<String> {
+pub(super) fn snapshot_space_message(report: &StatusResponse) -> Option<String> {
     let StatusResponse { node_id, data_dir, .. } = report;
     (report.disk_space() == DiskSpace::Enough && !report.removed).then(|| {
         format!(
@@ -61,7 +61,7 @@ mod tests {
             .collect();
         let message = |range: std::ops::Range<usize>, voters: &[u64], has_leader| {
             let reports: Vec<_> = reports[range].iter().collect();
-            stopped(&reports, &voters.iter().copied().collect(), has_leader)
+            quorum_loss_message(&reports, &voters.iter().copied().collect(), has_leader)
         };
         let why = "the disks on n2, n3 are full, and 2 of the 3 voters need free space";
         assert_eq!(

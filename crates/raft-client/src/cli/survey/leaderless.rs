@@ -19,7 +19,7 @@ struct Voters {
     /// Nodes without log entries, although they took part in the cluster before.
     replaced: Vec<u64>,
     /// Unresponsive nodes.
-    silent: Vec<u64>,
+    unresponsive: Vec<u64>,
 }
 
 /// What is missing, and what to do. `None` if all voters respond, or any node reports a leader.
@@ -31,16 +31,16 @@ pub(super) fn explanation(survey: &Survey) -> Option<String> {
     // recovery advice would be dangerous in that case.
     let mut rejections: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for node in &survey.nodes {
-        let what = match &node.status {
+        let reason = match &node.status {
             Err(_) if survey.is_untrusted(node) => "this client rejects its certificate",
             Err(fault) if fault.kind == FaultKind::Rejected => "rejects this client",
             _ => continue,
         };
-        rejections.entry(what).or_default().push(&node.addr);
+        rejections.entry(reason).or_default().push(&node.addr);
     }
     if !rejections.is_empty() {
-        let reported = |(what, addrs): (_, Vec<_>)| {
-            format!("{}: the node is running, but {what}", addrs.join(", "))
+        let reported = |(reason, addrs): (_, Vec<_>)| {
+            format!("{}: the node is running, but {reason}", addrs.join(", "))
         };
         let rejections = rejections.into_iter().map(reported).collect::<Vec<_>>().join("; ");
         let mut text = format!("{rejections}, so the client cannot tell whether there is a leader");
@@ -50,15 +50,15 @@ pub(super) fn explanation(survey: &Survey) -> Option<String> {
         }
         return Some(text);
     }
-    let voters = Voters::of(survey)?;
-    (!voters.silent.is_empty()).then(|| voters.described())
+    let voters = Voters::from_survey(survey)?;
+    (!voters.unresponsive.is_empty()).then(|| voters.describe())
 }
 
 impl Voters {
-    fn of(survey: &Survey) -> Option<Self> {
+    fn from_survey(survey: &Survey) -> Option<Self> {
         let known = survey.nodes.iter().filter_map(|node| {
             let report = node.status.as_ref().ok().filter(|report| !report.removed)?;
-            Some((report, survey.identities.at(&node.addr)?))
+            Some((report, survey.identities.get(&node.addr)?))
         });
         let known: Vec<_> = known.collect();
         // The node with the longest log has the latest membership.
@@ -70,7 +70,7 @@ impl Voters {
         for id in latest.members.keys().copied().filter(|id| !is_learner(id)) {
             let report = known.iter().find(|(report, _)| report.node_id == id);
             let group = match report {
-                None => &mut voters.silent,
+                None => &mut voters.unresponsive,
                 Some((report, _)) if report.last_index > 0 => &mut voters.with_data,
                 Some(_) if took_part(id, &known) => &mut voters.replaced,
                 Some(_) => &mut voters.new,
@@ -80,12 +80,12 @@ impl Voters {
         Some(voters)
     }
 
-    fn described(&self) -> String {
-        let Self { with_data, new, replaced, silent } = self;
-        let count = with_data.len() + new.len() + replaced.len() + silent.len();
+    fn describe(&self) -> String {
+        let Self { with_data, new, replaced, unresponsive } = self;
+        let count = with_data.len() + new.len() + replaced.len() + unresponsive.len();
         let majority = count / 2 + 1;
-        let down = names(silent);
-        let able = [&**with_data, new].concat();
+        let down = names(unresponsive);
+        let eligible = [&**with_data, new].concat();
         if with_data.is_empty() && majority <= new.len() {
             let new = names(new);
             return format!(
@@ -93,10 +93,10 @@ impl Voters {
                  restart {new}: without the data, they could form a new, empty cluster"
             );
         }
-        if majority <= able.len() {
-            let able = names(&able);
+        if majority <= eligible.len() {
+            let eligible = names(&eligible);
             return format!(
-                "there is no leader: an election is in progress, or {able} cannot reach each other"
+                "there is no leader: an election is in progress, or {eligible} cannot reach each other"
             );
         }
         if with_data.is_empty() {
@@ -130,22 +130,27 @@ mod tests {
         let table = [
             (
                 // A new cluster of which only one node was started.
-                Voters { new: vec![1], silent: vec![2, 3], ..Voters::default() },
+                Voters { new: vec![1], unresponsive: vec![2, 3], ..Voters::default() },
                 "2 of the 3 nodes must be running, and no responding voter has data. Start n2, n3",
             ),
             (
-                Voters { with_data: vec![1, 2], silent: vec![3], ..Voters::default() },
+                Voters { with_data: vec![1, 2], unresponsive: vec![3], ..Voters::default() },
                 "an election is in progress, or n1, n2 cannot reach each other",
             ),
             (
                 // n2 has not taken part in the first election.
-                Voters { with_data: vec![1], new: vec![2], silent: vec![3], ..Voters::default() },
+                Voters {
+                    with_data: vec![1],
+                    new: vec![2],
+                    unresponsive: vec![3],
+                    ..Voters::default()
+                },
                 "an election is in progress, or n1, n2 cannot reach each other",
             ),
             (
                 Voters {
                     with_data: vec![1, 2],
-                    silent: vec![3, 4],
+                    unresponsive: vec![3, 4],
                     replaced: vec![5],
                     new: vec![],
                 },
@@ -154,7 +159,7 @@ mod tests {
             ),
         ];
         for (voters, expected) in table {
-            let message = voters.described();
+            let message = voters.describe();
             assert!(message.contains(expected), "{message}");
         }
     }

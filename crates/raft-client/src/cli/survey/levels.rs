@@ -10,28 +10,30 @@ use raft_sdk::health::names;
 use super::Survey;
 
 /// The format versions that introduced random session IDs and session owners.
-const LEVEL_OF_RANDOM_IDS: u32 = 2;
-const LEVEL_OF_OWNERS: u32 = 4;
+const FORMAT_VERSION_RANDOM_IDS: u32 = 2;
+const FORMAT_VERSION_OWNERS: u32 = 4;
 
 /// A note if the nodes and this client are not all on the same version.
 pub(super) fn versions(reports: &[&StatusResponse]) -> Option<String> {
-    const OWN: &str = env!("CARGO_PKG_VERSION");
+    const CLIENT_VERSION: &str = env!("CARGO_PKG_VERSION");
     let mut nodes: BTreeMap<&str, BTreeSet<u64>> = BTreeMap::new();
     for report in reports.iter().filter(|report| !report.version.is_empty()) {
         nodes.entry(&report.version).or_default().insert(report.node_id);
     }
     // The version string of a binary with a custom state machine includes the library version.
     let differs = nodes.len() > 1
-        || nodes.keys().any(|version| !version.split([' ', ')']).any(|word| word == OWN));
+        || nodes
+            .keys()
+            .any(|version| !version.split([' ', ')']).any(|word| word == CLIENT_VERSION));
     let versions: Vec<_> =
         nodes.iter().map(|(version, ids)| format!("{version} on {}", names(ids))).collect();
-    differs.then(|| format!("versions: {}; this client is {OWN}\n", versions.join("; ")))
+    differs.then(|| format!("versions: {}; this client is {CLIENT_VERSION}\n", versions.join("; ")))
 }
 
 /// A note if all nodes support a newer version than the cluster uses.
 pub(super) fn pending_upgrade(survey: &Survey) -> Option<String> {
     let leader = leader(survey)?;
-    let nodes = survey.nodes.iter().map(|node| survey.identities.at(&node.addr));
+    let nodes = survey.nodes.iter().map(|node| survey.identities.get(&node.addr));
     let nodes: Vec<&NodeIdentity> = nodes.collect::<Option<_>>()?;
     let level = nodes.iter().map(|node| node.level_max).min()?;
     let rules = nodes.iter().map(|node| node.rules_max).min()?;
@@ -39,14 +41,14 @@ pub(super) fn pending_upgrade(survey: &Survey) -> Option<String> {
     if level < leader.level_max || rules < leader.rules_max {
         return None;
     }
-    let (used, supported, what) = if leader.level < level {
+    let (used, supported, description) = if leader.level < level {
         (leader.level, level, format!("format version {}", leader.level))
     } else {
         (leader.rules, rules, format!("state machine version {}", leader.rules))
     };
     (used < supported).then(|| {
         format!(
-            "the cluster uses {what}, and all nodes support {supported}: run `raft-client \
+            "the cluster uses {description}, and all nodes support {supported}: run `raft-client \
              upgrade` once you no longer need to roll back\n"
         )
     })
@@ -55,22 +57,22 @@ pub(super) fn pending_upgrade(survey: &Survey) -> Option<String> {
 /// Returns an error message if clients have different permissions but can guess each other's
 /// session IDs.
 pub(super) fn guessable_sessions(survey: &Survey) -> Option<String> {
-    let level = level_with_access(survey).filter(|&level| level < LEVEL_OF_RANDOM_IDS)?;
-    Some(unprotected(level, "guesses"))
+    let level = level_with_access(survey).filter(|&level| level < FORMAT_VERSION_RANDOM_IDS)?;
+    Some(unprotected_sessions_message(level, "guesses"))
 }
 
 /// A note if clients have different permissions, and a session is protected only by the secrecy of
 /// its ID.
 pub(super) fn shared_sessions(survey: &Survey) -> Option<String> {
-    let levels = LEVEL_OF_RANDOM_IDS..LEVEL_OF_OWNERS;
+    let levels = FORMAT_VERSION_RANDOM_IDS..FORMAT_VERSION_OWNERS;
     let level = level_with_access(survey).filter(|level| levels.contains(level))?;
-    Some(unprotected(level, "learns") + "\n")
+    Some(unprotected_sessions_message(level, "learns") + "\n")
 }
 
-fn unprotected(level: u32, finds: &str) -> String {
+fn unprotected_sessions_message(level: u32, verb: &str) -> String {
     format!(
         "`access` does not protect sessions at format version {level}: a client can terminate \
-         other clients' sessions, and use one if it {finds} its ID. Upgrade all nodes, then run \
+         other clients' sessions, and use one if it {verb} its ID. Upgrade all nodes, then run \
          `raft-client upgrade`"
     )
 }
@@ -78,9 +80,9 @@ fn unprotected(level: u32, finds: &str) -> String {
 /// The cluster's format version, if any node restricts client permissions.
 fn level_with_access(survey: &Survey) -> Option<u32> {
     let leader = leader(survey)?;
-    let nodes = survey.nodes.iter().filter_map(|node| survey.identities.at(&node.addr));
-    let ours = nodes.filter(|node| node.shares_cluster_with(leader));
-    let has_access = ours
+    let nodes = survey.nodes.iter().filter_map(|node| survey.identities.get(&node.addr));
+    let same_cluster = nodes.filter(|node| node.shares_cluster_with(leader));
+    let has_access = same_cluster
         .filter_map(|node| node.rights_checksum)
         .any(|checksum| checksum != UNRESTRICTED_CHECKSUM);
     let reports_level = leader.level != 0;
@@ -96,7 +98,7 @@ fn leader(survey: &Survey) -> Option<&NodeIdentity> {
         .nodes
         .iter()
         .find(|node| node.status.as_ref().is_ok_and(|report| report == leader))?;
-    survey.identities.at(&node.addr)
+    survey.identities.get(&node.addr)
 }
 
 #[cfg(test)]

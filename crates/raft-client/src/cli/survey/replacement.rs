@@ -16,7 +16,7 @@ pub(super) fn steps(problem: &Problem, survey: &Survey) -> Option<String> {
     };
     // A learner is still receiving the data, and so is an initial member on its first start.
     let is_voter = survey.members.get(&node)?.role() == MemberRole::Voter;
-    let mut identities = survey.nodes.iter().filter_map(|node| survey.identities.at(&node.addr));
+    let mut identities = survey.nodes.iter().filter_map(|node| survey.identities.get(&node.addr));
     if !is_voter || identities.any(|identity| identity.unmet_members.contains(&node)) {
         return None;
     }

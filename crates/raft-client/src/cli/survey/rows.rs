@@ -15,25 +15,25 @@ type ProcessKey = (u64, u64, u64);
 pub(super) struct Identities(pub(super) BTreeMap<String, NodeIdentity>);
 
 impl Identities {
-    pub(super) fn at(&self, addr: &str) -> Option<&NodeIdentity> {
+    pub(super) fn get(&self, addr: &str) -> Option<&NodeIdentity> {
         self.0.get(addr)
     }
 
     /// The nodes that reported their time, and how many milliseconds they are ahead of the local
     /// clock.
     pub(super) fn clocks(&self, nodes: &[NodeStatus]) -> Vec<(u64, i64)> {
-        let identities = nodes.iter().filter_map(|node| self.at(&node.addr));
+        let identities = nodes.iter().filter_map(|node| self.get(&node.addr));
         identities.filter_map(|identity| Some((identity.node, identity.clock_ahead_ms?))).collect()
     }
 
     /// A note about nodes running on copied data directories. If the other nodes have a quorum and
     /// a leader, recovering from the copy would cause a split brain.
-    pub(super) fn copies(
+    pub(super) fn copied_data_dir_warning(
         &self,
         nodes: &[NodeStatus],
         members: &BTreeMap<u64, pb::Member>,
     ) -> Option<String> {
-        let identities = nodes.iter().filter_map(|node| self.at(&node.addr));
+        let identities = nodes.iter().filter_map(|node| self.get(&node.addr));
         let copies = identities.filter(|identity| identity.runs_on_copy);
         let copies: BTreeSet<u64> = copies.map(|identity| identity.node).collect();
         let names = names(&copies);
@@ -44,8 +44,8 @@ impl Identities {
             let id = report.node_id;
             report.leader_id != 0 && voters.contains(&id) && !copies.contains(&id)
         });
-        let others_work = voters.len() < 2 * intact.count();
-        let advice = if others_work {
+        let others_have_quorum = voters.len() < 2 * intact.count();
+        let advice = if others_have_quorum {
             format!(
                 "stop {names}, and restore the original. If it is lost, remove {names} from the \
                  cluster, and add it again with an empty data directory and --join"
@@ -64,44 +64,47 @@ impl Identities {
     }
 
     /// A note about nodes that accept connections from other machines without a certificate.
-    pub(super) fn open(&self, nodes: &[NodeStatus]) -> Option<String> {
-        let identities = nodes.iter().filter_map(|node| self.at(&node.addr));
-        let open: Vec<_> = identities.filter(|identity| identity.is_open).collect();
-        let have_tls = open.iter().all(|identity| identity.rights_checksum.is_some());
+    pub(super) fn insecure_nodes_warning(&self, nodes: &[NodeStatus]) -> Option<String> {
+        let identities = nodes.iter().filter_map(|node| self.get(&node.addr));
+        let insecure: Vec<_> = identities.filter(|identity| identity.is_open).collect();
+        let have_tls = insecure.iter().all(|identity| identity.rights_checksum.is_some());
         let advice = if have_tls { REQUIRE_TLS } else { USE_TLS };
-        (!open.is_empty()).then(|| {
+        (!insecure.is_empty()).then(|| {
             format!(
                 "other machines can connect to {} without a certificate, and change all data: {advice}\n",
-                names(open.iter().map(|identity| identity.node).collect::<BTreeSet<_>>())
+                names(insecure.iter().map(|identity| identity.node).collect::<BTreeSet<_>>())
             )
         })
     }
 
     /// Notes about node and client certificates that have expired or will expire soon.
-    pub(super) fn expiring(
+    pub(super) fn cert_expiry_warnings(
         &self,
         nodes: &[NodeStatus],
-        own: Option<&ClientCertificate>,
+        client_cert: Option<&ClientCertificate>,
     ) -> Vec<String> {
-        let identities = nodes.iter().filter_map(|node| self.at(&node.addr));
+        let identities = nodes.iter().filter_map(|node| self.get(&node.addr));
         let node_certificates = identities.filter_map(|identity| {
             let file = identity.expiring_file.as_ref().map(|file| format!(" in {file}"));
-            let what = format!("a certificate of n{}{}", identity.node, file.unwrap_or_default());
-            Some((what, identity.certificate_days_left?))
+            let description =
+                format!("a certificate of n{}{}", identity.node, file.unwrap_or_default());
+            Some((description, identity.certificate_days_left?))
         });
-        let own = own.and_then(ClientCertificate::expires_soon);
-        let own = own
+        let client_cert = client_cert.and_then(ClientCertificate::expires_soon);
+        let client_cert = client_cert
             .map(|(file, days)| (format!("this client's certificate in {}", file.display()), days));
-        let remark = |(what, days): (String, i64)| {
-            let when = match days {
+        let warning = |(description, days): (String, i64)| {
+            let expiry = match days {
                 ..0 => "has expired".to_owned(),
                 0 => "expires within a day".to_owned(),
                 1 => "expires in 1 day".to_owned(),
                 _ => format!("expires in {days} days"),
             };
-            format!("{what} {when}: renew it with `raft-server certs`, or with its issuer\n")
+            format!(
+                "{description} {expiry}: renew it with `raft-server certs`, or with its issuer\n"
+            )
         };
-        node_certificates.chain(own).map(remark).collect()
+        node_certificates.chain(client_cert).map(warning).collect()
     }
 
     /// Returns an error message if a client's permissions differ between nodes.
@@ -110,7 +113,7 @@ impl Identities {
         nodes: impl Iterator<Item = &'a NodeStatus>,
     ) -> Option<String> {
         let mut groups: BTreeMap<u32, BTreeSet<u64>> = BTreeMap::new();
-        for identity in nodes.filter_map(|node| self.at(&node.addr)) {
+        for identity in nodes.filter_map(|node| self.get(&node.addr)) {
             if let Some(checksum) = identity.rights_checksum {
                 groups.entry(checksum).or_default().insert(identity.node);
             }
@@ -128,7 +131,7 @@ impl Identities {
 
     /// Returns an error message if a node failed to reload its certificates or permissions.
     pub(super) fn failed_reload(&self, node: &NodeStatus) -> Option<String> {
-        let identity = self.at(&node.addr)?;
+        let identity = self.get(&node.addr)?;
         let id = identity.node;
         let error = identity.reload_error.as_ref()?;
         Some(format!("n{id} is still using its old certificates or permissions: {error}"))
@@ -141,8 +144,8 @@ impl Identities {
         node: &NodeStatus,
         members: &[NodeStatus],
     ) -> bool {
-        let Some(identity) = self.at(&node.addr) else { return false };
-        let mut members = members.iter().filter_map(|member| self.at(&member.addr)).peekable();
+        let Some(identity) = self.get(&node.addr) else { return false };
+        let mut members = members.iter().filter_map(|member| self.get(&member.addr)).peekable();
         members.peek().is_some_and(|member| member.cluster == identity.cluster)
             && !members.any(|member| member.shares_cluster_with(identity))
     }
@@ -150,7 +153,7 @@ impl Identities {
     /// The process at this address. Older versions do not report the random number, so the PID is
     /// used instead.
     fn process(&self, addr: &str, report: &StatusResponse) -> ProcessKey {
-        let random_number = self.at(addr).map_or(0, |identity| identity.process);
+        let random_number = self.get(addr).map_or(0, |identity| identity.process);
         let is_reported = random_number != 0;
         let process = if is_reported { random_number } else { report.pid };
         (report.node_id, report.incarnation, process)
@@ -162,10 +165,11 @@ impl Identities {
         let (positions, identities): (Vec<usize>, Vec<&NodeIdentity>) = nodes
             .iter()
             .enumerate()
-            .filter_map(|(position, node)| Some((position, self.at(&node.addr)?)))
+            .filter_map(|(position, node)| Some((position, self.get(&node.addr)?)))
             .unzip();
         let clusters = by_cluster(&identities);
-        let in_nodes = |cluster: Vec<usize>| cluster.into_iter().map(|at| positions[at]).collect();
+        let in_nodes =
+            |cluster: Vec<usize>| cluster.into_iter().map(|index| positions[index]).collect();
         let mut clusters: Vec<Vec<usize>> = clusters.into_iter().map(in_nodes).collect();
         clusters
             .sort_by_key(|cluster| std::cmp::Reverse((cluster.len(), last_index(nodes, cluster))));
@@ -175,27 +179,27 @@ impl Identities {
 
 /// The highest last log index among these nodes.
 pub(super) fn last_index(nodes: &[NodeStatus], cluster: &[usize]) -> u64 {
-    let reports = cluster.iter().filter_map(|&at| nodes[at].status.as_ref().ok());
+    let reports = cluster.iter().filter_map(|&index| nodes[index].status.as_ref().ok());
     reports.map(|report| report.last_index).max().unwrap_or(0)
 }
 
 /// Drops the nodes that report being removed, unless they have since been added again. Returns a
 /// warning for each.
 pub(super) fn drop_removed(nodes: &mut Vec<NodeStatus>, members: &[u64]) -> Vec<String> {
-    let mut remarks = Vec::new();
+    let mut warnings = Vec::new();
     nodes.retain(|node| {
         let Ok(report) = &node.status else { return true };
         let id = report.node_id;
-        let is_gone = report.removed && !members.is_empty() && !members.contains(&id);
-        if is_gone {
+        let is_removed = report.removed && !members.is_empty() && !members.contains(&id);
+        if is_removed {
             let addr = &node.addr;
-            remarks.push(format!(
+            warnings.push(format!(
                 "n{id} was removed from the cluster, but is still running at {addr}: stop it\n"
             ));
         }
-        !is_gone
+        !is_removed
     });
-    remarks
+    warnings
 }
 
 /// Keeps a single address for each node. Returns a warning for each unreachable address that was
@@ -215,28 +219,28 @@ pub(super) fn deduplicate(
         Err(_) => true,
     });
     let cluster = identities.clusters(nodes).into_iter().next().unwrap_or_default();
-    let cluster_nodes = cluster.iter().filter_map(|&at| {
-        let report = nodes[at].status.as_ref().ok()?;
-        Some((report.node_id, nodes[at].addr.clone()))
+    let cluster_nodes = cluster.iter().filter_map(|&index| {
+        let report = nodes[index].status.as_ref().ok()?;
+        Some((report.node_id, nodes[index].addr.clone()))
     });
     let responses: BTreeMap<u64, String> = cluster_nodes.collect();
-    let mut remarks = Vec::new();
+    let mut warnings = Vec::new();
     nodes.retain(|node| {
         let Err(fault) = &node.status else { return true };
         let id = ids.get(&node.addr);
         let Some((id, addr)) = id.and_then(|id| responses.get_key_value(id)) else { return true };
-        let silent = &node.addr;
-        remarks.push(if listed.contains(silent) {
+        let unreachable_addr = &node.addr;
+        warnings.push(if listed.contains(unreachable_addr) {
             format!(
-                "n{id} responds at {addr}, but not at {silent}, its address in the configuration ({fault}). If that \
+                "n{id} responds at {addr}, but not at {unreachable_addr}, its address in the configuration ({fault}). If that \
                  address is wrong, correct it with `raft-client set-config --file FILE`\n"
             )
         } else {
-            format!("n{id} responds at {addr}, but not at {silent} ({fault})\n")
+            format!("n{id} responds at {addr}, but not at {unreachable_addr} ({fault})\n")
         });
         false
     });
-    remarks
+    warnings
 }
 
 #[cfg(test)]
@@ -258,12 +262,12 @@ mod tests {
             node("127.0.0.1:2", 2, 20, 200),
             node("127.0.0.1:3", 1, 10, 300),
         ];
-        let remarks =
+        let warnings =
             deduplicate(&mut nodes, &Identities::default(), &BTreeMap::new(), &BTreeSet::new());
         let addrs: Vec<&str> = nodes.iter().map(|node| &*node.addr).collect();
         // The last node is another process, which runs on a copy of the first node's data
         // directory.
         assert_eq!(addrs, ["localhost:1", "127.0.0.1:2", "127.0.0.1:3"]);
-        assert!(remarks.is_empty());
+        assert!(warnings.is_empty());
     }
 }

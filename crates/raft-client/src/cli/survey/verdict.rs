@@ -10,7 +10,7 @@ use raft_sdk::health::{self, Cause, Problem, StateHashes};
 use raft_sdk::survey::Leadership;
 
 use super::Survey;
-use super::clusters::split;
+use super::clusters::split_brain_problems;
 use super::{disks, leaderless, levels, replacement};
 
 /// The health of a cluster.
@@ -77,45 +77,52 @@ pub(in super::super) struct ClusterVerdict {
 }
 
 impl ClusterVerdict {
-    pub(super) fn of<'a>(survey: &'a Survey) -> Self {
+    pub(super) fn from_survey<'a>(survey: &'a Survey) -> Self {
         let nodes = &survey.nodes;
         let clusters = survey.identities.clusters(nodes);
         let foreign_addrs = survey.foreign_addrs();
         // Only states of the same cluster can be compared.
         let reports_of = |nodes: &'a [NodeStatus]| {
-            let ours = nodes.iter().filter(|node| !foreign_addrs.contains(&node.addr));
-            ours.filter_map(|node| node.status.as_ref().ok()).collect::<Vec<_>>()
+            let own_nodes = nodes.iter().filter(|node| !foreign_addrs.contains(&node.addr));
+            own_nodes.filter_map(|node| node.status.as_ref().ok()).collect::<Vec<_>>()
         };
         let reports = reports_of(nodes);
         let digests = reports_of(&survey.digests);
         let voters = survey.voters();
         let leadership = Leadership::of(&reports, nodes.len() - reports.len(), &voters);
-        let (states, health, different) = judgement(&reports, &digests, &leadership, nodes.len());
+        let (states, health, diverged) =
+            assess_states(&reports, &digests, &leadership, nodes.len());
         let latest = reports.iter().max_by_key(|report| (report.term, report.leader_id));
         let cluster = latest.map(|report| report.cluster.clone());
         let nodes_up = format!("{}/{} up", reports.len(), nodes.len());
 
-        let mut problems = split(nodes, &survey.identities, &clusters);
+        let mut problems = split_brain_problems(nodes, &survey.identities, &clusters);
         let replication = health::replication_problems(&reports, &reports_of(&survey.earlier));
         problems.extend(replication.into_iter().map(|problem| with_advice(problem, survey)));
-        let about = |node: Option<u64>, text: String| ProblemText { node, text };
+        let to_problem = |node: Option<u64>, text: String| ProblemText { node, text };
         let foreign: Vec<ProblemText> = nodes
             .iter()
             .filter(|node| !foreign_addrs.contains(&node.addr))
             .filter_map(|node| {
-                let text =
-                    foreign(node, survey.target.cluster.as_deref()?, &survey.target.file_name())?;
-                Some(about(survey.id(node), text))
+                let text = wrong_cluster_message(
+                    node,
+                    survey.target.cluster.as_deref()?,
+                    &survey.target.file_name(),
+                )?;
+                Some(to_problem(survey.id(node), text))
             })
             .collect();
 
         // Report at most one reason why the cluster cannot commit.
         let leader_id = health::leader(&reports).map(|report| report.node_id);
         let is_leaderless = leader_id.is_none() && clusters.len() < 2 && foreign.is_empty();
-        let stopped = disks::stopped(&reports, &voters, leader_id.is_some());
-        let missing =
-            if is_leaderless && stopped.is_none() { leaderless::explanation(survey) } else { None };
-        let no_leader = if clusters.len() < 2 && missing.is_none() && stopped.is_none() {
+        let disk_outage = disks::quorum_loss_message(&reports, &voters, leader_id.is_some());
+        let missing = if is_leaderless && disk_outage.is_none() {
+            leaderless::explanation(survey)
+        } else {
+            None
+        };
+        let no_leader = if clusters.len() < 2 && missing.is_none() && disk_outage.is_none() {
             let problem = raft_sdk::survey::why_no_leader(nodes, &survey.identities.0);
             // `NoLeader` implies that all members responded, but a node from another cluster is not
             // a member.
@@ -124,27 +131,27 @@ impl ClusterVerdict {
             None
         };
         let is_lost = matches!(no_leader, Some(Problem::NewDirectories { .. }));
-        problems.extend(stopped.or(missing).map(|text| about(None, text)));
+        problems.extend(disk_outage.or(missing).map(|text| to_problem(None, text)));
         problems.extend(no_leader.map(Into::into));
         problems.extend(foreign);
 
-        let ours = nodes.iter().filter(|node| !foreign_addrs.contains(&node.addr));
-        problems.extend(security_problems(survey, &ours.collect::<Vec<_>>()));
+        let own_nodes = nodes.iter().filter(|node| !foreign_addrs.contains(&node.addr));
+        problems.extend(security_problems(survey, &own_nodes.collect::<Vec<_>>()));
         let mut members = reports.clone();
         members.sort_by_key(|report| report.node_id);
         for report in members {
-            let without_state = if is_lost { None } else { without_state(report, leader_id) };
+            let unapplied = if is_lost { None } else { unapplied_log_message(report, leader_id) };
             let [snapshots, memory] = space_problems(survey, nodes, report);
-            let found = [without_state, status_warnings::full_disk(report), snapshots, memory];
+            let found = [unapplied, status_warnings::full_disk(report), snapshots, memory];
             let found = found.into_iter().flatten();
-            problems.extend(found.map(|text| about(Some(report.node_id), text)));
+            problems.extend(found.map(|text| to_problem(Some(report.node_id), text)));
         }
 
         let has_problems = health == Health::Ready && !problems.is_empty();
         let health = if has_problems { Health::Degraded } else { health };
         let leader =
             latest.map(|status| (status.leader_id, status.term)).filter(|(leader, _)| *leader != 0);
-        let shown_above = shown_above(survey, &reports, leader, &different);
+        let shown_above = shown_above(survey, &reports, leader, &diverged);
         Self { leadership, cluster, nodes_up, states, problems, shown_above, health, leader }
     }
 
@@ -177,51 +184,51 @@ fn space_problems(
         nodes.iter().find(|node| node.status.as_ref().is_ok_and(|status| status.node_id == id));
     let Some(NodeStatus { addr, .. }) = node else { return [None, None] };
     let needs_space = survey.memory.snapshot_needs_space(addr);
-    let snapshots = if needs_space { disks::without_snapshots(report) } else { None };
+    let snapshots = if needs_space { disks::snapshot_space_message(report) } else { None };
     [snapshots, survey.memory.over_quota(id, addr)]
 }
 
 /// Certificate and permission problems on these nodes.
 fn security_problems(survey: &Survey, nodes: &[&NodeStatus]) -> Vec<ProblemText> {
-    let different = survey.identities.permission_mismatch(nodes.iter().copied());
+    let mismatch = survey.identities.permission_mismatch(nodes.iter().copied());
     let reloads = nodes.iter().filter_map(|node| {
         Some(ProblemText { node: survey.id(node), text: survey.identities.failed_reload(node)? })
     });
-    let general = different.into_iter().chain(levels::guessable_sessions(survey));
+    let general = mismatch.into_iter().chain(levels::guessable_sessions(survey));
     general.map(|text| ProblemText { node: None, text }).chain(reloads).collect()
 }
 
-/// The problems visible in the table and the summary. `different` holds the indexes at which the
+/// The problems visible in the table and the summary. `diverged` holds the indexes at which the
 /// nodes diverge.
 fn shown_above(
     survey: &Survey,
     reports: &[&StatusResponse],
     leader: Option<(u64, u64)>,
-    different: &BTreeSet<u64>,
+    diverged: &BTreeSet<u64>,
 ) -> Vec<ProblemText> {
-    let silent = survey.nodes.iter().filter_map(|node| {
+    let unresponsive = survey.nodes.iter().filter_map(|node| {
         let fault = node.status.as_ref().err()?;
         let id = survey.id(node);
-        let who = id.map_or_else(|| node.addr.clone(), |id| format!("n{id}"));
-        Some(ProblemText { node: id, text: format!("{who} is not responding: {fault}") })
+        let name = id.map_or_else(|| node.addr.clone(), |id| format!("n{id}"));
+        Some(ProblemText { node: id, text: format!("{name} is not responding: {fault}") })
     });
-    let astray = reports.iter().filter_map(|report| {
+    let not_following = reports.iter().filter_map(|report| {
         let (leader, term) = leader.filter(|known| *known != (report.leader_id, report.term))?;
         let id = report.node_id;
         let text = format!("n{id} is not following n{leader}, the leader of term {term}");
         Some(ProblemText { node: Some(id), text })
     });
-    let different = different.iter().map(|index| {
+    let diverged = diverged.iter().map(|index| {
         let text = format!("the nodes have different states at index {index}");
         ProblemText { node: None, text }
     });
-    silent.chain(astray).chain(different).collect()
+    unresponsive.chain(not_following).chain(diverged).collect()
 }
 
 /// The message if a node has log entries, but has applied none since startup. It can only learn the
 /// commit index from a leader.
-fn without_state(node: &StatusResponse, leader: Option<u64>) -> Option<String> {
-    let waits = node.applied_index == 0 && node.last_index > 0 && node.leader_id == 0;
+fn unapplied_log_message(node: &StatusResponse, leader: Option<u64>) -> Option<String> {
+    let is_waiting = node.applied_index == 0 && node.last_index > 0 && node.leader_id == 0;
     let id = node.node_id;
     let until = match leader {
         Some(leader) => format!(
@@ -230,17 +237,17 @@ fn without_state(node: &StatusResponse, leader: Option<u64>) -> Option<String> {
         ),
         None => "there is a leader".to_owned(),
     };
-    (waits && !node.removed).then(|| {
+    (is_waiting && !node.removed).then(|| {
         format!("n{id} has applied nothing since startup, and cannot serve reads until {until}")
     })
 }
 
 /// The message if a node belongs to a different cluster than the one requested.
-fn foreign(node: &NodeStatus, cluster: &str, file: &str) -> Option<String> {
-    let served = &node.status.as_ref().ok()?.cluster;
-    (served != cluster).then(|| {
+fn wrong_cluster_message(node: &NodeStatus, cluster: &str, file: &str) -> Option<String> {
+    let actual = &node.status.as_ref().ok()?.cluster;
+    (actual != cluster).then(|| {
         format!(
-            "{} serves the cluster `{served}`, not `{cluster}`. If `{served}` is the right cluster, use its cluster \
+            "{} serves the cluster `{actual}`, not `{cluster}`. If `{actual}` is the right cluster, use its cluster \
              file, or correct `cluster.name` in {file}",
             node.addr
         )
@@ -267,7 +274,7 @@ fn with_advice(problem: Problem, survey: &Survey) -> ProblemText {
 }
 
 /// A summary of the states, the health, and the indexes at which the states of the nodes differ.
-fn judgement(
+fn assess_states(
     reports: &[&StatusResponse],
     digests: &[&StatusResponse],
     leadership: &Leadership,
@@ -282,14 +289,13 @@ fn judgement(
     let mut phrases = Vec::new();
     let mut hashes = StateHashes::default();
     let mut digest_hashes = StateHashes::default();
-    let different = reports.iter().filter_map(|report| hashes.record(report));
-    let different =
-        different.chain(digests.iter().filter_map(|report| digest_hashes.record(report)));
-    let different: BTreeSet<u64> = different.map(|divergence| divergence.index).collect();
-    let indexes: BTreeSet<u64> = hashes.indexes().chain(different.iter().copied()).collect();
+    let diverged = reports.iter().filter_map(|report| hashes.record(report));
+    let diverged = diverged.chain(digests.iter().filter_map(|report| digest_hashes.record(report)));
+    let diverged: BTreeSet<u64> = diverged.map(|divergence| divergence.index).collect();
+    let indexes: BTreeSet<u64> = hashes.indexes().chain(diverged.iter().copied()).collect();
     for index in indexes {
         let count = hashes.at(index).count();
-        if different.contains(&index) {
+        if diverged.contains(&index) {
             phrases.push(format!("STATES DIFFER at index {index}"));
             health = Health::Unsafe;
         } else if count > 1 {
@@ -301,7 +307,7 @@ fn judgement(
     if reports.iter().any(|report| report.debug_build) {
         phrases.push("(debug build)".to_owned());
     }
-    (phrases.join("   "), health, different)
+    (phrases.join("   "), health, diverged)
 }
 
 #[cfg(test)]
@@ -311,7 +317,7 @@ mod tests {
     #[test]
     fn a_node_without_state_needs_a_leader_that_reaches_it() {
         let node = StatusResponse { node_id: 3, last_index: 7, ..StatusResponse::default() };
-        let message = |leader| without_state(&node, leader).unwrap();
+        let message = |leader| unapplied_log_message(&node, leader).unwrap();
         assert!(message(None).ends_with("cannot serve reads until there is a leader"));
         let moved = "until it hears from the leader n1. If n3 has moved, update its address in";
         assert!(message(Some(1)).contains(moved), "{}", message(Some(1)));

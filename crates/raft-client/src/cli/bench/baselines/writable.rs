@@ -27,8 +27,8 @@ pub(super) fn check(path: &Path, bytes: usize) -> Result<(), String> {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(describe(error)),
         Err(_) => (),
     }
-    if let Some(why) = dangling(path) {
-        return Err(why);
+    if let Some(reason) = dangling_link_error(path) {
+        return Err(reason);
     }
     let parents = path.ancestors().skip(1);
     let parents = parents.map(|dir| if dir == Path::new("") { Path::new(".") } else { dir });
@@ -40,15 +40,15 @@ pub(super) fn check(path: &Path, bytes: usize) -> Result<(), String> {
             Ok(_) => {
                 let probe = dir.join(format!(".raft-bench-{}", std::process::id()));
                 let failed = |error: io::Error| format!("in {}: {error}", dir.display());
-                let made = OpenOptions::new().write(true).create_new(true).open(&probe);
-                let written = made.map_err(failed)?.write_all(&vec![b'\n'; bytes]);
+                let created = OpenOptions::new().write(true).create_new(true).open(&probe);
+                let written = created.map_err(failed)?.write_all(&vec![b'\n'; bytes]);
                 fs::remove_file(&probe).map_err(describe)?;
                 return written.map_err(failed);
             }
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(describe(error)),
             Err(_) => {
-                if let Some(why) = dangling(dir) {
-                    return Err(why);
+                if let Some(reason) = dangling_link_error(dir) {
+                    return Err(reason);
                 }
             }
         }
@@ -57,14 +57,14 @@ pub(super) fn check(path: &Path, bytes: usize) -> Result<(), String> {
 }
 
 /// Returns an error message if the path is a dangling symlink.
-fn dangling(path: &Path) -> Option<String> {
+fn dangling_link_error(path: &Path) -> Option<String> {
     let target = fs::read_link(path).ok()?;
     Some(format!("{} is a link to {}, which does not exist", path.display(), target.display()))
 }
 
 /// Creates a new directory and any missing parents. Appends a number if a run that finished in the
 /// same second has taken the name.
-pub(super) fn make_new(dir: &Path, name: &str) -> io::Result<PathBuf> {
+pub(super) fn create_unique_dir(dir: &Path, name: &str) -> io::Result<PathBuf> {
     fs::create_dir_all(dir)?;
     for number in 1_u64.. {
         let path = match number {
@@ -113,8 +113,11 @@ mod tests {
         let link = dir.path().join("link");
         std::os::unix::fs::symlink("/not/mounted", &link).unwrap();
         for path in [link.clone(), link.join("b/c.json")] {
-            let why = check(&path, 1).unwrap_err();
-            assert!(why.ends_with("link is a link to /not/mounted, which does not exist"), "{why}");
+            let reason = check(&path, 1).unwrap_err();
+            assert!(
+                reason.ends_with("link is a link to /not/mounted, which does not exist"),
+                "{reason}"
+            );
         }
     }
 
@@ -122,9 +125,10 @@ mod tests {
     fn every_run_gets_a_directory_of_its_own() {
         let dir = tempfile::tempdir().unwrap();
         let base = dir.path().join("bench");
-        let made: Vec<PathBuf> = (0..3).map(|_| make_new(&base, "noon").unwrap()).collect();
-        assert_eq!(made, ["noon", "noon-2", "noon-3"].map(|name| base.join(name)));
-        assert!(make_new(&base.join("x".repeat(300)), "noon").is_err());
+        let created: Vec<PathBuf> =
+            (0..3).map(|_| create_unique_dir(&base, "noon").unwrap()).collect();
+        assert_eq!(created, ["noon", "noon-2", "noon-3"].map(|name| base.join(name)));
+        assert!(create_unique_dir(&base.join("x".repeat(300)), "noon").is_err());
     }
 
     #[test]

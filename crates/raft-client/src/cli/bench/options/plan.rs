@@ -4,7 +4,7 @@ use raft_bench::{ArrivalRate, Extras, Kind, Mix, Plan, Reads, Shape, Sizes, Writ
 use raft_console::units::{Count, HumanDuration};
 use raft_sdk::{Consistency, ReadFrom};
 
-use super::{BenchArguments, Freshness, Readers};
+use super::{BenchArguments, ReadConsistency, Readers};
 use crate::cli::Failure;
 use crate::cli::target::ClusterTarget;
 
@@ -18,7 +18,7 @@ const LIST_VALUES: Sizes = Sizes { min: 16, max: 16 };
 const IN_FLIGHT_MAX: usize = 4096;
 
 /// Default for `--concurrency`.
-const CLIENTS: usize = 10;
+const DEFAULT_CLIENTS: usize = 10;
 
 /// Limits on scaling up clients for `--rate`: in-flight operations, total value size, and number of
 /// client processes.
@@ -27,7 +27,7 @@ const RATE_BYTES_MAX: usize = 256 << 20;
 const RATE_PROCESSES_MAX: usize = 100;
 
 /// Default request count without `--requests` or `--duration`.
-const REQUESTS: u64 = 10_000;
+const DEFAULT_REQUESTS: u64 = 10_000;
 
 /// The default warm-up is 2 % of the duration.
 const WARMUP_DIVISOR: u32 = 50;
@@ -64,7 +64,7 @@ impl BenchArguments {
         let bounded = self.duration.is_some() || self.until_faults.is_some();
         let requests = match requests {
             Some(Count(requests)) => Some(requests),
-            None => (!bounded).then_some(REQUESTS),
+            None => (!bounded).then_some(DEFAULT_REQUESTS),
         };
         let plan = Plan {
             system: self.system,
@@ -76,7 +76,7 @@ impl BenchArguments {
             reads: self.reads(),
             pace: self.pace(),
             warmup: self.warmup(),
-            calibration: self.calibrate.map(|lasts| lasts.0).unwrap_or_default(),
+            calibration: self.calibrate.map(|duration| duration.0).unwrap_or_default(),
             operation_timeout: self.op_deadline.0,
             give_up: self.give_up.0,
             faults: self.until_faults,
@@ -91,19 +91,19 @@ impl BenchArguments {
     }
 
     /// Whether the rate determines the number of clients. `--readers` requires a fixed number.
-    fn has_clients_as_needed(&self) -> bool {
+    fn autoscales_clients(&self) -> bool {
         self.rate.is_some() && self.first_number.or(self.concurrency).is_none() && self.readers == 0
     }
 
     fn concurrency(&self) -> usize {
-        if !self.has_clients_as_needed() {
-            return self.first_number.or(self.concurrency).map_or(CLIENTS, usize::from);
+        if !self.autoscales_clients() {
+            return self.first_number.or(self.concurrency).map_or(DEFAULT_CLIENTS, usize::from);
         }
         if self.has_clients() {
             return RATE_PROCESSES_MAX;
         }
         let operations = RATE_OPERATIONS_MAX.min(RATE_BYTES_MAX / self.value_size.max.max(1));
-        CLIENTS.max(operations / usize::from(self.pipeline))
+        DEFAULT_CLIENTS.max(operations / usize::from(self.pipeline))
     }
 
     /// Builds the additional settings and validates them against the plan.
@@ -112,7 +112,7 @@ impl BenchArguments {
             clients: self.client.clone(),
             client_log: self.client_log.clone(),
             login: None,
-            workers_min: self.has_clients_as_needed().then_some(CLIENTS),
+            workers_min: self.autoscales_clients().then_some(DEFAULT_CLIENTS),
             readers: usize::from(self.readers),
             write_once: self.write_once,
             has_deletions: self.deletions,
@@ -121,11 +121,11 @@ impl BenchArguments {
         };
         extras.check(plan).map_err(|error| Failure::usage(error, None))?;
         let is_verified = self.verify || self.write_once || extras.checks_lists(plan);
-        let unread = self
+        let unverifiable = self
             .expectations
             .iter()
             .find(|expectation| expectation.needs_verification() && !is_verified);
-        if let Some(expectation) = unread {
+        if let Some(expectation) = unverifiable {
             let error = format!("--expect {expectation} requires --verify or --write-once");
             return Err(Failure::usage(error, None));
         }
@@ -157,8 +157,8 @@ impl BenchArguments {
 
     fn reads(&self) -> Reads {
         let consistency = match self.consistency {
-            Freshness::Linearizable => Consistency::Linearizable,
-            Freshness::Stale => Consistency::Stale,
+            ReadConsistency::Linearizable => Consistency::Linearizable,
+            ReadConsistency::Stale => Consistency::Stale,
         };
         let from = match self.read_from {
             Readers::Leader => ReadFrom::Leader,

@@ -16,13 +16,13 @@ use super::super::live::cells;
 use super::{Latencies, View};
 
 /// The time span of a column.
-const COLUMN: Duration = Duration::from_millis(500);
+const COLUMN_DURATION: Duration = Duration::from_millis(500);
 
 /// Columns between two labels of the time axis.
-const TICK: usize = 20;
+const TICK_COLUMNS: usize = 20;
 
 /// Width of the labels on the left.
-const LABELS: u16 = 8;
+const LABEL_WIDTH: u16 = 8;
 
 /// Minimum height for showing the latency, fault and leader charts.
 const ALL_CHARTS_HEIGHT_MIN: u16 = 12;
@@ -47,43 +47,44 @@ pub(super) struct Charts<'a> {
     /// The successful operations in each tenth of a second, for each column.
     cells: Vec<Vec<u32>>,
     /// The number of columns that have scrolled out of the window.
-    begin: usize,
+    start: usize,
     view: &'a View,
 }
 
 impl<'a> Charts<'a> {
-    pub(super) fn of(view: &'a View, now: &Progress, width: u16) -> Self {
-        let (begin, cells) = cells(now, usize::from(width.saturating_sub(LABELS)));
-        Self { cells, begin, view }
+    pub(super) fn new(view: &'a View, now: &Progress, width: u16) -> Self {
+        let (start, cells) = cells(now, usize::from(width.saturating_sub(LABEL_WIDTH)));
+        Self { cells, start, view }
     }
 
     pub(super) fn draw(&self, frame: &mut Frame<'_>, area: Rect) {
-        if area.height < THROUGHPUT_HEIGHT_MIN || area.width <= LABELS {
+        if area.height < THROUGHPUT_HEIGHT_MIN || area.width <= LABEL_WIDTH {
             return;
         }
         let has_all_charts = area.height >= ALL_CHARTS_HEIGHT_MIN;
         let optional_row = u16::from(has_all_charts);
         // Five sections take one row each. The latency chart takes two thirds of the rest.
         let latency_rows = if has_all_charts { area.height.saturating_sub(5) * 2 / 3 } else { 0 };
-        let [speed, outages, latency_title, latency, faults, leaders, time] = Layout::vertical([
-            Constraint::Fill(1),
-            Constraint::Length(1),
-            Constraint::Length(optional_row),
-            Constraint::Length(latency_rows),
-            Constraint::Length(optional_row),
-            Constraint::Length(optional_row),
-            Constraint::Length(1),
-        ])
-        .areas(area);
-        self.throughput(frame, speed);
+        let [throughput, outages, latency_title, latency, faults, leaders, time] =
+            Layout::vertical([
+                Constraint::Fill(1),
+                Constraint::Length(1),
+                Constraint::Length(optional_row),
+                Constraint::Length(latency_rows),
+                Constraint::Length(optional_row),
+                Constraint::Length(optional_row),
+                Constraint::Length(1),
+            ])
+            .areas(area);
+        self.throughput(frame, throughput);
         self.outages(frame, outages);
         if has_all_charts {
             self.latencies(frame, latency_title, latency);
-            let named = |fault: &raft_bench::FaultEvent| (fault.at, fault.label());
-            self.marks(frame, faults, "faults", self.view.faults.iter().map(named));
-            let named =
+            let to_mark = |fault: &raft_bench::FaultEvent| (fault.at, fault.label());
+            self.marks(frame, faults, "faults", self.view.faults.iter().map(to_mark));
+            let to_mark =
                 |seen: &super::LeaderSeen| (seen.at, format!("n{} t{}", seen.node, seen.term));
-            self.marks(frame, leaders, "leader", self.view.leaders.iter().map(named));
+            self.marks(frame, leaders, "leader", self.view.leaders.iter().map(to_mark));
         }
         self.time(frame, time);
     }
@@ -94,8 +95,9 @@ impl<'a> Charts<'a> {
             .iter()
             .map(|cell| cell.iter().map(|count| u64::from(*count)).sum())
             .collect();
-        let most = sums.iter().max().copied().unwrap_or(0);
-        let per_second = most * 1000 / u64::try_from(COLUMN.as_millis()).unwrap_or(u64::MAX);
+        let peak = sums.iter().max().copied().unwrap_or(0);
+        let per_second =
+            peak * 1000 / u64::try_from(COLUMN_DURATION.as_millis()).unwrap_or(u64::MAX);
         frame.render_widget(Sparkline::default().data(sums).style(Color::Green), plot(area));
         label(frame, area, 0, &per_second.to_string());
         label(frame, area, area.height / 2, "op/s");
@@ -106,7 +108,7 @@ impl<'a> Charts<'a> {
     fn outages(&self, frame: &mut Frame<'_>, area: Rect) {
         let mark = |cell: &Vec<u32>| match cell.iter().filter(|count| **count == 0).count() {
             0 => Span::styled("#", Color::Green),
-            silent if silent < cell.len() => Span::styled(".", Color::Yellow),
+            idle_slots if idle_slots < cell.len() => Span::styled(".", Color::Yellow),
             _ => Span::styled("X", Color::Red),
         };
         label(frame, area, 0, "up");
@@ -116,19 +118,19 @@ impl<'a> Charts<'a> {
     fn latencies(&self, frame: &mut Frame<'_>, title: Rect, area: Rect) {
         let names = ["p50", "p99", "max"].into_iter().zip(COLOURS);
         let names = names.flat_map(|(name, colour)| [Span::raw("  "), Span::styled(name, colour)]);
-        let key = std::iter::once(Span::raw("latency in ms, bottom up:")).chain(names);
-        let key: Line<'_> = key.collect();
+        let legend = std::iter::once(Span::raw("latency in ms, bottom up:")).chain(names);
+        let legend: Line<'_> = legend.collect();
         let marks = Line::from("up: # yes  . partly  X no");
-        if key.width() + marks.width() < usize::from(title.width) {
+        if legend.width() + marks.width() < usize::from(title.width) {
             frame.render_widget(marks.right_aligned(), title);
         }
-        frame.render_widget(key, title);
+        frame.render_widget(legend, title);
 
         let plot = plot(area);
-        let begin = COLUMN * u32::try_from(self.begin).unwrap_or(u32::MAX);
-        let shown: Vec<&Latencies> =
-            self.view.latencies.iter().filter(|latencies| begin < latencies.to).collect();
-        let Some(scale) = Scale::of(&shown) else { return };
+        let start = COLUMN_DURATION * u32::try_from(self.start).unwrap_or(u32::MAX);
+        let visible: Vec<&Latencies> =
+            self.view.latencies.iter().filter(|latencies| start < latencies.to).collect();
+        let Some(scale) = Scale::new(&visible) else { return };
         for power in scale.low..=scale.high {
             let from_top = 1.0 - scale.position(10_f64.powi(power));
             label(frame, area, dot(from_top, area.height), &decade(power));
@@ -136,14 +138,15 @@ impl<'a> Charts<'a> {
 
         let width = plot.width * DOTS_ACROSS;
         let height = plot.height * DOTS_DOWN;
-        let points = |which: usize| -> Vec<(f64, f64)> {
-            let dots = shown.iter().flat_map(|latencies| {
-                let up = dot(scale.position(as_float(latencies.nanos[which]) / 1e6), height);
+        let points = |series_index: usize| -> Vec<(f64, f64)> {
+            let dots = visible.iter().flat_map(|latencies| {
+                let up = dot(scale.position(as_float(latencies.nanos[series_index]) / 1e6), height);
                 self.dots(latencies).map(move |across| (as_float(across), f64::from(up)))
             });
             dots.collect()
         };
-        let series = [MAX, P99, MEDIAN].map(|which| (points(which), COLOURS[which]));
+        let series =
+            [MAX, P99, MEDIAN].map(|series_index| (points(series_index), COLOURS[series_index]));
         let canvas = Canvas::default()
             .marker(Marker::Braille)
             .x_bounds([0.0, f64::from(width) - 1.0])
@@ -159,8 +162,8 @@ impl<'a> Charts<'a> {
     /// The dots of an interval on the time axis, two for each column.
     fn dots(&self, latencies: &Latencies) -> std::ops::Range<u64> {
         let dot = |at: Duration| {
-            let dots = at.as_millis() * u128::from(DOTS_ACROSS) / COLUMN.as_millis();
-            let before = self.begin as u64 * u64::from(DOTS_ACROSS);
+            let dots = at.as_millis() * u128::from(DOTS_ACROSS) / COLUMN_DURATION.as_millis();
+            let before = self.start as u64 * u64::from(DOTS_ACROSS);
             u64::try_from(dots).unwrap_or(u64::MAX).saturating_sub(before)
         };
         dot(latencies.from)..dot(latencies.to)
@@ -173,24 +176,25 @@ impl<'a> Charts<'a> {
         frame: &mut Frame<'_>,
         area: Rect,
         name: &str,
-        moments: impl Iterator<Item = (Duration, String)>,
+        marks: impl Iterator<Item = (Duration, String)>,
     ) {
         label(frame, area, 0, name);
         let width = usize::from(plot(area).width);
         let position = |(at, text): (Duration, String)| {
-            let column = usize::try_from(at.as_millis() / COLUMN.as_millis()).unwrap_or(usize::MAX);
-            let column = column.checked_sub(self.begin).filter(|column| *column < width)?;
+            let column =
+                usize::try_from(at.as_millis() / COLUMN_DURATION.as_millis()).unwrap_or(usize::MAX);
+            let column = column.checked_sub(self.start).filter(|column| *column < width)?;
             Some((column, text))
         };
-        let moments: Vec<(usize, String)> = moments.filter_map(position).collect();
+        let marks: Vec<(usize, String)> = marks.filter_map(position).collect();
         let mut row: Vec<char> = vec![' '; width];
-        for (column, _) in &moments {
+        for (column, _) in &marks {
             row[*column] = '^';
         }
-        for (column, text) in moments.iter().rev() {
+        for (column, text) in marks.iter().rev() {
             // At the right edge, the label goes to the left of its mark.
             let length = text.chars().count();
-            let (free_space, begin) = if column + length < width {
+            let (free_space, start) = if column + length < width {
                 (column + 1..(column + length + 2).min(width), column + 1)
             } else if length <= *column {
                 (column.saturating_sub(length + 1)..*column, column - length)
@@ -198,7 +202,7 @@ impl<'a> Charts<'a> {
                 continue;
             };
             if row[free_space].iter().all(|cell| *cell == ' ') {
-                for (cell, symbol) in row[begin..].iter_mut().zip(text.chars()) {
+                for (cell, symbol) in row[start..].iter_mut().zip(text.chars()) {
                     *cell = symbol;
                 }
             }
@@ -208,10 +212,10 @@ impl<'a> Charts<'a> {
 
     fn time(&self, frame: &mut Frame<'_>, area: Rect) {
         let plot = plot(area);
-        let columns = self.begin..self.begin + usize::from(plot.width);
-        for column in columns.filter(|column| column.is_multiple_of(TICK)) {
-            let at = COLUMN * u32::try_from(column).unwrap_or(u32::MAX);
-            let left = u16::try_from(column - self.begin).unwrap_or(u16::MAX);
+        let columns = self.start..self.start + usize::from(plot.width);
+        for column in columns.filter(|column| column.is_multiple_of(TICK_COLUMNS)) {
+            let at = COLUMN_DURATION * u32::try_from(column).unwrap_or(u32::MAX);
+            let left = u16::try_from(column - self.start).unwrap_or(u16::MAX);
             let free_space = Rect { x: plot.x + left, width: plot.width - left, ..plot };
             let label = Paragraph::new(format!("|{} s", at.as_secs()));
             frame.render_widget(label.style(Style::new().fg(Color::DarkGray)), free_space);
@@ -228,12 +232,12 @@ struct Scale {
 impl Scale {
     /// Returns `None` if there are no latencies.
     #[expect(clippy::cast_possible_truncation, reason = "an hour has 10^7 milliseconds")]
-    fn of(shown: &[&Latencies]) -> Option<Self> {
+    fn new(visible: &[&Latencies]) -> Option<Self> {
         let power = |nanos: u64| (as_float(nanos.max(1)) / 1e6).log10();
-        let low =
-            shown.iter().map(|sample| power(sample.nanos[MEDIAN])).reduce(f64::min)?.floor() as i32;
+        let low = visible.iter().map(|sample| power(sample.nanos[MEDIAN])).reduce(f64::min)?.floor()
+            as i32;
         let high =
-            shown.iter().map(|sample| power(sample.nanos[MAX])).reduce(f64::max)?.ceil() as i32;
+            visible.iter().map(|sample| power(sample.nanos[MAX])).reduce(f64::max)?.ceil() as i32;
         Some(Self { low, high: high.max(low + 1) })
     }
 
@@ -260,15 +264,15 @@ fn decade(power: i32) -> String {
 
 /// The area of a chart without its labels.
 fn plot(area: Rect) -> Rect {
-    let labels = LABELS.min(area.width);
+    let labels = LABEL_WIDTH.min(area.width);
     Rect { x: area.x + labels, width: area.width - labels, ..area }
 }
 
 /// Draws a label to the left of a chart.
 fn label(frame: &mut Frame<'_>, area: Rect, row: u16, text: &str) {
     if row < area.height {
-        let width = usize::from(LABELS) - 1;
-        let at = Rect { y: area.y + row, height: 1, width: LABELS.min(area.width), ..area };
+        let width = usize::from(LABEL_WIDTH) - 1;
+        let at = Rect { y: area.y + row, height: 1, width: LABEL_WIDTH.min(area.width), ..area };
         frame.render_widget(format!("{text:>width$}"), at);
     }
 }
