@@ -31,7 +31,7 @@ use crate::exit::{Failure, ProgramExit};
 use crate::output;
 use crate::system::scripted::template_client;
 
-/// Runs a cluster on this machine, injects faults, and checks the result.
+/// Run a local cluster, inject faults and verify the results.
 #[derive(Debug, Parser)]
 #[command(
     name = "chaos-ctl",
@@ -55,9 +55,9 @@ const HEADINGS: [Heading; 4] = [
 
 const EXAMPLES: &str = "\
 Examples:
-  chaos-ctl up --kill-interval 15-30s   run a cluster, and kill random nodes
+  chaos-ctl up --kill-interval 15-30s   run a cluster and kill random nodes
   chaos-ctl up --dashboard              watch a cluster in a browser
-  chaos-ctl run kill-leader             kill leaders under load, and check";
+  chaos-ctl run kill-leader             kill leaders under load and verify";
 
 #[derive(Debug, Subcommand)]
 enum Command {
@@ -101,16 +101,16 @@ pub fn main() -> ExitCode {
         return code;
     }
     let cli: Cli = command_line::parse(&HEADINGS);
-    let ended = run(cli.command).and_then(|code| match output::unwritten() {
+    let result = run(cli.command).and_then(|code| match output::loss_error() {
         // If the command failed too, its exit code takes precedence.
         Some(failure) if code != ProgramExit::Done => Err(Failure { code, ..failure }),
         Some(failure) => Err(failure),
         None => Ok(code),
     });
-    match ended {
+    match result {
         Ok(code) => code.into(),
         Err(failure) => {
-            complain(&failure);
+            print_failure(&failure);
             failure.code.into()
         }
     }
@@ -174,7 +174,7 @@ fn print(text: &str) -> ProgramExit {
 }
 
 /// Prints the error and its hint to standard error.
-fn complain(failure: &Failure) {
+fn print_failure(failure: &Failure) {
     let hint = failure.hint.as_ref().map(|hint| format!("\nhint: {hint}\n")).unwrap_or_default();
-    output::complain(&format!("error: {}\n{hint}", failure.error));
+    output::print_stderr(&format!("error: {}\n{hint}", failure.error));
 }

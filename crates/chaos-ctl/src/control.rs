@@ -30,7 +30,11 @@ pub(crate) enum ControlCommand {
     /// Stops nodes with SIGTERM, and restarts them immediately.
     Restart { target: Target },
     /// Pauses nodes.
-    Pause { target: Target, lasts: Option<HumanDuration> },
+    Pause {
+        target: Target,
+        #[serde(rename = "lasts")]
+        duration: Option<HumanDuration>,
+    },
     /// Resumes paused nodes.
     Resume { target: Target },
     /// Partitions the cluster.
@@ -38,16 +42,28 @@ pub(crate) enum ControlCommand {
         cut: String,
         one_way: Option<Direction>,
         refuse: bool,
-        lasts: Option<HumanDuration>,
+        #[serde(rename = "lasts")]
+        duration: Option<HumanDuration>,
     },
     /// Delays, throttles or cuts links, or makes them lossy.
-    Link { links: String, effect: LinkEffect, lasts: Option<HumanDuration> },
+    Link {
+        links: String,
+        effect: LinkEffect,
+        #[serde(rename = "lasts")]
+        duration: Option<HumanDuration>,
+    },
     /// Heals faults.
     Heal { what: Scope },
     /// Kills nodes, which lose their unsynced data.
     PowerLoss { target: Target, restart_after: Option<HumanDuration> },
     /// Injects a fault into a disk.
-    Disk { target: Target, trouble: DiskEffect, lasts: Option<HumanDuration> },
+    Disk {
+        target: Target,
+        #[serde(rename = "trouble")]
+        effect: DiskEffect,
+        #[serde(rename = "lasts")]
+        duration: Option<HumanDuration>,
+    },
 }
 
 /// Signals that terminate a process.
@@ -143,21 +159,21 @@ impl fmt::Display for ControlCommand {
             Self::Stop { target } => write!(f, "stop {target}"),
             Self::Start { target } => write!(f, "start {target}"),
             Self::Restart { target } => write!(f, "restart {target}"),
-            Self::Pause { target, lasts } => {
+            Self::Pause { target, duration } => {
                 write!(f, "pause {target}")?;
-                option(f, "for", time(lasts))
+                option(f, "for", time(duration))
             }
             Self::Resume { target } => write!(f, "resume {target}"),
-            Self::Partition { cut, one_way, refuse, lasts } => {
+            Self::Partition { cut, one_way, refuse, duration } => {
                 write!(f, "partition {cut}")?;
                 let direction = one_way.map(|direction| {
                     if direction == Direction::In { "in" } else { "out" }.to_owned()
                 });
                 option(f, "one-way", direction)?;
                 f.write_str(if *refuse { " --refuse" } else { "" })?;
-                option(f, "for", time(lasts))
+                option(f, "for", time(duration))
             }
-            Self::Link { links, effect, lasts } => {
+            Self::Link { links, effect, duration } => {
                 write!(f, "link {links}")?;
                 option(f, "delay", time(&effect.delay))?;
                 option(f, "jitter", time(&effect.jitter))?;
@@ -165,27 +181,29 @@ impl fmt::Display for ControlCommand {
                 option(f, "rate", effect.rate.map(|rate| rate.to_string()))?;
                 f.write_str(if effect.hang { " --hang" } else { "" })?;
                 option(f, "reset", effect.reset.map(|reset| reset.to_string()))?;
-                option(f, "for", time(lasts))
+                option(f, "for", time(duration))
             }
-            Self::Heal { what } => {
-                let what = match what {
+            Self::Heal { what: scope } => {
+                let scope = match scope {
                     Scope::All => "all",
                     Scope::Faults => "faults",
                     Scope::Links => "links",
                 };
-                write!(f, "heal {what}")
+                write!(f, "heal {scope}")
             }
             Self::PowerLoss { target, restart_after } => {
                 write!(f, "power-loss {target}")?;
                 option(f, "restart-after", time(restart_after))
             }
-            Self::Disk { target, trouble, lasts } => {
-                match trouble {
-                    DiskEffect::SlowFsync(more) => write!(f, "disk {target} --slow-fsync {more}")?,
+            Self::Disk { target, effect, duration } => {
+                match effect {
+                    DiskEffect::SlowFsync(delay) => {
+                        write!(f, "disk {target} --slow-fsync {delay}")?;
+                    }
                     DiskEffect::Full => write!(f, "disk {target} --full")?,
                     DiskEffect::IoError => write!(f, "disk {target} --io-error")?,
                 }
-                option(f, "for", time(lasts))
+                option(f, "for", time(duration))
             }
         }
     }
@@ -202,7 +220,7 @@ pub(crate) enum ControlResponse {
 }
 
 impl ControlResponse {
-    pub(crate) fn of(outcome: Result<Vec<String>, Failure>) -> Self {
+    pub(crate) fn from_result(outcome: Result<Vec<String>, Failure>) -> Self {
         match outcome {
             Ok(lines) => Self::Done { lines },
             Err(failure) => Self::Refused { why: failure.error, hint: failure.hint },
@@ -213,8 +231,8 @@ impl ControlResponse {
     pub(crate) fn lines(self) -> Result<Vec<String>, Failure> {
         match self {
             Self::Done { lines } => Ok(lines),
-            Self::Refused { why, hint } => {
-                Err(Failure { hint, ..Failure::new(ProgramExit::Usage, why) })
+            Self::Refused { why: reason, hint } => {
+                Err(Failure { hint, ..Failure::new(ProgramExit::Usage, reason) })
             }
         }
     }
@@ -262,19 +280,22 @@ mod tests {
             (ControlCommand::Stop { target: target() }, "stop n1,n3"),
             (ControlCommand::Start { target: Target::All }, "start all"),
             (ControlCommand::Restart { target: target() }, "restart n1,n3"),
-            (ControlCommand::Pause { target: target(), lasts: time("5s") }, "pause n1,n3 --for 5s"),
+            (
+                ControlCommand::Pause { target: target(), duration: time("5s") },
+                "pause n1,n3 --for 5s",
+            ),
             (ControlCommand::Resume { target: target() }, "resume n1,n3"),
             (
                 ControlCommand::Partition {
                     cut: cut(),
                     one_way: Some(Direction::In),
                     refuse: true,
-                    lasts: time("8s"),
+                    duration: time("8s"),
                 },
                 "partition 1,2/3 --one-way in --refuse --for 8s",
             ),
             (
-                ControlCommand::Link { links: "1>2".to_owned(), effect, lasts: None },
+                ControlCommand::Link { links: "1>2".to_owned(), effect, duration: None },
                 "link 1>2 --delay 80ms --jitter 30ms --loss 10% --rate 1MiB --hang --reset 5%",
             ),
             (ControlCommand::Heal { what: Scope::Links }, "heal links"),
@@ -283,7 +304,7 @@ mod tests {
                 "power-loss n1,n3 --restart-after 1s",
             ),
             (
-                ControlCommand::Disk { target: target(), trouble: slow, lasts: None },
+                ControlCommand::Disk { target: target(), effect: slow, duration: None },
                 "disk n1,n3 --slow-fsync 50ms",
             ),
         ];

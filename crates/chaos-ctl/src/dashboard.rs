@@ -38,9 +38,9 @@ use crate::output::{self, Output};
 /// The maximum number of concurrent connections. Additional connections wait.
 const CONNECTIONS_MAX: usize = 32;
 /// The maximum number of event subscribers.
-const READERS_MAX: usize = 8;
+const SUBSCRIBERS_MAX: usize = 8;
 /// How long subscribers have to receive the final events.
-const LAST_EVENTS_MAX: Duration = Duration::from_millis(500);
+const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The dashboard's listen address. A bare port means loopback.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,10 +72,10 @@ impl FromStr for DashboardAddress {
 pub(crate) struct Dashboard {
     url: String,
     feed: Feed,
-    over: oneshot::Sender<()>,
-    serving: JoinSet<()>,
+    shutdown_tx: oneshot::Sender<()>,
+    server: JoinSet<()>,
     /// The task that monitors the dashboard's workload. It stops with the server.
-    _following: JoinSet<()>,
+    _load_monitor: JoinSet<()>,
 }
 
 impl Dashboard {
@@ -90,8 +90,8 @@ impl Dashboard {
             io::Result::Ok((listener, address))
         };
         let (listener, address) = listen.await.map_err(|error| {
-            let what = format!("the dashboard cannot listen on {}: {error}", bind_address.0);
-            Failure::usage(what).hint("--dashboard without an address uses a free port")
+            let message = format!("the dashboard cannot listen on {}: {error}", bind_address.0);
+            Failure::usage(message).hint("--dashboard without an address uses a free port")
         })?;
         let token = format!("{:032x}", rand::random::<u128>());
         if !address.ip().is_loopback() {
@@ -114,16 +114,16 @@ impl Dashboard {
             load: load.clone(),
             writes: PageWrites::default(),
             lesson: Mutex::default(),
-            readers: Arc::new(Semaphore::new(READERS_MAX)),
+            subscribers: Arc::new(Semaphore::new(SUBSCRIBERS_MAX)),
         };
-        let (over, is_over) = oneshot::channel();
-        let mut serving = JoinSet::new();
-        serving.spawn(serve(listener, Arc::new(page), is_over));
-        let mut following = JoinSet::new();
+        let (shutdown_tx, shutdown_rx) = oneshot::channel();
+        let mut server = JoinSet::new();
+        server.spawn(serve(listener, Arc::new(page), shutdown_rx));
+        let mut load_monitor = JoinSet::new();
         if let Some(load) = load {
-            following.spawn(load.watch());
+            load_monitor.spawn(load.watch());
         }
-        Ok(Self { url, feed, over, serving, _following: following })
+        Ok(Self { url, feed, shutdown_tx, server, _load_monitor: load_monitor })
     }
 
     /// The receiver of the run's events.
@@ -142,10 +142,10 @@ impl Dashboard {
     }
 
     /// Shuts the server down gracefully, giving subscribers a moment to receive the final events.
-    pub(crate) async fn end(mut self) {
+    pub(crate) async fn shutdown(mut self) {
         self.feed.close();
-        drop(self.over);
-        match timeout(LAST_EVENTS_MAX, self.serving.join_next()).await {
+        drop(self.shutdown_tx);
+        match timeout(DRAIN_TIMEOUT, self.server.join_next()).await {
             Ok(Some(Err(error))) => tracing::warn!(%error, "the dashboard task had already failed"),
             Ok(_) => (),
             Err(_elapsed) => tracing::debug!("timed out sending the final dashboard events"),
@@ -157,13 +157,13 @@ impl Dashboard {
 async fn serve(
     listener: TcpListener,
     page: Arc<DashboardService>,
-    mut is_over: oneshot::Receiver<()>,
+    mut shutdown_rx: oneshot::Receiver<()>,
 ) {
     let mut clients = JoinSet::new();
     loop {
         let has_capacity = clients.len() < CONNECTIONS_MAX;
         tokio::select! {
-            _ = &mut is_over => break,
+            _ = &mut shutdown_rx => break,
             accepted = listener.accept(), if has_capacity => match accepted {
                 Ok((stream, _)) => {
                     clients.spawn(page_service::serve(stream, Arc::clone(&page)));
@@ -173,17 +173,17 @@ async fn serve(
                     tokio::time::sleep(Duration::from_millis(100)).await;
                 }
             },
-            Some(ended) = clients.join_next(), if !clients.is_empty() => note(ended),
+            Some(result) = clients.join_next(), if !clients.is_empty() => log_task_error(result),
         }
     }
     drop(listener);
-    while let Some(ended) = clients.join_next().await {
-        note(ended);
+    while let Some(result) = clients.join_next().await {
+        log_task_error(result);
     }
 }
 
-fn note(ended: Result<(), tokio::task::JoinError>) {
-    if let Err(error) = ended {
+fn log_task_error(result: Result<(), tokio::task::JoinError>) {
+    if let Err(error) = result {
         tracing::warn!(%error, "could not serve a page");
     }
 }

@@ -53,7 +53,7 @@ use crate::plan::{Draw, MaxDown};
 use crate::supervisor::{EndReason, FaultTimer, Recovery, Supervisor, Turn};
 
 /// How long the cluster may take to become healthy after the last fault.
-const RECOVERY_MAX: Duration = Duration::from_secs(30);
+const RECOVERY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A running cluster and its faults.
 #[derive(Debug)]
@@ -99,8 +99,8 @@ impl FaultInjector {
     ) -> Result<EndReason, Failure> {
         let mut done = pin!(done);
         loop {
-            self.end_expired_faults().await?;
-            self.supervisor.note_other_fault(self.list.has_other_fault());
+            self.heal_expired_faults().await?;
+            self.supervisor.set_other_fault(self.list.has_other_fault());
             self.report_costs(false).await;
             // Random faults are deferred while another fault is active.
             self.supervisor.fault_timer.is_blocked = !self.list.active().is_empty();
@@ -110,8 +110,8 @@ impl FaultInjector {
             }
             // A fault may outlast its planned end, for example until a node has restarted.
             let now = Instant::now();
-            let ends = self.list.active().iter().filter_map(|active| active.ends);
-            let due = ends.filter(|ends| now < *ends).chain(self.next_cost_poll()).min();
+            let ends_at = self.list.active().iter().filter_map(|active| active.ends_at);
+            let due = ends_at.filter(|ends_at| now < *ends_at).chain(self.next_cost_poll()).min();
             let happened = async {
                 tokio::select! { biased;
                     command = self.manual.next_command() => Some(command),
@@ -121,9 +121,9 @@ impl FaultInjector {
             match self.supervisor.turn(due, happened).await? {
                 Turn::Happened(Some(command)) => self.serve(command).await,
                 Turn::Happened(None) => return Ok(EndReason::Done),
-                Turn::Ended(ending) => {
+                Turn::Ended(end_reason) => {
                     self.report_costs(true).await;
-                    return Ok(ending);
+                    return Ok(end_reason);
                 }
                 Turn::Again => (),
             }
@@ -133,14 +133,14 @@ impl FaultInjector {
     /// Runs the cluster for this long, or until a signal arrives.
     pub(crate) async fn drive_for(
         &mut self,
-        lasts: Option<Duration>,
+        duration: Option<Duration>,
     ) -> Result<EndReason, Failure> {
-        let ending = match lasts {
-            Some(lasts) => self.drive(sleep(lasts)).await,
+        let end_reason = match duration {
+            Some(duration) => self.drive(sleep(duration)).await,
             None => self.drive(std::future::pending()).await,
         };
         self.supervisor.fault_timer = FaultTimer::default();
-        ending
+        end_reason
     }
 
     /// Injects a random fault, if the cluster is still healthy.
@@ -185,9 +185,9 @@ impl FaultInjector {
     /// Runs the cluster until it is healthy or the timeout expires. Returns whether it is healthy.
     pub(crate) async fn drive_until_healthy(
         &mut self,
-        within: Duration,
+        timeout: Duration,
     ) -> Result<Result<bool, EndReason>, Failure> {
-        let deadline = Instant::now() + within;
+        let deadline = Instant::now() + timeout;
         loop {
             self.supervisor.observe().await;
             let is_healthy = self.supervisor.is_healthy();
@@ -196,22 +196,22 @@ impl FaultInjector {
             }
             match self.drive(sleep(Duration::from_millis(50))).await? {
                 EndReason::Done => (),
-                ending => return Ok(Err(ending)),
+                end_reason => return Ok(Err(end_reason)),
             }
         }
     }
 
     /// Heals all faults, starts all nodes that are down, and waits until the cluster is healthy.
     pub(crate) async fn recover(&mut self) -> Result<Recovery, Failure> {
-        self.recover_within(RECOVERY_MAX).await
+        self.recover_within(RECOVERY_TIMEOUT).await
     }
 
     /// Like [`Self::recover`], with a custom timeout.
-    pub(crate) async fn recover_within(&mut self, within: Duration) -> Result<Recovery, Failure> {
-        self.end_all_faults().await?;
+    pub(crate) async fn recover_within(&mut self, timeout: Duration) -> Result<Recovery, Failure> {
+        self.heal_all_faults().await?;
         self.start_stopped_nodes().await?;
-        self.supervisor.begin_recovery();
-        Ok(match self.drive_until_healthy(within).await? {
+        self.supervisor.start_recovery();
+        Ok(match self.drive_until_healthy(timeout).await? {
             Ok(true) => Recovery::Healthy,
             Ok(false) => {
                 let view = self.supervisor.observe().await;
@@ -239,15 +239,15 @@ impl FaultInjector {
             number,
             fault: record.kind,
             what: record.description(),
-            title: record.what.clone(),
+            title: record.title.clone(),
         };
         self.supervisor.journal().record(&event);
-        self.supervisor.note_other_fault(true);
+        self.supervisor.set_other_fault(true);
     }
 
     /// Records the end of a fault.
     fn report_end(&mut self, record: &FaultRecord) {
-        if let Some(event) = record.over() {
+        if let Some(event) = record.end_event() {
             self.supervisor.journal().record(&event);
         }
     }

@@ -15,7 +15,7 @@ use raft_sdk::health;
 use tokio::time::timeout;
 
 use self::requests::Requests;
-pub(crate) use self::requests::{REQUEST_TIMEOUT, SILENT_WAIT};
+pub(crate) use self::requests::{REQUEST_TIMEOUT, SILENT_NODE_TIMEOUT};
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::system::System;
@@ -62,11 +62,11 @@ impl StatusPoller {
     /// during the burst, so their state hashes can be compared.
     pub(crate) async fn poll_repeatedly(
         &self,
-        who: impl Fn(NodeId) -> bool,
-        lasts: Duration,
+        filter: impl Fn(NodeId) -> bool,
+        duration: Duration,
     ) -> Vec<View> {
-        let deadline = Instant::now() + lasts;
-        let selected = self.nodes.iter().filter(|id| who(**id));
+        let deadline = Instant::now() + duration;
+        let selected = self.nodes.iter().filter(|id| filter(**id));
         let series = selected.map(async |id| {
             let mut seen = Vec::new();
             while Instant::now() < deadline {
@@ -80,7 +80,7 @@ impl StatusPoller {
     }
 
     /// Polls every node's commit index until the future is dropped.
-    pub(crate) async fn follow_commits(&self, note: impl Fn(u64)) {
+    pub(crate) async fn follow_commits(&self, on_commit: impl Fn(u64)) {
         const INTERVAL_MIN: Duration = Duration::from_millis(2);
         const INTERVAL_MAX: Duration = Duration::from_millis(100);
         join_all(self.nodes.iter().map(async |id| {
@@ -89,7 +89,7 @@ impl StatusPoller {
             loop {
                 let response = self.query(*id, REQUEST_TIMEOUT).await;
                 let latest = response.map_or(index, |status| status.commit_index);
-                note(latest);
+                on_commit(latest);
                 if index < latest {
                     index = latest;
                     grew_at = Instant::now();
@@ -124,10 +124,10 @@ impl StatusPoller {
     /// Polls the selected nodes concurrently, and waits at most `wait_max` for them.
     pub(crate) async fn poll_nodes(
         &self,
-        who: impl Fn(NodeId) -> bool,
+        filter: impl Fn(NodeId) -> bool,
         wait_max: Duration,
     ) -> View {
-        let selected = self.nodes.iter().filter(|id| who(**id));
+        let selected = self.nodes.iter().filter(|id| filter(**id));
         let responses = selected.map(async |id| (*id, self.query(*id, wait_max).await));
         let nodes = join_all(responses).await.into_iter().collect();
         View { at: Instant::now(), nodes }
@@ -150,13 +150,13 @@ pub(crate) struct View {
 
 impl View {
     /// The status of a node. `None` if the node did not respond.
-    pub(crate) fn of(&self, id: NodeId) -> Option<&NodeReport> {
+    pub(crate) fn status(&self, id: NodeId) -> Option<&NodeReport> {
         self.nodes.get(&id)?.as_ref().ok()
     }
 
     /// The role of a node, for events.
     pub(crate) fn role_of(&self, id: NodeId) -> Role {
-        match self.of(id).map(|status| status.role) {
+        match self.status(id).map(|status| status.role) {
             Some(Role::Leader) if self.leader().is_some_and(|(leader, _)| leader == id) => {
                 Role::Leader
             }
@@ -186,11 +186,11 @@ impl View {
     /// Whether a node reports that it was removed from the cluster. Such a node need not follow the
     /// leader.
     pub(crate) fn is_removed(&self, id: NodeId) -> bool {
-        self.of(id).is_some_and(NodeReport::is_removed)
+        self.status(id).is_some_and(NodeReport::is_removed)
     }
 
     /// Whether a quorum follows a leader that has committed an entry.
-    pub(crate) fn serves(&self) -> bool {
+    pub(crate) fn is_serving(&self) -> bool {
         let Some((leader, claim)) = self.leader() else { return false };
         let follows =
             |status: &NodeReport| status.leader_id == leader.0 && status.term == claim.term;
@@ -212,7 +212,7 @@ impl View {
     }
 
     /// Describes the nodes that have not applied this index.
-    pub(crate) fn short_of(&self, index: u64) -> Vec<String> {
+    pub(crate) fn describe_lagging(&self, index: u64) -> Vec<String> {
         let short = self.nodes.iter().filter_map(|(id, response)| match response {
             Ok(NodeReport { details: Some(status), .. }) => {
                 let behind = health::behind(status, index)?;
@@ -235,32 +235,32 @@ pub(crate) struct CatchUp {
 
 #[derive(Clone, Copy, Debug, Default)]
 struct CatchUpProgress {
-    goal: Option<u64>,
+    target_index: Option<u64>,
     reached: Option<Instant>,
 }
 
 impl CatchUp {
     /// A node that has not reached its goal for this long is lagging. Views are a second apart.
-    const REACHED_MAX: Duration = Duration::from_secs(3);
+    const PROGRESS_TIMEOUT: Duration = Duration::from_secs(3);
 
     /// Updates the progress from a view.
-    pub(crate) fn note(&mut self, view: &View) {
+    pub(crate) fn record(&mut self, view: &View) {
         let commit = view.leader().map(|(_, claim)| claim.commit_index).filter(|index| *index > 0);
         for (id, status) in view.responses() {
             let node = self.nodes.entry(id).or_default();
-            let goal = node.goal.or(commit);
-            if goal.is_some_and(|goal| goal <= status.applied_index) {
-                *node = CatchUpProgress { goal: commit, reached: Some(view.at) };
+            let target_index = node.target_index.or(commit);
+            if target_index.is_some_and(|target_index| target_index <= status.applied_index) {
+                *node = CatchUpProgress { target_index: commit, reached: Some(view.at) };
             } else {
-                node.goal = goal;
+                node.target_index = target_index;
             }
         }
     }
 
     /// Whether a node is keeping up.
-    pub(crate) fn keeps_up(&self, id: NodeId, now: Instant) -> bool {
+    pub(crate) fn is_keeping_up(&self, id: NodeId, now: Instant) -> bool {
         let reached = self.nodes.get(&id).and_then(|node| node.reached);
-        reached.is_some_and(|reached| now.duration_since(reached) <= Self::REACHED_MAX)
+        reached.is_some_and(|reached| now.duration_since(reached) <= Self::PROGRESS_TIMEOUT)
     }
 
     /// Forgets a node.
@@ -314,7 +314,7 @@ mod tests {
     fn a_full_disk_explains_why_a_node_is_behind() {
         let disk_space = raft_api::pb::DiskSpace::Out.into();
         let full = StatusResponse { node_id: 2, disk_space, ..StatusResponse::default() };
-        let short = view([status(Role::Leader, 5, 1), full]).short_of(7);
+        let short = view([status(Role::Leader, 5, 1), full]).describe_lagging(7);
         assert!(short[1].starts_with("n2 cannot store anything: its disk is full"), "{short:?}");
     }
 
@@ -325,12 +325,12 @@ mod tests {
         let led = |role, term| StatusResponse { commit_index: 3, ..status(role, term, 1) };
         let removed = StatusResponse { removed: true, ..Default::default() };
         let pair = view([led(Role::Leader, 5), led(Role::Follower, 5), removed]);
-        assert!(pair.is_agreed() && pair.serves() && pair.short_of(0).is_empty());
+        assert!(pair.is_agreed() && pair.is_serving() && pair.describe_lagging(0).is_empty());
         let stranger =
             view([led(Role::Leader, 5), led(Role::Follower, 5), StatusResponse::default()]);
-        assert!(!stranger.is_agreed() && stranger.serves());
+        assert!(!stranger.is_agreed() && stranger.is_serving());
         let alone = view([led(Role::Leader, 5), StatusResponse::default()]);
-        assert!(!alone.serves());
+        assert!(!alone.is_serving());
     }
 
     /// A view of a leader and a follower with these applied indexes.
@@ -353,18 +353,21 @@ mod tests {
     fn catch_up_needs_progress_under_load() {
         let mut pace = CatchUp::default();
         let n2 = NodeId(2);
-        pace.note(&pair(10, 8));
-        assert!(!pace.keeps_up(n2, Instant::now()), "not yet");
-        pace.note(&pair(20, 12));
-        pace.note(&pair(30, 21));
+        pace.record(&pair(10, 8));
+        assert!(!pace.is_keeping_up(n2, Instant::now()), "not yet");
+        pace.record(&pair(20, 12));
+        pace.record(&pair(30, 21));
         let now = Instant::now();
-        assert!(pace.keeps_up(n2, now), "the previous poll's commit index is applied");
-        assert!(!pace.keeps_up(n2, now + 2 * CatchUp::REACHED_MAX), "the progress is stale");
+        assert!(pace.is_keeping_up(n2, now), "the previous poll's commit index is applied");
+        assert!(
+            !pace.is_keeping_up(n2, now + 2 * CatchUp::PROGRESS_TIMEOUT),
+            "the progress is stale"
+        );
         pace.restart();
         for _poll in 0..3 {
-            pace.note(&pair(30, 0));
+            pace.record(&pair(30, 0));
         }
-        assert!(!pace.keeps_up(n2, Instant::now()));
-        assert!(pace.keeps_up(NodeId(1), Instant::now()));
+        assert!(!pace.is_keeping_up(n2, Instant::now()));
+        assert!(pace.is_keeping_up(NodeId(1), Instant::now()));
     }
 }

@@ -21,7 +21,7 @@ pub(crate) use raft_console::width::TextWidth;
 /// later lines are dropped, and the nodes keep running.
 #[derive(Debug)]
 pub(crate) struct Output {
-    to: To,
+    destination: Destination,
     state: Arc<OutputState>,
 }
 
@@ -35,7 +35,7 @@ struct OutputState {
 }
 
 #[derive(Debug)]
-enum To {
+enum Destination {
     /// Blocking writes.
     Direct(Stream<AutoStream<io::Stdout>>),
     Live(QueuedWriter),
@@ -61,36 +61,39 @@ impl<W> Stream<W> {
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Why output was lost, if any was.
-static UNWRITTEN: OnceLock<String> = OnceLock::new();
+static LOSS_REASON: OnceLock<String> = OnceLock::new();
 
 /// Returns an error if output was lost to a full disk or a stalled reader. A script must not
 /// mistake missing output for success.
-pub(crate) fn unwritten() -> Option<Failure> {
-    let why = UNWRITTEN.get()?;
-    Some(Failure::new(ProgramExit::Internal, format!("could not write to standard output: {why}")))
+pub(crate) fn loss_error() -> Option<Failure> {
+    let reason = LOSS_REASON.get()?;
+    Some(Failure::new(
+        ProgramExit::Internal,
+        format!("could not write to standard output: {reason}"),
+    ))
 }
 
-fn note_unwritten(why: &str) {
-    UNWRITTEN.get_or_init(|| why.to_owned());
+fn record_output_loss(reason: &str) {
+    LOSS_REASON.get_or_init(|| reason.to_owned());
 }
 
 /// This binary as the user invoked it: by path, or by name if it was found in `PATH`.
-pub(crate) fn own_name() -> String {
+pub(crate) fn invoked_name() -> String {
     let started = std::env::args_os().next().unwrap_or_default();
     let started = started.to_string_lossy();
     if started.contains('/') { started.into_owned() } else { "chaos-ctl".to_owned() }
 }
 
-/// Substitutes [`own_name()`] into commands such as `chaos-ctl status`, so that the user can run
-/// them as printed.
-pub(crate) fn with_own_name(message: &str) -> String {
-    message.replace("`chaos-ctl ", &format!("`{} ", own_name()))
+/// Substitutes [`invoked_name()`] into commands such as `chaos-ctl status`, so that the user can
+/// run them as printed.
+pub(crate) fn with_invoked_name(message: &str) -> String {
+    message.replace("`chaos-ctl ", &format!("`{} ", invoked_name()))
 }
 
 /// Writes a message to standard error. A stalled reader cannot prevent the process from exiting.
-pub(crate) fn complain(message: &str) {
+pub(crate) fn print_stderr(message: &str) {
     let width = TextWidth::of_stderr();
-    let message = with_own_name(message);
+    let message = with_invoked_name(message);
     let message: String = message.lines().map(|line| width.fold(line, 2) + "\n").collect();
     match QueuedWriter::start(io::stderr(), |_dropped| ()) {
         Ok(stderr) => {
@@ -114,7 +117,7 @@ impl Output {
     pub(crate) fn stdout() -> Self {
         let state = Arc::default();
         let sink = AutoStream::auto(io::stdout());
-        Self { to: To::Direct(Stream::new(sink, &state)), state }
+        Self { destination: Destination::Direct(Stream::new(sink, &state)), state }
     }
 
     /// Non-blocking standard output, for commands that supervise nodes and time faults. If the
@@ -124,12 +127,12 @@ impl Output {
         let state = Arc::default();
         let sink = Stream::new(AutoStream::auto(io::stdout()), &state);
         let queue = QueuedWriter::start(sink, |dropped| {
-            note_unwritten("it was not read in time");
-            let what = "some output was dropped here, because it was not read in time";
-            drop(writeln!(io::stderr(), "{dropped} {what}"));
+            record_output_loss("it was not read in time");
+            let message = "some output was dropped here, because it was not read in time";
+            drop(writeln!(io::stderr(), "{dropped} {message}"));
         });
         match queue {
-            Ok(queue) => Self { to: To::Live(queue), state },
+            Ok(queue) => Self { destination: Destination::Live(queue), state },
             Err(_no_thread) => Self::stdout(),
         }
     }
@@ -137,10 +140,10 @@ impl Output {
     /// Writes a line.
     pub(crate) fn line(&mut self, text: &str) {
         let line = format!("{text}\n");
-        match &mut self.to {
+        match &mut self.destination {
             // The stream itself records errors.
-            To::Direct(stream) => drop(stream.write_all(line.as_bytes())),
-            To::Live(queue) => queue.push(line.as_bytes()),
+            Destination::Direct(stream) => drop(stream.write_all(line.as_bytes())),
+            Destination::Live(queue) => queue.push(line.as_bytes()),
         }
     }
 
@@ -162,10 +165,10 @@ impl Output {
 
 impl Drop for Output {
     fn drop(&mut self) {
-        if let To::Live(queue) = &self.to
+        if let Destination::Live(queue) = &self.destination
             && !queue.flush(FLUSH_TIMEOUT)
         {
-            note_unwritten("the last lines were not read");
+            record_output_loss("the last lines were not read");
         }
     }
 }
@@ -192,7 +195,7 @@ impl<W: Write> Write for Stream<W> {
             {
                 // Store the reason before the flag, because a run that sees the flag reads the
                 // reason.
-                note_unwritten(&error.to_string());
+                record_output_loss(&error.to_string());
                 self.state.full.store(true, Ordering::Release);
                 // Let the writer continue with the next line.
                 Ok(())

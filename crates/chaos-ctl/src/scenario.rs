@@ -1,12 +1,12 @@
 //! Runs a scenario: starts a cluster and clients, injects the planned faults, and computes a
 //! verdict with its evidence. All files of the run are in one directory.
 
+mod banner;
 mod baseline;
 pub(crate) mod check_system;
 mod clients;
 mod elections;
 mod engine;
-mod opening;
 pub(crate) mod search;
 mod sequence;
 mod start;
@@ -22,9 +22,9 @@ use chaos_files::progress::PROGRESS_FILE;
 use chaos_files::results::Results;
 use raft_api::cluster::ClusterSpec;
 
+use self::banner::Banner;
 use self::clients::{ClientSetup, Clients};
 use self::engine::Engine;
-use self::opening::Opening;
 use self::start::{StartError, StartedRun};
 use crate::dashboard::Feed;
 use crate::events::{Format, HumanMicros, micros, monotonic_us};
@@ -36,8 +36,8 @@ use crate::plan::{Plan, Scenario};
 use crate::process::run_dir::{Lock, check_space};
 use crate::process::scratch_cluster::check_dir;
 use crate::process::signals::Signals;
-use crate::supervisor::{COMPARE_MAX, EndReason, Recovery, Supervisor};
-use crate::system::{SystemFile, node_of};
+use crate::supervisor::{COMPARE_TIMEOUT, EndReason, Recovery, Supervisor};
+use crate::system::{SystemFile, node_config};
 use crate::verdict::check_text::ResultDetail;
 use crate::verdict::findings::{ClientResults, Findings, RunDescription};
 use crate::verdict::results::{write, write_results};
@@ -74,19 +74,19 @@ pub(crate) struct Run {
 }
 
 /// A run whose processes have exited, but whose results are not written yet.
-struct EndedRun {
+struct FinishedRun {
     results: Results,
     /// The absolute path of its directory.
     dir: PathBuf,
     /// Kept because it owns the output and the cluster lock.
     supervisor: Supervisor,
     /// The time from the end of the warm-up to the last recovery. `None` if the run ended early.
-    lasted: Option<Duration>,
+    elapsed: Option<Duration>,
     /// The lock on the run directory, if that differs from the cluster's directory.
     _lock: Option<Lock>,
 }
 
-impl EndedRun {
+impl FinishedRun {
     /// Writes the results and the report. If the results cannot be written, their verdict says so.
     fn save(&mut self) {
         if let Err(failure) = write_results(&self.results, &self.dir) {
@@ -99,10 +99,10 @@ impl EndedRun {
 }
 
 /// The header of the cluster file, which marks a directory as created by this command.
-const MARK: &str = "# Written by `chaos-ctl run`";
+const MARKER: &str = "# Written by `chaos-ctl run`";
 
 /// The hint if the directory contains the user's own files.
-const OTHER_DIR: &str = "choose a new or empty directory with --dir";
+const DIR_HINT: &str = "choose a new or empty directory with --dir";
 
 /// How long the clients may take to read all keys back.
 const FINAL_READS_TIMEOUT: Duration = Duration::from_mins(10);
@@ -138,7 +138,7 @@ impl Run {
     /// cannot start.
     pub(crate) async fn run(self) -> Result<ProgramExit, Failure> {
         if self.against_calm {
-            check_dir(&self.dir.join(chaos_report::CALM_DIR), MARK, OTHER_DIR)?;
+            check_dir(&self.dir.join(chaos_report::CALM_DIR), MARKER, DIR_HINT)?;
         }
         // A signal at any point during the main run must cancel the baseline.
         let signals = if self.against_calm {
@@ -146,21 +146,21 @@ impl Run {
         } else {
             None
         };
-        let mut ended = Box::pin(self.execute(&self.scenario)).await?;
+        let mut finished = Box::pin(self.execute(&self.scenario)).await?;
         if let Some(signals) = signals {
-            Box::pin(self.compare_with_baseline(&mut ended, signals)).await;
+            Box::pin(self.compare_with_baseline(&mut finished, signals)).await;
         }
-        Ok(self.publish(ended))
+        Ok(self.publish(finished))
     }
 
     /// Runs the cluster, the workload and the faults. The cluster is set up with the proxies, disks
     /// and clocks that the faults in `prepared_for` need.
-    async fn execute(&self, prepared_for: &Scenario) -> Result<EndedRun, StartError> {
+    async fn execute(&self, prepared_for: &Scenario) -> Result<FinishedRun, StartError> {
         let started = Box::pin(self.start(prepared_for)).await?;
         Ok(Box::pin(self.run_started(started)).await?)
     }
 
-    async fn run_started(&self, started: StartedRun) -> Result<EndedRun, Failure> {
+    async fn run_started(&self, started: StartedRun) -> Result<FinishedRun, Failure> {
         let StartedRun { mut faults, dir, bench, took, cpu, lock } = started;
         let supervisor = &mut faults.supervisor;
         self.announce(supervisor, took);
@@ -181,9 +181,9 @@ impl Run {
         }
         faults.supervisor.journal().restart_clock(Duration::ZERO);
         let mut engine = Engine::new(faults, clients, self.scenario.clone(), self.seed);
-        let acted = engine.act().await;
-        let ended = Box::pin(self.end(engine, acted, cpu, &dir)).await?;
-        Ok(EndedRun { _lock: lock, ..ended })
+        let plan_result = engine.run_plan().await;
+        let finished = Box::pin(self.end(engine, plan_result, cpu, &dir)).await?;
+        Ok(FinishedRun { _lock: lock, ..finished })
     }
 
     fn client_setup(&self, program: PathBuf, dir: &Path) -> ClientSetup {
@@ -200,21 +200,22 @@ impl Run {
     async fn end(
         &self,
         mut engine: Engine,
-        acted: Result<(), Failure>,
+        plan_result: Result<(), Failure>,
         cpu: Option<CpuTime>,
         dir: &Path,
-    ) -> Result<EndedRun, Failure> {
-        let healed = engine.faults.end_all_faults().await;
-        let acted = acted.and(healed);
+    ) -> Result<FinishedRun, Failure> {
+        let healed = engine.faults.heal_all_faults().await;
+        let plan_result = plan_result.and(healed);
         let since = SystemTime::now();
-        let (recovery, recovery_error) = recover(&mut engine.faults, acted.as_ref().err()).await;
+        let (recovery, recovery_error) =
+            recover(&mut engine.faults, plan_result.as_ref().err()).await;
         let debug_build = engine.faults.supervisor.has_debug_build;
         engine.faults.supervisor.observe().await;
         let (clients, client_error) =
-            end_clients(&mut engine.faults, &mut engine.clients, recovery).await;
-        engine.faults.capabilities.note_writes_outside_disks(since);
+            finish_clients(&mut engine.faults, &mut engine.clients, recovery).await;
+        engine.faults.capabilities.record_writes_outside_disks(since);
 
-        let hashes = engine.faults.supervisor.compare(COMPARE_MAX).await;
+        let hashes = engine.faults.supervisor.compare(COMPARE_TIMEOUT).await;
         let observer = Arc::clone(&engine.faults.supervisor.poller().observer);
         let contents = observer.contents(&engine.faults.supervisor.members()).await;
         // If the disk is full, some evidence cannot be written. The run still has a verdict, which
@@ -232,7 +233,7 @@ impl Run {
         let logs = read_logs(&engine.faults.supervisor);
         let not_written =
             not_written.err().map(|failure| Failure { code: ProgramExit::Internal, ..failure });
-        let halts = [acted.err(), recovery_error, client_error, not_written]
+        let errors = [plan_result.err(), recovery_error, client_error, not_written]
             .into_iter()
             .flatten()
             .collect();
@@ -242,7 +243,7 @@ impl Run {
             seed: self.seed,
             repro: self.repro.clone(),
             wall: humantime::format_rfc3339_seconds(SystemTime::now()).to_string(),
-            begun_us: engine.begun_us,
+            start_us: engine.start_us,
             ended_us,
             program: engine.faults.supervisor.cluster().program().to_owned(),
             debug_build,
@@ -255,7 +256,7 @@ impl Run {
         let findings = Findings {
             run,
             cluster,
-            halts,
+            errors,
             full_disk,
             hashes,
             summary: engine.faults.supervisor.journal().summary().clone(),
@@ -271,9 +272,9 @@ impl Run {
     }
 
     /// Writes and prints the results. If they cannot be written, they are still printed.
-    fn publish(&self, mut ended: EndedRun) -> ProgramExit {
-        ended.save();
-        let EndedRun { results, dir, supervisor, .. } = &mut ended;
+    fn publish(&self, mut finished: FinishedRun) -> ProgramExit {
+        finished.save();
+        let FinishedRun { results, dir, supervisor, .. } = &mut finished;
         if let Some(feed) = &self.feed {
             feed.verdict(results.verdict.name(), &results.why);
             feed.report(&dir.join(chaos_report::FILE_NAME));
@@ -294,7 +295,7 @@ impl Run {
             seed: Some(self.seed),
             random: None,
             rounds: None,
-            duration: self.scenario.duration.filter(|_| self.scenario.is_calm()),
+            duration: self.scenario.duration.filter(|_| self.scenario.is_fault_free()),
             schedule: steps.collect(),
             ..self.scenario.clone()
         };
@@ -304,45 +305,51 @@ impl Run {
     fn announce(&self, supervisor: &mut Supervisor, took: Duration) {
         let system = supervisor.cluster().system();
         let nodes = supervisor.members().len();
-        let opening = Opening {
+        let banner = Banner {
             scenario: &self.scenario,
             seed: self.seed,
             nodes,
             program: supervisor.cluster().program(),
             took_us: micros(took),
-            leader: supervisor.leader().map(|(leader, term)| (leader, supervisor.shown_term(term))),
+            leader: supervisor
+                .leader()
+                .map(|(leader, term)| (leader, supervisor.reported_term(term))),
             load: system.adapter().benches(&system.file, &self.scenario.load, nodes).text,
         };
-        let text = opening.text(TextWidth::of_stdout());
-        if self.scenario.steps().any(|step| self.machine.cannot_take(step).is_some()) {
+        let text = banner.text(TextWidth::of_stdout());
+        if self.scenario.steps().any(|step| self.machine.step_skip_reason(step).is_some()) {
             for warning in self.machine.warnings(TextWidth::of_stdout()) {
-                supervisor.journal().say(&warning);
+                supervisor.journal().print_text(&warning);
             }
         }
-        supervisor.journal().say(&text);
+        supervisor.journal().print_text(&text);
     }
 }
 
 /// Computes the results, and prints the faults whose cost was not known during the run.
-fn conclude(findings: Findings, engine: Engine, dir: &Path) -> EndedRun {
-    let lasted = findings.halts.is_empty().then_some(engine.lasted);
+fn conclude(findings: Findings, engine: Engine, dir: &Path) -> FinishedRun {
+    let elapsed = findings.errors.is_empty().then_some(engine.elapsed);
     let results = findings.conclude(dir);
     let mut supervisor = engine.faults.supervisor;
-    for fault in results.faults.iter().filter(|fault| !engine.narrator.has_reported(fault)) {
-        supervisor.journal().say(&fault_text::line(fault, engine.begun_us, TextWidth::of_stdout()));
+    for fault in results.faults.iter().filter(|fault| !engine.reporter.has_reported(fault)) {
+        supervisor.journal().print_text(&fault_text::line(
+            fault,
+            engine.start_us,
+            TextWidth::of_stdout(),
+        ));
     }
-    EndedRun { results, dir: dir.to_owned(), supervisor, lasted, _lock: None }
+    FinishedRun { results, dir: dir.to_owned(), supervisor, elapsed, _lock: None }
 }
 
 /// Waits for the cluster to recover, unless the way the run ended rules that out.
 async fn recover(
     faults: &mut FaultInjector,
-    halt: Option<&Failure>,
+    error: Option<&Failure>,
 ) -> (Recovery, Option<Failure>) {
     let file = &faults.capabilities.system.file;
-    let recovery = match halt.map(|halt| halt.code) {
+    let recovery = match error.map(|error| error.code) {
         Some(ProgramExit::Interrupted) => Ok(Recovery::Unknown),
-        _ if file.own_timeout().is_none() => faults.recover().await,
+        _ if file.custom_timeout().is_none() => faults.recover().await,
         // With a faulty client or corrupt files, the cluster cannot recover, and is not to blame.
         Some(ProgramExit::Usage | ProgramExit::Internal) => Ok(Recovery::Unknown),
         // The run has already waited for the whole timeout.
@@ -355,9 +362,9 @@ async fn recover(
     }
 }
 
-/// Has the clients read all keys back, and collects their reports. On timeout, the clients are
+/// Tells the clients to read all keys back, and collects their reports. On timeout, the clients are
 /// killed, but completed reports are still used.
-async fn end_clients(
+async fn finish_clients(
     faults: &mut FaultInjector,
     clients: &mut Clients,
     recovery: Recovery,
@@ -368,28 +375,30 @@ async fn end_clients(
     }
     clients.finish();
     let has_no_logs =
-        faults.capabilities.system.adapter().cannot_check(CheckId::LogsAgree).is_some();
+        faults.capabilities.system.adapter().check_skip_reason(CheckId::LogsAgree).is_some();
     let reading = async {
         loop {
-            match faults.drive(clients.ended()).await {
+            match faults.drive(clients.wait()).await {
                 // Without the Raft logs, only the remaining nodes can show lost writes.
-                Ok(EndReason::GaveUp)
+                Ok(EndReason::CrashLoop)
                     if has_no_logs && faults.supervisor.continue_without_crashed_nodes() => {}
-                ended => return ended,
+                finished => return finished,
             }
         }
     };
-    let ended = tokio::time::timeout(FINAL_READS_TIMEOUT, reading).await;
-    let failure = match ended {
+    let finished = tokio::time::timeout(FINAL_READS_TIMEOUT, reading).await;
+    let failure = match finished {
         Ok(Ok(EndReason::Done)) => return clients.results(),
-        Ok(Ok(EndReason::GaveUp)) => Failure::new(ProgramExit::Crashed, "a node exits repeatedly"),
+        Ok(Ok(EndReason::CrashLoop)) => {
+            Failure::new(ProgramExit::Crashed, "a node exits repeatedly")
+        }
         Ok(Ok(EndReason::Stopped(_))) => {
-            faults.supervisor.stopped_early("interrupted during the final reads")
+            faults.supervisor.early_stop_error("interrupted during the final reads")
         }
         Ok(Err(failure)) => failure,
         Err(_elapsed) => {
-            let what = format!("the final reads took longer than {FINAL_READS_TIMEOUT:?}");
-            Failure::new(ProgramExit::Inconclusive, what)
+            let message = format!("the final reads took longer than {FINAL_READS_TIMEOUT:?}");
+            Failure::new(ProgramExit::Inconclusive, message)
         }
     };
     clients.kill().await;
@@ -398,15 +407,15 @@ async fn end_clients(
 }
 
 /// Renders the fault schedule for a seed.
-pub(crate) fn plan_lines(scenario: &Scenario, seed: u64, most: usize) -> Vec<String> {
+pub(crate) fn plan_lines(scenario: &Scenario, seed: u64, limit: usize) -> Vec<String> {
     let mut plan = Plan::new(scenario.clone(), seed);
     let line = |when: String, draw: &crate::plan::Draw| {
         let target = draw.fault.target().map(|target| target.pick(0).to_string());
-        let lasts =
-            draw.fault.lasts().map(|range| format!("for {}", HumanMicros(micros(range.max()))));
+        let duration =
+            draw.fault.duration().map(|range| format!("for {}", HumanMicros(micros(range.max()))));
         let kind = draw.fault.kind();
         let target = target.unwrap_or_default();
-        let text = format!("{when:<28}  {kind:<12} {target:<10} {}", lasts.unwrap_or_default());
+        let text = format!("{when:<28}  {kind:<12} {target:<10} {}", duration.unwrap_or_default());
         text.trim_end().to_owned()
     };
     let sequence = |when: String, draw: &crate::plan::Draw| {
@@ -422,7 +431,7 @@ pub(crate) fn plan_lines(scenario: &Scenario, seed: u64, most: usize) -> Vec<Str
         .map(|draw| sequence(format!("at {}", HumanMicros(micros(draw.delay))), draw))
         .collect();
     let after = if scenario.guards.healthy_first { "once healthy" } else { "after the last fault" };
-    while lines.len() < most
+    while lines.len() < limit
         && let Some(draw) = plan.draw()
     {
         lines.push(sequence(format!("{} {after}", HumanMicros(micros(draw.delay))), &draw));
@@ -433,12 +442,14 @@ pub(crate) fn plan_lines(scenario: &Scenario, seed: u64, most: usize) -> Vec<Str
 /// Reads the members' Raft logs. All nodes must have exited. The error explains why the system has
 /// no readable logs.
 fn read_logs(supervisor: &Supervisor) -> Result<(logs::Logs, logs::LogEntries), &'static str> {
-    if let Some(why) = supervisor.cluster().system().adapter().cannot_check(CheckId::LogsAgree) {
-        return Err(why);
+    if let Some(reason) =
+        supervisor.cluster().system().adapter().check_skip_reason(CheckId::LogsAgree)
+    {
+        return Err(reason);
     }
     let config = supervisor.cluster().config();
     let members = supervisor.members().into_iter();
-    let dirs = members.filter_map(|id| Some((id, node_of(config, id).ok()?.data_dir)));
+    let dirs = members.filter_map(|id| Some((id, node_config(config, id).ok()?.data_dir)));
     let dirs: Vec<_> = dirs.collect();
     Ok(logs::read(supervisor.cluster().program(), &dirs, supervisor.compared_at().unwrap_or(0)))
 }

@@ -40,7 +40,7 @@ pub(crate) const OPERATIONS_MIN: u64 = 20;
 /// to expire, or the cluster is unresponsive.
 const FINISH_TIMEOUT: Duration = Duration::from_mins(1);
 /// The interval between the final reads and writes.
-const POLL: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The lease ID that means "no lease" in the etcd API.
 const NO_LEASE: i64 = 0;
 /// The revision that requests the current state in the etcd API.
@@ -51,7 +51,7 @@ const CURRENT_REVISION: i64 = 0;
 pub(crate) enum StoreHistory {
     /// The cluster does not serve the etcd API.
     #[default]
-    NotOffered,
+    Unsupported,
     /// The history is in the run directory.
     Saved,
     /// The history could not be written, for this reason.
@@ -65,7 +65,7 @@ pub(crate) struct StoreLoad {
     deadline_clients: Option<Arc<DeadlineClients>>,
     /// At most one task. It returns whether the cluster serves the API.
     task: JoinSet<bool>,
-    is_offered: bool,
+    is_supported: bool,
     path: PathBuf,
 }
 
@@ -73,19 +73,19 @@ impl StoreLoad {
     /// Spawns the workload, which waits for [`StoreLoad::begin`]. `dir` is the run directory. With
     /// `answers_within`, the workload includes the [`DeadlineClients`].
     pub(crate) fn start(
-        promises: crate::system::adapter::StorePromises,
+        guarantees: crate::system::adapter::StoreGuarantees,
         config: &ClusterSpec,
         members: &[NodeId],
         seed: u64,
         dir: &Path,
         answers_within: Option<Duration>,
     ) -> Result<Self, Failure> {
-        let state = Arc::new(LoadState::new(promises, config, seed)?);
+        let state = Arc::new(LoadState::new(guarantees, config, seed)?);
         state.set_members(members);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(|error| {
-            let what = format!("could not start the etcd API workload: {error}");
-            Failure::new(ProgramExit::Internal, what)
+            let message = format!("could not start the etcd API workload: {error}");
+            Failure::new(ProgramExit::Internal, message)
         })?;
         let deadline_clients =
             answers_within.map(|deadline| Arc::new(DeadlineClients::new(deadline)));
@@ -96,7 +96,7 @@ impl StoreLoad {
         task.spawn_blocking(move || {
             runtime.block_on(run_until_aborted(&shared_state, shared_deadline_clients.as_deref()))
         });
-        Ok(Self { state, deadline_clients, task, is_offered: true, path: dir.join(FILE_NAME) })
+        Ok(Self { state, deadline_clients, task, is_supported: true, path: dir.join(FILE_NAME) })
     }
 
     /// Directs later calls to these nodes.
@@ -104,9 +104,9 @@ impl StoreLoad {
         self.state.set_members(members);
     }
 
-    /// Releases the clients. Their timestamps are relative to `zero_us` on the monotonic clock.
-    pub(crate) fn begin(&self, zero_us: u64) {
-        self.state.zero_ns.get_or_init(|| zero_us * 1000);
+    /// Releases the clients. Their timestamps are relative to `epoch_us` on the monotonic clock.
+    pub(crate) fn begin(&self, epoch_us: u64) {
+        self.state.epoch_ns.get_or_init(|| epoch_us * 1000);
         self.state.enter(LoadPhase::Running);
     }
 
@@ -121,9 +121,9 @@ impl StoreLoad {
     }
 
     /// Waits until the workload has stopped.
-    pub(crate) async fn ended(&mut self) {
+    pub(crate) async fn wait(&mut self) {
         match self.task.join_next().await {
-            Some(Ok(is_offered)) => self.is_offered = is_offered,
+            Some(Ok(is_supported)) => self.is_supported = is_supported,
             Some(Err(error)) => std::panic::resume_unwind(error.into_panic()),
             None => (),
         }
@@ -132,7 +132,7 @@ impl StoreLoad {
     /// The request log of the [`DeadlineClients`]. `None` without them, or if the cluster does not
     /// serve the API.
     pub(crate) fn requests(&self) -> Option<RequestLog> {
-        if !self.is_offered {
+        if !self.is_supported {
             return None;
         }
         self.deadline_clients.as_ref().map(|clients| clients.log())
@@ -140,8 +140,8 @@ impl StoreLoad {
 
     /// Writes the history. The workload must have stopped.
     pub(crate) fn save(&self) -> StoreHistory {
-        if !self.is_offered {
-            return StoreHistory::NotOffered;
+        if !self.is_supported {
+            return StoreHistory::Unsupported;
         }
         match raft_console::files::write_whole(&self.path, &self.state.lines()) {
             Ok(()) => StoreHistory::Saved,
@@ -165,7 +165,7 @@ async fn run_until_aborted(state: &LoadState, deadline_clients: Option<&Deadline
         sleep(FINISH_TIMEOUT).await;
     };
     tokio::select! {
-        (is_offered, _) = Box::pin(all_clients) => is_offered,
+        (is_supported, _) = Box::pin(all_clients) => is_supported,
         () = state.reached(LoadPhase::Aborted) => true,
         () = timed_out => true,
     }
@@ -211,11 +211,11 @@ async fn run(state: &LoadState) -> bool {
         if let Some(result) = main.txn(Txn::of(vec![put])).await {
             state.end_watches_after(result.revision);
         }
-        if timeout(POLL, &mut watching).await.is_ok() {
+        if timeout(POLL_INTERVAL, &mut watching).await.is_ok() {
             break;
         }
     }
-    state.note(from_ns, to_ns, Action::Stable);
+    state.record(from_ns, to_ns, Action::Stable);
     true
 }
 
@@ -241,6 +241,6 @@ async fn await_expiries(main: &mut Caller<'_>) -> (u64, u64) {
                 return (since_ns, now_ns);
             }
         }
-        sleep(POLL).await;
+        sleep(POLL_INTERVAL).await;
     }
 }

@@ -33,14 +33,14 @@ use self::cluster::{Cluster, ClusterSetup};
 use crate::NodeId;
 use crate::events::{Event, EventSink, Format, Journal};
 use crate::exit::{Failure, ProgramExit};
-use crate::observe::{CatchUp, REQUEST_TIMEOUT, SILENT_WAIT, StatusPoller, View};
+use crate::observe::{CatchUp, REQUEST_TIMEOUT, SILENT_NODE_TIMEOUT, StatusPoller, View};
 use crate::output::Output;
 use crate::process::signals::Signals;
 
 pub(crate) use expected_exit::ExpectedExit;
 pub(crate) use fault_timer::FaultTimer;
-pub(crate) use nodes::{EndedNode, ExitCause, Shutdown};
-pub(crate) use shutdown::{COMPARE_MAX, HashComparison, Recovery, left_over};
+pub(crate) use nodes::{ExitCause, ExitedNode, Shutdown};
+pub(crate) use shutdown::{COMPARE_TIMEOUT, HashComparison, Recovery, describe_leftovers};
 
 /// A cluster's nodes and their last known state.
 #[derive(Debug)]
@@ -67,7 +67,7 @@ pub(crate) struct Supervisor {
     sink: Option<Arc<dyn EventSink>>,
     polled_at: Instant,
     /// Whether the supervisor has stopped restarting a crash-looping node.
-    gave_up: bool,
+    has_crash_loop: bool,
     /// Whether a second signal has arrived, which skips any remaining waits.
     skip_grace: bool,
     /// Whether a node reported a debug build at startup.
@@ -127,7 +127,7 @@ enum Phase {
     Joining {
         since: Instant,
         /// The index that the node must apply. `None` until a leader has reported its commit index.
-        goal: Option<u64>,
+        target_index: Option<u64>,
         /// The applied index of the node before it went down.
         missed_from: u64,
         /// Whether the node has already been logged as lagging.
@@ -164,7 +164,7 @@ pub(crate) enum EndReason {
     /// A signal arrived, or the output can no longer be written.
     Stopped(&'static str),
     /// A node is crash-looping.
-    GaveUp,
+    CrashLoop,
 }
 
 /// Why [`Supervisor::turn`] returned.
@@ -210,7 +210,7 @@ impl Supervisor {
             states: None,
             sink: None,
             polled_at: Instant::now(),
-            gave_up: false,
+            has_crash_loop: false,
             skip_grace: false,
             has_debug_build: false,
         })
@@ -223,7 +223,7 @@ impl Supervisor {
 
     /// Counts an injected random fault, and reports if it was the last one.
     pub(crate) fn count_random_fault(&mut self) -> Result<(), Failure> {
-        self.fault_timer.note_fault();
+        self.fault_timer.record_fault();
         if self.fault_timer.is_over() {
             self.cluster.end_random_faults()?;
             self.journal.record(&Event::note("that was the last fault; the cluster keeps running"));
@@ -238,9 +238,9 @@ impl Supervisor {
 
     /// The error for a run that was stopped early: the output's write error if there is one, and
     /// otherwise an interrupt by the user.
-    pub(crate) fn stopped_early(&self, interrupted: &str) -> Failure {
-        let unwritten = self.journal.write_error();
-        unwritten.unwrap_or_else(|| Failure::new(ProgramExit::Interrupted, interrupted))
+    pub(crate) fn early_stop_error(&self, interrupted: &str) -> Failure {
+        let loss_error = self.journal.write_error();
+        loss_error.unwrap_or_else(|| Failure::new(ProgramExit::Interrupted, interrupted))
     }
 
     /// Whether the nodes report terms. Otherwise terms are synthetic, and only number the
@@ -250,7 +250,7 @@ impl Supervisor {
     }
 
     /// A term as recorded in the run's files: 0 if the nodes do not report terms.
-    pub(crate) fn shown_term(&self, term: u64) -> u64 {
+    pub(crate) fn reported_term(&self, term: u64) -> u64 {
         if self.has_terms() { term } else { 0 }
     }
 
@@ -270,8 +270,8 @@ impl Supervisor {
             return Ok(Turn::Ended(EndReason::Stopped(reason)));
         }
         self.journal.report_missing_output();
-        if self.gave_up {
-            return Ok(Turn::Ended(EndReason::GaveUp));
+        if self.has_crash_loop {
+            return Ok(Turn::Ended(EndReason::CrashLoop));
         }
         self.run_due_actions(REQUEST_TIMEOUT).await?;
         let wake = due.into_iter().fold(self.next_wake(), Instant::min);
@@ -290,13 +290,13 @@ impl Supervisor {
     /// injected or healed. Returns early on a signal, which [`Supervisor::turn`] then reports.
     pub(crate) async fn wait_until(
         &mut self,
-        within: Duration,
-        holds: impl Fn(&Self) -> bool,
+        timeout: Duration,
+        condition: impl Fn(&Self) -> bool,
     ) -> Result<(), Failure> {
-        let deadline = Instant::now() + within;
-        while !holds(self) && Instant::now() < deadline && !self.signals.has_arrived() {
-            let left = deadline.saturating_duration_since(Instant::now());
-            self.run_due_actions(left.clamp(SILENT_WAIT, REQUEST_TIMEOUT)).await?;
+        let deadline = Instant::now() + timeout;
+        while !condition(self) && Instant::now() < deadline && !self.signals.has_arrived() {
+            let remaining = deadline.saturating_duration_since(Instant::now());
+            self.run_due_actions(remaining.clamp(SILENT_NODE_TIMEOUT, REQUEST_TIMEOUT)).await?;
             tokio::select! { biased;
                 exit = self.cluster.next_exit() => self.on_exit(exit?),
                 () = sleep(Duration::from_millis(2)) => (),
@@ -355,22 +355,23 @@ impl Supervisor {
         let up = members.all(|(id, node)| {
             matches!(node.phase, Phase::Up)
                 && node.paused_since.is_none()
-                && self.keeps_up(*id, now)
+                && self.is_keeping_up(*id, now)
         });
-        let rivals = self.poller.observer.has_rival_leaders(now);
+        let rivals = self.poller.observer.has_multiple_leaders(now);
         let has_leader = self.election.is_none() && self.leader.is_some() && !rivals;
         up && (has_leader || !self.cluster.system().file.reports_leader())
     }
 
-    fn keeps_up(&self, id: NodeId, now: Instant) -> bool {
-        self.poller.observer.serves(id, now, self.catch_up.keeps_up(id, now))
+    fn is_keeping_up(&self, id: NodeId, now: Instant) -> bool {
+        self.poller.observer.is_serving(id, now, self.catch_up.is_keeping_up(id, now))
     }
 
     /// A counter that increases with each write acknowledged by a node outside `absent`.
     pub(crate) fn writes_without(&self, absent: &BTreeSet<NodeId>, view: &View) -> u64 {
         let others = self.members().into_iter().filter(|id| !absent.contains(id));
         let others: Vec<_> = others.collect();
-        let commit_index = others.iter().filter_map(|id| Some(view.of(*id)?.commit_index)).max();
+        let commit_index =
+            others.iter().filter_map(|id| Some(view.status(*id)?.commit_index)).max();
         self.poller.observer.writes(&others, commit_index.unwrap_or(0))
     }
 }

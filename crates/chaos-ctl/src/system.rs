@@ -31,8 +31,8 @@ pub(crate) use self::file::{
     check_name,
 };
 pub(crate) use self::layouts::ids_for_ports;
-pub(crate) use self::limits::fit_load;
-pub(crate) use self::scripts::{own_binary, quoted};
+pub(crate) use self::limits::adapt_load;
+pub(crate) use self::scripts::{exe_path, quoted};
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::plan::{Requirement, Scenario};
@@ -41,10 +41,10 @@ use crate::plan::{Requirement, Scenario};
 pub(crate) const PROGRAM: &str = "PROGRAM";
 
 /// The prefix of the keys and values used to smoke-test a client.
-pub(crate) const TRIAL_PREFIX: &str = "probe-try-";
+pub(crate) const SMOKE_TEST_PREFIX: &str = "probe-try-";
 
 /// How many bytes of each file are searched for these values.
-const SEARCHED_MAX: u64 = 16 << 20;
+const SEARCH_BYTES_MAX: u64 = 16 << 20;
 
 /// The port that built-in clients use.
 const CLIENT_PORT: &str = "CLIENT";
@@ -80,12 +80,12 @@ impl SystemFile {
     }
 
     /// See [`Adapter::timeout`].
-    pub(crate) fn own_timeout(&self) -> Option<Duration> {
+    pub(crate) fn custom_timeout(&self) -> Option<Duration> {
         self.adapter().timeout(self)
     }
 
     /// See [`Adapter::server_binary`].
-    pub(crate) fn other_server(&self) -> Option<PathBuf> {
+    pub(crate) fn custom_server(&self) -> Option<PathBuf> {
         self.adapter().server_binary(self)
     }
 
@@ -103,7 +103,7 @@ impl System {
         config: &ClusterSpec,
         bin: Option<&Path>,
     ) -> Result<Self, Failure> {
-        let layouts = file.adapter().lay_out(&mut file, config, bin)?;
+        let layouts = file.adapter().assign_layouts(&mut file, config, bin)?;
         Ok(Self { file, layouts, ..Self::default() })
     }
 
@@ -112,7 +112,7 @@ impl System {
     }
 
     /// Whether the client supports this operation.
-    pub(crate) fn offers(&self, operation: Operation) -> bool {
+    pub(crate) fn supports(&self, operation: Operation) -> bool {
         self.file.operations.contains(&operation)
     }
 
@@ -156,12 +156,12 @@ impl System {
 
     /// Rejects a node that stored the first values only outside its data directory. A power loss
     /// would drop only other files, such as a log, and the run would wrongly pass.
-    pub(crate) fn check_data_is_reached(&self) -> Result<(), Failure> {
+    pub(crate) fn check_data_location(&self) -> Result<(), Failure> {
         let has_values = |file: &PathBuf| {
             let mut bytes = Vec::new();
-            let read =
-                File::open(file).and_then(|file| file.take(SEARCHED_MAX).read_to_end(&mut bytes));
-            read.is_ok() && String::from_utf8_lossy(&bytes).contains(TRIAL_PREFIX)
+            let read = File::open(file)
+                .and_then(|file| file.take(SEARCH_BYTES_MAX).read_to_end(&mut bytes));
+            read.is_ok() && String::from_utf8_lossy(&bytes).contains(SMOKE_TEST_PREFIX)
         };
         for (id, layout) in &self.layouts {
             let files = written_files(&layout.dir, SystemTime::UNIX_EPOCH).into_iter();
@@ -170,8 +170,8 @@ impl System {
             if let Some(file) = outside.iter().find(|file| has_values(file))
                 && !inside.iter().any(has_values)
             {
-                let what = format!("n{id} stores values in {} instead of $DATA", file.display());
-                return Err(Failure::usage(what).hint("a power loss affects only $DATA"));
+                let message = format!("n{id} stores values in {} instead of $DATA", file.display());
+                return Err(Failure::usage(message).hint("a power loss affects only $DATA"));
             }
         }
         Ok(())
@@ -185,7 +185,7 @@ impl System {
         }
         // The earlier run may have had more nodes.
         let ids = self.layouts.keys().copied().chain(1..=NODES_MAX.into());
-        let logs = ids.flat_map(|id| logs_of(config, NodeId(id)));
+        let logs = ids.flat_map(|id| log_paths(config, NodeId(id)));
         logs.chain([client_log(config)]).try_for_each(|path| remove(&path))
     }
 
@@ -197,7 +197,7 @@ impl System {
 
 /// A node's configuration. A node that is not in the cluster file uses the addresses and data
 /// directory that the file would assign.
-pub(crate) fn node_of(config: &ClusterSpec, id: NodeId) -> Result<NodeConfig, ConfigError> {
+pub(crate) fn node_config(config: &ClusterSpec, id: NodeId) -> Result<NodeConfig, ConfigError> {
     match config.node(id) {
         Some(node) => Ok(node.clone()),
         None => config.newcomer(id, None),
@@ -205,7 +205,7 @@ pub(crate) fn node_of(config: &ClusterSpec, id: NodeId) -> Result<NodeConfig, Co
 }
 
 /// A node's log files, whether or not they exist. A large log is rotated when the node starts.
-fn logs_of(config: &ClusterSpec, id: NodeId) -> [PathBuf; 2] {
+fn log_paths(config: &ClusterSpec, id: NodeId) -> [PathBuf; 2] {
     ["log.1", "log"].map(|extension| config.runner.logs_dir.join(format!("{id}.{extension}")))
 }
 

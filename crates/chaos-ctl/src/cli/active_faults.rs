@@ -24,7 +24,7 @@ pub(super) struct ActiveFaults {
 }
 
 impl ActiveFaults {
-    pub(super) fn of(run_dir: &RunDir) -> Self {
+    pub(super) fn read(run_dir: &RunDir) -> Self {
         let Some(supervisor) = run_dir.supervisor() else { return Self::default() };
         let nodes = run_dir.state().map(|state| state.nodes).unwrap_or_default();
         let alive = nodes.into_iter().filter(|node| node.process.is_alive());
@@ -44,7 +44,7 @@ impl ActiveFaults {
     }
 
     /// The state of an unresponsive node. `None` if the cluster has no supervisor.
-    pub(super) fn state_word(&self, id: NodeId) -> Option<String> {
+    pub(super) fn state_label(&self, id: NodeId) -> Option<String> {
         self.supervisor?;
         let word = match self.processes.get(&id.0) {
             Some((_, true)) => "stands still",
@@ -82,8 +82,8 @@ fn last_run(events: &Path) -> (Vec<String>, Option<u64>) {
         }
         // A leader keeps its leadership across a short pause.
         Event::Resume { node, .. } if leader == Some(node) => lost_us = None,
-        Event::Fault { number, fault, what, .. } => {
-            faults.insert(number, format!("{fault} {number}: {what}"));
+        Event::Fault { number, fault, what: description, .. } => {
+            faults.insert(number, format!("{fault} {number}: {description}"));
         }
         Event::Over { number, .. } => {
             faults.remove(&number);
@@ -143,9 +143,9 @@ mod tests {
     #[test]
     fn active_faults_without_a_supervisor() {
         let dir = tempfile::tempdir().unwrap();
-        let known = ActiveFaults::of(&RunDir::at(dir.path()));
+        let known = ActiveFaults::read(&RunDir::at(dir.path()));
         assert_eq!(
-            (known.supervisor, known.state_word(NodeId(1)), known.pid(NodeId(1))),
+            (known.supervisor, known.state_label(NodeId(1)), known.pid(NodeId(1))),
             (None, None, None)
         );
     }

@@ -12,24 +12,24 @@ use crate::process::run_dir::RunDir;
 
 /// Renames this directory if it belongs to a failed run, and returns the new path.
 pub(super) fn archive(dir: &Path) -> Result<Option<PathBuf>, Failure> {
-    let Some(earlier) = Results::of_run(dir) else { return Ok(None) };
+    let Some(previous) = Results::of_run(dir) else { return Ok(None) };
     // A directory that another process is using stays in place. The new run is then rejected.
     let Ok(lock) = RunDir::at(dir).lock() else { return Ok(None) };
-    if earlier.verdict != VerdictWord::Fail {
+    if previous.verdict != VerdictWord::Fail {
         return Ok(None);
     }
-    let ended: String = earlier.ended.chars().filter(char::is_ascii_digit).collect();
+    let timestamp: String = previous.ended.chars().filter(char::is_ascii_digit).collect();
     let name = dir.file_name().unwrap_or_default().to_string_lossy();
-    let free = |other: &PathBuf| !other.exists();
-    let numbered = (2..).map(|number| format!("{name}-failed-{ended}-{number}"));
-    let mut names = std::iter::once(format!("{name}-failed-{ended}")).chain(numbered);
-    let other = names.find_map(|name| Some(dir.with_file_name(name)).filter(free));
-    let other = other.expect("the range is unbounded");
-    fs::rename(dir, &other).with_context(|| {
-        format!("could not move the failed run {} to {}", dir.display(), other.display())
+    let free = |archived: &PathBuf| !archived.exists();
+    let numbered = (2..).map(|number| format!("{name}-failed-{timestamp}-{number}"));
+    let mut names = std::iter::once(format!("{name}-failed-{timestamp}")).chain(numbered);
+    let archived = names.find_map(|name| Some(dir.with_file_name(name)).filter(free));
+    let archived = archived.expect("the range is unbounded");
+    fs::rename(dir, &archived).with_context(|| {
+        format!("could not move the failed run {} to {}", dir.display(), archived.display())
     })?;
     drop(lock);
-    Ok(Some(other))
+    Ok(Some(archived))
 }
 
 #[cfg(test)]

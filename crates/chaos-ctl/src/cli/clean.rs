@@ -21,13 +21,13 @@ use crate::process::run_dir::RunDir;
 /// Running clusters are never removed.
 #[derive(Debug, Args)]
 pub(super) struct CleanArgs {
-    /// Only the directories with these names
+    /// Select only the directories with these names
     #[arg(value_name = "NAME")]
     names: Vec<String>,
     /// The directory to search
     #[arg(long, value_name = "DIR", default_value = ".raft")]
     dir: PathBuf,
-    /// Only the directories of the cluster in this file, wherever they are
+    /// Select only the directories of the cluster defined in this file
     #[arg(short = 'f', long, value_name = "FILE", conflicts_with_all = ["dir", "names"])]
     config: Option<PathBuf>,
     /// Remove the directories
@@ -39,9 +39,9 @@ pub(super) struct CleanArgs {
 #[derive(Debug, PartialEq, Eq)]
 enum DirState {
     /// The directory is not in use.
-    Dead,
+    Unused,
     /// The directory is in use by the described process.
-    Live(String),
+    InUse(String),
     /// Nothing indicates that one of this project's binaries created the directory.
     Foreign,
 }
@@ -59,7 +59,7 @@ impl CleanArgs {
     pub(super) fn run(mut self) -> Result<ProgramExit, Failure> {
         if let Some(file) = self.config.take() {
             let config = ClusterSpec::load(&file)?;
-            let run_dir = RunDir::of(&config).dir().to_owned();
+            let run_dir = RunDir::for_cluster(&config).dir().to_owned();
             if !run_dir.is_dir() {
                 Output::stdout().line(&format!("nothing in {}", run_dir.display()));
                 return Ok(ProgramExit::Done);
@@ -72,8 +72,8 @@ impl CleanArgs {
         if let Some(unknown) =
             self.names.iter().find(|name| found.iter().all(|run| run.name != **name))
         {
-            let what = format!("{unknown} not found in {}", self.dir.display());
-            return Err(Failure::usage(what).hint("`chaos-ctl clean` lists the names"));
+            let description = format!("{unknown} not found in {}", self.dir.display());
+            return Err(Failure::usage(description).hint("`chaos-ctl clean` lists the names"));
         }
         found.retain(|run| self.names.is_empty() || self.names.contains(&run.name));
         let mut output = Output::stdout();
@@ -85,29 +85,29 @@ impl CleanArgs {
         let mut total = 0;
         let width = TextWidth::of_stdout();
         for run in &found {
-            let what = match &run.dir_state {
-                DirState::Dead => kind(&run.path).to_owned(),
-                DirState::Live(who) => format!("kept: {who}"),
+            let description = match &run.dir_state {
+                DirState::Unused => kind(&run.path).to_owned(),
+                DirState::InUse(owner) => format!("kept: {owner}"),
                 DirState::Foreign => "kept: not created by this project".to_owned(),
             };
             let size = binary_size(run.bytes);
             let files = counted(run.files, "file");
-            let line = format!("{size:>9} {files:>12}  {:<24} {what}", run.name);
+            let line = format!("{size:>9} {files:>12}  {:<24} {description}", run.name);
             output.line(&width.fold(&line, 26));
-            total += if run.dir_state == DirState::Dead { run.bytes } else { 0 };
+            total += if run.dir_state == DirState::Unused { run.bytes } else { 0 };
         }
 
-        let dead: Vec<&FoundRun> =
-            found.iter().filter(|run| run.dir_state == DirState::Dead).collect();
+        let unused: Vec<&FoundRun> =
+            found.iter().filter(|run| run.dir_state == DirState::Unused).collect();
         if !self.yes {
             let size = binary_size(total);
-            output.line(&format!("\nremovable {}, {size}; --yes removes them", dead.len()));
+            output.line(&format!("\nremovable {}, {size}; --yes removes them", unused.len()));
             return Ok(ProgramExit::Done);
         }
-        for run in &dead {
+        for run in &unused {
             remove(&run.path)?;
         }
-        output.line(&format!("\nremoved {}, {}", dead.len(), binary_size(total)));
+        output.line(&format!("\nremoved {}, {}", unused.len(), binary_size(total)));
         Ok(ProgramExit::Done)
     }
 
@@ -134,17 +134,17 @@ impl CleanArgs {
 }
 
 /// Marker files that identify a directory created by one of this project's binaries.
-const MARKS: [&str; 4] = ["lock", "events.jsonl", "results.json", "state.json"];
+const MARKER_FILES: [&str; 4] = ["lock", "events.jsonl", "results.json", "state.json"];
 
 fn dir_state(dir: &Path) -> DirState {
     let run_dir = RunDir::at(dir);
     if let Some(state) = run_dir.state() {
         let alive = |identity: &ProcessIdentity| identity.is_alive();
         if alive(&state.supervisor) {
-            return DirState::Live(format!("in use by process {}", state.supervisor.pid));
+            return DirState::InUse(format!("in use by process {}", state.supervisor.pid));
         }
         if let Some(node) = state.nodes.iter().find(|node| alive(&node.process)) {
-            return DirState::Live(format!(
+            return DirState::InUse(format!(
                 "n{} is running as process {}",
                 node.id, node.process.pid
             ));
@@ -153,11 +153,11 @@ fn dir_state(dir: &Path) -> DirState {
     let locks = lock_files(dir);
     // A server locks the data directory itself. The `LOCK` file only identifies the process.
     if locks.iter().any(|file| is_locked(file) || file.parent().is_some_and(is_locked)) {
-        return DirState::Live("locked by another process".to_owned());
+        return DirState::InUse("locked by another process".to_owned());
     }
     let node = |file: &PathBuf| file.file_name().is_some_and(|name| name == "LOCK");
-    let marked = MARKS.iter().any(|mark| dir.join(mark).exists()) || locks.iter().any(node);
-    if marked || dir.ends_with(FALLBACK_HOME) { DirState::Dead } else { DirState::Foreign }
+    let marked = MARKER_FILES.iter().any(|mark| dir.join(mark).exists()) || locks.iter().any(node);
+    if marked || dir.ends_with(FALLBACK_HOME) { DirState::Unused } else { DirState::Foreign }
 }
 
 /// The lock files of the supervisor and of any unsupervised nodes.
@@ -194,12 +194,12 @@ fn remove(dir: &Path) -> Result<(), Failure> {
 fn size(dir: &Path) -> (u64, u64) {
     let mut bytes = 0;
     let mut files = 0;
-    let mut left = vec![dir.to_owned()];
-    while let Some(dir) = left.pop() {
+    let mut remaining = vec![dir.to_owned()];
+    while let Some(dir) = remaining.pop() {
         for entry in fs::read_dir(dir).into_iter().flatten().flatten() {
             let Ok(found) = entry.metadata() else { continue };
             if found.is_dir() {
-                left.push(entry.path());
+                remaining.push(entry.path());
             } else {
                 bytes += found.len();
                 files += 1;

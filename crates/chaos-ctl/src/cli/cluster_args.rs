@@ -21,7 +21,7 @@ pub(super) struct ClusterArgs {
     /// The cluster file
     ///
     /// [default: `RAFT_CONFIG`, ./cluster.yaml or ./configs/cluster.yaml; if that cluster is not
-    /// running, the one that `up` created here]
+    /// running, falls back to the cluster created by `up` in this directory]
     #[arg(short = 'f', long, value_name = "FILE")]
     pub(super) config: Option<PathBuf>,
     #[command(flatten)]
@@ -41,11 +41,11 @@ impl ClusterArgs {
     /// Loads an existing cluster.
     pub(super) fn load(&self) -> Result<ClusterSpec, Failure> {
         if let Some(offset) = self.offset.port_offset {
-            let config = self.of_file()?;
+            let config = self.load_file()?;
             let file = offset_dir(&config, offset).join("cluster.yaml");
             if !file.is_file() {
-                let what = format!("cluster {} was never started on these ports", config.name);
-                return Err(Failure::new(ProgramExit::NotReady, what)
+                let message = format!("cluster {} was never started on these ports", config.name);
+                return Err(Failure::new(ProgramExit::NotReady, message)
                     .hint(format!("`chaos-ctl up --port-offset {offset}` starts it")));
             }
             return Ok(ClusterSpec::load(&file)?);
@@ -53,13 +53,13 @@ impl ClusterArgs {
         self.announce_substitution();
         match discovery::find(self.config.as_deref())? {
             Discovered::One(config) => Ok(*config),
-            Discovered::Nothing => created(DEFAULT_NAME)?.ok_or_else(no_file),
-            Discovered::Several(made) => {
+            Discovered::Nothing => load_generated(DEFAULT_NAME)?.ok_or_else(missing_file_error),
+            Discovered::Several(clusters) => {
                 let files: Vec<String> =
-                    made.iter().map(|config| config.path.display().to_string()).collect();
-                let what = format!("{} clusters are running in this directory", files.len());
+                    clusters.iter().map(|config| config.path.display().to_string()).collect();
+                let message = format!("{} clusters are running in this directory", files.len());
                 let hint = format!("choose one with --config: {}", files.join(", "));
-                Err(Failure::usage(what).hint(hint))
+                Err(Failure::usage(message).hint(hint))
             }
         }
     }
@@ -67,11 +67,11 @@ impl ClusterArgs {
     /// Loads a cluster in order to start it. Rejects data and log paths that rely on shell
     /// expansion, such as `~/raft`.
     pub(super) fn load_to_start(&self) -> Result<ClusterSpec, Failure> {
-        let config = self.of_file()?;
+        let config = self.load_file()?;
         config.check_data_dirs()?;
         config.check_logs_dir()?;
         match self.offset.port_offset {
-            Some(offset) => moved(&config, offset),
+            Some(offset) => with_port_offset(&config, offset),
             None => Ok(config),
         }
     }
@@ -84,18 +84,18 @@ impl ClusterArgs {
 
     fn announce_substitution(&self) {
         if let Some(note) = ClusterSpec::substitution(self.config.as_deref()) {
-            output::complain(&format!("note: {note}"));
+            output::print_stderr(&format!("note: {note}"));
         }
     }
 
-    fn of_file(&self) -> Result<ClusterSpec, Failure> {
+    fn load_file(&self) -> Result<ClusterSpec, Failure> {
         self.announce_substitution();
         let path = ClusterSpec::locate(self.config.as_deref())?;
-        Ok(ClusterSpec::load(&path.ok_or_else(no_file)?)?)
+        Ok(ClusterSpec::load(&path.ok_or_else(missing_file_error)?)?)
     }
 }
 
-fn no_file() -> Failure {
+fn missing_file_error() -> Failure {
     Failure::usage("cluster.yaml not found here or in configs/").hint(
         "specify the file with -f FILE or RAFT_CONFIG; `chaos-ctl init` prints one, and \
          `chaos-ctl up` works without one",
@@ -119,7 +119,7 @@ const DEFAULT_NAME: &str = "local";
 pub(super) const SLOW_NAME: &str = "slow-motion";
 
 /// The cluster that `up` created here under this name, running or not.
-fn created(name: &str) -> Result<Option<ClusterSpec>, Failure> {
+fn load_generated(name: &str) -> Result<Option<ClusterSpec>, Failure> {
     let file = Path::new(".raft").join(name).join("cluster.yaml");
     if !discovery::is_made(&file) {
         return Ok(None);
@@ -130,43 +130,44 @@ fn created(name: &str) -> Result<Option<ClusterSpec>, Failure> {
 /// Creates a cluster in `.raft/NAME` for a user without a cluster file, or reuses the existing one.
 ///
 /// A new cluster has three nodes by default. It uses the default ports if they are free and neither
-/// `nodes` nor `name` is given, and other free ports otherwise. `more` is appended to its file.
+/// `nodes` nor `name` is given, and other free ports otherwise. `extra_yaml` is appended to its
+/// file.
 pub(super) fn create_cluster(
     nodes: Option<u16>,
     name: Option<&str>,
     fresh: bool,
-    more: &str,
+    extra_yaml: &str,
 ) -> Result<ClusterSpec, Failure> {
-    let is_usual = nodes.is_none() && name.is_none();
+    let is_default = nodes.is_none() && name.is_none();
     let name = name.unwrap_or(DEFAULT_NAME);
     let dir = std::path::absolute(Path::new(".raft").join(name))
         .context("the current directory does not exist")?;
-    if let Some(known) = created(name)? {
-        if nodes.is_none_or(|nodes| known.nodes.len() == usize::from(nodes)) {
-            return Ok(known);
+    if let Some(existing) = load_generated(name)? {
+        if nodes.is_none_or(|nodes| existing.nodes.len() == usize::from(nodes)) {
+            return Ok(existing);
         }
         if !fresh {
-            let what =
-                format!("{} contains a cluster of {} nodes", dir.display(), known.nodes.len());
+            let message =
+                format!("{} contains a cluster of {} nodes", dir.display(), existing.nodes.len());
             let other = if name == SLOW_NAME { "" } else { "; --name creates another cluster" };
             let hint = format!("--fresh replaces it and removes its data{other}");
-            return Err(Failure::usage(what).hint(hint));
+            return Err(Failure::usage(message).hint(hint));
         }
     }
     let nodes = nodes.unwrap_or(3);
-    let base = if is_usual { ports::usual_base(nodes) } else { None };
+    let base = if is_default { ports::usual_base(nodes) } else { None };
     let base = base.map_or_else(|| "BASE_PORT".to_owned(), |base| base.to_string());
     let listed = (1..=nodes).map(|id| format!("{{id: {id}}}")).collect::<Vec<_>>().join(", ");
     let yaml = format!(
         "version: 1\ncluster: {{name: NAME, host: 127.0.0.1, base_port: {base}}}\nnodes: \
-         [{listed}]\nstorage: {{dir: 'n{{id}}'}}\nrunner: {{logs: {{dir: logs}}}}\n{more}"
+         [{listed}]\nstorage: {{dir: 'n{{id}}'}}\nrunner: {{logs: {{dir: logs}}}}\n{extra_yaml}"
     );
     let hint = "choose another directory in .raft with --name";
     ScratchCluster { dir: &dir, mark: MADE, hint, yaml: &yaml, name, ids: nodes }.write()
 }
 
 fn offset_dir(config: &ClusterSpec, offset: u16) -> PathBuf {
-    let run_dir = RunDir::of(config);
+    let run_dir = RunDir::for_cluster(config);
     let mut name = run_dir.dir().file_name().unwrap_or_default().to_owned();
     name.push(format!("-p{offset}"));
     run_dir.dir().with_file_name(name)
@@ -174,7 +175,7 @@ fn offset_dir(config: &ClusterSpec, offset: u16) -> PathBuf {
 
 /// Creates a copy of the cluster on higher ports. Its cluster file is written to the run directory,
 /// where every command finds it.
-fn moved(config: &ClusterSpec, offset: u16) -> Result<ClusterSpec, Failure> {
+fn with_port_offset(config: &ClusterSpec, offset: u16) -> Result<ClusterSpec, Failure> {
     let failed = |path: &Path, error: &dyn std::fmt::Display| {
         Failure::usage(format!("could not write {}: {error}", path.display()))
     };
@@ -251,7 +252,7 @@ mod tests {
                     '127.0.0.1:7101', http: '127.0.0.1:7201'}\nraft: {heartbeat: 40ms}\nrunner:\n";
         fs::write(&file, yaml).unwrap();
         let first = ClusterSpec::load(&file).unwrap();
-        let second = moved(&first, 50).unwrap();
+        let second = with_port_offset(&first, 50).unwrap();
         assert_eq!(second.name, "demo-p50");
         for (one, other) in first.nodes.iter().zip(&second.nodes) {
             let pairs =
@@ -261,10 +262,10 @@ mod tests {
                 assert_eq!(port(one) + 50, port(other));
             }
             assert_ne!(one.data_dir, other.data_dir);
-            assert!(other.data_dir.starts_with(RunDir::of(&second).dir()));
+            assert!(other.data_dir.starts_with(RunDir::for_cluster(&second).dir()));
         }
         assert_eq!(first.raft, second.raft);
-        assert_ne!(RunDir::of(&first).dir(), RunDir::of(&second).dir());
-        assert!(moved(&first, 60_000).is_err());
+        assert_ne!(RunDir::for_cluster(&first).dir(), RunDir::for_cluster(&second).dir());
+        assert!(with_port_offset(&first, 60_000).is_err());
     }
 }

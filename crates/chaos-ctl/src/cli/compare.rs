@@ -23,7 +23,7 @@ pub(super) struct CompareArgs {
     /// The directory of the second run
     #[arg(value_name = "RUN_DIR")]
     after: PathBuf,
-    /// The page to write [default: compare.html, or no page with --json]
+    /// The HTML output file [default: compare.html, or none with --json]
     #[arg(long = "out", alias = "output", short_alias = 'o', value_name = "FILE")]
     output: Option<PathBuf>,
     /// Print the results as one JSON object

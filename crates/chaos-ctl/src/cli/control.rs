@@ -9,18 +9,18 @@ use crate::control::{
     ControlCommand, Direction, DiskEffect, KillSignal, LinkEffect, Scope, send_command,
 };
 use crate::exit::{Failure, ProgramExit};
-use crate::output::{Output, TextWidth, with_own_name};
+use crate::output::{Output, TextWidth, with_invoked_name};
 use crate::plan::{Percent, Target};
 use crate::process::run_dir::RunDir;
 
 /// Sends a command to the cluster's supervisor, and prints the response.
 async fn send(cluster: ClusterArgs, command: ControlCommand) -> Result<ProgramExit, Failure> {
     let config = cluster.load()?;
-    let response = send_command(&RunDir::of(&config), &config.name, &command).await?;
+    let response = send_command(&RunDir::for_cluster(&config), &config.name, &command).await?;
     let mut output = Output::stdout();
     let width = TextWidth::of_stdout();
     for line in response.lines()? {
-        output.line(&width.fold(&with_own_name(&line), 2));
+        output.line(&width.fold(&with_invoked_name(&line), 2));
     }
     Ok(ProgramExit::Done)
 }
@@ -49,7 +49,7 @@ pub(super) struct KillArgs {
     /// The signal to send
     #[arg(long, value_enum, default_value = "KILL", ignore_case = true)]
     signal: KillSignal,
-    /// Restart the nodes after this time
+    /// Restart the nodes after this delay
     #[arg(long, value_name = "TIME")]
     restart_after: Option<HumanDuration>,
 }
@@ -90,7 +90,7 @@ impl StartArgs {
     }
 }
 
-/// Stop nodes together with SIGTERM, and restart them immediately
+/// Restart nodes simultaneously, using SIGTERM
 #[derive(Debug, Args)]
 pub(super) struct RestartArgs {
     #[command(flatten)]
@@ -109,16 +109,16 @@ impl RestartArgs {
 pub(super) struct PauseArgs {
     #[command(flatten)]
     nodes: TargetArgs,
-    /// Resume the nodes after this time
+    /// Resume the nodes after this duration
     #[arg(long = "for", value_name = "TIME")]
-    lasts: Option<HumanDuration>,
+    duration: Option<HumanDuration>,
 }
 
 impl PauseArgs {
     pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
-        let Self { nodes, lasts } = self;
+        let Self { nodes, duration } = self;
         let (target, cluster) = nodes.resolve()?;
-        send(cluster, ControlCommand::Pause { target, lasts }).await
+        send(cluster, ControlCommand::Pause { target, duration }).await
     }
 }
 
@@ -148,17 +148,17 @@ pub(super) struct PartitionArgs {
     /// Reset and refuse connections instead of stalling them
     #[arg(long)]
     refuse: bool,
-    /// Heal the fault after this time
+    /// Heal the fault after this duration
     #[arg(long = "for", value_name = "TIME")]
-    lasts: Option<HumanDuration>,
+    duration: Option<HumanDuration>,
     #[command(flatten)]
     cluster: ClusterArgs,
 }
 
 impl PartitionArgs {
     pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
-        let Self { cut, one_way, refuse, lasts, cluster } = self;
-        send(cluster, ControlCommand::Partition { cut, one_way, refuse, lasts }).await
+        let Self { cut, one_way, refuse, duration, cluster } = self;
+        send(cluster, ControlCommand::Partition { cut, one_way, refuse, duration }).await
     }
 }
 
@@ -169,10 +169,10 @@ pub(super) struct LinkArgs {
     /// or all
     #[arg(value_name = "LINK")]
     links: String,
-    /// Delay all data by this time
+    /// The latency to add
     #[arg(long, value_name = "TIME")]
     delay: Option<HumanDuration>,
-    /// Add a random delay up to this time
+    /// The maximum random latency to add on top of --delay
     #[arg(long, value_name = "TIME")]
     jitter: Option<HumanDuration>,
     /// The loss rate, such as 10%; TCP retransmits lost data
@@ -187,18 +187,18 @@ pub(super) struct LinkArgs {
     /// The probability that a connection is reset within a second
     #[arg(long, value_name = "PERCENT", num_args = 0..=1, default_missing_value = "100%")]
     reset: Option<Percent>,
-    /// Heal the fault after this time
+    /// Heal the fault after this duration
     #[arg(long = "for", value_name = "TIME")]
-    lasts: Option<HumanDuration>,
+    duration: Option<HumanDuration>,
     #[command(flatten)]
     cluster: ClusterArgs,
 }
 
 impl LinkArgs {
     pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
-        let Self { links, delay, jitter, loss, rate, hang, reset, lasts, cluster } = self;
+        let Self { links, delay, jitter, loss, rate, hang, reset, duration, cluster } = self;
         let effect = LinkEffect { delay, jitter, loss, rate, hang, reset };
-        send(cluster, ControlCommand::Link { links, effect, lasts }).await
+        send(cluster, ControlCommand::Link { links, effect, duration }).await
     }
 }
 
@@ -223,7 +223,7 @@ impl HealArgs {
 pub(super) struct PowerLossArgs {
     #[command(flatten)]
     nodes: TargetArgs,
-    /// Restart the nodes after this time
+    /// Restart the nodes after this delay
     #[arg(long, value_name = "TIME")]
     restart_after: Option<HumanDuration>,
 }
@@ -243,17 +243,17 @@ pub(super) struct DiskArgs {
     #[command(flatten)]
     nodes: TargetArgs,
     #[command(flatten)]
-    trouble: DiskEffectArgs,
-    /// Heal the fault after this time. With --io-error, the node exits, and is restarted after this
-    /// time
+    effect: DiskEffectArgs,
+    /// Heal the fault after this duration. With --io-error, the node exits and is restarted after
+    /// this delay
     #[arg(long = "for", value_name = "TIME")]
-    lasts: Option<HumanDuration>,
+    duration: Option<HumanDuration>,
 }
 
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 struct DiskEffectArgs {
-    /// Delay each fsync by this time, such as 50ms or 20-80ms
+    /// The latency to add to each fsync, such as 50ms or 20-80ms
     #[arg(long, value_name = "RANGE")]
     slow_fsync: Option<DurationRange>,
     /// Fail all writes, as on a full disk
@@ -266,13 +266,13 @@ struct DiskEffectArgs {
 
 impl DiskArgs {
     pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
-        let Self { nodes, trouble, lasts } = self;
+        let Self { nodes, effect, duration } = self;
         let (target, cluster) = nodes.resolve()?;
-        let trouble = match (trouble.slow_fsync, trouble.full) {
-            (Some(more), _) => DiskEffect::SlowFsync(more),
+        let effect = match (effect.slow_fsync, effect.full) {
+            (Some(delay), _) => DiskEffect::SlowFsync(delay),
             (None, true) => DiskEffect::Full,
             (None, false) => DiskEffect::IoError,
         };
-        send(cluster, ControlCommand::Disk { target, trouble, lasts }).await
+        send(cluster, ControlCommand::Disk { target, effect, duration }).await
     }
 }

@@ -31,7 +31,7 @@ use crate::supervisor::cluster::{check_ports, find_binary};
 #[derive(Debug, Args)]
 pub(super) struct DoctorArgs {
     #[command(flatten)]
-    which: ClusterArgs,
+    cluster: ClusterArgs,
     #[command(flatten)]
     json: JsonFlag,
 }
@@ -59,23 +59,23 @@ use CheckStatus::{Bad, Good, Less};
 
 impl DoctorArgs {
     pub(super) async fn run(&self) -> Result<ProgramExit, Failure> {
-        let located = ClusterSpec::locate(self.which.config.as_deref()).ok().flatten();
-        let named = self.which.config.is_some() || self.which.offset.port_offset.is_some();
-        let config = if named || located.is_some() { Some(self.which.load()?) } else { None };
-        let findings = examine(config.as_ref()).await;
+        let located = ClusterSpec::locate(self.cluster.config.as_deref()).ok().flatten();
+        let named = self.cluster.config.is_some() || self.cluster.offset.port_offset.is_some();
+        let config = if named || located.is_some() { Some(self.cluster.load()?) } else { None };
+        let findings = run_checks(config.as_ref()).await;
         let mut output = Output::stdout();
         if self.json.is_set() {
             let text = serde_json::to_string_pretty(&findings).map_err(anyhow::Error::from)?;
             output.line(&text);
         } else {
-            output.line(&shown(&findings, TextWidth::of_stdout()));
+            output.line(&render(&findings, TextWidth::of_stdout()));
         }
         let bad = findings.iter().any(|finding| finding.verdict == Bad);
         Ok(if bad { ProgramExit::Degraded } else { ProgramExit::Done })
     }
 }
 
-fn shown(findings: &[Finding], width: TextWidth) -> String {
+fn render(findings: &[Finding], width: TextWidth) -> String {
     let lines = findings.iter().map(|finding| {
         let mark = match finding.verdict {
             Good => "ok",
@@ -87,14 +87,14 @@ fn shown(findings: &[Finding], width: TextWidth) -> String {
     lines.collect::<Vec<_>>().join("\n")
 }
 
-async fn examine(config: Option<&ClusterSpec>) -> Vec<Finding> {
+async fn run_checks(config: Option<&ClusterSpec>) -> Vec<Finding> {
     let found = |about, (verdict, text)| Finding { about, verdict, text };
     let dir = match config {
-        Some(config) => RunDir::of(config).dir().to_owned(),
+        Some(config) => RunDir::for_cluster(config).dir().to_owned(),
         None => std::env::current_dir().unwrap_or_default().join(".raft"),
     };
     vec![
-        found("programs", programs(config)),
+        found("programs", check_binaries(config)),
         found("ports", ports(config)),
         found("open files", open_files()),
         found("cores", cores()),
@@ -104,10 +104,10 @@ async fn examine(config: Option<&ClusterSpec>) -> Vec<Finding> {
     ]
 }
 
-fn programs(config: Option<&ClusterSpec>) -> (CheckStatus, String) {
+fn check_binaries(config: Option<&ClusterSpec>) -> (CheckStatus, String) {
     let find = |name: &str| match config {
         Some(config) => find_binary(Path::new(name), config).ok(),
-        None => binaries::find(Path::new(name), binaries::own_dir()),
+        None => binaries::find(Path::new(name), binaries::exe_dir()),
     };
     let missing: Vec<&str> =
         ["raft-server", "raft-client"].into_iter().filter(|name| find(name).is_none()).collect();
@@ -124,7 +124,7 @@ fn ports(config: Option<&ClusterSpec>) -> (CheckStatus, String) {
     let Some(config) = config else {
         return (Good, "no cluster.yaml here; `up` chooses free ports".to_owned());
     };
-    if RunDir::of(config).supervisor().is_some() {
+    if RunDir::for_cluster(config).supervisor().is_some() {
         return (Good, format!("in use by cluster {}, which is running", config.name));
     }
     match check_ports(&config.nodes, "change cluster.base_port") {
@@ -138,8 +138,8 @@ fn ports(config: Option<&ClusterSpec>) -> (CheckStatus, String) {
 
 fn open_files() -> (CheckStatus, String) {
     const ENOUGH: u64 = 1024;
-    let own = i32::try_from(std::process::id()).unwrap_or_default();
-    match procfs::file_limit(own) {
+    let pid = i32::try_from(std::process::id()).unwrap_or_default();
+    match procfs::file_limit(pid) {
         Some((soft, hard)) if soft < ENOUGH => (
             Bad,
             format!(
@@ -161,23 +161,23 @@ fn cores() -> (CheckStatus, String) {
 }
 
 async fn disk(dir: &Path) -> (CheckStatus, String) {
-    let Some(there) = dir.ancestors().find(|dir| dir.is_dir()) else {
+    let Some(existing) = dir.ancestors().find(|dir| dir.is_dir()) else {
         return (Bad, format!("{} cannot be accessed", dir.display()));
     };
-    let kind = file_system(there).unwrap_or_else(|| "unknown".to_owned());
-    let place = there.display();
-    match try_directory(there).await {
-        Err(error) => (Bad, format!("{place} ({kind}) {error:#}")),
+    let kind = file_system(existing).unwrap_or_else(|| "unknown".to_owned());
+    let location = existing.display();
+    match try_directory(existing).await {
+        Err(error) => (Bad, format!("{location} ({kind}) {error:#}")),
         Ok(_) if ["tmpfs", "ramfs"].contains(&kind.as_str()) => (
             Less,
             format!(
-                "{place} is {kind}, in memory: its data does not survive a power loss, and \
+                "{location} is {kind}, in memory: its data does not survive a power loss, and \
                  measurements exclude disk latency"
             ),
         ),
         Ok(time) => (
             Good,
-            format!("{place} is {kind}; an fsync takes {}", HumanMicros(micros(time)).precise()),
+            format!("{location} is {kind}; an fsync takes {}", HumanMicros(micros(time)).precise()),
         ),
     }
 }
@@ -187,7 +187,7 @@ async fn try_directory(dir: &Path) -> anyhow::Result<Duration> {
     let dir = TempDir::with_prefix_in(".chaos-ctl-doctor-", dir).context("is not writable")?;
     let path = dir.path().join("file");
     let mut file = File::create_new(&path).context("is not writable")?;
-    let time = sync_time(&mut file).context("cannot write and fsync a file")?;
+    let time = fsync_latency(&mut file).context("cannot write and fsync a file")?;
     file.try_lock().context("cannot lock a file")?;
     drop(file);
     write_whole(&path, b"new").context("cannot replace a file")?;
@@ -200,14 +200,14 @@ async fn try_directory(dir: &Path) -> anyhow::Result<Duration> {
 }
 
 /// The median latency of several small writes, each followed by an fsync.
-fn sync_time(file: &mut File) -> io::Result<Duration> {
+fn fsync_latency(file: &mut File) -> io::Result<Duration> {
     const WRITES: usize = 21;
     let mut times = Vec::with_capacity(WRITES);
     for _ in 0..WRITES {
-        let begun = Instant::now();
+        let started_at = Instant::now();
         file.write_all(&[0; 512])?;
         file.sync_data()?;
-        times.push(begun.elapsed());
+        times.push(started_at.elapsed());
     }
     times.sort_unstable();
     Ok(times[WRITES / 2])
@@ -220,12 +220,14 @@ fn file_system(dir: &Path) -> Option<String> {
     let mounts = mounts.lines().filter_map(|line| {
         let mut fields = line.split(' ').skip(1);
         // The kernel escapes a space in a path as `\040`.
-        let place = PathBuf::from(fields.next()?.replace("\\040", " "));
+        let location = PathBuf::from(fields.next()?.replace("\\040", " "));
         let kind = fields.next()?;
-        dir.starts_with(&place).then_some((place, kind))
+        dir.starts_with(&location).then_some((location, kind))
     });
     // A later mount hides an earlier one at the same mount point.
-    mounts.max_by_key(|(place, _)| place.components().count()).map(|(_, kind)| kind.to_owned())
+    mounts
+        .max_by_key(|(location, _)| location.components().count())
+        .map(|(_, kind)| kind.to_owned())
 }
 
 fn clocks() -> (CheckStatus, String) {
@@ -270,7 +272,7 @@ mod tests {
             ),
             finding("open files", Good, "1024 per process, up to 65536"),
         ];
-        expect_view("doctor.txt", |width| shown(&findings, width));
+        expect_view("doctor.txt", |width| render(&findings, width));
     }
 
     #[test]

@@ -15,20 +15,20 @@ use crate::output::Output;
 use crate::process::node_process::end_groups;
 use crate::process::procfs::ProcessIdentity;
 use crate::process::run_dir::RunDir;
-use crate::supervisor::left_over;
+use crate::supervisor::describe_leftovers;
 use crate::system::System;
 
 /// Stop the cluster, even if it was started in another terminal
 #[derive(Debug, Args)]
 pub(super) struct DownArgs {
     #[command(flatten)]
-    which: ClusterArgs,
+    cluster: ClusterArgs,
 }
 
 impl DownArgs {
     pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
-        let config = self.which.load()?;
-        let run_dir = RunDir::of(&config);
+        let config = self.cluster.load()?;
+        let run_dir = RunDir::for_cluster(&config);
         let mut output = Output::stdout();
         let Some(state) = run_dir.state() else {
             let unsupervised = unsupervised(&config).await?;
@@ -43,12 +43,12 @@ impl DownArgs {
                 ProgramExit::Done
             });
         };
-        let begun = Instant::now();
+        let started_at = Instant::now();
         // Let the supervisor shut its nodes down gracefully.
         let mut last = state.clone();
         if let Some(supervisor) = run_dir.supervisor() {
             send(supervisor.pid, Signal::SIGTERM)?;
-            let deadline = begun + config.runner.stop_grace + Duration::from_secs(15);
+            let deadline = started_at + config.runner.stop_grace + Duration::from_secs(15);
             while supervisor.is_alive() && Instant::now() < deadline {
                 last = run_dir.state().unwrap_or(last);
                 tokio::time::sleep(Duration::from_millis(10)).await;
@@ -59,16 +59,16 @@ impl DownArgs {
         }
         let nodes = state.nodes.into_iter().chain(last.nodes);
         let processes: Vec<ProcessIdentity> = nodes.map(|node| node.process).collect();
-        let left = end_groups(&processes).await.len();
+        let remaining = end_groups(&processes).await.len();
         run_dir.clear_state().map_err(anyhow::Error::from)?;
-        let took = HumanMicros(micros(begun.elapsed()));
-        let rest = left_over(left);
+        let took = HumanMicros(micros(started_at.elapsed()));
+        let rest = describe_leftovers(remaining);
         output.line(&format!("stopped cluster {} in {took}; {rest}", config.name));
         let unsupervised = unsupervised(&config).await?;
         if let Some(unsupervised) = &unsupervised {
             output.line(unsupervised);
         }
-        Ok(match (left, unsupervised) {
+        Ok(match (remaining, unsupervised) {
             (0, None) => ProgramExit::Done,
             (0, Some(_)) => ProgramExit::Degraded,
             _ => ProgramExit::Internal,

@@ -8,9 +8,9 @@ use clap::Args;
 
 use super::cluster_args::cluster_name;
 use crate::exit::{Failure, ProgramExit};
-use crate::output::{Output, own_name};
+use crate::output::{Output, invoked_name};
 
-/// Print a cluster file, or write files to test your own system
+/// Print a cluster file, or scaffold a test for your system
 ///
 /// The cluster file lists all defaults. Save it with `chaos-ctl init > cluster.yaml`.
 #[derive(Debug, Args)]
@@ -19,14 +19,15 @@ pub(super) struct InitArgs {
     #[arg(short, long, value_name = "N", default_value_t = 3,
           value_parser = clap::value_parser!(u16).range(1..=9))]
     nodes: u16,
-    /// Node 1 uses this port + 1 for its peers, + 101 for clients, and + 201 for health checks
+    /// The base port. Node 1 listens on PORT+1 for peers, PORT+101 for clients and PORT+201 for
+    /// health checks
     #[arg(long, value_name = "PORT", default_value_t = raft_api::cluster::settings::BASE_PORT,
           value_parser = clap::value_parser!(u16).range(1..=65_000))]
     base_port: u16,
     /// The cluster's name
     #[arg(long, default_value = "demo", value_parser = cluster_name)]
     name: String,
-    /// Write NAME.yaml, a client, and a small server that stands in for yours
+    /// Generate NAME.yaml, a client script and a placeholder server
     #[arg(long, value_name = "NAME", num_args = 0..=1, default_missing_value = "mine",
           value_parser = system_name, conflicts_with_all = ["nodes", "base_port", "name"])]
     system: Option<String>,
@@ -115,7 +116,7 @@ fn write_system(name: &str) -> Result<String, Failure> {
         }
     }
     let files = created.join(", ");
-    let program = own_name();
+    let program = invoked_name();
     Ok(format!(
         "wrote {files}
 

@@ -27,33 +27,33 @@ struct FaultEntry {
     command: &'static str,
 }
 
-const fn known(
+const fn entry(
     kind: Kind,
-    what: &'static str,
+    description: &'static str,
     needs: Requirement,
     command: &'static str,
 ) -> FaultEntry {
-    FaultEntry { kind, what, needs, command }
+    FaultEntry { kind, what: description, needs, command }
 }
 
 /// Each fault's name in scenarios, description, requirement and manual command.
 const FAULTS: [FaultEntry; 16] = [
-    known(Kind::Kill, "the node is killed and restarted later", Requirement::None, "kill"),
-    known(Kind::PowerLoss, "a kill that also drops unsynced data", Requirement::Disk, "power-loss"),
-    known(Kind::Restart, "the node is restarted gracefully", Requirement::None, "restart"),
-    known(Kind::Pause, "the node is paused for some time", Requirement::None, "pause"),
-    known(Kind::Partition, "some nodes cannot reach other nodes", Requirement::Net, "partition"),
-    known(Kind::Link, "links are slow, lossy or broken", Requirement::Net, "link"),
-    known(Kind::Swizzle, "links are cut and healed one by one", Requirement::Net, ""),
-    known(Kind::SlowDisk, "every fsync takes longer", Requirement::Disk, "disk --slow-fsync"),
-    known(Kind::DiskError, "the next fsync fails", Requirement::Disk, "disk --io-error"),
-    known(Kind::DiskFull, "writes fail because the disk is full", Requirement::Disk, "disk --full"),
-    known(Kind::BitFlip, "a bit flips in a stopped node's files", Requirement::None, ""),
-    known(Kind::Clock, "the wall clock jumps or drifts", Requirement::Clock, ""),
-    known(Kind::FileDescriptors, "the node cannot open more files", Requirement::None, ""),
-    known(Kind::BlockLog, "the node's log output is not read", Requirement::Log, ""),
-    known(Kind::Transfer, "leadership moves to another node", Requirement::None, ""),
-    known(Kind::Membership, "a member is replaced, added or removed", Requirement::None, ""),
+    entry(Kind::Kill, "the node is killed and restarted later", Requirement::None, "kill"),
+    entry(Kind::PowerLoss, "a kill that also drops unsynced data", Requirement::Disk, "power-loss"),
+    entry(Kind::Restart, "the node is restarted gracefully", Requirement::None, "restart"),
+    entry(Kind::Pause, "the node is paused for some time", Requirement::None, "pause"),
+    entry(Kind::Partition, "some nodes cannot reach other nodes", Requirement::Net, "partition"),
+    entry(Kind::Link, "links are slow, lossy or broken", Requirement::Net, "link"),
+    entry(Kind::Swizzle, "links are cut and healed one by one", Requirement::Net, ""),
+    entry(Kind::SlowDisk, "every fsync takes longer", Requirement::Disk, "disk --slow-fsync"),
+    entry(Kind::DiskError, "the next fsync fails", Requirement::Disk, "disk --io-error"),
+    entry(Kind::DiskFull, "writes fail because the disk is full", Requirement::Disk, "disk --full"),
+    entry(Kind::BitFlip, "a bit flips in a stopped node's files", Requirement::None, ""),
+    entry(Kind::Clock, "the wall clock jumps or drifts", Requirement::Clock, ""),
+    entry(Kind::FileDescriptors, "the node cannot open more files", Requirement::None, ""),
+    entry(Kind::BlockLog, "the node's log output is not read", Requirement::Log, ""),
+    entry(Kind::Transfer, "leadership moves to another node", Requirement::None, ""),
+    entry(Kind::Membership, "a member is replaced, added or removed", Requirement::None, ""),
 ];
 
 #[derive(Debug, Serialize)]
@@ -76,22 +76,22 @@ impl ListFaultsArgs {
             output.line(&text);
             return Ok(ProgramExit::Done);
         }
-        output.line(&shown(&rows, TextWidth::of_stdout()));
+        output.line(&render(&rows, TextWidth::of_stdout()));
         Ok(ProgramExit::Done)
     }
 }
 
 /// Renders the fault table. A narrow terminal omits the mechanisms, but still shows why a fault is
 /// unsupported.
-fn shown(rows: &[FaultRow], width: TextWidth) -> String {
+fn render(rows: &[FaultRow], width: TextWidth) -> String {
     let header = ["fault", "here", "effect", "command", "mechanism"];
     let cells = rows.iter().map(|row| {
         let supported = if row.possible { "yes" } else { "no" };
         [row.fault.name(), supported, row.what, row.order, &row.how]
     });
     let cells = cells.map(|row| row.map(str::to_owned));
-    let mut lines = table_within(header, cells, width, &[header[MECHANISM]]);
-    if !lines[0].contains(header[MECHANISM]) {
+    let mut lines = table_within(header, cells, width, &[header[MECHANISM_COLUMN]]);
+    if !lines[0].contains(header[MECHANISM_COLUMN]) {
         let missing = rows.iter().filter(|row| !row.possible);
         let missing = missing.map(|row| format!("\n{}: {}", row.fault, row.how));
         lines.extend(missing.map(|line| width.fold(&line, 2)));
@@ -100,11 +100,11 @@ fn shown(rows: &[FaultRow], width: TextWidth) -> String {
 }
 
 /// The index of the mechanism column.
-const MECHANISM: usize = 4;
+const MECHANISM_COLUMN: usize = 4;
 
 fn row(fault: FaultEntry) -> FaultRow {
-    let FaultEntry { kind, what, needs, command } = fault;
-    let (possible, how) = match needs {
+    let FaultEntry { kind, what: description, needs, command } = fault;
+    let (possible, method) = match needs {
         Requirement::None => (true, "signals, requests and files"),
         Requirement::Net => (true, "proxies on all links (`run`, or `up --lab`)"),
         Requirement::Disk => (true, "simulated disks (`run`, or `up --lab`)"),
@@ -114,7 +114,7 @@ fn row(fault: FaultEntry) -> FaultRow {
             (false, "libfaketime is not installed (Debian: apt-get install libfaketime)")
         }
     };
-    FaultRow { fault: kind, what, possible, how: how.to_owned(), order: command }
+    FaultRow { fault: kind, what: description, possible, how: method.to_owned(), order: command }
 }
 
 #[cfg(test)]
@@ -146,14 +146,14 @@ mod tests {
             Kind::Clock => FaultRow { possible: false, how: missing.to_owned(), ..row(fault) },
             _ => row(fault),
         });
-        expect_view("list-faults.txt", |width| shown(&rows, width));
+        expect_view("list-faults.txt", |width| render(&rows, width));
     }
 
     #[test]
     fn fault_list_matches_scenario_and_schema() {
-        for known in FAULTS {
-            let fault = example(known.kind);
-            assert_eq!((fault.kind(), fault.needs()), (known.kind, known.needs));
+        for entry in FAULTS {
+            let fault = example(entry.kind);
+            assert_eq!((fault.kind(), fault.needs()), (entry.kind, entry.needs));
         }
         // The error for an unknown kind lists all kinds.
         let error = serde_yaml::from_str::<Step>("nothing: {}").unwrap_err().to_string();
@@ -161,8 +161,8 @@ mod tests {
         let named: Vec<&str> = named
             .filter(|name| !["weight", "at", "until", "after", "wait", "then"].contains(name))
             .collect();
-        assert_eq!(named, FAULTS.map(|known| known.kind.name()));
-        assert_eq!(Kind::ALL, FAULTS.map(|known| known.kind));
+        assert_eq!(named, FAULTS.map(|entry| entry.kind.name()));
+        assert_eq!(Kind::ALL, FAULTS.map(|entry| entry.kind));
         // The schema must contain the same kinds.
         let schema = include_str!("../../../../docs/scenario.schema.json");
         let schema: serde_json::Value = serde_json::from_str(schema).unwrap();

@@ -25,7 +25,7 @@ pub(super) struct LogsArgs {
     /// The number of lines per node
     #[arg(short = 'n', long, default_value_t = 100)]
     lines: usize,
-    /// Keep running, and show new lines
+    /// Follow the log output
     #[arg(short, long)]
     follow: bool,
 }
@@ -35,7 +35,7 @@ pub(super) struct LogsArgs {
 struct Source {
     name: String,
     path: PathBuf,
-    shown: u64,
+    position: u64,
 }
 
 impl LogsArgs {
@@ -44,7 +44,7 @@ impl LogsArgs {
         let mut output = Output::stdout();
         let prefixed = sources.len() > 1;
         for source in &mut sources {
-            let lines = source.fresh_lines().unwrap_or_default();
+            let lines = source.read_new_lines().unwrap_or_default();
             for line in lines.iter().skip(lines.len().saturating_sub(self.lines)) {
                 source.show(line, prefixed, &mut output);
             }
@@ -52,7 +52,7 @@ impl LogsArgs {
         while self.follow && !output.is_broken() {
             tokio::time::sleep(Duration::from_millis(200)).await;
             for source in &mut sources {
-                for line in source.fresh_lines().unwrap_or_default() {
+                for line in source.read_new_lines().unwrap_or_default() {
                     source.show(&line, prefixed, &mut output);
                 }
             }
@@ -61,22 +61,26 @@ impl LogsArgs {
     }
 
     fn sources(&self) -> Result<Vec<Source>, Failure> {
-        let wanted = self.node.as_deref();
+        let requested = self.node.as_deref();
         let is_node = |name: &str| name.trim_start_matches('n').parse::<u64>().is_ok();
-        if let Some(word) = wanted.filter(|word| *word != "runner" && !is_node(word)) {
+        if let Some(word) = requested.filter(|word| *word != "runner" && !is_node(word)) {
             return Err(Failure::usage(format!("`{word}` is not a node")).hint(
                 "specify a node such as n1. In `logs`, -f means --follow; use --config FILE for \
                  the cluster file",
             ));
         }
         let config = ClusterArgs { config: self.config.clone(), offset: self.offset }.load()?;
-        let source = |name: String, path| Source { name, path, shown: 0 };
-        if wanted == Some("runner") {
-            return Ok(vec![source("runner".to_owned(), RunDir::of(&config).supervisor_log())]);
+        let source = |name: String, path| Source { name, path, position: 0 };
+        if requested == Some("runner") {
+            return Ok(vec![source(
+                "runner".to_owned(),
+                RunDir::for_cluster(&config).supervisor_log(),
+            )]);
         }
-        let wanted = wanted.map(|name| name.trim_start_matches('n').to_owned());
+        let requested = requested.map(|name| name.trim_start_matches('n').to_owned());
         let nodes = config.nodes.iter().map(|node| node.id);
-        let nodes = nodes.filter(|id| wanted.as_ref().is_none_or(|name| *name == id.0.to_string()));
+        let nodes =
+            nodes.filter(|id| requested.as_ref().is_none_or(|name| *name == id.0.to_string()));
         let logs = &config.runner.logs_dir;
         let path = |name: &str| logs.join(format!("{name}.log"));
         let sources: Vec<_> =
@@ -94,19 +98,19 @@ impl LogsArgs {
 
 impl Source {
     /// The complete lines that were added since the last call.
-    fn fresh_lines(&mut self) -> io::Result<Vec<String>> {
+    fn read_new_lines(&mut self) -> io::Result<Vec<String>> {
         const BYTES_MAX: u64 = 4 << 20;
         let mut file = File::open(&self.path)?;
         let end = file.metadata()?.len();
         // A file that has shrunk was rotated.
-        let start = if end < self.shown { 0 } else { self.shown };
+        let start = if end < self.position { 0 } else { self.position };
         let start = start.max(end.saturating_sub(BYTES_MAX));
         file.seek(SeekFrom::Start(start))?;
         let mut bytes = Vec::new();
         file.take(end - start).read_to_end(&mut bytes)?;
-        let whole = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
-        bytes.truncate(whole);
-        self.shown = start + u64::try_from(whole).expect("a file's length fits");
+        let complete_len = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
+        bytes.truncate(complete_len);
+        self.position = start + u64::try_from(complete_len).expect("a file's length fits");
         Ok(String::from_utf8_lossy(&bytes).lines().map(str::to_owned).collect())
     }
 

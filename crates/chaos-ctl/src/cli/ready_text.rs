@@ -14,30 +14,30 @@ use crate::events::{HumanMicros, counted, micros};
 use crate::output::TextWidth;
 
 /// The columns that a narrow terminal does not show: the peer address and the data directory.
-const OPTIONAL: [&str; 2] = ["peer", "data"];
+const OPTIONAL_COLUMNS: [&str; 2] = ["peer", "data"];
 
 /// A cluster that is ready.
-pub(super) struct ReadyText<'a> {
+pub(super) struct ReadyBanner<'a> {
     pub(super) config: &'a ClusterSpec,
     /// The leader and its term.
     pub(super) leader: Option<(u64, u64)>,
     /// The startup time.
     pub(super) took: Duration,
     /// Additional details, such as the server binary.
-    pub(super) more: String,
+    pub(super) details: String,
     pub(super) pids: BTreeMap<NodeId, i32>,
     /// The name that this binary was invoked with.
-    pub(super) own: String,
+    pub(super) binary: String,
     /// A `raft-client` command to suggest for this cluster, and its arguments.
-    pub(super) trial: [&'static str; 2],
+    pub(super) suggested_command: [&'static str; 2],
 }
 
-impl ReadyText<'_> {
+impl ReadyBanner<'_> {
     pub(super) fn text(&self, width: TextWidth) -> String {
         let name = &self.config.name;
         let nodes = counted(self.config.nodes.len(), "node");
         let took = HumanMicros(micros(self.took));
-        let about = format!("cluster {name}, {nodes}, ready in {took}, {}\n", self.more);
+        let about = format!("cluster {name}, {nodes}, ready in {took}, {}\n", self.details);
         let mut lines: Vec<String> =
             self.leader.iter().map(|(leader, term)| leads(*leader, Some(*term))).collect();
         lines.push(width.fold(&about, 2));
@@ -56,43 +56,44 @@ impl ReadyText<'_> {
                 node.peer.clone(),
                 node.client.clone(),
                 node.http.clone(),
-                near(&node.data_dir),
+                relative_path(&node.data_dir),
             ]
         });
-        table_within(header, rows, width, &OPTIONAL)
+        table_within(header, rows, width, &OPTIONAL_COLUMNS)
     }
 
     /// Suggested commands for this cluster. They are not wrapped, so that they can be copied.
     fn next_commands(&self) -> String {
         // Without a slash, the shell would look the binary up in `PATH`.
-        let short = Some(near(Path::new(&self.own))).filter(|short| short.contains('/'));
-        let own = short.as_ref().unwrap_or(&self.own);
-        let client = Path::new(own).with_file_name("raft-client");
+        let short =
+            Some(relative_path(Path::new(&self.binary))).filter(|short| short.contains('/'));
+        let binary = short.as_ref().unwrap_or(&self.binary);
+        let client = Path::new(binary).with_file_name("raft-client");
         let client = client.display();
-        let file = if is_found(self.config) {
+        let file = if is_discoverable(self.config) {
             String::new()
         } else {
-            format!(" --config {}", near(&self.config.path))
+            format!(" --config {}", relative_path(&self.config.path))
         };
-        let [command, arguments] = self.trial;
+        let [command, arguments] = self.suggested_command;
         format!(
             "try     {client} {command}{file}{arguments}\n\
-             state   {own} status{file}\n\
-             logs    {own} logs --follow{file}\n\
-             stop    {own} down{file}"
+             state   {binary} status{file}\n\
+             logs    {binary} logs --follow{file}\n\
+             stop    {binary} down{file}"
         )
     }
 }
 
 /// Whether commands in this directory find the cluster without an option, even from another
 /// terminal.
-fn is_found(config: &ClusterSpec) -> bool {
+fn is_discoverable(config: &ClusterSpec) -> bool {
     std::env::var_os("RAFT_CONFIG").is_none_or(|value| value.is_empty())
         && matches!(discovery::find(None), Ok(Discovered::One(found)) if found.path == config.path)
 }
 
 /// The path relative to the current directory, if it is below this directory.
-pub(super) fn near(path: &Path) -> String {
+pub(super) fn relative_path(path: &Path) -> String {
     let here = std::env::current_dir().unwrap_or_default();
     path.strip_prefix(here).unwrap_or(path).display().to_string()
 }
@@ -113,14 +114,14 @@ mod tests {
         for node in &mut config.nodes {
             node.data_dir = format!("/srv/demo/{}", node.id).into();
         }
-        let ready = ReadyText {
+        let ready = ReadyBanner {
             config: &config,
             leader: Some((2, 4)),
             took: Duration::from_millis(480),
-            more: "no data yet, target/release/raft-server".to_owned(),
+            details: "no data yet, target/release/raft-server".to_owned(),
             pids: [(NodeId(1), 4219), (NodeId(2), 4220)].into(),
-            own: "target/release/chaos-ctl".to_owned(),
-            trial: ["bench", " -c 10 -z 30s --verify"],
+            binary: "target/release/chaos-ctl".to_owned(),
+            suggested_command: ["bench", " -c 10 -z 30s --verify"],
         };
         expect_view("up.txt", |width| ready.text(width));
     }

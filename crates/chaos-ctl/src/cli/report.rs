@@ -9,7 +9,7 @@ use clap::Args;
 use crate::exit::{Failure, ProgramExit};
 use crate::output::Output;
 
-/// Write the report of a run as one HTML file
+/// Generate a self-contained HTML report for a run
 #[derive(Debug, Args)]
 pub(super) struct ReportArgs {
     /// The run directory
@@ -40,8 +40,9 @@ impl ReportArgs {
 /// Returns an error if this path is a benchmark directory or report.
 pub(super) fn reject_bench_run(path: &Path) -> Option<Failure> {
     (path.ends_with("bench.json") || path.join("bench.json").is_file()).then(|| {
-        let what = format!("{} is a `raft-client bench` run, not a scenario run", path.display());
-        Failure::usage(what).hint("`raft-client bench compare RUN RUN` compares two such runs")
+        let message =
+            format!("{} is a `raft-client bench` run, not a scenario run", path.display());
+        Failure::usage(message).hint("`raft-client bench compare RUN RUN` compares two such runs")
     })
 }
 

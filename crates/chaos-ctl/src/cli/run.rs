@@ -16,7 +16,7 @@ use crate::dashboard::{Dashboard, DashboardAddress, RunKind};
 use crate::events::Format;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::machine::MachineLimits;
-use crate::output::{Output, TextWidth, own_name};
+use crate::output::{Output, TextWidth, invoked_name};
 use crate::plan::{BUILTINS, Scenario, builtin};
 use crate::scenario;
 use crate::system::{self, SystemFile, quoted};
@@ -36,7 +36,7 @@ pub(super) struct RunArgs {
     #[arg(long)]
     against_calm: bool,
     #[command(flatten)]
-    which: ScenarioArgs,
+    selection: ScenarioArgs,
     #[arg(long, value_name = "SYSTEM", default_value = "raft", conflicts_with = "config",
           help = system_help(), help_heading = "Cluster")]
     system: String,
@@ -54,7 +54,7 @@ pub(super) struct RunArgs {
         help_heading = "Cluster"
     )]
     config: Option<PathBuf>,
-    /// With --config: empty the data directories first
+    /// With --config: wipe the data directories before starting
     #[arg(long, requires = "config", hide_short_help = true, help_heading = "Cluster")]
     fresh: bool,
     /// The server binary
@@ -75,17 +75,17 @@ pub(super) struct RunArgs {
           default_missing_value = "127.0.0.1:0", help_heading = "Output")]
     dashboard: Option<DashboardAddress>,
     #[command(flatten)]
-    shown: RunOutputArgs,
-    /// The directory for all files of the run. It must be new, empty, or from an earlier run, which
-    /// is overwritten [default: .raft/run-SCENARIO, or .raft/run-SCENARIO-SYSTEM; an earlier
-    /// run that failed is kept under another name]
+    output: RunOutputArgs,
+    /// The output directory. It must be new or empty, or hold an earlier run, which is overwritten
+    /// [default: .raft/run-SCENARIO, or .raft/run-SCENARIO-SYSTEM; an earlier run that failed is
+    /// kept under another name]
     #[arg(long, value_name = "DIR", hide_short_help = true, help_heading = "Output")]
     dir: Option<PathBuf>,
 }
 
 pub(super) fn system_help() -> String {
     let names: Vec<&str> = system::BUILTIN.iter().map(|(name, _)| *name).collect();
-    format!("A system file, or {}", names.join(" or "))
+    format!("System under test: {} or a file", names.join(", "))
 }
 
 /// What a run prints.
@@ -115,7 +115,7 @@ impl RunOutputArgs {
     fn detail(&self, against_calm: bool) -> ResultDetail {
         match (self.details, against_calm && !self.verbose) {
             (true, _) => ResultDetail::Full,
-            (false, true) => ResultDetail::Answer,
+            (false, true) => ResultDetail::Minimal,
             (false, false) => ResultDetail::Short,
         }
     }
@@ -125,7 +125,7 @@ impl RunOutputArgs {
 #[derive(Debug, Args)]
 pub(super) struct PlanArgs {
     #[command(flatten)]
-    which: ScenarioArgs,
+    selection: ScenarioArgs,
     /// The maximum number of faults to show
     #[arg(long, value_name = "N", default_value_t = 30, help_heading = "Output")]
     most: usize,
@@ -147,7 +147,7 @@ pub(super) struct ReplayArgs {
     #[arg(long, value_name = "PATH")]
     bin: Option<PathBuf>,
     #[command(flatten)]
-    shown: RunOutputArgs,
+    output: RunOutputArgs,
     /// The directory for the new run [default: RUN_DIR-again]
     #[arg(long, value_name = "DIR", help_heading = "Output")]
     dir: Option<PathBuf>,
@@ -180,7 +180,7 @@ struct ScenarioArgs {
     #[arg(short, long, value_name = "N", value_parser = clap::value_parser!(u16).range(2..=1000))]
     concurrency: Option<u16>,
     /// The read consistency. Stale reads go to all nodes, and the checks should detect them
-    #[arg(long, value_name = "HOW", value_parser = ["linearizable", "stale"], hide_short_help = true)]
+    #[arg(long, value_name = "MODE", value_parser = ["linearizable", "stale"], hide_short_help = true)]
     consistency: Option<String>,
 }
 
@@ -194,7 +194,7 @@ impl ScenarioArgs {
         let (mut scenario, seed) = self.scenario().map_err(|failure| {
             if has_few_nodes && is_valid { failure.hint(hint) } else { failure }
         })?;
-        system::fit_load(system, &mut scenario);
+        system::adapt_load(system, &mut scenario);
         Ok((scenario, seed))
     }
 
@@ -221,7 +221,7 @@ impl ScenarioArgs {
                 "any".clone_into(&mut scenario.load.read_from);
             }
         }
-        scenario.check_changed().map_err(Failure::usage)?;
+        scenario.revalidate().map_err(Failure::usage)?;
         let seed = self.seed.or(scenario.seed);
         Ok((scenario, seed.unwrap_or_else(|| rand::random_range(1..1_000_000))))
     }
@@ -236,16 +236,16 @@ fn find(name: &str) -> Result<Scenario, Failure> {
     if path.is_file() || name.contains('/') || path.extension().is_some() {
         return Ok(Scenario::load(path)?);
     }
-    let close = BUILTINS.iter().map(|(known, _)| *known).filter(|known| {
+    let similar = BUILTINS.iter().map(|(known, _)| *known).filter(|known| {
         known.contains(name)
             || name.contains(known)
             || known.split('-').any(|part| name.contains(part))
     });
-    let close: Vec<&str> = close.collect();
-    let hint = if close.is_empty() {
+    let similar: Vec<&str> = similar.collect();
+    let hint = if similar.is_empty() {
         "`chaos-ctl list` lists the scenarios; a file name must contain / or .yaml".to_owned()
     } else {
-        format!("did you mean {}?", close.join(" or "))
+        format!("did you mean {}?", similar.join(" or "))
     };
     Err(Failure::usage(format!("unknown scenario `{name}`")).hint(hint))
 }
@@ -267,29 +267,29 @@ fn list_text(width: TextWidth) -> String {
 /// The command that reproduces a run. `scenario` is a name or a file, and `options` are those that
 /// cannot be derived from `run`.
 fn repro(run: &scenario::Run, scenario: &str, options: &[(&str, Option<String>)]) -> String {
-    let mut words = vec![own_name(), "run".to_owned(), scenario.to_owned()];
+    let mut argv = vec![invoked_name(), "run".to_owned(), scenario.to_owned()];
     let own = [("--bin", run.bin.as_ref().map(|path| path.display().to_string()))];
     let env = run.env.iter().map(|(name, value)| ("--env", Some(format!("{name}={value}"))));
     for (option, value) in options.iter().cloned().chain(own).chain(env) {
-        words.extend(value.into_iter().flat_map(|value| [option.to_owned(), value]));
+        argv.extend(value.into_iter().flat_map(|value| [option.to_owned(), value]));
     }
     let is_fresh = run.config.as_ref().is_some_and(|(_, fresh)| *fresh);
     let flags = [("--tls", run.tls), ("--fresh", is_fresh), ("--against-calm", run.against_calm)];
-    words.extend(flags.iter().filter(|(_, is_set)| *is_set).map(|(flag, _)| (*flag).to_owned()));
-    words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")
+    argv.extend(flags.iter().filter(|(_, is_set)| *is_set).map(|(flag, _)| (*flag).to_owned()));
+    argv.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")
 }
 
 impl RunArgs {
     /// The options that override the scenario or specify the cluster file, with their values.
     fn options(&self, seed: u64) -> Vec<(&'static str, Option<String>)> {
-        let which = &self.which;
+        let selection = &self.selection;
         let options = [
             ("--seed", Some(seed.to_string())),
-            ("--rounds", which.rounds.map(|rounds| rounds.to_string())),
-            ("--duration", which.duration.map(|duration| duration.to_string())),
-            ("--nodes", which.nodes.map(|nodes| nodes.to_string())),
-            ("--concurrency", which.concurrency.map(|count| count.to_string())),
-            ("--consistency", which.consistency.clone()),
+            ("--rounds", selection.rounds.map(|rounds| rounds.to_string())),
+            ("--duration", selection.duration.map(|duration| duration.to_string())),
+            ("--nodes", selection.nodes.map(|nodes| nodes.to_string())),
+            ("--concurrency", selection.concurrency.map(|count| count.to_string())),
+            ("--consistency", selection.consistency.clone()),
             ("--config", self.config.as_ref().map(|path| path.display().to_string())),
         ];
         let system = system_args::options(&self.system, &self.set).into_iter();
@@ -300,60 +300,60 @@ impl RunArgs {
     fn system(&self) -> Result<SystemFile, Failure> {
         let system = SystemFile::load(&self.system, &self.set)?;
         if self.tls
-            && let Some(why) = system.adapter().cannot_use_tls()
+            && let Some(reason) = system.adapter().tls_unsupported_reason()
         {
-            return Err(Failure::usage(why));
+            return Err(Failure::usage(reason));
         }
         if let Some((name, _)) =
             self.env.iter().find(|(name, _)| system.settings.contains_key(name))
             && system.path.is_some()
         {
-            let what = format!("--env cannot override {name}, which is a system file setting");
-            return Err(Failure::usage(what).hint("use --set"));
+            let message = format!("--env cannot override {name}, which is a system file setting");
+            return Err(Failure::usage(message).hint("use --set"));
         }
-        if self.which.consistency.is_some() {
+        if self.selection.consistency.is_some() {
             system.adapter().check_consistency_option(&system)?;
         }
         Ok(system)
     }
 
     pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
-        if self.which.list {
+        if self.selection.list {
             return Ok(list());
         }
         let system = self.system()?;
         if self.against_calm && self.config.is_some() {
-            let what = "--against-calm needs a new cluster for each run, so it cannot be used with \
-                 --config";
+            let message = "--against-calm needs a new cluster for each run, so it cannot be used \
+                 with --config";
             let hint = "run your cluster with and without faults, and use `chaos-ctl compare`";
-            return Err(Failure::usage(what).hint(hint));
+            return Err(Failure::usage(message).hint(hint));
         }
         let config = self.config()?;
-        let mut which = self.which.clone();
+        let mut selection = self.selection.clone();
         if let Some((config, _)) = &config {
-            which.nodes = u16::try_from(config.nodes.len()).ok();
+            selection.nodes = u16::try_from(config.nodes.len()).ok();
         }
-        let (scenario, seed) = which.scenario_for(&system)?;
+        let (scenario, seed) = selection.scenario_for(&system)?;
         if scenario.faults().any(|fault| fault.kind() == FaultKind::Membership)
             && config.as_ref().is_some_and(|(_, fresh)| !fresh)
         {
-            let what = "a scenario with membership changes must start with the members in the \
+            let message = "a scenario with membership changes must start with the members in the \
                         cluster file";
-            return Err(Failure::usage(what).hint("use --fresh to remove the existing data"));
+            return Err(Failure::usage(message).hint("use --fresh to remove the existing data"));
         }
-        if self.against_calm && scenario.is_calm() {
-            let what = format!("--against-calm needs faults, but {} has none", scenario.name);
-            return Err(Failure::usage(what));
+        if self.against_calm && scenario.is_fault_free() {
+            let message = format!("--against-calm needs faults, but {} has none", scenario.name);
+            return Err(Failure::usage(message));
         }
 
         let options = self.options(seed);
-        let output = self.shown.format();
+        let output = self.output.format();
         let dir = match self.dir {
             Some(dir) => dir,
             None => default_run_dir(&scenario.name, &system, output)?,
         };
         let dashboard = match self.dashboard {
-            Some(place) => Some(Dashboard::open(place, RunKind::Scenario).await?),
+            Some(address) => Some(Dashboard::open(address, RunKind::Scenario).await?),
             None => None,
         };
         let feed = dashboard.as_ref().map(|dashboard| dashboard.feed().clone());
@@ -366,23 +366,23 @@ impl RunArgs {
             machine: MachineLimits::probe(&system, &dir)?,
             dir,
             config,
-            bin: self.bin.or_else(|| system.other_server()),
+            bin: self.bin.or_else(|| system.custom_server()),
             system,
             tls: self.tls,
             env: self.env,
             against_calm: self.against_calm,
             output,
-            detail: self.shown.detail(self.against_calm),
+            detail: self.output.detail(self.against_calm),
             repro: String::new(),
             feed,
         };
-        run.repro = repro(&run, &self.which.scenario.unwrap_or_default(), &options);
+        run.repro = repro(&run, &self.selection.scenario.unwrap_or_default(), &options);
         let outcome = Box::pin(run.run()).await;
         if let Some(dashboard) = dashboard {
             if let Err(failure) = &outcome {
                 dashboard.feed().verdict("HARNESS ERROR", &failure.error);
             }
-            dashboard.end().await;
+            dashboard.shutdown().await;
         }
         outcome
     }
@@ -394,8 +394,8 @@ pub(super) fn default_run_dir(
     system: &SystemFile,
     output: Format,
 ) -> Result<PathBuf, Failure> {
-    let whose = if system.is_default() { String::new() } else { format!("-{}", system.name) };
-    let dir = PathBuf::from(format!(".raft/run-{scenario}{whose}"));
+    let suffix = if system.is_default() { String::new() } else { format!("-{}", system.name) };
+    let dir = PathBuf::from(format!(".raft/run-{scenario}{suffix}"));
     if let Some(kept) = archive(&dir)?
         && output.is_text()
     {
@@ -416,10 +416,10 @@ impl RunArgs {
 
 impl PlanArgs {
     pub(super) fn run(&self) -> Result<ProgramExit, Failure> {
-        if self.which.list {
+        if self.selection.list {
             return Ok(list());
         }
-        let (scenario, seed) = self.which.scenario()?;
+        let (scenario, seed) = self.selection.scenario()?;
         let text = if self.yaml {
             scenario.to_yaml().trim_end().to_owned()
         } else {
@@ -431,10 +431,10 @@ impl PlanArgs {
 }
 
 /// Renders the scenario and the fault schedule for this seed.
-fn plan_text(scenario: &Scenario, seed: u64, most: usize, width: TextWidth) -> String {
+fn plan_text(scenario: &Scenario, seed: u64, limit: usize, width: TextWidth) -> String {
     let shows = format!("{}  {}", scenario.name, scenario.shows);
     let shows = width.fold(&shows, scenario.name.len() + 2);
-    let faults = scenario::plan_lines(scenario, seed, most).join("\n");
+    let faults = scenario::plan_lines(scenario, seed, limit).join("\n");
     format!("{shows}\nseed {seed}\n\n{faults}")
 }
 
@@ -467,13 +467,13 @@ impl ReplayArgs {
             machine: MachineLimits::probe(&system, &dir)?,
             dir,
             config: None,
-            bin: self.bin.or_else(|| system.other_server()),
+            bin: self.bin.or_else(|| system.custom_server()),
             system,
             tls: uses_tls(&self.run),
             env: Vec::new(),
             against_calm,
-            output: self.shown.format(),
-            detail: self.shown.detail(against_calm),
+            output: self.output.format(),
+            detail: self.output.detail(against_calm),
             repro: String::new(),
             feed: None,
         };

@@ -21,7 +21,7 @@ use super::status_text;
 use crate::NodeId;
 use crate::events::monotonic_us;
 use crate::exit::{Failure, ProgramExit};
-use crate::output::{Output, TextWidth, with_own_name};
+use crate::output::{Output, TextWidth, with_invoked_name};
 use crate::process::run_dir::RunDir;
 use crate::system::channel;
 use crate::system::status::recorded_role;
@@ -32,7 +32,7 @@ use crate::system::status::recorded_role;
 #[derive(Debug, Args)]
 pub(super) struct StatusArgs {
     #[command(flatten)]
-    which: ClusterArgs,
+    cluster: ClusterArgs,
     #[command(flatten)]
     json: JsonFlag,
     /// Refresh every second, until Ctrl-C
@@ -74,7 +74,7 @@ pub(super) struct NodeRow {
 
 impl StatusArgs {
     pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
-        let config = self.which.load()?;
+        let config = self.cluster.load()?;
         let mut output = Output::stdout();
         let is_json = self.json.is_set();
         let clear = self.watch && !is_json && io::stdout().is_terminal();
@@ -88,7 +88,9 @@ impl StatusArgs {
             let text = match (is_json, self.watch) {
                 (true, true) => serde_json::to_string(&report),
                 (true, false) => serde_json::to_string_pretty(&report),
-                (false, _) => Ok(with_own_name(&status_text::of(&report, TextWidth::of_stdout()))),
+                (false, _) => {
+                    Ok(with_invoked_name(&status_text::render(&report, TextWidth::of_stdout())))
+                }
             };
             output.line(&text.map_err(anyhow::Error::from)?);
             if !self.watch || output.is_broken() {
@@ -120,8 +122,8 @@ async fn poll(config: &ClusterSpec) -> Result<(StatusReport, ProgramExit), Failu
     let mut nodes = survey::poll(client, &addrs).await;
     let earlier = survey::poll_again(client, &mut nodes, deadline).await;
     let leaderless = survey::why_no_leader(&nodes, &survey::identities(client, &nodes).await);
-    let known = ActiveFaults::of(&RunDir::of(config));
-    let report = report(config, &ids, &nodes, &earlier, known, leaderless);
+    let faults = ActiveFaults::read(&RunDir::for_cluster(config));
+    let report = report(config, &ids, &nodes, &earlier, faults, leaderless);
     let code = match survey::reports(&nodes).len() {
         // The cluster has a supervisor, but its nodes are down, paused or still starting.
         0 if report.runner.is_some() => ProgramExit::Degraded,
@@ -141,13 +143,13 @@ fn report(
     ids: &[NodeId],
     nodes: &[NodeStatus],
     earlier: &[NodeStatus],
-    known: ActiveFaults,
+    faults: ActiveFaults,
     leaderless: Option<Problem>,
 ) -> StatusReport {
     let reports = survey::reports(nodes);
     let problems = health::replication_problems(&reports, &survey::reports(earlier));
     let problems = problems.into_iter().chain(leaderless).map(|problem| match problem {
-        Problem::NoLeader if !known.in_force.is_empty() => LEADERLESS_BY_FAULT.to_owned(),
+        Problem::NoLeader if !faults.in_force.is_empty() => LEADERLESS_BY_FAULT.to_owned(),
         problem => problem.to_string(),
     });
     let full_disks = reports.iter().filter_map(|status| status_warnings::full_disk(status));
@@ -157,7 +159,7 @@ fn report(
         let role = match &node.status {
             Ok(status) if status.removed => "removed".to_owned(),
             Ok(status) => recorded_role(status).to_string(),
-            Err(fault) => known.state_word(id).unwrap_or_else(|| match fault.kind {
+            Err(fault) => faults.state_label(id).unwrap_or_else(|| match fault.kind {
                 FaultKind::ConnectRefused | FaultKind::Unreachable => "not reachable".to_owned(),
                 _ => fault.to_string(),
             }),
@@ -165,7 +167,7 @@ fn report(
         NodeRow {
             node: id.0,
             configured: config.node(id).is_some(),
-            pid: status.map(|status| status.pid).or(known.pid(id)),
+            pid: status.map(|status| status.pid).or(faults.pid(id)),
             role,
             is_voter: status.is_none_or(|status| !status.removed && status.role() != Role::Learner),
             term: status.map(|status| status.term),
@@ -179,13 +181,13 @@ fn report(
     let is_agreed = matches!(leadership, Leadership::Leader { is_known_to_all: true, .. });
     StatusReport {
         cluster: config.name.clone(),
-        runner: known.supervisor,
+        runner: faults.supervisor,
         leader: health::leader(&reports).map(|leader| leader.node_id),
         healthy: is_agreed && silent == 0 && problems.is_empty(),
         nodes: rows.collect(),
         problems,
-        in_force: known.in_force,
-        leaderless_us: known.leader_lost_us.map(|lost| monotonic_us().saturating_sub(lost)),
+        in_force: faults.in_force,
+        leaderless_us: faults.leader_lost_us.map(|lost| monotonic_us().saturating_sub(lost)),
     }
 }
 
@@ -202,7 +204,7 @@ mod tests {
         let file = dir.path().join("cluster.yaml");
         std::fs::write(&file, "cluster: {name: full}\nnodes: [{id: 1}, {id: 2}]\n").unwrap();
         let config = ClusterSpec::load(&file).unwrap();
-        let judged = |disks: [DiskSpace; 2]| {
+        let checked = |disks: [DiskSpace; 2]| {
             let nodes = (1..).zip(disks).map(|(node_id, space)| {
                 let role = if node_id == 1 { Role::Leader } else { Role::Follower };
                 let status = StatusResponse {
@@ -223,8 +225,8 @@ mod tests {
             let report = report(&config, &ids, &nodes, &nodes, ActiveFaults::default(), None);
             (report.healthy, report.problems)
         };
-        assert_eq!(judged([DiskSpace::Enough; 2]), (true, Vec::new()));
-        let (healthy, problems) = judged([DiskSpace::Short, DiskSpace::Out]);
+        assert_eq!(checked([DiskSpace::Enough; 2]), (true, Vec::new()));
+        let (healthy, problems) = checked([DiskSpace::Short, DiskSpace::Out]);
         let lines = [
             "n1 is rejecting client writes: its disk is full; free some space in /data/n1, and it \
              will resume",

@@ -10,7 +10,7 @@ use crate::output::TextWidth;
 const HEADER: [&str; 7] = ["node", "pid", "role", "term", "commit", "applied", "client"];
 
 /// Renders the report for a terminal of this width.
-pub(super) fn of(report: &StatusReport, width: TextWidth) -> String {
+pub(super) fn render(report: &StatusReport, width: TextWidth) -> String {
     let runner = match report.runner {
         Some(pid) => format!("supervised by process {pid}"),
         None => "no supervisor".to_owned(),
@@ -34,10 +34,10 @@ fn leader(report: &StatusReport) -> String {
         let row = report.nodes.iter().find(|row| row.node == leader);
         return leads(leader, row.and_then(|row| row.term));
     }
-    let lasts = report.leaderless_us.map(|time| HumanMicros(time).rounded());
+    let duration = report.leaderless_us.map(|time| HumanMicros(time).rounded());
     let voters = report.nodes.iter().filter(|row| row.is_voter);
     let up = voters.clone().filter(|row| row.term.is_some()).count();
-    VoterCount { up, all: voters.count() }.why_leaderless(lasts.as_deref())
+    VoterCount { up, all: voters.count() }.why_leaderless(duration.as_deref())
 }
 
 /// `n2 leads (term 4)`.
@@ -94,7 +94,7 @@ mod tests {
             ],
             ..StatusReport::default()
         };
-        expect_view("status.txt", |width| of(&report, width));
+        expect_view("status.txt", |width| render(&report, width));
         report.nodes.push(row(4, "follower", Some(4)));
         report.nodes[2] = row(3, "stands still", None);
         report.in_force =
@@ -104,7 +104,7 @@ mod tests {
              n1; the log of n2 has the reason"
                 .to_owned(),
         ];
-        expect_view("status-problems.txt", |width| of(&report, width));
+        expect_view("status-problems.txt", |width| render(&report, width));
     }
 
     #[test]
@@ -114,7 +114,7 @@ mod tests {
         let cluster = "demo".to_owned();
         let mut report = StatusReport { cluster, nodes, leaderless_us, ..StatusReport::default() };
         assert_eq!(leader(&report), "no leader for 3.1 s: 1 of 3 nodes up, 2 needed");
-        expect_view("status-no-leader.txt", |width| of(&report, width));
+        expect_view("status-no-leader.txt", |width| render(&report, width));
         report.nodes[0] = row(1, "follower", Some(5));
         report.leaderless_us = None;
         assert_eq!(leader(&report), "no leader: 2 of 3 nodes up, none elected yet");

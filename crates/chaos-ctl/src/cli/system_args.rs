@@ -10,13 +10,13 @@ use super::run::{default_run_dir, system_help};
 use crate::events::Format;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::machine::MachineLimits;
-use crate::output::{Output, own_name};
+use crate::output::{Output, invoked_name};
 use crate::plan::BUILTINS;
 use crate::scenario::search::Search;
 use crate::scenario::{self, check_system};
 use crate::system::{SystemFile, quoted};
 
-/// Find errors in a system file and its client
+/// Validate a system file and its client
 ///
 /// Starts the cluster, tries each operation, restarts a node, and cuts its links. To test the
 /// system's correctness, use `chaos-ctl search`. Exit codes: 0 if everything works; 2 otherwise.
@@ -45,23 +45,23 @@ impl CheckSystemArgs {
         let run = scenario::Run::silent(scenario, system, machine, self.bin.clone(), dir);
         let verdict = Box::pin(run.check_system()).await?;
         let options = options_text(&self.system, &self.set, self.bin.as_deref());
-        Output::stdout().line(&format!("\nnext     {} search{options}", own_name()));
+        Output::stdout().line(&format!("\nnext     {} search{options}", invoked_name()));
         Ok(verdict)
     }
 }
 
 /// Run all applicable scenarios until one finds a violation
 ///
-/// The most promising scenarios come first, and each run uses a new seed. Exit codes: 0 if no run
-/// found a violation; 5: a safety guarantee was violated; 6: the cluster did not recover; 9: a node
-/// exited unexpectedly; 10: no run tested one of the system's guarantees conclusively.
+/// The scenarios most likely to find a bug run first, and each run uses a new seed. Exit codes: 0
+/// if no run found a violation; 5: a safety guarantee was violated; 6: the cluster did not recover;
+/// 9: a node exited unexpectedly; 10: no run tested one of the system's guarantees conclusively.
 #[derive(Debug, Args)]
 pub(super) struct SearchArgs {
     #[arg(long, value_name = "SYSTEM", default_value = "raft", help = system_help())]
     system: String,
-    /// Start no new run after this time
+    /// The time budget; no new run starts once it has elapsed
     #[arg(long = "for", value_name = "TIME", default_value = "10m")]
-    lasts: HumanDuration,
+    duration: HumanDuration,
     /// Override a system file setting; can be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value)]
     set: Vec<(String, String)>,
@@ -80,7 +80,7 @@ pub(super) struct SearchArgs {
     /// The server binary
     #[arg(long, value_name = "PATH")]
     bin: Option<PathBuf>,
-    /// The directory for the files of the latest run [default: .raft/run-search-SYSTEM]
+    /// The output directory for the latest run [default: .raft/run-search-SYSTEM]
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
 }
@@ -98,9 +98,9 @@ impl SearchArgs {
             skipped: self.skip,
             keeps_going: self.keep_going,
             is_json: self.json,
-            bin: self.bin.or_else(|| system.other_server()),
+            bin: self.bin.or_else(|| system.custom_server()),
             seed: self.seed.unwrap_or_else(|| rand::random_range(1..1_000_000)),
-            lasts: self.lasts.0,
+            duration: self.duration.0,
             system,
             dir,
         };

@@ -11,19 +11,19 @@ use raft_api::cluster::ClusterSpec;
 use raft_console::units::{DurationRange, HumanDuration};
 
 use super::cluster_args::{ClusterArgs, SLOW_NAME, cluster_name, create_cluster};
-use super::ready_text::{ReadyText, near};
+use super::ready_text::{ReadyBanner, relative_path};
 use crate::dashboard::{Dashboard, DashboardAddress, RunKind};
 use crate::events::{Format, HumanMicros, micros};
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
 use crate::faults::capabilities::Capabilities;
-use crate::output::{TextWidth, own_name};
+use crate::output::{TextWidth, invoked_name};
 use crate::plan::{Fault, Kill, Pause, RandomFaults, Target, down_max};
-use crate::process::binaries::own_dir;
+use crate::process::binaries::exe_dir;
 use crate::process::run_dir::RunDir;
-use crate::supervisor::certificates::secure;
+use crate::supervisor::certificates::enable_tls;
 use crate::supervisor::cluster::ClusterSetup;
-use crate::supervisor::{COMPARE_MAX, EndReason, FaultTimer, ReadyNodes, Recovery, Supervisor};
+use crate::supervisor::{COMPARE_TIMEOUT, EndReason, FaultTimer, ReadyNodes, Recovery, Supervisor};
 
 /// The headings in `--help`.
 const RANDOM: &str = "Random faults";
@@ -31,11 +31,11 @@ const SETUP: &str = "Node setup";
 
 /// The timing of the slow-motion cluster. A node drops a connection after 2 s without a response,
 /// so the round-trip delay must be shorter than that.
-const SLOW_TIMES: &str = "raft: {heartbeat: 2s, election_timeout: 8-16s, fast_failover: false}\n";
+const SLOW_TIMING: &str = "raft: {heartbeat: 2s, election_timeout: 8-16s, fast_failover: false}\n";
 const SLOW_DELAY: Duration = Duration::from_millis(800);
-const SLOW_START_MAX: Duration = Duration::from_mins(2);
+const SLOW_READY_TIMEOUT: Duration = Duration::from_mins(2);
 
-/// Start a cluster, and run it until Ctrl-C
+/// Start a cluster and run it until Ctrl-C
 ///
 /// Without a cluster file, the command creates a cluster of three nodes in .raft/local. With
 /// --kill-interval, it kills random nodes.
@@ -43,7 +43,7 @@ const SLOW_START_MAX: Duration = Duration::from_mins(2);
 #[expect(clippy::struct_excessive_bools, reason = "each is a command-line flag")]
 pub(super) struct UpArgs {
     #[command(flatten)]
-    which: ClusterArgs,
+    cluster: ClusterArgs,
     /// Create a cluster of N nodes, without a cluster file
     ///
     /// The cluster is stored in .raft/NAME, and uses free ports.
@@ -54,7 +54,7 @@ pub(super) struct UpArgs {
     #[arg(long, value_name = "NAME", conflicts_with_all = ["config", "port_offset"],
           value_parser = cluster_name, hide_short_help = true)]
     name: Option<String>,
-    /// Stop the cluster after this time
+    /// Stop the cluster after this duration
     ///
     /// The command first heals all faults, waits until the cluster is healthy, and compares the
     /// nodes.
@@ -75,11 +75,11 @@ pub(super) struct UpArgs {
     #[arg(long, conflicts_with_all = ["config", "port_offset", "name", "tls", "detach"])]
     slow: bool,
     #[command(flatten)]
-    place: BackgroundArgs,
+    daemon: BackgroundArgs,
     /// Print the events as JSON, one object per line
     #[arg(long, hide_short_help = true)]
     json: bool,
-    /// The older spelling of --json
+    /// Legacy alternative to --json
     #[arg(
         long,
         value_enum,
@@ -115,19 +115,19 @@ pub(super) struct UpArgs {
     #[arg(long, value_name = "TIME", requires = "kill_interval", hide_short_help = true,
           help_heading = RANDOM)]
     first: Option<HumanDuration>,
-    /// The random seed; the same seed reproduces the same choices
+    /// The random seed; the same seed reproduces the same fault schedule
     #[arg(long, value_name = "N", requires = "kill_interval", hide_short_help = true,
           help_heading = RANDOM)]
     seed: Option<u64>,
-    /// Empty the data directories first
+    /// Wipe the data directories before starting
     #[arg(long, help_heading = SETUP)]
     fresh: bool,
     /// Allow `partition`, `link`, `power-loss` and `disk`
     ///
-    /// The nodes then use proxies on all links, and simulated disks.
+    /// Routes all peer traffic through proxies and gives each node a simulated disk.
     #[arg(long, help_heading = SETUP)]
     lab: bool,
-    /// Create the missing certificates, and use TLS for all connections
+    /// Generate any missing certificates and use TLS for all connections
     #[arg(long, hide_short_help = true, help_heading = SETUP)]
     tls: bool,
     /// The raft-server binary
@@ -180,33 +180,36 @@ impl UpArgs {
     }
 
     fn creates_cluster(&self) -> Result<bool, Failure> {
-        Ok(self.slow || self.nodes.is_some() || self.name.is_some() || self.which.has_no_file()?)
+        Ok(self.slow
+            || self.nodes.is_some()
+            || self.name.is_some()
+            || self.cluster.has_no_file()?)
     }
 
     fn config(&self) -> Result<ClusterSpec, Failure> {
         let config = if self.slow {
-            let mut config = create_cluster(self.nodes, Some(SLOW_NAME), self.fresh, SLOW_TIMES)?;
-            config.runner.ready_timeout = SLOW_START_MAX;
+            let mut config = create_cluster(self.nodes, Some(SLOW_NAME), self.fresh, SLOW_TIMING)?;
+            config.runner.ready_timeout = SLOW_READY_TIMEOUT;
             config
         } else if self.creates_cluster()? {
             create_cluster(self.nodes, self.name.as_deref(), self.fresh, "")?
         } else {
-            self.which.load_to_start()?
+            self.cluster.load_to_start()?
         };
-        if self.tls { secure(&config, self.bin.as_deref(), 0) } else { Ok(config) }
+        if self.tls { enable_tls(&config, self.bin.as_deref(), 0) } else { Ok(config) }
     }
 
     pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
         let config = self.config()?;
-        if self.place.detach && !self.place.background {
+        if self.daemon.detach && !self.daemon.background {
             return self.detach(&config).await;
         }
         let random = self.random_faults(&config)?;
         let warnings = config.warnings();
-        let data = self.data(&config);
+        let data = self.describe_data(&config);
         let capabilities = self.capabilities(&config).await?;
 
-        let other_ports = if self.creates_cluster()? {
+        let port_hint = if self.creates_cluster()? {
             "create another cluster with --name, which picks free ports"
         } else {
             "change cluster.base_port in the cluster file, or use other ports with --port-offset 1000"
@@ -215,13 +218,13 @@ impl UpArgs {
             bin: self.bin.clone(),
             fresh: self.fresh,
             extra: capabilities.extra.clone(),
-            other_ports,
+            port_hint,
             will_kill_leader: random.as_ref().map(|_| self.will_kill_leader()),
             ..ClusterSetup::default()
         };
         let kind = if self.slow { RunKind::SlowMotion } else { RunKind::Cluster };
         let dashboard = match self.page_address() {
-            Some(place) => Some(Dashboard::open(place, kind).await?),
+            Some(address) => Some(Dashboard::open(address, kind).await?),
             None => None,
         };
         let supervisor = Supervisor::prepare(config, &setup, self.log_format).await?;
@@ -238,32 +241,33 @@ impl UpArgs {
         let supervisor = &mut faults.supervisor;
         for warning in warnings {
             let warning = format!("warning  {warning}");
-            supervisor.journal().say(&TextWidth::of_stdout().fold(&warning, 9));
+            supervisor.journal().print_text(&TextWidth::of_stdout().fold(&warning, 9));
         }
         if self.slow {
-            supervisor.journal().say("the first election starts within 16 s");
+            supervisor.journal().print_text("the first election starts within 16 s");
         }
         let seed = random.as_ref().map(|random| random.seed);
         // Without planned faults, the cluster only has to be usable, so a quorum is enough. Fault
         // injection needs a healthy cluster. In the foreground, the user immediately sees that a
         // node has exited.
-        let enough = match (random.is_none() && self.duration.is_none(), self.place.background) {
+        let readiness = match (random.is_none() && self.duration.is_none(), self.daemon.background)
+        {
             (false, _) => ReadyNodes::All,
             (true, false) => ReadyNodes::AllRunning,
             (true, true) => ReadyNodes::Majority,
         };
-        let took = supervisor.start(seed, enough).await?;
+        let took = supervisor.start(seed, readiness).await?;
         let banner = self.banner(supervisor, random.as_ref(), data, took, TextWidth::of_stdout());
-        supervisor.journal().say(&banner);
+        supervisor.journal().print_text(&banner);
 
-        let lasts = self.duration.map(|duration| duration.0);
+        let duration = self.duration.map(|duration| duration.0);
         if let Some(random) = random {
-            supervisor.fault_timer = FaultTimer::new(random, lasts);
+            supervisor.fault_timer = FaultTimer::new(random, duration);
         }
-        let ending = faults.drive_for(lasts).await?;
-        let code = finish(&mut faults, ending).await;
+        let end_reason = faults.drive_for(duration).await?;
+        let code = finish(&mut faults, end_reason).await;
         if let Some(dashboard) = dashboard {
-            dashboard.end().await;
+            dashboard.shutdown().await;
         }
         code
     }
@@ -273,7 +277,7 @@ impl UpArgs {
         if !self.lab && !self.slow {
             return Ok(Capabilities::default());
         }
-        let run_dir = RunDir::of(config);
+        let run_dir = RunDir::for_cluster(config);
         // If another process is running this cluster, fail before replacing its simulated disks.
         drop(run_dir.lock()?);
         let seed = rand::random();
@@ -286,9 +290,9 @@ impl UpArgs {
             return Ok(None);
         };
         if down_max(config.nodes.len()) == 0 {
-            let what =
+            let message =
                 format!("a {}-node cluster cannot tolerate a node failure", config.nodes.len());
-            return Err(Failure::usage(what).hint("--kill-interval needs three nodes or more"));
+            return Err(Failure::usage(message).hint("--kill-interval needs three nodes or more"));
         }
         let seed = self.seed.unwrap_or_else(|| rand::random_range(1..1_000_000));
         let target = match self.kill_target {
@@ -298,16 +302,16 @@ impl UpArgs {
         };
         let fault = |kind: &RandomFault| {
             let target = target.clone().into();
-            let lasts = self.downtime;
+            let duration = self.downtime;
             match kind {
-                RandomFault::Kill => Fault::Kill(Kill { target, downtime: lasts }),
-                RandomFault::Pause => Fault::Pause(Pause { target, lasts }),
+                RandomFault::Kill => Fault::Kill(Kill { target, downtime: duration }),
+                RandomFault::Pause => Fault::Pause(Pause { target, duration }),
             }
         };
         let faults = self.faults.iter().map(fault).collect();
         let mut random = RandomFaults::new(seed, interval, faults);
         random.first = self.first.map(|first| first.0);
-        random.most = self.max_faults;
+        random.count_max = self.max_faults;
         Ok(Some(random))
     }
 
@@ -318,7 +322,7 @@ impl UpArgs {
     }
 
     /// Describes the nodes' existing data. Must be called before the nodes start.
-    fn data(&self, config: &ClusterSpec) -> &'static str {
+    fn describe_data(&self, config: &ClusterSpec) -> &'static str {
         let has_some = |dir: &Path| dir.read_dir().is_ok_and(|mut files| files.next().is_some());
         if self.fresh {
             "empty data directories"
@@ -342,41 +346,44 @@ impl UpArgs {
         let cluster = supervisor.cluster();
         let config = cluster.config();
         let pid = |id| Some((id, cluster.pid(id)?));
-        let is_usual = own_dir().is_some_and(|dir| cluster.program() == dir.join("raft-server"));
-        let more =
-            if is_usual { data.to_owned() } else { format!("{data}, {}", near(cluster.program())) };
-        let ready = ReadyText {
+        let is_default = exe_dir().is_some_and(|dir| cluster.program() == dir.join("raft-server"));
+        let details = if is_default {
+            data.to_owned()
+        } else {
+            format!("{data}, {}", relative_path(cluster.program()))
+        };
+        let ready = ReadyBanner {
             config,
             leader: supervisor.leader().map(|(leader, term)| (leader.0, term)),
             took,
-            more,
+            details,
             pids: config.nodes.iter().filter_map(|node| pid(node.id)).collect(),
-            own: own_name(),
-            trial: self.trial(),
+            binary: invoked_name(),
+            suggested_command: self.suggested_command(),
         };
-        let random = random.map(|random| self.announce(random, config.nodes.len()));
-        let end = (!self.place.background).then(|| "Press Ctrl-C to stop the cluster.".to_owned());
-        let more = random.into_iter().chain(end).map(|line| width.fold(&line, 8) + "\n");
-        format!("{}\n{}", ready.text(width), more.collect::<String>())
+        let random = random.map(|random| self.describe_faults(random, config.nodes.len()));
+        let end = (!self.daemon.background).then(|| "Press Ctrl-C to stop the cluster.".to_owned());
+        let details = random.into_iter().chain(end).map(|line| width.fold(&line, 8) + "\n");
+        format!("{}\n{}", ready.text(width), details.collect::<String>())
     }
 
     /// The `raft-client` command that the banner suggests, and its arguments. A custom server
     /// binary may have a state machine that rejects the benchmark. In slow motion, the benchmark
     /// times out.
-    fn trial(&self) -> [&'static str; 2] {
+    fn suggested_command(&self) -> [&'static str; 2] {
         let is_other = self.bin.as_ref().is_some_and(|program| !program.ends_with("raft-server"));
         if is_other || self.slow { ["status", ""] } else { ["bench", " -c 10 -z 30s --verify"] }
     }
 
     /// Describes the random faults.
-    fn announce(&self, random: &RandomFaults, nodes: usize) -> String {
+    fn describe_faults(&self, random: &RandomFaults, nodes: usize) -> String {
         let victim = match self.kill_target {
             Role::Any => format!("one of {nodes}"),
             Role::Leader => "the leader".to_owned(),
             Role::Follower => "a follower".to_owned(),
         };
         let first = random.first_delay();
-        let first = if self.duration.is_some_and(|lasts| lasts.0 <= first) {
+        let first = if self.duration.is_some_and(|duration| duration.0 <= first) {
             "The run ends before the first fault".to_owned()
         } else {
             format!("First in {}", HumanMicros(micros(first)))
@@ -389,11 +396,12 @@ impl UpArgs {
         };
         let interval = random.interval;
         let downtime = self.downtime;
-        let at_once = down_max(nodes);
-        let most = random.most.map(|most| format!(", {most} times")).unwrap_or_default();
+        let concurrent_max = down_max(nodes);
+        let count_max =
+            random.count_max.map(|count_max| format!(", {count_max} times")).unwrap_or_default();
         format!(
-            "chaos   {signal} {victim} every {interval}, down {downtime}, at most {at_once} at a \
-             time{most}. {first}; seed {}",
+            "chaos   {signal} {victim} every {interval}, down {downtime}, at most \
+             {concurrent_max} at a time{count_max}. {first}; seed {}",
             random.seed
         )
     }
@@ -401,30 +409,30 @@ impl UpArgs {
 
 /// Shuts the run down. If it ran to completion, the cluster must recover first. The nodes are
 /// always compared.
-async fn finish(faults: &mut FaultInjector, ending: EndReason) -> Result<ProgramExit, Failure> {
-    let lasted = faults.supervisor.journal().elapsed();
+async fn finish(faults: &mut FaultInjector, end_reason: EndReason) -> Result<ProgramExit, Failure> {
+    let elapsed = faults.supervisor.journal().elapsed();
     // A user who stops the run does not want to wait.
     let brief = Duration::from_secs(1);
-    let (reason, recovery, time_limit) = match ending {
-        EndReason::Done => ("time is up", faults.recover().await?, COMPARE_MAX),
+    let (reason, recovery, timeout) = match end_reason {
+        EndReason::Done => ("time is up", faults.recover().await?, COMPARE_TIMEOUT),
         EndReason::Stopped(signal) => (signal, Recovery::Unknown, brief),
-        EndReason::GaveUp => ("a node exits repeatedly", Recovery::Unknown, brief),
+        EndReason::CrashLoop => ("a node exits repeatedly", Recovery::Unknown, brief),
     };
     if recovery == Recovery::Late {
-        faults.supervisor.journal().say("the cluster did not recover");
+        faults.supervisor.journal().print_text("the cluster did not recover");
     }
-    faults.end_all_faults().await?;
+    faults.heal_all_faults().await?;
     let supervisor = &mut faults.supervisor;
-    let hashes = supervisor.compare(time_limit).await;
+    let hashes = supervisor.compare(timeout).await;
     let leftovers = supervisor.stop(reason).await?;
     faults.stop_proxies().await;
     let supervisor = &mut faults.supervisor;
-    let lasted = HumanMicros(micros(lasted));
+    let elapsed = HumanMicros(micros(elapsed));
     let events = supervisor.cluster().run_dir().events();
     let journal = supervisor.journal();
     let counts = journal.summary().to_string().replace('\n', "; ");
-    let summary = format!("summary   {lasted}; {counts}; {hashes}");
-    journal.say(&TextWidth::of_stdout().fold(&summary, 10));
-    journal.say(&format!("events    {}", near(&events)));
+    let summary = format!("summary   {elapsed}; {counts}; {hashes}");
+    journal.print_text(&TextWidth::of_stdout().fold(&summary, 10));
+    journal.print_text(&format!("events    {}", relative_path(&events)));
     Ok(supervisor.verdict(recovery, leftovers))
 }

@@ -12,7 +12,7 @@ use super::report::reject_bench_run;
 use crate::exit::{Failure, ProgramExit, headline};
 use crate::output::{Output, TextWidth};
 use crate::verdict::check_text::{
-    NOT_EXERCISED, NOT_PROMISED, ResultDetail, ShownCheck, check_lines,
+    CheckRow, NOT_EXERCISED, NOT_PROMISED, ResultDetail, check_lines,
 };
 use crate::verdict::file_lengths::missing_lines;
 use crate::verdict::history::{RecheckedHistory, recheck_history, recheck_run_history};
@@ -41,7 +41,7 @@ pub(super) struct VerifyArgs {
 }
 
 /// A line of the output.
-struct CheckedPart {
+struct CheckOutcome {
     mark: &'static str,
     /// `None` for a file integrity check, which only this command performs.
     id: Option<CheckId>,
@@ -52,23 +52,23 @@ struct CheckedPart {
     is_recorded: bool,
 }
 
-impl CheckedPart {
-    fn new(code: ProgramExit, title: &'static str, words: impl Into<String>) -> Self {
+impl CheckOutcome {
+    fn new(code: ProgramExit, title: &'static str, text: impl Into<String>) -> Self {
         let mark = match code {
             ProgramExit::Done => "ok",
             ProgramExit::Damaged => "corrupt",
             ProgramExit::Inconclusive => "unknown",
             _ => "FAILED",
         };
-        Self { mark, id: None, title, words: words.into(), code, is_recorded: false }
+        Self { mark, id: None, title, words: text.into(), code, is_recorded: false }
     }
 
-    fn of_check(code: ProgramExit, id: CheckId, words: impl Into<String>) -> Self {
-        Self { id: Some(id), ..Self::new(code, id.title(), words) }
+    fn from_check(code: ProgramExit, id: CheckId, text: impl Into<String>) -> Self {
+        Self { id: Some(id), ..Self::new(code, id.title(), text) }
     }
 
-    fn repeated(check: &Check) -> Self {
-        let part = Self::of_check(check.exit(), check.id, &check.evidence);
+    fn rechecked(check: &Check) -> Self {
+        let part = Self::from_check(check.exit(), check.id, &check.evidence);
         let mark =
             if check.verdict == CheckResult::NotExercised { NOT_EXERCISED } else { part.mark };
         Self { mark, ..part }
@@ -85,7 +85,7 @@ impl CheckedPart {
             CheckResult::NotPromised => (NOT_PROMISED, ProgramExit::Done),
             CheckResult::Unknown | CheckResult::Other(_) => ("unknown", ProgramExit::Inconclusive),
         };
-        Self { mark, is_recorded: true, ..Self::of_check(code, check.id, &check.evidence) }
+        Self { mark, is_recorded: true, ..Self::from_check(code, check.id, &check.evidence) }
     }
 }
 
@@ -96,21 +96,21 @@ impl VerifyArgs {
         let is_store = self.run.is_file() && is_store_history(&self.run);
         self.check_certificate_path(self.run.is_file() && !is_store)?;
         if is_store {
-            let store = StoreVerdict::of_file(&self.run);
-            let parts: Vec<_> = store.checks.iter().map(CheckedPart::repeated).collect();
-            output.line(&shown(&parts, None, store.result.as_ref(), ResultDetail::Full, width));
+            let store = StoreVerdict::from_file(&self.run);
+            let parts: Vec<_> = store.checks.iter().map(CheckOutcome::rechecked).collect();
+            output.line(&render(&parts, None, store.result.as_ref(), ResultDetail::Full, width));
             return Ok(most_severe_code(&parts));
         }
         if self.run.is_file() {
-            let judged = recheck_history(&self.run, self.certificate.as_deref());
-            let mut parts = history(&judged);
-            parts.extend(judged.checks.iter().map(CheckedPart::repeated));
-            output.line(&shown(&parts, Some(&judged), None, ResultDetail::Full, width));
+            let checked = recheck_history(&self.run, self.certificate.as_deref());
+            let mut parts = history(&checked);
+            parts.extend(checked.checks.iter().map(CheckOutcome::rechecked));
+            output.line(&render(&parts, Some(&checked), None, ResultDetail::Full, width));
             return Ok(most_severe_code(&parts));
         }
         let results = read(&self.run)?;
-        output.line(&opening(&results, width));
-        let RecheckedRun { mut parts, judged, store } = check(&results, &self.run);
+        output.line(&header(&results, width));
+        let RecheckedRun { mut parts, checked, store } = check(&results, &self.run);
         // If the baseline did not pass, keep its recorded result.
         for part in parts
             .iter_mut()
@@ -119,9 +119,9 @@ impl VerifyArgs {
             *part = check_baseline(&self.run.join(CALM_DIR), results.calm.as_deref());
         }
         let detail = if self.details { ResultDetail::Full } else { ResultDetail::Short };
-        output.line(&shown(&parts, Some(&judged), store.as_ref(), detail, width));
-        let (code, why) = gravest(&results, &parts).unwrap_or_default();
-        let last = format!("{}  {}  {why}", headline(code), self.run.display());
+        output.line(&render(&parts, Some(&checked), store.as_ref(), detail, width));
+        let (code, reason) = most_severe_finding(&results, &parts).unwrap_or_default();
+        let last = format!("{}  {}  {reason}", headline(code), self.run.display());
         output.line(&format!("\n{}", width.fold(last.trim_end(), 2)));
         Ok(code)
     }
@@ -141,24 +141,26 @@ impl VerifyArgs {
     }
 }
 
-fn most_severe_code(parts: &[CheckedPart]) -> ProgramExit {
+fn most_severe_code(parts: &[CheckOutcome]) -> ProgramExit {
     parts.iter().map(|part| part.code).max().unwrap_or_default()
 }
 
 /// Checks the files of the baseline run. `recorded` is the copy of its results that is embedded in
 /// the main run's results.
-fn check_baseline(dir: &Path, recorded: Option<&Results>) -> CheckedPart {
-    let (code, words) = match read(dir) {
-        Ok(calm) => {
-            let foreign = (recorded.map(Results::json) != Some(calm.json())).then(|| {
+fn check_baseline(dir: &Path, recorded: Option<&Results>) -> CheckOutcome {
+    let (code, text) = match read(dir) {
+        Ok(baseline) => {
+            let foreign = (recorded.map(Results::json) != Some(baseline.json())).then(|| {
                 (ProgramExit::Damaged, format!("{} belongs to another run", dir.display()))
             });
-            let findings = gravest(&calm, &check(&calm, dir).parts).into_iter().chain(foreign);
-            ProgramExit::gravest(findings).unwrap_or((ProgramExit::Done, calm.why))
+            let findings = most_severe_finding(&baseline, &check(&baseline, dir).parts)
+                .into_iter()
+                .chain(foreign);
+            ProgramExit::gravest(findings).unwrap_or((ProgramExit::Done, baseline.why))
         }
         Err(failure) => (ProgramExit::Damaged, failure.error),
     };
-    CheckedPart::of_check(code, CheckId::Calm, words)
+    CheckOutcome::from_check(code, CheckId::Calm, text)
 }
 
 fn read(run: &Path) -> Result<Results, Failure> {
@@ -168,11 +170,11 @@ fn read(run: &Path) -> Result<Results, Failure> {
             return failure;
         }
         if run.join("states.jsonl").exists() {
-            let why = format!(
+            let reason = format!(
                 "{} has no results: the run is still in progress, or it exited before writing them",
                 run.display()
             );
-            return Failure::new(ProgramExit::Inconclusive, why);
+            return Failure::new(ProgramExit::Inconclusive, reason);
         }
         Failure::usage(format!("could not read {}: {error}", path.display()))
             .hint("RUN_DIR is a directory that `chaos-ctl run` created")
@@ -180,21 +182,21 @@ fn read(run: &Path) -> Result<Results, Failure> {
     let parsed = Results::parse(&text)
         .inspect_err(|error| tracing::debug!(%error, "could not parse the results"));
     // Results without checks must not pass, and neither must results with a different schema.
-    let damaged =
-        |what: &str| Failure::new(ProgramExit::Damaged, format!("{} {what}", path.display()));
+    let corrupt =
+        |message: &str| Failure::new(ProgramExit::Damaged, format!("{} {message}", path.display()));
     let results = parsed.ok().filter(|results| !results.checks.is_empty());
-    let results = results.ok_or_else(|| damaged("is corrupt"))?;
+    let results = results.ok_or_else(|| corrupt("is corrupt"))?;
     if results.schema != SCHEMA {
         let found = &results.schema;
-        return Err(damaged(&format!("has schema {found:?}, but this version reads {SCHEMA:?}")));
+        return Err(corrupt(&format!("has schema {found:?}, but this version reads {SCHEMA:?}")));
     }
     Ok(results)
 }
 
 /// The results of rechecking a run.
 struct RecheckedRun {
-    parts: Vec<CheckedPart>,
-    judged: RecheckedHistory,
+    parts: Vec<CheckOutcome>,
+    checked: RecheckedHistory,
     store: Option<StoreResult>,
 }
 
@@ -202,33 +204,34 @@ struct RecheckedRun {
 fn check(results: &Results, run: &Path) -> RecheckedRun {
     let mut parts = Vec::new();
     if let Some(missing) = missing_lines(run, &results.lines) {
-        parts.push(CheckedPart::new(ProgramExit::Damaged, "the files are complete", missing));
+        parts.push(CheckOutcome::new(ProgramExit::Damaged, "the files are complete", missing));
     }
-    let judged = match &results.judgement {
+    let checked = match &results.judgement {
         Some(recorded) => recheck_run_history(run, recorded),
         None => recheck_history(&run.join("history.jsonl"), None),
     };
     // Keep the recorded result if the history cannot show the violation: the final reads that
     // missed a write are not in the history.
     let is_outside_history =
-        |check: &Check| check.has_failed() && judged.history != ProgramExit::Unsafe;
+        |check: &Check| check.has_failed() && checked.history != ProgramExit::Unsafe;
     let mut linearizable = results.checks.iter().filter(|check| check.id == CheckId::Linearizable);
-    let kept = linearizable.find(|check| is_excused(check, results) || is_outside_history(check));
-    parts.extend(history(&judged).into_iter().map(|part| match kept {
-        Some(then) if part.id == Some(then.id) => CheckedPart::recorded(then, results.exit),
+    let retained =
+        linearizable.find(|check| is_excused(check, results) || is_outside_history(check));
+    parts.extend(history(&checked).into_iter().map(|part| match retained {
+        Some(then) if part.id == Some(then.id) => CheckOutcome::recorded(then, results.exit),
         _ => part,
     }));
     if results.judgement.is_none() {
-        let why = "the run did not check its history";
-        parts.push(CheckedPart::new(ProgramExit::Inconclusive, "the history is intact", why));
+        let reason = "the run did not check its history";
+        parts.push(CheckOutcome::new(ProgramExit::Inconclusive, "the history is intact", reason));
     }
     let (mut repeated_checks, store) = match recheck_store(results, run) {
         Some(verdict) => (verdict.checks, verdict.result),
         None => (Vec::new(), None),
     };
-    repeated_checks.extend(recheck(run, results, &judged.checks));
+    repeated_checks.extend(recheck(run, results, &checked.checks));
     parts.extend(other_checks(results, &repeated_checks));
-    RecheckedRun { parts, judged, store }
+    RecheckedRun { parts, checked, store }
 }
 
 /// Whether a linearizability violation is excused in this run, because the system does not promise
@@ -246,90 +249,97 @@ fn recheck_store(results: &Results, run: &Path) -> Option<StoreVerdict> {
     // If a write's line is missing, its value would look like a violation.
     Some(match missing_lines(run, &lengths) {
         Some(missing) => StoreVerdict::unknown(&missing),
-        None => StoreVerdict::of_file(&run.join(store::FILE_NAME)),
+        None => StoreVerdict::from_file(&run.join(store::FILE_NAME)),
     })
 }
 
 /// The most serious finding. If the run found an error, it counts even if the remaining files do
 /// not show it. `None` if there is no problem.
-fn gravest(results: &Results, parts: &[CheckedPart]) -> Option<(ProgramExit, String)> {
+fn most_severe_finding(results: &Results, parts: &[CheckOutcome]) -> Option<(ProgramExit, String)> {
     let before = (results.exit, results.why.clone());
-    let (then, now): (Vec<&CheckedPart>, Vec<&CheckedPart>) =
+    let (recorded, current): (Vec<&CheckOutcome>, Vec<&CheckOutcome>) =
         parts.iter().partition(|part| part.is_recorded);
-    let words = |part: &CheckedPart| {
+    let text = |part: &CheckOutcome| {
         let subject = if part.id == Some(CheckId::Calm) { "baseline run" } else { part.title };
         (part.code, format!("{subject}: {}", part.words))
     };
     // New findings win ties. The run has already summarised the recorded ones.
-    let now = now.into_iter().map(words);
-    let then = then.into_iter().map(words);
-    ProgramExit::gravest(now.chain([before]).chain(then))
+    let current = current.into_iter().map(text);
+    let recorded = recorded.into_iter().map(text);
+    ProgramExit::gravest(current.chain([before]).chain(recorded))
 }
 
 /// The scenario, and the verdict of the run.
-fn opening(results: &Results, width: TextWidth) -> String {
+fn header(results: &Results, width: TextWidth) -> String {
     let verdict = match results.exit {
         ProgramExit::Inconclusive => results.verdict.to_string(),
         verdict => headline(verdict),
     };
-    let Results { scenario, why, .. } = results;
+    let Results { scenario, why: reason, .. } = results;
     let seed = results.seed.unwrap_or_default();
-    let text = format!("{scenario}, seed {seed}; the run ended with {verdict}: {why}");
+    let text = format!("{scenario}, seed {seed}; the run ended with {verdict}: {reason}");
     format!("{}\n", width.fold(&text, 2))
 }
 
 /// The results of all checks except linearizability.
-fn other_checks(results: &Results, repeated_checks: &[Check]) -> Vec<CheckedPart> {
+fn other_checks(results: &Results, repeated_checks: &[Check]) -> Vec<CheckOutcome> {
     let others = results.checks.iter().filter(|check| check.id != CheckId::Linearizable);
-    let parts = others.map(|then| {
-        let now = repeated_checks.iter().find(|now| now.id == then.id);
-        match now {
+    let parts = others.map(|recorded| {
+        let current = repeated_checks.iter().find(|current| current.id == recorded.id);
+        match current {
             // If the check did not pass during the run, keep that result, even if the files no
             // longer show the problem.
-            Some(now) if then.verdict == CheckResult::Pass => CheckedPart::repeated(now),
-            _ => CheckedPart::recorded(then, results.exit),
+            Some(current) if recorded.verdict == CheckResult::Pass => {
+                CheckOutcome::rechecked(current)
+            }
+            _ => CheckOutcome::recorded(recorded, results.exit),
         }
     });
-    let missing =
-        repeated_checks.iter().filter(|now| results.checks.iter().all(|then| then.id != now.id));
+    let missing = repeated_checks
+        .iter()
+        .filter(|current| results.checks.iter().all(|recorded| recorded.id != current.id));
     let missing = missing.map(|check| {
-        CheckedPart::of_check(ProgramExit::Inconclusive, check.id, "the run did not check this")
+        CheckOutcome::from_check(ProgramExit::Inconclusive, check.id, "the run did not check this")
     });
     parts.chain(missing).collect()
 }
 
 /// The results of checking the history again.
-fn history(judged: &RecheckedHistory) -> Vec<CheckedPart> {
-    let words = &judged.words;
-    let mut parts = vec![CheckedPart::of_check(judged.history, CheckId::Linearizable, words)];
-    if let Some(damage) = &judged.damage {
-        parts.push(CheckedPart::new(ProgramExit::Damaged, "the history is intact", damage.clone()));
+fn history(checked: &RecheckedHistory) -> Vec<CheckOutcome> {
+    let text = &checked.words;
+    let mut parts = vec![CheckOutcome::from_check(checked.history, CheckId::Linearizable, text)];
+    if let Some(corruption) = &checked.corruption {
+        parts.push(CheckOutcome::new(
+            ProgramExit::Damaged,
+            "the history is intact",
+            corruption.clone(),
+        ));
     }
-    if let Some((verdict, words)) = &judged.proof {
-        parts.push(CheckedPart::new(*verdict, "proof file", words.clone()));
+    if let Some((verdict, text)) = &checked.proof {
+        parts.push(CheckOutcome::new(*verdict, "proof file", text.clone()));
     }
     parts
 }
 
 /// The failed checks, then the others. If there is a violation, its operations follow at the end.
-fn shown(
-    parts: &[CheckedPart],
-    judged: Option<&RecheckedHistory>,
+fn render(
+    parts: &[CheckOutcome],
+    checked: Option<&RecheckedHistory>,
     store: Option<&StoreResult>,
     detail: ResultDetail,
     width: TextWidth,
 ) -> String {
-    let checks = parts.iter().map(|part| ShownCheck {
+    let checks = parts.iter().map(|part| CheckRow {
         mark: part.mark,
         title: part.title,
         evidence: &part.words,
         is_problem: part.code != ProgramExit::Done,
     });
     let mut lines = vec![check_lines(&checks.collect::<Vec<_>>(), detail, width)];
-    if let Some(violation) = judged.and_then(|history| history.violation.as_ref()) {
+    if let Some(violation) = checked.and_then(|history| history.violation.as_ref()) {
         lines.push(format!("\nviolations\n{}", violation_lines(violation, width)));
     }
-    if let Some(Failure { error, hint, .. }) = judged.and_then(|history| history.doubt.as_ref()) {
+    if let Some(Failure { error, hint, .. }) = checked.and_then(|history| history.doubt.as_ref()) {
         lines.push(format!("\n{}", width.fold(error, 2)));
         lines.extend(hint.iter().map(|hint| width.fold(&format!("  hint: {hint}"), 4)));
     }
@@ -386,7 +396,7 @@ mod tests {
                 exit,
                 ..Results::default()
             };
-            gravest(&results, &check(&results, dir.path()).parts).unwrap_or_default().0
+            most_severe_finding(&results, &check(&results, dir.path()).parts).unwrap_or_default().0
         };
         assert_eq!(verified(CheckResult::NotPromised, ProgramExit::Done), ProgramExit::Done);
         assert_eq!(verified(CheckResult::Unknown, ProgramExit::Usage), ProgramExit::Usage);
@@ -405,7 +415,7 @@ mod tests {
             exit: ProgramExit::TooSlow,
             ..Results::default()
         };
-        let judged = RecheckedHistory {
+        let checked = RecheckedHistory {
             history: ProgramExit::Done,
             words: "5296 operations on 64 keys, proven by certificate".to_owned(),
             proof: Some((
@@ -414,8 +424,8 @@ mod tests {
             )),
             ..RecheckedHistory::default()
         };
-        let mut parts = history(&judged);
-        parts.push(CheckedPart::of_check(
+        let mut parts = history(&checked);
+        parts.push(CheckOutcome::from_check(
             ProgramExit::TooSlow,
             CheckId::ShortOutages,
             "the median is 246 ms, above the limit of 100 ms (median 246 ms, longest 1.05 s)",
@@ -423,8 +433,8 @@ mod tests {
         expect_view("verify.txt", |width| {
             format!(
                 "{}\n{}",
-                opening(&results, width),
-                shown(&parts, Some(&judged), None, ResultDetail::Short, width)
+                header(&results, width),
+                render(&parts, Some(&checked), None, ResultDetail::Short, width)
             )
         });
     }

@@ -25,8 +25,8 @@ impl PrivateListener {
     /// Replaces a stale socket. Any other file at the path is an error.
     pub(crate) fn bind(path: &Path) -> io::Result<(Self, SocketGuard)> {
         let addresses = SocketAddresses::of(path)?;
-        check_unused(&addresses.file).map_err(|what| {
-            io::Error::new(io::ErrorKind::AlreadyExists, format!("{} {what}", path.display()))
+        check_unused(&addresses.file).map_err(|message| {
+            io::Error::new(io::ErrorKind::AlreadyExists, format!("{} {message}", path.display()))
         })?;
         let bound = [bind_file(&addresses.file), UnixListener::bind(&addresses.abstract_name)];
         if let [Err(as_file), Err(as_name)] = &bound {

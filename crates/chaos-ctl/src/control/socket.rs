@@ -21,7 +21,7 @@ use crate::process::run_dir::RunDir;
 /// The maximum length of a command.
 const LINE_BYTES_MAX: u64 = 64 << 10;
 /// The timeout for a client to send a command or read the response.
-const CLIENT_IO_MAX: Duration = Duration::from_secs(10);
+const CLIENT_IO_TIMEOUT: Duration = Duration::from_secs(10);
 /// The maximum number of connections. Any others have to wait.
 const CONNECTIONS_MAX: usize = 16;
 /// How long a client waits for the response. The command may block until nodes have exited or the
@@ -29,7 +29,7 @@ const CONNECTIONS_MAX: usize = 16;
 const RESPONSE_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// How long a client waits while the supervisor process is stopped.
-const STOPPED_MAX: Duration = Duration::from_secs(3);
+const STOPPED_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Accepts commands on the socket.
 #[derive(Debug)]
@@ -92,9 +92,9 @@ impl CommandSocket {
         self.reading.push(Box::pin(async move {
             let mut line = String::new();
             let mut limited = (&mut connection).take(LINE_BYTES_MAX);
-            let read = timeout(CLIENT_IO_MAX, limited.read_line(&mut line)).await;
-            let whole = matches!(read, Ok(Ok(1..))) && line.ends_with('\n');
-            whole.then_some((line, connection))
+            let read = timeout(CLIENT_IO_TIMEOUT, limited.read_line(&mut line)).await;
+            let is_complete = matches!(read, Ok(Ok(1..))) && line.ends_with('\n');
+            is_complete.then_some((line, connection))
         }));
     }
 
@@ -105,7 +105,7 @@ impl CommandSocket {
         let mut connection = pending.connection;
         let sent = connection.get_mut().write_all(line.as_bytes());
         // A client that does not read its response is disconnected.
-        if let Ok(Ok(())) = timeout(CLIENT_IO_MAX, sent).await {
+        if let Ok(Ok(())) = timeout(CLIENT_IO_TIMEOUT, sent).await {
             self.read_from(connection);
         }
     }
@@ -129,22 +129,25 @@ pub(crate) async fn send_command(
         let mut response = String::new();
         connection.read_line(&mut response).await.map(|_bytes| response)
     };
-    let gone = |what: &str| Failure::new(ProgramExit::NotReady, format!("the supervisor {what}"));
+    let supervisor_error =
+        |message: &str| Failure::new(ProgramExit::NotReady, format!("the supervisor {message}"));
     let result = tokio::select! { biased;
         result = timeout(RESPONSE_TIMEOUT, exchange) => result,
         pid = wait_until_stopped(supervisor) => {
-            let what = format!("process {pid}, which runs cluster {cluster}, is stopped (SIGSTOP)");
+            let message = format!("process {pid}, which runs cluster {cluster}, is stopped (SIGSTOP)");
             let hint = format!("resume it with `kill -CONT {pid}`, and retry the command");
-            return Err(Failure::new(ProgramExit::NotReady, what).hint(hint));
+            return Err(Failure::new(ProgramExit::NotReady, message).hint(hint));
         }
     };
     match result {
         Ok(Ok(response)) if response.ends_with('\n') => {
             let read = serde_json::from_str(&response);
-            read.map_err(|_other| gone("sent an invalid response: it may be a different version"))
+            read.map_err(|_other| {
+                supervisor_error("sent an invalid response: it may be a different version")
+            })
         }
-        Ok(_) => Err(gone("exited before responding")),
-        Err(_elapsed) => Err(gone("is not responding")),
+        Ok(_) => Err(supervisor_error("exited before responding")),
+        Err(_elapsed) => Err(supervisor_error("is not responding")),
     }
 }
 
@@ -153,7 +156,7 @@ pub(crate) async fn send_command(
 async fn wait_until_stopped(pid: Option<i32>) -> i32 {
     let Some(pid) = pid else { return std::future::pending().await };
     let mut last_running = Instant::now();
-    while last_running.elapsed() < STOPPED_MAX {
+    while last_running.elapsed() < STOPPED_TIMEOUT {
         sleep(Duration::from_millis(100)).await;
         if !Stat::of(pid).is_some_and(|stat| matches!(stat.state, 'T' | 't')) {
             last_running = Instant::now();
@@ -165,7 +168,7 @@ async fn wait_until_stopped(pid: Option<i32>) -> i32 {
 fn not_listening(run_dir: &RunDir, cluster: &str, error: &io::Error) -> Failure {
     match run_dir.supervisor() {
         Some(supervisor) => {
-            let what = format!(
+            let message = format!(
                 "process {} is running cluster {cluster}, but does not accept commands",
                 supervisor.pid
             );
@@ -174,7 +177,7 @@ fn not_listening(run_dir: &RunDir, cluster: &str, error: &io::Error) -> Failure 
             } else {
                 format!("could not connect to {}: {error}", run_dir.socket().display())
             };
-            Failure::new(ProgramExit::NotReady, what).hint(hint)
+            Failure::new(ProgramExit::NotReady, message).hint(hint)
         }
         None => Failure::new(
             ProgramExit::NotReady,

@@ -11,7 +11,7 @@ use crate::events::{Event, HumanMicros, counted, leads};
 
 /// A node that misses one poll may just be slow. During this grace period, an unresponsive node
 /// still counts as up, and an unresponsive leader as the leader.
-const SILENCE_MAX_US: u64 = 1_000_000;
+const SILENCE_TIMEOUT_US: u64 = 1_000_000;
 
 /// How the dashboard styles a headline.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
@@ -50,7 +50,7 @@ pub(super) struct ClusterView {
     /// The leader and its term, if any.
     leader: Option<(u64, u64)>,
     /// When there was last a leader, or else when the first states arrived. 0 before that.
-    led_us: u64,
+    leader_seen_us: u64,
     now_us: u64,
     /// Descriptions of the active faults, except kills and pauses.
     pub(super) faults: BTreeMap<u32, String>,
@@ -80,7 +80,7 @@ struct NodeReport {
 
 impl ClusterView {
     /// Processes an event.
-    pub(super) fn note(&mut self, event: &Event) {
+    pub(super) fn on_event(&mut self, event: &Event) {
         match event {
             Event::Fault { number, title, .. } => {
                 self.faults.insert(*number, title.clone());
@@ -94,7 +94,7 @@ impl ClusterView {
     }
 
     /// Records the latest state of all nodes.
-    pub(super) fn see(&mut self, now_us: u64, states: &[StateLine]) {
+    pub(super) fn on_states(&mut self, now_us: u64, states: &[StateLine]) {
         let report = |line: &StateLine| {
             let before = self.nodes.get(&line.node);
             let was_voter = before.is_none_or(|before| before.votes);
@@ -127,16 +127,16 @@ impl ClusterView {
         let voters = self.voters();
         let up = voters.up;
         let needed = if self.foreign.is_some() { 1 } else { voters.needed() };
-        let silence_us = now_us.saturating_sub(self.led_us);
+        let silence_us = now_us.saturating_sub(self.leader_seen_us);
         let is_silent = |(id, _): &(u64, u64)| {
             self.nodes.get(id).is_some_and(|node| node.state == NodeState::Silent)
                 && needed <= up + 1
-                && silence_us < SILENCE_MAX_US
+                && silence_us < SILENCE_TIMEOUT_US
         };
         let confirmed = if needed <= up { claim } else { None };
         let leader = confirmed.or(self.leader.filter(is_silent));
-        if confirmed.is_some() || self.led_us == 0 {
-            self.led_us = now_us;
+        if confirmed.is_some() || self.leader_seen_us == 0 {
+            self.leader_seen_us = now_us;
         }
         self.leader = leader;
     }
@@ -177,7 +177,8 @@ impl ClusterView {
             return Headline { tone: Tone::Neutral, text: "The cluster is stopping".to_owned() };
         }
         let responses = self.nodes.values().filter_map(|node| node.responded_us);
-        let up = responses.filter(|at| self.now_us.saturating_sub(*at) < SILENCE_MAX_US).count();
+        let up =
+            responses.filter(|at| self.now_us.saturating_sub(*at) < SILENCE_TIMEOUT_US).count();
         let all = self.nodes.len();
         let count = format!("{up} of {} up", counted(all, "node"));
         let tone = if up == all && self.faults.is_empty() { Tone::Good } else { Tone::Degraded };
@@ -195,11 +196,11 @@ impl ClusterView {
         if self.hides_leader {
             return Headline { tone, text: with_faults(count) };
         }
-        let lasts = HumanMicros(self.now_us.saturating_sub(self.led_us)).rounded();
+        let duration = HumanMicros(self.now_us.saturating_sub(self.leader_seen_us)).rounded();
         let text = if self.foreign.is_some() || self.nodes.values().any(|node| node.is_cut_off) {
-            format!("no leader for {lasts}: {count}")
+            format!("no leader for {duration}: {count}")
         } else {
-            self.voters().why_leaderless(Some(&lasts))
+            self.voters().why_leaderless(Some(&duration))
         };
         Headline { tone: Tone::Bad, text: with_faults(text) }
     }
@@ -280,60 +281,60 @@ mod tests {
     const THIRD: (&str, &str, u64) = ("up", "follower", 4);
 
     fn seen(
-        picture: &mut ClusterView,
+        view: &mut ClusterView,
         at_ms: u64,
         nodes: &[(&'static str, &'static str, u64)],
     ) -> String {
-        picture.see(at_ms * 1000, &states(nodes));
-        picture.headline().text
+        view.on_states(at_ms * 1000, &states(nodes));
+        view.headline().text
     }
 
     #[test]
     fn a_node_that_is_down_does_not_lead() {
-        let mut picture = ClusterView::default();
-        assert_eq!(picture.headline().text, "The cluster is starting");
+        let mut view = ClusterView::default();
+        assert_eq!(view.headline().text, "The cluster is starting");
         let all = [("up", "follower", 4), ("up", "leader", 4), THIRD];
-        assert_eq!(seen(&mut picture, 1000, &all), "n2 leads (term 4)");
-        assert_eq!(picture.headline().tone, Tone::Good);
+        assert_eq!(seen(&mut view, 1000, &all), "n2 leads (term 4)");
+        assert_eq!(view.headline().tone, Tone::Good);
         let killed = [("up", "follower", 4), ("down", "", 0), THIRD];
-        let text = seen(&mut picture, 1020, &killed);
+        let text = seen(&mut view, 1020, &killed);
         assert_eq!(text, "no leader for 20 ms: 2 of 3 nodes up, none elected yet");
         let alone = [("down", "", 0), ("down", "", 0), ("up", "leader", 4)];
-        let text = seen(&mut picture, 4100, &alone);
+        let text = seen(&mut view, 4100, &alone);
         assert_eq!(text, "no leader for 3.1 s: 1 of 3 nodes up, 2 needed");
-        assert_eq!((picture.headline().tone, picture.leader()), (Tone::Bad, None));
-        assert_eq!(picture.acts(), ["heal all"].into());
-        picture.note(&Event::Stop { reason: "SIGINT".to_owned() });
-        assert_eq!(picture.headline().text, "The cluster is stopping");
-        assert!(picture.acts().is_empty() && picture.rows().is_empty());
+        assert_eq!((view.headline().tone, view.leader()), (Tone::Bad, None));
+        assert_eq!(view.acts(), ["heal all"].into());
+        view.on_event(&Event::Stop { reason: "SIGINT".to_owned() });
+        assert_eq!(view.headline().text, "The cluster is stopping");
+        assert!(view.acts().is_empty() && view.rows().is_empty());
     }
 
     #[test]
     fn a_cluster_is_degraded_until_all_nodes_are_up() {
-        let mut picture = ClusterView::default();
+        let mut view = ClusterView::default();
         for state in ["down", "paused", "silent"] {
-            let text = seen(&mut picture, 1000, &[(state, "", 0), ("up", "leader", 4), THIRD]);
+            let text = seen(&mut view, 1000, &[(state, "", 0), ("up", "leader", 4), THIRD]);
             assert_eq!(text, "n2 leads (term 4); 2 of 3 nodes up");
-            assert_eq!(picture.headline().tone, Tone::Degraded, "{state}");
+            assert_eq!(view.headline().tone, Tone::Degraded, "{state}");
         }
-        seen(&mut picture, 2000, &[THIRD, ("up", "leader", 4), THIRD]);
-        assert_eq!(picture.headline().tone, Tone::Good);
+        seen(&mut view, 2000, &[THIRD, ("up", "leader", 4), THIRD]);
+        assert_eq!(view.headline().tone, Tone::Good);
         for (at_ms, tone) in [(2100, Tone::Good), (3000, Tone::Degraded)] {
-            seen(&mut picture, at_ms, &[("silent", "", 0), ("up", "leader", 4), THIRD]);
-            assert_eq!(picture.headline().tone, tone, "a node may be slow once");
+            seen(&mut view, at_ms, &[("silent", "", 0), ("up", "leader", 4), THIRD]);
+            assert_eq!(view.headline().tone, tone, "a node may be slow once");
         }
     }
 
     #[test]
     fn a_leader_that_is_slow_once_still_leads() {
-        let mut picture = ClusterView::default();
+        let mut view = ClusterView::default();
         let all = [("up", "leader", 4), ("up", "follower", 4), THIRD];
         let silent = [("silent", "", 0), ("up", "follower", 4), THIRD];
-        seen(&mut picture, 1000, &all);
-        assert_eq!(seen(&mut picture, 1100, &silent), "n1 leads (term 4)");
-        let text = seen(&mut picture, 2100, &silent);
+        seen(&mut view, 1000, &all);
+        assert_eq!(seen(&mut view, 1100, &silent), "n1 leads (term 4)");
+        let text = seen(&mut view, 2100, &silent);
         assert_eq!(text, "no leader for 1.1 s: 2 of 3 nodes up, none elected yet");
-        let text = seen(&mut picture, 5000, &[("up", "candidate", 4), THIRD, THIRD]);
+        let text = seen(&mut view, 5000, &[("up", "candidate", 4), THIRD, THIRD]);
         assert_eq!(text, "no leader for 4.0 s: 3 of 3 nodes up, none elected yet");
     }
 
@@ -342,39 +343,39 @@ mod tests {
         let foreign = || ClusterView { foreign: Some("redis".to_owned()), ..Default::default() };
         let leader = ("up", "leader", 0);
         let down = ("down", "", 0);
-        let mut picture = foreign();
-        assert_eq!(seen(&mut picture, 1000, &[down, down, leader]), "n3 leads; 1 of 3 nodes up");
-        assert_eq!(seen(&mut picture, 1100, &[leader, down, leader]), "n1 leads; 2 of 3 nodes up");
-        assert_eq!(seen(&mut picture, 3100, &[down; 3]), "no leader for 2.0 s: 0 of 3 nodes up");
+        let mut view = foreign();
+        assert_eq!(seen(&mut view, 1000, &[down, down, leader]), "n3 leads; 1 of 3 nodes up");
+        assert_eq!(seen(&mut view, 1100, &[leader, down, leader]), "n1 leads; 2 of 3 nodes up");
+        assert_eq!(seen(&mut view, 3100, &[down; 3]), "no leader for 2.0 s: 0 of 3 nodes up");
 
-        let mut picture = ClusterView { hides_leader: true, ..foreign() };
-        assert_eq!(seen(&mut picture, 1000, &[("up", "", 0)]), "1 of 1 node up");
-        assert_eq!((picture.headline().tone, &*picture.rows()[0].text), (Tone::Good, "up"));
-        assert!(picture.acts().is_empty());
+        let mut view = ClusterView { hides_leader: true, ..foreign() };
+        assert_eq!(seen(&mut view, 1000, &[("up", "", 0)]), "1 of 1 node up");
+        assert_eq!((view.headline().tone, &*view.rows()[0].text), (Tone::Good, "up"));
+        assert!(view.acts().is_empty());
     }
 
     #[test]
     fn only_useful_buttons_are_offered() {
-        let mut picture = ClusterView::default();
+        let mut view = ClusterView::default();
         let nodes = [("up", "leader", 5), ("down", "", 0), ("paused", "", 0), THIRD, THIRD];
-        picture.see(1, &states(&nodes));
-        let acts = |picture: &ClusterView, place: usize| picture.rows()[place].acts.clone();
-        assert_eq!(acts(&picture, 0), [Action::Kill, Action::Pause]);
-        assert_eq!(acts(&picture, 1), [Action::Start]);
-        assert_eq!(acts(&picture, 2), [Action::Resume, Action::Kill]);
-        assert_eq!(picture.acts(), ["heal all", "kill leader", "pause leader"].into());
+        view.on_states(1, &states(&nodes));
+        let acts = |view: &ClusterView, place: usize| view.rows()[place].acts.clone();
+        assert_eq!(acts(&view, 0), [Action::Kill, Action::Pause]);
+        assert_eq!(acts(&view, 1), [Action::Start]);
+        assert_eq!(acts(&view, 2), [Action::Resume, Action::Kill]);
+        assert_eq!(view.acts(), ["heal all", "kill leader", "pause leader"].into());
 
-        picture.has_proxies = true;
-        picture.see(2, &states(&nodes));
-        assert_eq!(acts(&picture, 0), [Action::Kill, Action::Pause, Action::Partition]);
-        assert_eq!(picture.acts().len(), 5);
+        view.has_proxies = true;
+        view.on_states(2, &states(&nodes));
+        assert_eq!(acts(&view, 0), [Action::Kill, Action::Pause, Action::Partition]);
+        assert_eq!(view.acts().len(), 5);
     }
 
     #[test]
     fn a_node_is_cut_off_whatever_the_roles_are() {
-        let mut picture = ClusterView { has_proxies: true, ..Default::default() };
+        let mut view = ClusterView { has_proxies: true, ..Default::default() };
         let title = "n1 cut off from all others".to_owned();
-        picture.note(&Event::Fault {
+        view.on_event(&Event::Fault {
             number: 1,
             fault: FaultKind::Partition,
             what: String::new(),
@@ -389,10 +390,10 @@ mod tests {
         ] {
             let mut states = states(&nodes);
             states[0].is_cut_off = true;
-            picture.see(1, &states);
+            view.on_states(1, &states);
             let text = format!("{text}; n1 cut off from all others");
-            assert_eq!(picture.headline(), Headline { tone, text });
-            let first = picture.rows().remove(0);
+            assert_eq!(view.headline(), Headline { tone, text });
+            let first = view.rows().remove(0);
             let link_action = first.acts[2];
             assert_eq!((first.text, link_action), (format!("cut off ({row})"), Action::Heal));
         }

@@ -15,7 +15,7 @@ pub(super) fn nodes(ids: &[u64]) -> String {
 }
 
 /// The node with its role, if the system reports roles.
-fn who(node: u64, role: Role) -> String {
+fn node_with_role(node: u64, role: Role) -> String {
     if role == Role::Unknown { format!("n{node}") } else { format!("n{node} ({role})") }
 }
 
@@ -32,13 +32,17 @@ pub(super) fn event(event: &Event) -> Option<String> {
         Event::Ready { took_us, node, term } => {
             format!("the cluster is ready after {}; {}", HumanMicros(*took_us), leads(*node, *term))
         }
-        Event::Order { what } => format!("command: {what}"),
-        Event::Refused { what, why } => format!("the supervisor rejected `{what}`: {why}"),
-        Event::Kill { node, role, signal, .. } => {
-            format!("{} killed with {signal}", who(*node, *role))
+        Event::Order { what: description } => format!("command: {description}"),
+        Event::Refused { what: description, why } => {
+            format!("the supervisor rejected `{description}`: {why}")
         }
-        Event::Terminate { node, role, .. } => format!("{} is being stopped", who(*node, *role)),
-        Event::Pause { node, role, .. } => format!("{} paused", who(*node, *role)),
+        Event::Kill { node, role, signal, .. } => {
+            format!("{} killed with {signal}", node_with_role(*node, *role))
+        }
+        Event::Terminate { node, role, .. } => {
+            format!("{} is being stopped", node_with_role(*node, *role))
+        }
+        Event::Pause { node, role, .. } => format!("{} paused", node_with_role(*node, *role)),
         Event::Resume { node, paused_us } => {
             format!("n{node} resumed after {}", HumanMicros(*paused_us))
         }

@@ -11,7 +11,7 @@ use crate::events::{Event, HumanMicros};
 
 /// A leader change within this time is attributed to the fault. There is no limit if the fault hit
 /// the leader.
-const ELECTION_MAX_US: u64 = 5_000_000;
+const ELECTION_WINDOW_US: u64 = 5_000_000;
 
 /// A leader and its term.
 type LeaderTerm = (u64, u64);
@@ -67,7 +67,7 @@ impl Cause {
             Self::Nodes { kind: NodeFault::Stopped, nodes, .. } => ("stopped", nodes),
             Self::Nodes { kind: NodeFault::Paused, nodes, .. } => ("paused", nodes),
             Self::Nodes { kind: NodeFault::Crashed, nodes, .. } => ("crashed", nodes),
-            Self::Other { what, .. } => return what.clone(),
+            Self::Other { what: description, .. } => return description.clone(),
         };
         format!("{} {verb}", event_text::nodes(nodes))
     }
@@ -101,14 +101,14 @@ impl Cause {
 impl FaultHeadline {
     /// Processes an event, which `costs` must already have seen. `leader` is the leader before the
     /// event.
-    pub(super) fn note(&mut self, now_us: u64, event: &Event, leader: Option<LeaderTerm>) {
+    pub(super) fn on_event(&mut self, now_us: u64, event: &Event, leader: Option<LeaderTerm>) {
         let (kind, node) = match *event {
             Event::Kill { node, .. } => (NodeFault::Killed, node),
             Event::Terminate { node, .. } => (NodeFault::Stopped, node),
             Event::Pause { node, .. } => (NodeFault::Paused, node),
             Event::Crash { node, .. } => (NodeFault::Crashed, node),
             _ => {
-                self.note_other(now_us, event, leader);
+                self.on_other_event(now_us, event, leader);
                 return;
             }
         };
@@ -125,12 +125,16 @@ impl FaultHeadline {
         fault.new_leader = fault.new_leader.filter(|(leader, _)| *leader != node);
     }
 
-    fn note_other(&mut self, now_us: u64, event: &Event, leader: Option<LeaderTerm>) {
+    fn on_other_event(&mut self, now_us: u64, event: &Event, leader: Option<LeaderTerm>) {
         match event {
             Event::Fault { number, title, .. } => {
-                let what = title.clone();
+                let description = title.clone();
                 if let Some(fault) = self.current(leader) {
-                    fault.causes.push(Cause::Other { number: *number, what, is_over: false });
+                    fault.causes.push(Cause::Other {
+                        number: *number,
+                        what: description,
+                        is_over: false,
+                    });
                 }
             }
             Event::Note { text, is_cost: true } => {
@@ -142,7 +146,7 @@ impl FaultHeadline {
             Event::Leader { node, .. } => {
                 if let Some(fault) = &mut self.latest
                     && (fault.hit_leader
-                        || now_us < fault.at_us + ELECTION_MAX_US
+                        || now_us < fault.at_us + ELECTION_WINDOW_US
                         || !fault.effect(&self.costs).is_final())
                 {
                     fault.new_leader.get_or_insert((*node, now_us));
@@ -198,11 +202,11 @@ impl LatestFault {
         leader: Option<LeaderTerm>,
         hides_leader: bool,
     ) -> String {
-        let what = self.causes.iter().map(Cause::text).collect::<Vec<_>>().join(", then ");
-        let what = match &self.missing[..] {
-            [] => what,
-            [node] => format!("{what} while n{node} was unavailable"),
-            nodes => format!("{what} while {} were unavailable", event_text::nodes(nodes)),
+        let description = self.causes.iter().map(Cause::text).collect::<Vec<_>>().join(", then ");
+        let description = match &self.missing[..] {
+            [] => description,
+            [node] => format!("{description} while n{node} was unavailable"),
+            nodes => format!("{description} while {} were unavailable", event_text::nodes(nodes)),
         };
         let has_writes = matches!(effect, WriteEffect::None | WriteEffect::Stopped(_));
         let leads = match (self.new_leader, leader) {
@@ -222,9 +226,10 @@ impl LatestFault {
             (None, _) => None,
         };
         let cost = (effect != WriteEffect::Pending).then(|| effect.to_string());
-        let mut lasting = self.causes.iter().filter_map(Cause::is_over).peekable();
-        let is_over = lasting.peek().is_some() && lasting.all(|is_over| is_over);
-        let parts = [Some(what), cost, leads, is_over.then(|| "the fault has ended".to_owned())];
+        let mut end_states = self.causes.iter().filter_map(Cause::is_over).peekable();
+        let is_over = end_states.peek().is_some() && end_states.all(|is_over| is_over);
+        let parts =
+            [Some(description), cost, leads, is_over.then(|| "the fault has ended".to_owned())];
         parts.into_iter().flatten().collect::<Vec<_>>().join("; ")
     }
 }
@@ -251,9 +256,9 @@ mod tests {
     }
 
     /// n2 is the leader before each event.
-    fn note(page: &mut FaultHeadline, at_ms: u64, event: &Event) {
-        page.costs.note(at_ms * 1000, event);
-        page.note(at_ms * 1000, event, Some((2, 4)));
+    fn on_event(page: &mut FaultHeadline, at_ms: u64, event: &Event) {
+        page.costs.record(at_ms * 1000, event);
+        page.on_event(at_ms * 1000, event, Some((2, 4)));
     }
 
     fn text(page: &FaultHeadline, leader: Option<LeaderTerm>) -> String {
@@ -264,25 +269,25 @@ mod tests {
     fn killed_leader_stops_the_writes_until_the_next_one_leads() {
         let (mut page, bench) = with_bench();
         assert_eq!(page.headline(Some((2, 4))), None);
-        note(&mut page, 1050, &kill(2, Role::Leader));
+        on_event(&mut page, 1050, &kill(2, Role::Leader));
         assert_eq!(text(&page, None), "n2 killed; no leader yet");
         bench.record(&progress(1090, [1047, 1049], 41));
         let stopped = "n2 killed; writes have been stopped for 41 ms; no leader yet".to_owned();
         assert_eq!(page.headline(None), Some(Headline { tone: Tone::Bad, text: stopped }));
-        note(&mut page, 1110, &leads(1));
+        on_event(&mut page, 1110, &leads(1));
         bench.record(&progress(1390, [1049, 1097], 1));
         bench.record(&progress(1790, [1400, 1780], 1));
-        note(&mut page, 9000, &leads(3));
-        note(&mut page, 9500, &Event::Stop { reason: String::new() });
-        note(&mut page, 9500, &Event::Terminate { node: 3, role: Role::Leader, pid: 1 });
+        on_event(&mut page, 9000, &leads(3));
+        on_event(&mut page, 9500, &Event::Stop { reason: String::new() });
+        on_event(&mut page, 9500, &Event::Terminate { node: 3, role: Role::Leader, pid: 1 });
         assert_eq!(text(&page, Some((3, 6))), "n2 killed; writes stopped for 48 ms; n1 leads");
     }
 
     #[test]
     fn cost_without_a_load_is_unknown() {
         let mut page = FaultHeadline::default();
-        note(&mut page, 1000, &kill(2, Role::Leader));
-        note(&mut page, 1035, &leads(1));
+        on_event(&mut page, 1000, &kill(2, Role::Leader));
+        on_event(&mut page, 1035, &leads(1));
         let unknown =
             "n2 killed; no workload was running, so the cost is unknown; n1 leads after 35 ms";
         assert_eq!(text(&page, Some((1, 5))), unknown);
@@ -293,7 +298,7 @@ mod tests {
         let (mut page, _bench) = with_bench();
         page.costs.begin(1_000_000);
         let sentence = "random fault link; there was no write outage; n2 leads";
-        note(&mut page, 1400, &Event::Note { text: sentence.to_owned(), is_cost: true });
+        on_event(&mut page, 1400, &Event::Note { text: sentence.to_owned(), is_cost: true });
         assert_eq!(text(&page, Some((2, 4))), sentence);
     }
 
@@ -301,15 +306,15 @@ mod tests {
     #[test]
     fn faults_during_an_outage_share_it() {
         let (mut page, bench) = with_bench();
-        note(&mut page, 1010, &kill(1, Role::Follower));
+        on_event(&mut page, 1010, &kill(1, Role::Follower));
         bench.record(&progress(1500, [1040, 1059], 1));
         assert_eq!(
             text(&page, Some((2, 4))),
             "n1 killed; there was no write outage; n2 still leads"
         );
-        note(&mut page, 2000, &kill(2, Role::Leader));
+        on_event(&mut page, 2000, &kill(2, Role::Leader));
         bench.record(&progress(2900, [1997, 1999], 901));
-        note(&mut page, 3000, &kill(3, Role::Follower));
+        on_event(&mut page, 3000, &kill(3, Role::Follower));
         let stopped = "n2 and n3 killed; writes have been stopped for 901 ms; no leader yet";
         assert_eq!(text(&page, None), stopped);
         bench.record(&progress(9200, [1999, 9119], 1));
@@ -321,7 +326,7 @@ mod tests {
     #[test]
     fn end_of_the_load_does_not_end_an_outage() {
         let (mut page, bench) = with_bench();
-        note(&mut page, 1010, &kill(2, Role::Leader));
+        on_event(&mut page, 1010, &kill(2, Role::Leader));
         bench.record(&progress(4300, [1007, 1009], 3290));
         drop(bench);
         let stopped = "n2 killed; writes stopped for 3.29 s or longer; no leader yet";
@@ -354,7 +359,7 @@ mod tests {
             (6000, Event::Resume { node: 3, paused_us: 1 }, true),
         ];
         for (at_ms, event, is_over) in table {
-            note(&mut page, at_ms, &event);
+            on_event(&mut page, at_ms, &event);
             assert_eq!(text(&page, None).ends_with("; the fault has ended"), is_over, "{event:?}");
         }
     }

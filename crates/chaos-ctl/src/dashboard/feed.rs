@@ -25,15 +25,15 @@ use crate::faults::FaultInjector;
 use crate::process::run_dir::RunDir;
 
 /// The number of lines that a subscriber may lag behind.
-const BEHIND_MAX: usize = 2048;
+const LAG_LINES_MAX: usize = 2048;
 /// The number of events replayed to a new subscriber.
-const RECENT_MAX: usize = 256;
+const RECENT_EVENTS_MAX: usize = 256;
 /// The number of states, and of load samples, replayed to a new subscriber: about two minutes.
-const PICTURE_MAX: usize = 1200;
+const TIMELINE_LINES_MAX: usize = 1200;
 /// The number of slow-motion messages and changes replayed to a new subscriber: about ten minutes.
 const RECORDING_MAX: usize = 4000;
 /// The minimum interval at which unchanged states are retained for replay.
-const PICTURE_EVERY_US: u64 = 800_000;
+const TIMELINE_INTERVAL_US: u64 = 800_000;
 
 /// The kind of run that the dashboard shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,10 +72,10 @@ pub(crate) struct Feed {
 #[derive(Debug)]
 struct FeedState {
     /// The subscribers. `None` once the run has ended.
-    readers: Option<broadcast::Sender<FeedLine>>,
+    subscribers: Option<broadcast::Sender<FeedLine>>,
     lines: u64,
     recent: VecDeque<FeedLine>,
-    picture: VecDeque<FeedLine>,
+    timeline: VecDeque<FeedLine>,
     samples: VecDeque<FeedLine>,
     /// The slow-motion messages, and the status lines that changed the slow-motion view.
     recording: VecDeque<FeedLine>,
@@ -86,7 +86,7 @@ struct FeedState {
     /// The last status that was sent.
     status: Option<(String, FeedLine)>,
     /// When states were last retained for replay.
-    kept_us: u64,
+    retained_us: u64,
     nodes: BTreeMap<u64, NodeState>,
 }
 
@@ -94,8 +94,8 @@ impl FeedState {
     fn send(&mut self, text: Arc<str>) -> FeedLine {
         self.lines += 1;
         let line = FeedLine { number: self.lines, text };
-        if let Some(readers) = &self.readers
-            && readers.send(line.clone()).is_err()
+        if let Some(subscribers) = &self.subscribers
+            && subscribers.send(line.clone()).is_err()
         {
             tracing::trace!("no dashboard subscribers");
         }
@@ -104,12 +104,12 @@ impl FeedState {
 
     fn send_event(&mut self, text: &str) {
         let line = self.send(text.trim_end().into());
-        keep(&mut self.recent, line, RECENT_MAX);
+        push_bounded(&mut self.recent, line, RECENT_EVENTS_MAX);
     }
 
     fn send_sample(&mut self, sample: &LoadSample) {
-        let line = self.send(line_of(sample).into());
-        keep(&mut self.samples, line, PICTURE_MAX);
+        let line = self.send(to_json_line(sample).into());
+        push_bounded(&mut self.samples, line, TIMELINE_LINES_MAX);
     }
 
     /// Sends the status if it has changed.
@@ -121,15 +121,15 @@ impl FeedState {
             let slow = self.board.slow.as_ref().map(SlowMotion::json);
             if slow != self.recorded {
                 self.recorded = slow;
-                keep(&mut self.recording, line.clone(), RECORDING_MAX);
+                push_bounded(&mut self.recording, line.clone(), RECORDING_MAX);
             }
             self.status = Some((status, line));
         }
     }
 }
 
-fn keep(lines: &mut VecDeque<FeedLine>, line: FeedLine, most: usize) {
-    if lines.len() == most {
+fn push_bounded(lines: &mut VecDeque<FeedLine>, line: FeedLine, limit: usize) {
+    if lines.len() == limit {
         lines.pop_front();
     }
     lines.push_back(line);
@@ -142,26 +142,26 @@ enum VerdictLine<'a> {
     Report { mono_ns: u64, html: &'a str },
 }
 
-fn line_of(value: &impl Serialize) -> String {
+fn to_json_line(value: &impl Serialize) -> String {
     serde_json::to_string(value).expect("plain data serialises to JSON")
 }
 
 impl Feed {
     pub(super) fn new(kind: RunKind) -> Self {
-        let (readers, nobody) = broadcast::channel(BEHIND_MAX);
+        let (subscribers, nobody) = broadcast::channel(LAG_LINES_MAX);
         drop(nobody);
         let shared = FeedState {
-            readers: Some(readers),
+            subscribers: Some(subscribers),
             lines: 0,
-            recent: VecDeque::with_capacity(RECENT_MAX),
-            picture: VecDeque::with_capacity(PICTURE_MAX),
-            samples: VecDeque::with_capacity(PICTURE_MAX),
+            recent: VecDeque::with_capacity(RECENT_EVENTS_MAX),
+            timeline: VecDeque::with_capacity(TIMELINE_LINES_MAX),
+            samples: VecDeque::with_capacity(TIMELINE_LINES_MAX),
             recording: VecDeque::new(),
             recorded: None,
             total: LoadTotal::default(),
             board: StatusBoard::new(kind),
             status: None,
-            kept_us: 0,
+            retained_us: 0,
             nodes: BTreeMap::new(),
         };
         Self { kind, run: Arc::default(), shared: Arc::new(Mutex::new(shared)) }
@@ -200,7 +200,7 @@ impl Feed {
 
     /// Reads or updates the slow-motion state, and notifies subscribers of any change. `None` if
     /// this run is not in slow motion.
-    pub(super) fn change_slow_motion<T>(
+    pub(super) fn with_slow_motion<T>(
         &self,
         change: impl FnOnce(&mut SlowMotion) -> T,
     ) -> Option<T> {
@@ -211,9 +211,13 @@ impl Feed {
     }
 
     /// Sends the verdict of a scenario.
-    pub(crate) fn verdict(&self, verdict: &str, why: &str) {
+    pub(crate) fn verdict(&self, verdict: &str, reason: &str) {
         let mono_ns = monotonic_us() * 1000;
-        self.shared.lock().send_event(&line_of(&VerdictLine::Verdict { mono_ns, verdict, why }));
+        self.shared.lock().send_event(&to_json_line(&VerdictLine::Verdict {
+            mono_ns,
+            verdict,
+            why: reason,
+        }));
     }
 
     /// Pushes a scenario's report to the subscribers, because the server exits with the run.
@@ -221,7 +225,7 @@ impl Feed {
         match std::fs::read_to_string(path) {
             Ok(html) => {
                 let mono_ns = monotonic_us() * 1000;
-                let line = line_of(&VerdictLine::Report { mono_ns, html: &html });
+                let line = to_json_line(&VerdictLine::Report { mono_ns, html: &html });
                 self.shared.lock().send(line.into());
             }
             Err(error) => tracing::debug!(%error, "no report to send to the dashboard"),
@@ -230,7 +234,7 @@ impl Feed {
 
     /// Disconnects all subscribers. Later events are not sent.
     pub(super) fn close(&self) {
-        self.shared.lock().readers = None;
+        self.shared.lock().subscribers = None;
     }
 
     /// Returns the retained lines after this sequence number and, unless the run has ended, a
@@ -241,12 +245,13 @@ impl Feed {
     ) -> (Vec<FeedLine>, Option<broadcast::Receiver<FeedLine>>) {
         let shared = self.shared.lock();
         let status = shared.status.iter().map(|(_, line)| line);
-        let kept = shared.recent.iter().chain(&shared.picture).chain(&shared.samples).chain(status);
+        let kept =
+            shared.recent.iter().chain(&shared.timeline).chain(&shared.samples).chain(status);
         let kept = kept.chain(&shared.recording);
         let mut missed: Vec<FeedLine> = kept.filter(|line| after < line.number).cloned().collect();
         missed.sort_by_key(|line| line.number);
         missed.dedup_by_key(|line| line.number);
-        (missed, shared.readers.as_ref().map(broadcast::Sender::subscribe))
+        (missed, shared.subscribers.as_ref().map(broadcast::Sender::subscribe))
     }
 
     /// The last known state of each node.
@@ -272,7 +277,7 @@ impl Feed {
 impl EventSink for Feed {
     fn event(&self, event: &Event, line: &str) {
         let mut shared = self.shared.lock();
-        let description = shared.board.note(monotonic_us(), event);
+        let description = shared.board.on_event(monotonic_us(), event);
         // The last event of a scenario must be its verdict.
         if self.kind != RunKind::Scenario || !matches!(event, Event::Stopped { .. }) {
             shared.send_event(&with_description(line, description.as_deref()));
@@ -284,18 +289,18 @@ impl EventSink for Feed {
         let nodes: BTreeMap<_, _> = states.iter().map(|line| (line.node, line.state)).collect();
         let now_us = monotonic_us();
         let mut shared = self.shared.lock();
-        let keeps = nodes != shared.nodes || shared.kept_us + PICTURE_EVERY_US < now_us;
+        let keeps = nodes != shared.nodes || shared.retained_us + TIMELINE_INTERVAL_US < now_us;
         if keeps {
-            shared.kept_us = now_us;
+            shared.retained_us = now_us;
         }
         shared.nodes = nodes;
         for state in states {
             let line = shared.send(state.json().into());
             if keeps {
-                keep(&mut shared.picture, line, PICTURE_MAX);
+                push_bounded(&mut shared.timeline, line, TIMELINE_LINES_MAX);
             }
         }
-        shared.board.see(now_us, states, traces);
+        shared.board.on_states(now_us, states, traces);
         shared.send_status();
     }
 
@@ -310,12 +315,12 @@ impl EventSink for Feed {
             let line =
                 json!({"mono_us": message.mono_us, "message": message, "words": description});
             let line = shared.send(line.to_string().into());
-            keep(&mut shared.recording, line, RECORDING_MAX);
+            push_bounded(&mut shared.recording, line, RECORDING_MAX);
         }
     }
 
     fn cuts(&self, cuts: Vec<(u64, u64)>) {
-        self.change_slow_motion(|slow| slow.cuts = cuts);
+        self.with_slow_motion(|slow| slow.cuts = cuts);
     }
 
     fn bench_progress(&self, bench: u64, progress: &BenchProgress) {
@@ -326,7 +331,7 @@ impl EventSink for Feed {
         shared.send_status();
     }
 
-    fn bench_ended(&self, bench: u64) {
+    fn bench_exited(&self, bench: u64) {
         let mut shared = self.shared.lock();
         shared.total.remove(bench);
         shared.send_status();
@@ -337,7 +342,7 @@ impl EventSink for Feed {
 fn with_description(line: &str, description: Option<&str>) -> String {
     match (line.trim_end().strip_suffix('}'), description) {
         (Some(fields), Some(description)) => {
-            format!("{fields},\"words\":{}}}", line_of(&description))
+            format!("{fields},\"words\":{}}}", to_json_line(&description))
         }
         _ => line.to_owned(),
     }
@@ -354,14 +359,14 @@ mod tests {
         assert!(missed.is_empty());
         let mut reader = reader.unwrap();
         let event = Event::note(String::new());
-        for number in 0..3 * BEHIND_MAX {
+        for number in 0..3 * LAG_LINES_MAX {
             feed.event(&event, &number.to_string());
         }
         assert!(matches!(reader.try_recv(), Err(broadcast::error::TryRecvError::Lagged(_))));
         let (missed, _reader) = feed.read(0);
-        assert_eq!(missed.len(), RECENT_MAX + 1, "the events and the status");
+        assert_eq!(missed.len(), RECENT_EVENTS_MAX + 1, "the events and the status");
         let last = missed.last().unwrap();
-        assert_eq!(*last.text, *(3 * BEHIND_MAX - 1).to_string());
+        assert_eq!(*last.text, *(3 * LAG_LINES_MAX - 1).to_string());
         assert!(
             feed.read(last.number).0.is_empty(),
             "a reconnecting reader receives no duplicates"
@@ -399,9 +404,9 @@ mod tests {
         assert!(texts[2].contains("\"status\"") && texts[3].contains("\"ok\":5"), "{texts:?}");
         assert_eq!(texts.len(), 4, "only the latest status is kept");
         assert_eq!(feed.nodes(), BTreeMap::from([(1, NodeState::Down)]));
-        for _ in 0..2 * PICTURE_MAX {
+        for _ in 0..2 * TIMELINE_LINES_MAX {
             feed.shared.lock().send_sample(&LoadSample::default());
         }
-        assert_eq!(feed.read(0).0.len(), 3 + PICTURE_MAX);
+        assert_eq!(feed.read(0).0.len(), 3 + TIMELINE_LINES_MAX);
     }
 }

@@ -7,16 +7,16 @@ use tokio::time::{sleep, timeout};
 
 use super::feed::Feed;
 use super::single_write::PageWrites;
-use super::slow_motion::{EntryFate, SlowMotion};
+use super::slow_motion::{EntryStatus, SlowMotion};
 use crate::control::{ControlCommand, Direction, Scope};
 use crate::exit::Failure;
 
 /// How long a lesson waits for an effect. Split votes may need several election timeouts.
-const EFFECT_MAX: Duration = Duration::from_mins(3);
+const EFFECT_TIMEOUT: Duration = Duration::from_mins(3);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How long a lesson pauses so that the user can study an effect.
-const READING: Duration = Duration::from_secs(5);
+const READING_DELAY: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Lesson {
@@ -31,13 +31,13 @@ struct Caption<'a>(&'a Feed);
 
 impl Caption<'_> {
     fn show(&self, text: &'static str) {
-        self.0.change_slow_motion(|slow| slow.lesson = Some(text));
+        self.0.with_slow_motion(|slow| slow.lesson = Some(text));
     }
 }
 
 impl Drop for Caption<'_> {
     fn drop(&mut self) {
-        self.0.change_slow_motion(|slow| slow.lesson = None);
+        self.0.with_slow_motion(|slow| slow.lesson = None);
     }
 }
 
@@ -50,7 +50,7 @@ impl Lesson {
         };
         if let Err(failure) = played {
             let news = format!("The lesson has stopped: {}.", failure.error);
-            feed.change_slow_motion(|slow| slow.news = news);
+            feed.with_slow_motion(|slow| slow.news = news);
         }
     }
 }
@@ -66,23 +66,23 @@ async fn cut_off_leader(
     );
     feed.send_command(&partition("leader", None)).await?;
     let (_, write) = writes.start(feed).await?;
-    let is_superseded = |slow: &SlowMotion| slow.fate_of(write) == EntryFate::Superseded;
+    let is_superseded = |slow: &SlowMotion| slow.write_status(write) == EntryStatus::Superseded;
     wait_for_effect(feed, "the other nodes did not elect a leader", is_superseded).await?;
 
     caption
         .show("2 of 3: The majority has elected a new leader. Compare the last entry in each log.");
-    sleep(READING).await;
+    sleep(READING_DELAY).await;
 
     caption.show("3 of 3: The partition is healed. Watch the old leader's log.");
     feed.send_command(&ControlCommand::Heal { what: Scope::Links }).await?;
-    let is_settled = |slow: &SlowMotion| slow.fate_of(write) != EntryFate::Superseded;
+    let is_settled = |slow: &SlowMotion| slow.write_status(write) != EntryStatus::Superseded;
     wait_until(feed, "the old leader did not catch up", is_settled).await?;
 
     caption.show(
         "The lesson: an uncommitted entry can be overwritten, so a leader acknowledges only \
          committed writes.",
     );
-    sleep(READING).await;
+    sleep(READING_DELAY).await;
     Ok(())
 }
 
@@ -95,7 +95,7 @@ async fn refuse_vote(
         "1 of 3: A follower can send but not receive, so it misses a write. Watch its election \
          timer.",
     );
-    feed.change_slow_motion(|slow| slow.has_refusal = false);
+    feed.with_slow_motion(|slow| slow.has_refusal = false);
     feed.send_command(&partition("follower", Some(Direction::In))).await?;
     writes.start(feed).await?;
     wait_for_effect(feed, "no node requested a vote", |slow| slow.has_refusal).await?;
@@ -104,42 +104,42 @@ async fn refuse_vote(
         "2 of 3: The follower requests votes, but its log is out of date. Compare the last entry \
          in each log.",
     );
-    sleep(READING).await;
+    sleep(READING_DELAY).await;
 
     caption.show("3 of 3: The partition is healed. Watch the follower's log.");
     feed.send_command(&ControlCommand::Heal { what: Scope::Links }).await?;
     wait_until(feed, "the follower did not catch up", SlowMotion::have_equal_logs).await?;
 
     caption.show("The lesson: only a node with all committed entries can win an election.");
-    sleep(READING).await;
+    sleep(READING_DELAY).await;
     Ok(())
 }
 
 fn partition(cut: &str, one_way: Option<Direction>) -> ControlCommand {
-    ControlCommand::Partition { cut: cut.to_owned(), one_way, refuse: false, lasts: None }
+    ControlCommand::Partition { cut: cut.to_owned(), one_way, refuse: false, duration: None }
 }
 
 /// Waits for the lesson's fault to take effect. A command may heal the fault first.
 async fn wait_for_effect(
     feed: &Feed,
-    missing: &str,
-    holds: impl Fn(&SlowMotion) -> bool,
+    timeout_message: &str,
+    condition: impl Fn(&SlowMotion) -> bool,
 ) -> Result<(), Failure> {
-    wait_until(feed, missing, |slow| holds(slow) || slow.cuts.is_empty()).await?;
-    let is_healed = feed.change_slow_motion(|slow| slow.cuts.is_empty()) == Some(true);
+    wait_until(feed, timeout_message, |slow| condition(slow) || slow.cuts.is_empty()).await?;
+    let is_healed = feed.with_slow_motion(|slow| slow.cuts.is_empty()) == Some(true);
     if is_healed { Err(Failure::usage("a command healed its fault")) } else { Ok(()) }
 }
 
-/// Waits until the condition holds. `missing` is the error after a timeout.
+/// Waits until the condition holds. `timeout_message` is the error after a timeout.
 async fn wait_until(
     feed: &Feed,
-    missing: &str,
-    holds: impl Fn(&SlowMotion) -> bool,
+    timeout_message: &str,
+    condition: impl Fn(&SlowMotion) -> bool,
 ) -> Result<(), Failure> {
     let waiting = async {
-        while feed.change_slow_motion(|slow| holds(slow)) != Some(true) {
+        while feed.with_slow_motion(|slow| condition(slow)) != Some(true) {
             sleep(POLL_INTERVAL).await;
         }
     };
-    timeout(EFFECT_MAX, waiting).await.map_err(|_elapsed| Failure::usage(missing))
+    timeout(EFFECT_TIMEOUT, waiting).await.map_err(|_elapsed| Failure::usage(timeout_message))
 }

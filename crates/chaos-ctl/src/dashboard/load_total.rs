@@ -6,7 +6,7 @@ use chaos_files::progress::BenchProgress;
 use serde::Serialize;
 
 /// How long a sample waits for a benchmark that has stopped reporting.
-const WAIT_MAX_US: u64 = 300_000;
+const SAMPLE_TIMEOUT_US: u64 = 300_000;
 
 /// The measurements of all clients in a short interval.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -49,8 +49,8 @@ impl LoadTotal {
         sum.p99_us = sum.p99_us.max(progress.p99_us);
         sum.max_us = sum.max_us.max(progress.max_us);
         let length_us = sum.mono_us.saturating_sub(self.end_us);
-        let is_whole = self.benches.values().all(|is_added| *is_added);
-        let awaits_bench = !is_whole && length_us < WAIT_MAX_US;
+        let is_complete = self.benches.values().all(|is_added| *is_added);
+        let awaits_bench = !is_complete && length_us < SAMPLE_TIMEOUT_US;
         if length_us == 0 || awaits_bench {
             return None;
         }

@@ -18,11 +18,11 @@ use crate::supervisor::cluster::find_binary;
 /// The number of concurrent clients.
 const CLIENTS: usize = 10;
 /// How long the workload runs.
-const LASTS: Duration = Duration::from_mins(1);
+const DURATION: Duration = Duration::from_mins(1);
 /// The grace period for stopping the workload.
-const END_MAX: Duration = Duration::from_secs(3);
+const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 /// The stem of the workload's files in the run directory.
-const FILES: &str = "page-load";
+const FILE_STEM: &str = "page-load";
 
 /// The workload that the dashboard starts and stops.
 #[derive(Clone, Debug)]
@@ -55,18 +55,19 @@ impl DashboardLoad {
             events: run.run_dir.events(),
             concurrency: CLIENTS,
             value_bytes: None,
-            gaps_from: None,
-            more: vec![
+            gap_threshold: None,
+            extra_args: vec![
                 OsString::from("--no-files"),
                 "--config".into(),
                 run.config.path.clone().into(),
             ],
         };
         let spawner = Spawner::start(Handle::current()).map_err(anyhow::Error::from)?;
-        let bench = load.start(&spawner, Some(LASTS), &run.run_dir.dir().join(FILES)).await?;
+        let bench =
+            load.start(&spawner, Some(DURATION), &run.run_dir.dir().join(FILE_STEM)).await?;
         *running = Some(RunningLoad { bench, _spawner: spawner });
         self.feed.set_own_load(true);
-        Ok(format!("{CLIENTS} clients are writing for {} s", LASTS.as_secs()))
+        Ok(format!("{CLIENTS} clients are writing for {} s", DURATION.as_secs()))
     }
 
     /// Stops the workload, giving it time to complete its in-flight writes.
@@ -76,7 +77,7 @@ impl DashboardLoad {
             return Err(Failure::usage("the dashboard is not running a workload"));
         };
         bench.finish();
-        if timeout(END_MAX, bench.ended()).await.is_err() {
+        if timeout(STOP_TIMEOUT, bench.wait()).await.is_err() {
             bench.kill().await;
         }
         *running = None;
@@ -89,7 +90,7 @@ impl DashboardLoad {
         loop {
             sleep(Duration::from_millis(200)).await;
             let mut running = self.running.lock().await;
-            if running.as_mut().is_some_and(|load| load.bench.has_ended()) {
+            if running.as_mut().is_some_and(|load| load.bench.has_exited()) {
                 *running = None;
                 self.feed.set_own_load(false);
             }

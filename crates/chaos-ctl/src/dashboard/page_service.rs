@@ -33,9 +33,9 @@ use crate::events::monotonic_us;
 use crate::exit::Failure;
 
 /// How long a browser may take to send a request.
-const REQUEST_MAX: Duration = Duration::from_secs(10);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// A client that stops reading for this long is disconnected.
-const STALL_MAX: Duration = Duration::from_secs(5);
+const STALL_TIMEOUT: Duration = Duration::from_secs(5);
 /// The timeout for every request except the event stream. Commands may take minutes.
 const RESPONSE_TIMEOUT: Duration = Duration::from_mins(6);
 /// The maximum size of a command body.
@@ -53,7 +53,7 @@ pub(super) struct DashboardService {
     pub(super) writes: PageWrites,
     /// The running lesson, if any.
     pub(super) lesson: Mutex<JoinSet<()>>,
-    pub(super) readers: Arc<Semaphore>,
+    pub(super) subscribers: Arc<Semaphore>,
 }
 
 /// Detects a client that has stopped reading.
@@ -61,21 +61,21 @@ pub(super) struct DashboardService {
 struct StallTimeout {
     reads_events: AtomicBool,
     /// When the stream last yielded data. 0 if it has been polled for more since then.
-    handed_us: AtomicU64,
+    yielded_us: AtomicU64,
 }
 
 impl StallTimeout {
     /// Completes once the client has stalled for too long.
-    async fn stops(&self) {
-        let begun = Instant::now();
+    async fn expired(&self) {
+        let started_at = Instant::now();
         loop {
-            sleep(STALL_MAX / 5).await;
-            let handed = self.handed_us.load(Ordering::Relaxed);
-            let since = Duration::from_micros(monotonic_us().saturating_sub(handed));
-            let stalls = handed != 0 && since > STALL_MAX;
-            let late =
-                !self.reads_events.load(Ordering::Relaxed) && begun.elapsed() > RESPONSE_TIMEOUT;
-            if stalls || late {
+            sleep(STALL_TIMEOUT / 5).await;
+            let yielded_us = self.yielded_us.load(Ordering::Relaxed);
+            let since = Duration::from_micros(monotonic_us().saturating_sub(yielded_us));
+            let is_stalled = yielded_us != 0 && since > STALL_TIMEOUT;
+            let is_overdue = !self.reads_events.load(Ordering::Relaxed)
+                && started_at.elapsed() > RESPONSE_TIMEOUT;
+            if is_stalled || is_overdue {
                 return;
             }
         }
@@ -91,15 +91,15 @@ pub(super) async fn serve(stream: TcpStream, page: Arc<DashboardService>) {
         async move { Ok::<_, Infallible>(page.respond(request, stall).await) }
     });
     let mut server = http1::Builder::new();
-    server.timer(TokioTimer::new()).header_read_timeout(REQUEST_MAX);
+    server.timer(TokioTimer::new()).header_read_timeout(REQUEST_TIMEOUT);
     server.keep_alive(false).max_buf_size(BUFFER_BYTES_MAX);
     tokio::select! {
-        ended = server.serve_connection(TokioIo::new(stream), service) => {
-            if let Err(error) = ended {
+        result = server.serve_connection(TokioIo::new(stream), service) => {
+            if let Err(error) = result {
                 tracing::debug!(%error, "a dashboard client disconnected");
             }
         }
-        () = stall.stops() => tracing::debug!("dropped a stalled dashboard client"),
+        () = stall.expired() => tracing::debug!("dropped a stalled dashboard client"),
     }
 }
 
@@ -107,26 +107,26 @@ type HttpError = (StatusCode, String);
 
 impl DashboardService {
     async fn respond(&self, request: Request<Incoming>, stall: Arc<StallTimeout>) -> Response {
-        let result = match self.admit(request.headers(), request.uri().query()) {
+        let result = match self.authorise(request.headers(), request.uri().query()) {
             Ok(()) => self.serve(request, stall).await,
-            Err(why) => Err((StatusCode::FORBIDDEN, why.to_owned())),
+            Err(reason) => Err((StatusCode::FORBIDDEN, reason.to_owned())),
         };
         let mut response = result.into_response();
-        let always: [(HeaderName, &str); 5] = [
+        let security_headers: [(HeaderName, &str); 5] = [
             (header::CONTENT_SECURITY_POLICY, "frame-ancestors 'none'"),
             (header::X_FRAME_OPTIONS, "DENY"),
             (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
             (header::REFERRER_POLICY, "no-referrer"),
             (header::CACHE_CONTROL, "no-store"),
         ];
-        for (name, value) in always {
+        for (name, value) in security_headers {
             response.headers_mut().insert(name, HeaderValue::from_static(value));
         }
         response
     }
 
     /// Requires the secret token that was printed at startup, and rejects cross-origin requests.
-    fn admit(&self, headers: &HeaderMap, query: Option<&str>) -> Result<(), &'static str> {
+    fn authorise(&self, headers: &HeaderMap, query: Option<&str>) -> Result<(), &'static str> {
         let mut hosts = headers.get_all(header::HOST).iter();
         let host = match (hosts.next().map(HeaderValue::to_str), hosts.next()) {
             (Some(Ok(host)), None) if is_local_or_address(host) => host,
@@ -137,8 +137,8 @@ impl DashboardService {
                 );
             }
         };
-        let own = format!("http://{host}");
-        if headers.get_all(header::ORIGIN).iter().any(|origin| *origin != *own) {
+        let expected_origin = format!("http://{host}");
+        if headers.get_all(header::ORIGIN).iter().any(|origin| *origin != *expected_origin) {
             return Err("cross-origin requests are not allowed");
         }
         let mut tokens = query.unwrap_or_default().split('&');
@@ -163,12 +163,12 @@ impl DashboardService {
             (&Method::POST, path @ ("/load/start" | "/load/stop")) => {
                 let starts = path == "/load/start";
                 require_json(request.headers())?;
-                self.switch_load(starts).await
+                self.toggle_load(starts).await
             }
             (&Method::POST, "/write") => {
                 require_json(request.headers())?;
-                let begun = self.writes.start(&self.feed).await;
-                respond(begun.map(|(node, number)| format!("sending x={number} to {node}")))
+                let started = self.writes.start(&self.feed).await;
+                respond(started.map(|(node, number)| format!("sending x={number} to {node}")))
             }
             (&Method::POST, path @ ("/lesson/leader" | "/lesson/vote")) => {
                 require_json(request.headers())?;
@@ -186,9 +186,9 @@ impl DashboardService {
     }
 
     fn events(&self, headers: &HeaderMap, stall: Arc<StallTimeout>) -> Result<Response, HttpError> {
-        let many =
+        let too_many =
             |_none| (StatusCode::SERVICE_UNAVAILABLE, "too many dashboards are open".to_owned());
-        let permit = Arc::clone(&self.readers).try_acquire_owned().map_err(many)?;
+        let permit = Arc::clone(&self.subscribers).try_acquire_owned().map_err(too_many)?;
         let after = headers.get("last-event-id").and_then(|id| id.to_str().ok()?.parse().ok());
         let (missed, reader) = self.feed.read(after.unwrap_or(0));
         let live = stream::unfold(reader, |reader| async {
@@ -206,8 +206,8 @@ impl DashboardService {
         let body = stream::poll_fn(move |context| {
             let _held_by_the_stream = &permit;
             let next = lines.poll_next_unpin(context);
-            let handed = if next.is_pending() { 0 } else { monotonic_us() };
-            stall.handed_us.store(handed, Ordering::Relaxed);
+            let yielded_us = if next.is_pending() { 0 } else { monotonic_us() };
+            stall.yielded_us.store(yielded_us, Ordering::Relaxed);
             next
         });
         let body = Body::from_stream(body.map(Ok::<_, Infallible>));
@@ -215,17 +215,18 @@ impl DashboardService {
     }
 
     async fn execute(&self, request: Request<Incoming>) -> Result<Response, HttpError> {
-        let bad = |why: String| (StatusCode::BAD_REQUEST, why);
+        let bad_request = |reason: String| (StatusCode::BAD_REQUEST, reason);
         require_json(request.headers())?;
         let body =
-            timeout(REQUEST_MAX, to_bytes(Body::new(request.into_body()), COMMAND_BYTES_MAX)).await;
+            timeout(REQUEST_TIMEOUT, to_bytes(Body::new(request.into_body()), COMMAND_BYTES_MAX))
+                .await;
         let body = body
             .ok()
             .and_then(Result::ok)
-            .ok_or_else(|| bad("the request is too long".to_owned()))?;
+            .ok_or_else(|| bad_request("the request is too long".to_owned()))?;
         let request: FaultRequest =
-            serde_json::from_slice(&body).map_err(|error| bad(error.to_string()))?;
-        let command = request.command(&self.feed.nodes()).map_err(bad)?;
+            serde_json::from_slice(&body).map_err(|error| bad_request(error.to_string()))?;
+        let command = request.command(&self.feed.nodes()).map_err(bad_request)?;
         // A user command aborts the running lesson.
         self.lesson.lock().abort_all();
         respond(self.feed.send_command(&command).await.map(|lines| lines.join("\n")))
@@ -234,7 +235,7 @@ impl DashboardService {
     fn start_lesson(&self, lesson: Lesson) -> Result<String, Failure> {
         let mut playing = self.lesson.lock();
         while playing.try_join_next().is_some() {}
-        match self.feed.change_slow_motion(|slow| slow.allows_lesson()) {
+        match self.feed.with_slow_motion(|slow| slow.allows_lesson()) {
             None => Err(Failure::usage(NEEDS_SLOW_MOTION)),
             Some(true) if playing.is_empty() => {
                 playing.spawn(lesson.play(self.feed.clone(), self.writes.clone()));
@@ -246,7 +247,7 @@ impl DashboardService {
         }
     }
 
-    async fn switch_load(&self, starts: bool) -> Result<Response, HttpError> {
+    async fn toggle_load(&self, starts: bool) -> Result<Response, HttpError> {
         let none = || (StatusCode::CONFLICT, "this dashboard cannot start a workload".to_owned());
         let load = self.load.as_ref().ok_or_else(none)?;
         respond(if starts { load.start().await } else { load.stop().await })

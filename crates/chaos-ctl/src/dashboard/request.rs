@@ -42,14 +42,14 @@ impl FaultRequest {
                 signal: KillSignal::Kill,
                 restart_after: None,
             },
-            Action::Pause => ControlCommand::Pause { target: target()?, lasts: None },
+            Action::Pause => ControlCommand::Pause { target: target()?, duration: None },
             Action::Resume => ControlCommand::Resume { target: target()? },
             Action::Partition => {
                 let cut = match target()? {
                     Target::Minority => cut_off_a_minority(nodes)?,
                     other => other.to_string(),
                 };
-                ControlCommand::Partition { cut, one_way: None, refuse: false, lasts: None }
+                ControlCommand::Partition { cut, one_way: None, refuse: false, duration: None }
             }
             Action::Heal => heal(target()?, nodes)?,
             Action::Start => ControlCommand::Start { target: target()? },
@@ -77,12 +77,12 @@ fn heal(target: Target, nodes: &BTreeMap<u64, NodeState>) -> Result<ControlComma
 fn cut_off_a_minority(nodes: &BTreeMap<u64, NodeState>) -> Result<String, String> {
     let mut ids: Vec<u64> = nodes.keys().copied().collect();
     ids.sort_by_cached_key(|_id| rand::random::<u64>());
-    let (few, most) = ids.split_at(ids.len().saturating_sub(1) / 2);
-    if few.is_empty() {
+    let (minority, majority) = ids.split_at(ids.len().saturating_sub(1) / 2);
+    if minority.is_empty() {
         return Err(format!("a {}-node cluster has no minority to cut off", ids.len()));
     }
     let listed = |ids: &[u64]| ids.iter().map(u64::to_string).collect::<Vec<_>>().join(",");
-    Ok(format!("{}/{}", listed(few), listed(most)))
+    Ok(format!("{}/{}", listed(minority), listed(majority)))
 }
 
 #[cfg(test)]
@@ -116,8 +116,8 @@ mod tests {
             assert_eq!(typed(&request).as_deref(), Ok(order), "{request}");
         }
         let cut = typed("{\"do\":\"partition\",\"target\":\"minority\"}").unwrap();
-        let (few, most) = cut.trim_start_matches("partition ").split_once('/').unwrap();
-        assert_eq!((few.len(), most.len()), (1, 3), "{cut}");
+        let (minority, majority) = cut.trim_start_matches("partition ").split_once('/').unwrap();
+        assert_eq!((minority.len(), majority.len()), (1, 3), "{cut}");
     }
 
     #[test]

@@ -28,15 +28,15 @@ impl PageWrites {
     /// number. The response is delivered to the feed later.
     pub(super) async fn start(&self, feed: &Feed) -> Result<(NodeId, u64), Failure> {
         let config = feed.attached().await.config.clone();
-        let begun = feed.change_slow_motion(SlowMotion::begin_write);
-        let (node, number) = begun.unwrap_or(Err(NEEDS_SLOW_MOTION)).map_err(Failure::usage)?;
+        let started = feed.with_slow_motion(SlowMotion::start_write);
+        let (node, number) = started.unwrap_or(Err(NEEDS_SLOW_MOTION)).map_err(Failure::usage)?;
         let feed = feed.clone();
         let mut writes = self.0.lock();
         while writes.try_join_next().is_some() {}
         writes.spawn(async move {
             let response = timeout(RESPONSE_TIMEOUT, write(&config, node, number)).await;
             let response = response.ok().flatten().unwrap_or(WriteOutcome::Unknown);
-            feed.change_slow_motion(|slow| slow.end_write(number, response));
+            feed.with_slow_motion(|slow| slow.complete_write(number, response));
         });
         Ok((node, number))
     }

@@ -66,14 +66,14 @@ struct PageWrite {
     index: Option<u64>,
     /// The highest number of nodes that held the entry at the same time.
     copies: usize,
-    fate: EntryFate,
+    status: EntryStatus,
     was_cut_off: bool,
     response: Option<WriteOutcome>,
     text: String,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum EntryFate {
+pub(super) enum EntryStatus {
     #[default]
     Open,
     Committed,
@@ -85,8 +85,8 @@ pub(super) enum EntryFate {
 
 impl SlowMotion {
     /// Processes an event and its description.
-    pub(super) fn note(&mut self, event: &Event, description: Option<&str>) {
-        let is_news = match event {
+    pub(super) fn on_event(&mut self, event: &Event, description: Option<&str>) {
+        let is_notable = match event {
             // Election attempts by a node that is isolated, or has just rejoined, would drown out
             // what the others are doing.
             Event::Step { step } => {
@@ -108,7 +108,7 @@ impl SlowMotion {
                 matches!(other, Event::Pause { .. } | Event::Start { .. } | Event::Resume { .. })
             }
         };
-        if is_news && let Some(description) = description {
+        if is_notable && let Some(description) = description {
             self.news = format!("{description}.");
             // The other sentences start with a node name.
             if matches!(event, Event::Over { outcome: FaultOutcome::Installed, .. })
@@ -120,7 +120,7 @@ impl SlowMotion {
     }
 
     /// Records the nodes' latest states and traces.
-    pub(super) fn see(&mut self, now_us: u64, states: &[StateLine], traces: &Traces) {
+    pub(super) fn on_states(&mut self, now_us: u64, states: &[StateLine], traces: &Traces) {
         for state in states {
             let TracedNode { state: before, trace } = self.nodes.entry(state.node).or_default();
             let node = state.node;
@@ -140,13 +140,13 @@ impl SlowMotion {
             *before = *state;
             if let Some(latest) = traces.get(&NodeId(node)) {
                 trace.clone_from(latest);
-                self.note_timer(node, latest.election_in_ms.map(|ms| now_us + ms * 1000));
+                self.record_timer(node, latest.election_in_ms.map(|ms| now_us + ms * 1000));
             }
         }
         self.follow_writes();
     }
 
-    fn note_timer(&mut self, node: u64, timeout_us: Option<u64>) {
+    fn record_timer(&mut self, node: u64, timeout_us: Option<u64>) {
         let Some(timeout_us) = timeout_us else {
             self.timeouts.remove(&node);
             return;
@@ -175,11 +175,11 @@ impl SlowMotion {
     }
 
     /// The fate of the write with this number.
-    pub(super) fn fate_of(&self, number: u64) -> EntryFate {
+    pub(super) fn write_status(&self, number: u64) -> EntryStatus {
         self.writes
             .iter()
             .find(|write| write.number == number)
-            .map(|write| write.fate)
+            .map(|write| write.status)
             .unwrap_or_default()
     }
 
@@ -193,7 +193,7 @@ impl SlowMotion {
     }
 
     /// Registers a new write, and returns its node and number.
-    pub(super) fn begin_write(&mut self) -> Result<(NodeId, u64), &'static str> {
+    pub(super) fn start_write(&mut self) -> Result<(NodeId, u64), &'static str> {
         let TracedNode { state, trace } = self.claimant().ok_or("there is no leader")?;
         let write = PageWrite {
             number: self.writes.back().map_or(1, |last| last.number + 1),
@@ -207,13 +207,13 @@ impl SlowMotion {
                 .pop_front_if(|oldest| oldest.response.is_some())
                 .ok_or("too many writes are pending")?;
         }
-        let begun = (NodeId(write.node), write.number);
+        let started = (NodeId(write.node), write.number);
         self.writes.push_back(write);
-        Ok(begun)
+        Ok(started)
     }
 
     /// Records the outcome of a write.
-    pub(super) fn end_write(&mut self, number: u64, response: WriteOutcome) {
+    pub(super) fn complete_write(&mut self, number: u64, response: WriteOutcome) {
         if let Some(write) = self.writes.iter_mut().find(|write| write.number == number) {
             write.response = Some(response);
         }
@@ -224,7 +224,7 @@ impl SlowMotion {
         // The term and the index of the last entry that belongs to an earlier write.
         let mut taken = (0, 0);
         for write in &mut self.writes {
-            let TracedNode { state: own, trace } = &self.nodes[&write.node];
+            let TracedNode { state: recipient, trace } = &self.nodes[&write.node];
             // A node appends writes in order.
             let is_next = |entry: &&TraceEntry| {
                 entry.is_command
@@ -240,11 +240,11 @@ impl SlowMotion {
             if let Some(index) = write.index {
                 taken = (write.term, index);
             }
-            if own.is_cut_off && write.fate == EntryFate::Open {
+            if recipient.is_cut_off && write.status == EntryStatus::Open {
                 write.was_cut_off = true;
             }
             write.compare(&self.nodes);
-            let text = write.sentence(own, self.nodes.len());
+            let text = write.sentence(recipient, self.nodes.len());
             if text != write.text {
                 self.news.clone_from(&text);
                 write.text = text;
@@ -254,12 +254,12 @@ impl SlowMotion {
 
     fn headline(&self) -> String {
         let all = self.nodes.len();
-        let able = self.nodes.values().filter(|node| !is_missing(&node.state)).count();
+        let available = self.nodes.values().filter(|node| !is_missing(&node.state)).count();
         let needed = all / 2 + 1;
-        if able < needed.min(all) {
+        if available < needed.min(all) {
             format!(
-                "Only {able} of {all} nodes can vote, but a leader needs {needed} votes. Heal the \
-                 faults to continue."
+                "Only {available} of {all} nodes can vote, but a leader needs {needed} votes. \
+                 Heal the faults to continue."
             )
         } else if self.news.is_empty() {
             STARTING.to_owned()
@@ -291,11 +291,11 @@ impl SlowMotion {
         });
         let writes = self.writes.iter().rev().map(|write| {
             let is_acknowledged = matches!(write.response, Some(WriteOutcome::Acknowledged { .. }));
-            let is_committed = write.fate == EntryFate::Committed;
+            let is_committed = write.status == EntryStatus::Committed;
             let is_appended = write.index.is_some();
             let is_on_majority = self.nodes.len() < 2 * write.copies;
             let stages = [is_appended, is_on_majority, is_committed, is_acknowledged];
-            json!({"name": write.name(), "stages": stages, "is_lost": write.fate >= EntryFate::Superseded, "text": write.text})
+            json!({"name": write.name(), "stages": stages, "is_lost": write.status >= EntryStatus::Superseded, "text": write.text})
         });
         json!({
             "news": self.headline(),
@@ -337,56 +337,59 @@ impl PageWrite {
                 continue;
             };
             copies += usize::from(entry.term == self.term);
-            let fate = match (entry.term == self.term, entry.index <= trace.commit_index) {
-                (true, true) => EntryFate::Committed,
-                (false, true) => EntryFate::Superseded,
-                (_, false) => EntryFate::Open,
+            let status = match (entry.term == self.term, entry.index <= trace.commit_index) {
+                (true, true) => EntryStatus::Committed,
+                (false, true) => EntryStatus::Superseded,
+                (_, false) => EntryStatus::Open,
             };
-            self.fate = self.fate.max(fate);
+            self.status = self.status.max(status);
             if *id == self.node && entry.term != self.term {
                 is_overwritten = true;
             }
         }
         // Before another entry is committed at its index, a later leader may still restore the
         // entry.
-        if is_overwritten && self.fate == EntryFate::Superseded {
-            self.fate = EntryFate::Replaced;
+        if is_overwritten && self.status == EntryStatus::Superseded {
+            self.status = EntryStatus::Replaced;
         }
         self.copies = self.copies.max(copies);
     }
 
-    fn sentence(&self, own: &StateLine, all: usize) -> String {
+    fn sentence(&self, recipient: &StateLine, all: usize) -> String {
         let name = self.name();
         let node = self.node;
         let copies = self.copies;
         let needed = all / 2 + 1;
-        let leads = own.role == Role::Leader && own.term == self.term && !own.is_cut_off;
+        let leads =
+            recipient.role == Role::Leader && recipient.term == self.term && !recipient.is_cut_off;
         let cause =
             if self.was_cut_off { format!("n{node} was cut off, so ") } else { String::new() };
         let too_few =
             format!("{cause}only {copies} of {all} nodes stored it, but a commit needs {needed}");
-        match (&self.response, self.fate) {
-            (Some(WriteOutcome::Rejected(why)), _) => format!("n{node} rejected {name}: {why}."),
+        match (&self.response, self.status) {
+            (Some(WriteOutcome::Rejected(reason)), _) => {
+                format!("n{node} rejected {name}: {reason}.")
+            }
             (Some(WriteOutcome::Acknowledged { .. }), _) => {
                 format!(
                     "{name} is committed, because it is replicated on a majority. n{node} has \
                      acknowledged it."
                 )
             }
-            (Some(WriteOutcome::Unknown), EntryFate::Committed) => {
+            (Some(WriteOutcome::Unknown), EntryStatus::Committed) => {
                 format!(
                     "{name} is committed after all, but n{node} did not respond to the client in \
                      time."
                 )
             }
-            (None, EntryFate::Committed) => format!("{name} is committed."),
-            (_, EntryFate::Replaced) => {
+            (None, EntryStatus::Committed) => format!("{name} is committed."),
+            (_, EntryStatus::Replaced) => {
                 format!(
                     "{name} was never acknowledged, and is now overwritten: {too_few}. The client \
                      must retry."
                 )
             }
-            (_, EntryFate::Superseded) => format!(
+            (_, EntryStatus::Superseded) => format!(
                 "{name} will never be acknowledged: {too_few}. The other nodes have committed a \
                  different entry at its index."
             ),
@@ -419,7 +422,7 @@ mod tests {
 
     /// Reports three nodes, each with its entries' terms and its commit index. n1 is the leader in
     /// term 1.
-    fn see(page: &mut SlowMotion, is_cut_off: bool, logs: [(&[u64], u64); 3]) -> String {
+    fn on_states(page: &mut SlowMotion, is_cut_off: bool, logs: [(&[u64], u64); 3]) -> String {
         let state =
             |node| StateLine { node, state: NodeState::Up, term: 1, ..StateLine::default() };
         let states = [StateLine { role: Role::Leader, is_cut_off, ..state(1) }, state(2), state(3)];
@@ -428,7 +431,7 @@ mod tests {
             let entries = (1..).zip(terms).map(entry).collect();
             (id, GetTraceResponse { entries, commit_index, ..GetTraceResponse::default() })
         });
-        page.see(0, &states, &traces.collect());
+        page.on_states(0, &states, &traces.collect());
         page.news.clone()
     }
 
@@ -437,18 +440,20 @@ mod tests {
         let mut page = SlowMotion::default();
         let old = (&[1][..], 1);
         let new = (&[1, 2][..], 2);
-        assert_eq!(page.begin_write(), Err("there is no leader"));
-        see(&mut page, false, [old; 3]);
-        assert!(see(&mut page, true, [old; 3]).ends_with("still believes that it is the leader."));
-        assert_eq!(page.begin_write(), Ok((NodeId(1), 1)));
-        let why = "n1 was cut off, so only 1 of 3 nodes stored it, but a commit needs 2.";
+        assert_eq!(page.start_write(), Err("there is no leader"));
+        on_states(&mut page, false, [old; 3]);
+        assert!(
+            on_states(&mut page, true, [old; 3]).ends_with("still believes that it is the leader.")
+        );
+        assert_eq!(page.start_write(), Ok((NodeId(1), 1)));
+        let reason = "n1 was cut off, so only 1 of 3 nodes stored it, but a commit needs 2.";
         for (is_cut_off, logs, start) in [
             (true, [(&[1, 1][..], 1), old, old], "x=1 is not acknowledged yet"),
             (true, [(&[1, 1][..], 1), new, new], "x=1 will never be acknowledged"),
             (false, [new; 3], "x=1 was never acknowledged, and is now overwritten"),
         ] {
-            let news = see(&mut page, is_cut_off, logs);
-            assert!(news.starts_with(&format!("{start}: {why}")), "{news}");
+            let news = on_states(&mut page, is_cut_off, logs);
+            assert!(news.starts_with(&format!("{start}: {reason}")), "{news}");
         }
         assert_eq!(page.json()["writes"][0]["stages"], json!([true, false, false, false]));
     }
@@ -458,19 +463,19 @@ mod tests {
         let mut page = SlowMotion::default();
         let old = (&[1][..], 1);
         let new = (&[1, 1][..], 1);
-        see(&mut page, false, [old; 3]);
-        page.begin_write().unwrap();
-        assert!(see(&mut page, false, [new; 3]).contains("is waiting for the responses"));
-        assert!(see(&mut page, true, [new; 3]).contains("no leader has committed it yet"));
+        on_states(&mut page, false, [old; 3]);
+        page.start_write().unwrap();
+        assert!(on_states(&mut page, false, [new; 3]).contains("is waiting for the responses"));
+        assert!(on_states(&mut page, true, [new; 3]).contains("no leader has committed it yet"));
     }
 
     #[test]
     fn each_of_two_quick_writes_has_its_own_entry() {
         let mut page = SlowMotion::default();
         let old = (&[1][..], 1);
-        see(&mut page, false, [old; 3]);
-        assert!(page.begin_write().is_ok() && page.begin_write().is_ok());
-        see(&mut page, false, [(&[1, 1, 1], 1), (&[1, 1], 1), old]);
+        on_states(&mut page, false, [old; 3]);
+        assert!(page.start_write().is_ok() && page.start_write().is_ok());
+        on_states(&mut page, false, [(&[1, 1, 1], 1), (&[1, 1], 1), old]);
         let stages = |place: usize| page.json()["writes"][place]["stages"].clone();
         assert_eq!(stages(1), json!([true, true, false, false]));
         assert_eq!(stages(0), json!([true, false, false, false]));

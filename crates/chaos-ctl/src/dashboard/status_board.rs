@@ -45,13 +45,17 @@ impl StatusBoard {
     }
 
     /// Processes an event. Returns its description, if the dashboard lists it.
-    pub(super) fn note(&mut self, now_us: u64, event: &Event) -> Option<String> {
-        self.fault.note(now_us, event, self.cluster.leader_term());
-        let words = match event {
+    pub(super) fn on_event(&mut self, now_us: u64, event: &Event) -> Option<String> {
+        self.fault.on_event(now_us, event, self.cluster.leader_term());
+        let text = match event {
             Event::Over { number, fault, outcome, evidence } => {
                 match (self.cluster.faults.get(number), *outcome) {
-                    (Some(what), FaultOutcome::Installed) => Some(format!("fault healed: {what}")),
-                    (Some(what), _) => Some(format!("{what}: not confirmed: {evidence}")),
+                    (Some(description), FaultOutcome::Installed) => {
+                        Some(format!("fault healed: {description}"))
+                    }
+                    (Some(description), _) => {
+                        Some(format!("{description}: not confirmed: {evidence}"))
+                    }
                     // Kills and pauses have events of their own.
                     (None, FaultOutcome::Installed) => None,
                     (None, outcome) => Some(format!("{fault} {outcome}: {evidence}")),
@@ -59,18 +63,18 @@ impl StatusBoard {
             }
             _ => event_text::event(event),
         };
-        self.cluster.note(event);
+        self.cluster.on_event(event);
         if let Some(slow) = &mut self.slow {
-            slow.note(event, words.as_deref());
+            slow.on_event(event, text.as_deref());
         }
-        words
+        text
     }
 
-    pub(super) fn see(&mut self, now_us: u64, states: &[StateLine], traces: &Traces) {
-        self.cluster.see(now_us, states);
+    pub(super) fn on_states(&mut self, now_us: u64, states: &[StateLine], traces: &Traces) {
+        self.cluster.on_states(now_us, states);
         self.fault.missing = self.cluster.missing();
         if let Some(slow) = &mut self.slow {
-            slow.see(now_us, states, traces);
+            slow.on_states(now_us, states, traces);
         }
     }
 
@@ -98,14 +102,14 @@ mod tests {
     #[test]
     fn the_end_of_a_fault_names_the_fault() {
         let mut board = StatusBoard::default();
-        let what = "n3 cut off from all others, until `chaos-ctl heal`".to_owned();
+        let description = "n3 cut off from all others, until `chaos-ctl heal`".to_owned();
         let title = "n3 cut off from all others".to_owned();
         let fault = FaultKind::Partition;
-        let text = board.note(1, &Event::Fault { number: 1, fault, what, title });
+        let text = board.on_event(1, &Event::Fault { number: 1, fault, what: description, title });
         assert_eq!(text.unwrap(), "n3 cut off from all others");
         let mut over = |number, outcome| {
             let evidence = "8 bytes held back".to_owned();
-            board.note(2, &Event::Over { number, fault, outcome, evidence })
+            board.on_event(2, &Event::Over { number, fault, outcome, evidence })
         };
         assert_eq!(
             over(1, FaultOutcome::Installed).unwrap(),

@@ -13,9 +13,9 @@ use chaos_files::states::Role;
 use parking_lot::Mutex;
 
 /// Faults within this time count as one, in microseconds.
-const TOGETHER_US: u64 = 100_000;
+const MERGE_WINDOW_US: u64 = 100_000;
 /// A source that has not reported for this long is ignored.
-const SILENCE_MAX_US: u64 = 1_000_000;
+const SILENCE_TIMEOUT_US: u64 = 1_000_000;
 /// The number of faults to retain.
 const FAULTS_MAX: usize = 32;
 
@@ -28,7 +28,7 @@ struct Costs {
     sources: BTreeMap<u64, (SourceKind, LivePauses)>,
     last_source: u64,
     /// The number of completed operations that each benchmark has reported.
-    answered: BTreeMap<u64, u64>,
+    completed: BTreeMap<u64, u64>,
     /// The benchmark whose gaps take precedence, if it is writing.
     preferred_pid: Option<i32>,
     /// Receives the preferred benchmark's progress, for the report.
@@ -75,8 +75,8 @@ pub(crate) struct PauseSource {
 impl PauseSource {
     pub(crate) fn record(&self, progress: &BenchProgress) {
         let mut costs = self.tracker.0.lock();
-        let answered = costs.answered.entry(self.id).or_default();
-        *answered = answered.saturating_add(progress.writes).saturating_add(progress.reads);
+        let completed = costs.completed.entry(self.id).or_default();
+        *completed = completed.saturating_add(progress.writes).saturating_add(progress.reads);
         costs.update(self.id, Some(progress));
         costs.save(self.id, progress);
     }
@@ -87,7 +87,7 @@ impl Drop for PauseSource {
         let mut costs = self.tracker.0.lock();
         costs.update(self.id, None);
         costs.sources.remove(&self.id);
-        costs.answered.remove(&self.id);
+        costs.completed.remove(&self.id);
     }
 }
 
@@ -124,8 +124,8 @@ impl CostTracker {
     }
 
     /// The number of benchmarks that have received at least this many responses.
-    pub(crate) fn benches_with(&self, answers: u64) -> usize {
-        self.0.lock().answered.values().filter(|answered| answers <= **answered).count()
+    pub(crate) fn benches_with(&self, responses: u64) -> usize {
+        self.0.lock().completed.values().filter(|completed| responses <= **completed).count()
     }
 
     /// Whether a benchmark would measure a fault at this time.
@@ -137,7 +137,7 @@ impl CostTracker {
     }
 
     /// Processes an event.
-    pub(crate) fn note(&self, now_us: u64, event: &Event) {
+    pub(crate) fn record(&self, now_us: u64, event: &Event) {
         let mut costs = self.0.lock();
         match *event {
             Event::Kill { role, .. }
@@ -190,7 +190,7 @@ impl Costs {
                 SourceKind::Bench { .. } if writes == 0 && waiting_us == 0 => return None,
                 SourceKind::Bench { .. } => Some((kind.has_pid(self.preferred_pid), writes)),
             };
-            (now_us.saturating_sub(mono_us) < SILENCE_MAX_US).then_some((rank, *id))
+            (now_us.saturating_sub(mono_us) < SILENCE_TIMEOUT_US).then_some((rank, *id))
         });
         ranks.max().map(|(_, id)| id)
     }
@@ -203,7 +203,7 @@ impl Costs {
         let includes_new_fault = |fault: &&mut TrackedFault| match fault.effect {
             WriteEffect::StillStopped(_) if source.is_some() => true,
             WriteEffect::Pending => at_us < fault.span.at_us + EFFECT_MAX_US,
-            _ => at_us < fault.span.at_us + TOGETHER_US,
+            _ => at_us < fault.span.at_us + MERGE_WINDOW_US,
         };
         if let Some(fault) = self.faults.back_mut().filter(includes_new_fault) {
             fault.span.hit_leader |= hit_leader;
@@ -286,7 +286,7 @@ pub(crate) mod tests {
             }
             assert_eq!(tracker.has_bench(1_000_000), second > 0);
             assert!(!tracker.has_bench(2_000_000), "the benchmarks have stopped reporting");
-            tracker.note(1_000_000, &kill(2, Role::Leader));
+            tracker.record(1_000_000, &kill(2, Role::Leader));
             for (source, length_ms) in sources.iter().zip([50, 60, 70]) {
                 source.record(&progress(1400, [999, 999 + length_ms], 0));
             }
@@ -300,9 +300,9 @@ pub(crate) mod tests {
         let tracker = CostTracker::default();
         let bench = tracker.add_source(SourceKind::Bench { pid: None });
         bench.record(&progress(1000, [948, 950], 0));
-        tracker.note(1_000_000, &kill(2, Role::Leader));
+        tracker.record(1_000_000, &kill(2, Role::Leader));
         bench.record(&progress(1400, [999, 1050], 0));
-        tracker.note(1_500_000, &kill(3, Role::Follower));
+        tracker.record(1_500_000, &kill(3, Role::Follower));
         let effect = |from_us, to_us| tracker.effect(Window { from_us, to_us });
         assert_eq!(effect(0, 1_500_000), WriteEffect::Pending);
         bench.record(&progress(1900, [1600, 1602], 0));

@@ -18,7 +18,7 @@ use raft_api::pb::GetTraceResponse;
 use super::cost::CostTracker;
 use super::micros;
 use super::summary::Summary;
-use super::text::{is_news, text_line};
+use super::text::{is_notable, text_line};
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::output::{self, Output, TextWidth};
@@ -47,7 +47,7 @@ impl Format {
     fn shows_as_text(self, event: &Event) -> bool {
         match self {
             Self::Text => true,
-            Self::Brief => is_news(event),
+            Self::Brief => is_notable(event),
             Self::Json | Self::Silent => false,
         }
     }
@@ -77,7 +77,7 @@ pub(crate) trait EventSink: fmt::Debug + Send + Sync {
     fn bench_progress(&self, bench: u64, progress: &BenchProgress);
 
     /// The benchmark with this ID has exited.
-    fn bench_ended(&self, bench: u64);
+    fn bench_exited(&self, bench: u64);
 }
 
 /// Fans a run's events out to the event log, the terminal, the summary and a sink.
@@ -88,7 +88,7 @@ pub(crate) struct Journal {
     copy: Option<File>,
     format: Format,
     output: Output,
-    zero: Instant,
+    epoch: Instant,
     summary: Summary,
     pub(crate) costs: CostTracker,
     pub(crate) sink: Option<Arc<dyn EventSink>>,
@@ -120,7 +120,7 @@ impl Journal {
             copy: None,
             format,
             output,
-            zero: Instant::now(),
+            epoch: Instant::now(),
             summary: Summary::default(),
             costs: CostTracker::default(),
             sink: None,
@@ -132,7 +132,7 @@ impl Journal {
 
     /// Resets the displayed clock so that it started this long ago.
     pub(crate) fn restart_clock(&mut self, ago: Duration) {
-        self.zero = Instant::now().checked_sub(ago).unwrap_or(self.zero);
+        self.epoch = Instant::now().checked_sub(ago).unwrap_or(self.epoch);
     }
 
     /// Makes the terminal number faults differently from the event log.
@@ -142,7 +142,7 @@ impl Journal {
 
     /// The time since the start of the run.
     pub(crate) fn elapsed(&self) -> Duration {
-        self.zero.elapsed()
+        self.epoch.elapsed()
     }
 
     /// The counts of the events so far.
@@ -168,7 +168,7 @@ impl Journal {
 
     /// The error if output was lost for a reason other than a closed pipe.
     pub(crate) fn write_error(&self) -> Option<Failure> {
-        if self.output.is_full() { output::unwritten() } else { None }
+        if self.output.is_full() { output::loss_error() } else { None }
     }
 
     /// Reports lost output once, if the run continues without it.
@@ -184,7 +184,7 @@ impl Journal {
     }
 
     /// Prints text that is not an event. Machine-readable formats omit it.
-    pub(crate) fn say(&mut self, text: &str) {
+    pub(crate) fn print_text(&mut self, text: &str) {
         if self.format.is_text() {
             self.output.line(text);
         }
@@ -203,12 +203,12 @@ impl Journal {
     /// Records and shows an event. If a file cannot be written, for example on a full disk, the run
     /// continues after a warning.
     pub(crate) fn record(&mut self, event: &Event) {
-        self.summary.note(event);
+        self.summary.record(event);
         let wall = humantime::format_rfc3339_micros(SystemTime::now()).to_string();
-        let at = self.zero.elapsed();
+        let at = self.epoch.elapsed();
         let mono_ns = monotonic_ns();
         let at_us = micros(at);
-        self.costs.note(mono_ns / 1000, event);
+        self.costs.record(mono_ns / 1000, event);
         let record = EventLine { mono_ns, at_us, wall, src: "chaos".to_owned(), event };
         let mut line = serde_json::to_string(&record).expect("plain data serialises to JSON");
         if self.format == Format::Json {

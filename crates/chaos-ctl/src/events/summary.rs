@@ -33,7 +33,7 @@ pub(crate) struct Summary {
     pub(crate) first_divergence: Option<(u64, String)>,
     pub(crate) first_crash: Option<(u64, String)>,
     /// The number of user commands.
-    pub(crate) orders: u64,
+    pub(crate) commands: u64,
 }
 
 pub(super) fn divergence(node: u64, other: u64, index: u64) -> String {
@@ -61,7 +61,7 @@ fn crash_message(tail: &[String]) -> Option<String> {
 
 impl Summary {
     /// Processes an event.
-    pub(crate) fn note(&mut self, event: &Event) {
+    pub(crate) fn record(&mut self, event: &Event) {
         match event {
             Event::Kill { role, .. } => *self.kills.entry(*role).or_default() += 1,
             Event::Pause { .. } => *self.faults.entry(FaultKind::Pause).or_default() += 1,
@@ -72,8 +72,7 @@ impl Summary {
                 self.elections_us.extend(after_us);
             }
             Event::Crash { node, cause, tail, .. } => {
-                let last =
-                    crash_message(tail).map(|words| format!(": {words}")).unwrap_or_default();
+                let last = crash_message(tail).map(|text| format!(": {text}")).unwrap_or_default();
                 self.first_crash
                     .get_or_insert((monotonic_us(), format!("n{node} exited with {cause}{last}")));
                 self.crashes += 1;
@@ -87,13 +86,13 @@ impl Summary {
                 self.first_divergence
                     .get_or_insert((monotonic_us(), divergence(*node, *other, *index)));
             }
-            Event::Order { .. } => self.orders += 1,
+            Event::Order { .. } => self.commands += 1,
             _ => (),
         }
     }
 
     /// Whether nodes exited unexpectedly, and the seccomp filter may have caused every such exit.
-    pub(crate) fn blames_filter(&self) -> bool {
+    pub(crate) fn may_be_caused_by_seccomp(&self) -> bool {
         0 < self.crashes && self.crashes == self.interrupted && self.hung == 0
     }
 
@@ -163,7 +162,7 @@ mod tests {
         let mut summary = Summary::default();
         assert_eq!(summary.to_string(), "0 kills\n0 unexpected exits");
         for after in [900_000, 60_000, 80_000] {
-            summary.note(&Event::Kill {
+            summary.record(&Event::Kill {
                 node: 1,
                 role: Role::Leader,
                 pid: 1,
@@ -171,7 +170,7 @@ mod tests {
                 running: 2,
                 nodes: 3,
             });
-            summary.note(&Event::Leader {
+            summary.record(&Event::Leader {
                 node: 2,
                 term: 2,
                 after_us: Some(after),
@@ -187,14 +186,14 @@ mod tests {
     fn summary_counts_every_fault_and_every_new_leader() {
         let mut summary = Summary::default();
         for fault in [FaultKind::Partition, FaultKind::Link, FaultKind::Partition] {
-            summary.note(&Event::Fault {
+            summary.record(&Event::Fault {
                 number: 1,
                 fault,
                 what: String::new(),
                 title: String::new(),
             });
         }
-        summary.note(&Event::Leader { node: 2, term: 2, after_us: None, cause: None });
+        summary.record(&Event::Leader { node: 2, term: 2, after_us: None, cause: None });
         let text = "0 kills, 1 link fault, 2 partitions, 1 failover\n0 unexpected exits";
         assert_eq!(summary.to_string(), text);
     }

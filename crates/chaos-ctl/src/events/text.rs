@@ -11,21 +11,21 @@ use super::{HumanMicros, counted};
 use crate::output::TextWidth;
 
 /// The column of the remark.
-const REMARK: usize = 58;
+const REMARK_COLUMN: usize = 58;
 /// The indent of wrapped lines. The description starts two columns earlier.
 const INDENT: usize = 23;
 
 /// Formats an event as time, label, description and remark. `None` for events that are not shown
 /// this way.
 pub(super) fn text_line(at: Duration, event: &Event, width: TextWidth) -> Option<String> {
-    if repeats_its_nodes(event) {
+    if is_redundant(event) {
         return None;
     }
-    let (kind, color, what, aside) = describe(event)?;
+    let (kind, color, description, remark) = describe(event)?;
     let style = Style::new().bold().fg_color(Some(color.into()));
     let time = at.as_secs_f64();
-    let claim = format!("+{time:>7.2} s  {style}{kind:<8}{style:#} {what}");
-    let mut line = width.pair(&claim, &aside, REMARK, INDENT);
+    let claim = format!("+{time:>7.2} s  {style}{kind:<8}{style:#} {description}");
+    let mut line = width.pair(&claim, &remark, REMARK_COLUMN, INDENT);
     if let Event::Crash { tail, .. } = event {
         for logged in tail {
             line.push('\n');
@@ -36,14 +36,14 @@ pub(super) fn text_line(at: Duration, event: &Event, width: TextWidth) -> Option
 }
 
 /// Whether the event adds anything to a scenario's per-fault summaries.
-pub(super) fn is_news(event: &Event) -> bool {
+pub(super) fn is_notable(event: &Event) -> bool {
     use Event::{Crash, Diverged, Hung, Note, Order, Refused};
     let is_problem = matches!(event, Crash { .. } | Diverged { .. } | Hung { .. });
     is_problem || matches!(event, Note { .. } | Order { .. } | Refused { .. })
 }
 
 /// Whether the event ends a fault that the per-node events already describe in full.
-fn repeats_its_nodes(event: &Event) -> bool {
+fn is_redundant(event: &Event) -> bool {
     let Event::Over { fault, outcome, .. } = event else { return false };
     *outcome == FaultOutcome::Installed
         && matches!(fault, FaultKind::Kill | FaultKind::Pause | FaultKind::Restart)
@@ -55,8 +55,8 @@ fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> 
     let none = String::new;
     Some(match event {
         Event::Kill { node, role, pid, signal, running, nodes } => {
-            let what = format!("{}, pid {pid}, {signal}", with_role(*node, *role));
-            ("KILL", Magenta, what, format!("{running} of {nodes} nodes up"))
+            let description = format!("{}, pid {pid}, {signal}", with_role(*node, *role));
+            ("KILL", Magenta, description, format!("{running} of {nodes} nodes up"))
         }
         Event::Terminate { node, role, pid } => {
             ("TERM", Magenta, format!("{}, pid {pid}, SIGTERM", with_role(*node, *role)), none())
@@ -74,40 +74,45 @@ fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> 
             ("JOIN", Cyan, format!("n{node}, pid {pid}, waiting to be added"), none())
         }
         Event::Change { before, after, took_us } => {
-            let what = format!("members {}, previously {}", id_list(after), id_list(before));
-            ("CHANGE", Green, what, format!("took {}", HumanMicros(*took_us)))
+            let description = format!("members {}, previously {}", id_list(after), id_list(before));
+            ("CHANGE", Green, description, format!("took {}", HumanMicros(*took_us)))
         }
         Event::Told { node, after_us } => {
-            let aside = format!("{} after the change", HumanMicros(*after_us));
-            ("REMOVED", White, format!("n{node} learned of its removal"), aside)
+            let remark = format!("{} after the change", HumanMicros(*after_us));
+            ("REMOVED", White, format!("n{node} learned of its removal"), remark)
         }
         Event::Leader { node, term, after_us: Some(after), cause: Some(cause) } => {
-            let what =
+            let description =
                 format!("{}, seen {} after the {cause}", leads(*node, *term), HumanMicros(*after));
-            ("LEADER", Green, what, none())
+            ("LEADER", Green, description, none())
         }
         Event::Leader { node, term, .. } => ("LEADER", Green, leads(*node, *term), none()),
         Event::Start { node, pid, down_us } => {
-            let what = format!("n{node}, pid {pid}, after {}", HumanMicros(*down_us));
-            ("START", Cyan, what, none())
+            let description = format!("n{node}, pid {pid}, after {}", HumanMicros(*down_us));
+            ("START", Cyan, description, none())
         }
         Event::Healthy { node, entries, took_us, next_us } => {
-            let what = match (*entries, HumanMicros(*took_us)) {
+            let description = match (*entries, HumanMicros(*took_us)) {
                 (0, took) => format!("n{node} is back ({took})"),
                 (entries, took) => {
                     format!("n{node} caught up ({}, {took})", counted(entries, "entry"))
                 }
             };
             let next = next_us.map(|next| format!("next fault in {}", HumanMicros(next)));
-            ("HEALTHY", Green, what, next.unwrap_or_default())
+            ("HEALTHY", Green, description, next.unwrap_or_default())
         }
         Event::Crash { node, pid, cause, uptime_us, restart_us, .. } => {
-            let what = format!("n{node}, pid {pid}, exited unexpectedly: {cause}");
+            let description = format!("n{node}, pid {pid}, exited unexpectedly: {cause}");
             let restart_text = match restart_us {
                 Some(wait) => format!("restarting in {}", HumanMicros(*wait)),
                 None => "not restarting".to_owned(),
             };
-            ("CRASH", Red, what, format!("after {}, {restart_text}", HumanMicros(*uptime_us)))
+            (
+                "CRASH",
+                Red,
+                description,
+                format!("after {}, {restart_text}", HumanMicros(*uptime_us)),
+            )
         }
         Event::Diverged { node, other, index, .. } => {
             ("DIVERGED", Red, super::summary::divergence(*node, *other, *index), none())
@@ -121,9 +126,9 @@ fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> 
 /// events are shown differently, or not at all.
 fn describe_other(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> {
     match event {
-        Event::Fault { number, fault, what, .. } => {
-            let what = format!("{} {number}: {what}", fault.title());
-            Some(("FAULT", AnsiColor::Magenta, what, String::new()))
+        Event::Fault { number, fault, what: description, .. } => {
+            let description = format!("{} {number}: {description}", fault.title());
+            Some(("FAULT", AnsiColor::Magenta, description, String::new()))
         }
         Event::Over { number, fault, outcome, evidence } => {
             let (color, outcome) = match *outcome {
@@ -131,16 +136,23 @@ fn describe_other(event: &Event) -> Option<(&'static str, AnsiColor, String, Str
                 FaultOutcome::Skipped => (AnsiColor::Red, "was skipped"),
                 _ => (AnsiColor::Red, "was not confirmed"),
             };
-            let what = format!("{} {number} {outcome}", fault.title());
-            Some(("OVER", color, what, evidence.clone()))
+            let description = format!("{} {number} {outcome}", fault.title());
+            Some(("OVER", color, description, evidence.clone()))
         }
-        Event::Order { what } => Some(("COMMAND", AnsiColor::White, what.clone(), String::new())),
-        Event::Refused { what, why } => {
-            Some(("REJECTED", AnsiColor::Red, what.clone(), why.clone()))
+        Event::Order { what: description } => {
+            Some(("COMMAND", AnsiColor::White, description.clone(), String::new()))
+        }
+        Event::Refused { what: description, why: reason } => {
+            Some(("REJECTED", AnsiColor::Red, description.clone(), reason.clone()))
         }
         Event::Hung { node, pid, after_us } => {
-            let what = format!("n{node}, pid {pid}, did not exit after SIGTERM");
-            Some(("HUNG", AnsiColor::Red, what, format!("killed after {}", HumanMicros(*after_us))))
+            let description = format!("n{node}, pid {pid}, did not exit after SIGTERM");
+            Some((
+                "HUNG",
+                AnsiColor::Red,
+                description,
+                format!("killed after {}", HumanMicros(*after_us)),
+            ))
         }
         _ => None,
     }

@@ -11,7 +11,7 @@ use super::FaultInjector;
 use super::disks::DiskFaults;
 use super::effect::{AwaitedEffect, EXTENSION_MAX};
 use super::links::LinkFaults;
-use super::membership::{ClusterRequest, TRANSFER_MAX};
+use super::membership::{ClusterRequest, TRANSFER_TIMEOUT};
 use super::record::FaultRecord;
 use crate::NodeId;
 use crate::control::DiskEffect;
@@ -21,14 +21,14 @@ use crate::observe::View;
 use crate::plan::{Condition, Draw, Fault, Requirement, Shape};
 
 /// The planned duration of a membership change. The change's own timeout normally expires first.
-const CHANGE_MAX: Duration = Duration::from_mins(5);
+const CHANGE_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// A fault that has been injected and not yet healed.
 #[derive(Debug)]
 pub(super) struct ActiveFault {
     pub(super) record: FaultRecord,
     /// The planned end. The fault may be healed earlier. `None` if only a command heals it.
-    pub(super) ends: Option<Instant>,
+    pub(super) ends_at: Option<Instant>,
     until: Option<Condition>,
     /// The fault is extended until it has had this effect.
     pub(super) effect: Option<AwaitedEffect>,
@@ -62,17 +62,17 @@ pub(super) enum Undo {
 impl ActiveFault {
     /// A fault that lasts for its drawn duration.
     pub(super) fn new(draw: &Draw, record: FaultRecord, undo: Undo) -> Self {
-        let lasts = match &undo {
-            Undo::Membership(..) => CHANGE_MAX,
-            Undo::Transfer(_) => TRANSFER_MAX,
-            _ => lasts(&draw.fault),
+        let duration = match &undo {
+            Undo::Membership(..) => CHANGE_TIMEOUT,
+            Undo::Transfer(_) => TRANSFER_TIMEOUT,
+            _ => fault_duration(&draw.fault),
         };
         let missing_members =
             if draw.fault.takes_down() { record.nodes.clone() } else { BTreeSet::new() };
-        let ends = Instant::now().checked_add(lasts);
+        let ends_at = Instant::now().checked_add(duration);
         Self {
             record,
-            ends,
+            ends_at,
             until: draw.until,
             effect: None,
             missing_members,
@@ -82,11 +82,11 @@ impl ActiveFault {
     }
 
     /// A manual fault. Without a duration, it lasts until a command heals it.
-    pub(super) fn manual(record: FaultRecord, lasts: Option<Duration>, undo: Undo) -> Self {
-        let ends = lasts.and_then(|lasts| Instant::now().checked_add(lasts));
+    pub(super) fn manual(record: FaultRecord, duration: Option<Duration>, undo: Undo) -> Self {
+        let ends_at = duration.and_then(|duration| Instant::now().checked_add(duration));
         Self {
             record,
-            ends,
+            ends_at,
             until: None,
             effect: None,
             missing_members: BTreeSet::new(),
@@ -96,7 +96,7 @@ impl ActiveFault {
     }
 
     /// Updates the description with the actual duration. Called as the fault ends.
-    pub(super) fn note_length(&mut self) {
+    pub(super) fn record_duration(&mut self) {
         if !self.record.length.is_empty() {
             let real_us = monotonic_us().saturating_sub(self.record.at_us);
             self.record.set_length(Duration::from_micros(real_us));
@@ -145,7 +145,7 @@ impl FaultInjector {
             Ok(Some(undo)) => {
                 let mut active = ActiveFault::new(draw, record, undo);
                 active.is_from_scenario = true;
-                active.effect = self.effect_of(draw, &active.record.nodes);
+                active.effect = self.awaited_effect(draw, &active.record.nodes);
                 if let Fault::Partition(partition) = &draw.fault {
                     active.missing_members =
                         self.cut_off(partition, &active.record.nodes, draw.random_bits);
@@ -168,20 +168,20 @@ impl FaultInjector {
         record: &mut FaultRecord,
         view: &View,
     ) -> Result<Option<Undo>, Failure> {
-        if let Some(why) = self.why_impossible(&draw.fault) {
-            draw.fault.kind().name().clone_into(&mut record.what);
+        if let Some(reason) = self.skip_reason(&draw.fault) {
+            draw.fault.kind().name().clone_into(&mut record.title);
             // libfaketime is optional: a scenario that depends on it says so in `needs`.
             record.is_blocked = draw.fault.needs() != Requirement::Clock
-                && self.capabilities.machine.cannot(&draw.fault) == Some(&why);
-            self.skip(record, why);
+                && self.capabilities.machine.unsupported_reason(&draw.fault) == Some(&reason);
+            self.skip(record, reason);
             return Ok(None);
         }
-        let time = lasts(&draw.fault);
+        let time = fault_duration(&draw.fault);
         let undo = match &draw.fault {
             Fault::Kill(_) => {
                 // `is_awaiting_effect` cuts the extended downtime short once the kill has had its
                 // effect.
-                let downtime = match self.effect_of(draw, &record.nodes) {
+                let downtime = match self.awaited_effect(draw, &record.nodes) {
                     Some(_) => time.saturating_add(EXTENSION_MAX),
                     None => time,
                 };
@@ -191,30 +191,34 @@ impl FaultInjector {
             Fault::Restart(_) => return self.restart(record, view).await,
             Fault::Pause(_) => self.pause(record, time, view).await?,
             Fault::Partition(partition) => {
-                self.begin_partition(record, partition, draw.random_bits).await?
+                self.inject_partition(record, partition, draw.random_bits).await?
             }
-            Fault::Link(links) => self.begin_links(record, links, draw.random_bits, view).await?,
-            Fault::Swizzle(_) => self.begin_swizzle(record, time, draw.random_bits).await?,
+            Fault::Link(links) => {
+                self.inject_link_fault(record, links, draw.random_bits, view).await?
+            }
+            Fault::Swizzle(_) => self.inject_swizzle(record, time, draw.random_bits).await?,
             Fault::SlowDisk(slow) => {
-                self.begin_disks(record, DiskEffect::SlowFsync(slow.sync), time, view)?
+                self.inject_disk_fault(record, DiskEffect::SlowFsync(slow.sync), time, view)?
             }
-            Fault::DiskError(_) => self.begin_disks(record, DiskEffect::IoError, time, view)?,
-            Fault::DiskFull(_) => self.begin_disks(record, DiskEffect::Full, time, view)?,
-            Fault::Clock(clock) => self.begin_clocks(record, clock, view)?,
-            Fault::FileDescriptors(_) => self.begin_open_files(record, time, view),
+            Fault::DiskError(_) => {
+                self.inject_disk_fault(record, DiskEffect::IoError, time, view)?
+            }
+            Fault::DiskFull(_) => self.inject_disk_fault(record, DiskEffect::Full, time, view)?,
+            Fault::Clock(clock) => self.inject_clock_skew(record, clock, view)?,
+            Fault::FileDescriptors(_) => self.limit_open_files(record, time, view),
             Fault::BitFlip(_) => return self.flip_bit(record, draw.random_bits, view).await,
-            Fault::BlockLog(_) => self.begin_blocked_logs(record, time, view),
-            Fault::Transfer(_) => self.begin_transfer(record, view)?,
-            Fault::Membership(membership) => self.begin_change(record, membership.change).await?,
+            Fault::BlockLog(_) => self.block_logs(record, time, view),
+            Fault::Transfer(_) => self.start_transfer(record, view)?,
+            Fault::Membership(membership) => self.start_change(record, membership.change).await?,
         };
         Ok(Some(undo))
     }
 
     /// Why this run cannot inject the fault. `None` if it can.
-    fn why_impossible(&self, fault: &Fault) -> Option<String> {
-        let unsupported = self.capabilities.system.file.adapter().cannot(fault);
-        if let Some(why) = unsupported.or(self.capabilities.machine.cannot(fault)) {
-            return Some(why.to_owned());
+    fn skip_reason(&self, fault: &Fault) -> Option<String> {
+        let unsupported = self.capabilities.system.file.adapter().unsupported_reason(fault);
+        if let Some(reason) = unsupported.or(self.capabilities.machine.unsupported_reason(fault)) {
+            return Some(reason.to_owned());
         }
         match fault.needs() {
             Requirement::Net => self.capabilities.nets.is_empty().then(|| "no proxies".to_owned()),
@@ -225,23 +229,23 @@ impl FaultInjector {
     }
 
     /// Records that a fault was not injected.
-    pub(super) fn skip(&mut self, record: &mut FaultRecord, why: String) {
+    pub(super) fn skip(&mut self, record: &mut FaultRecord, reason: String) {
         record.outcome = FaultOutcome::Skipped;
-        record.reason = why;
+        record.reason = reason;
         record.until_us = Some(record.at_us);
         self.report_end(record);
     }
 
     /// Records a scenario fault that could not start in time.
-    pub(crate) fn skip_step(&mut self, mut record: FaultRecord, why: String) {
-        self.skip(&mut record, why);
+    pub(crate) fn skip_step(&mut self, mut record: FaultRecord, reason: String) {
+        self.skip(&mut record, reason);
         self.list.add_finished(record);
     }
 
     /// Heals the faults that have expired, or whose end condition is met.
-    pub(super) async fn end_expired_faults(&mut self) -> Result<(), Failure> {
+    pub(super) async fn heal_expired_faults(&mut self) -> Result<(), Failure> {
         let now = Instant::now();
-        self.take_steps(now).await?;
+        self.apply_due_link_steps(now).await?;
         let mut index = 0;
         while index < self.list.active().len() {
             if self.is_over(index, now).await {
@@ -261,11 +265,11 @@ impl FaultInjector {
             self.list.active().last().filter(|fault| fault.until == Some(Condition::NextStep));
         let until_last =
             self.list.active().iter().filter(|fault| fault.until == Some(Condition::LastStep));
-        until_last.chain(latest).filter_map(|fault| fault.ends).min()
+        until_last.chain(latest).filter_map(|fault| fault.ends_at).min()
     }
 
     /// Heals all active faults.
-    pub(crate) async fn end_all_faults(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn heal_all_faults(&mut self) -> Result<(), Failure> {
         while let Some(active) = self.list.pop() {
             self.end(active).await?;
         }
@@ -282,15 +286,15 @@ impl FaultInjector {
                 Condition::NewLeader => active.record.count("new leaders", 1),
                 Condition::NextStep | Condition::LastStep => (),
             }
-            active.note_length();
+            active.record_duration();
             return true;
         }
         if self.is_awaiting_effect(index, now).await {
             return false;
         }
-        self.await_need_for_space(index);
-        let ActiveFault { record, ends, undo, .. } = &mut self.list.active_mut()[index];
-        let due = ends.is_some_and(|ends| ends <= now);
+        self.update_disk_full_deadline(index);
+        let ActiveFault { record, ends_at, undo, .. } = &mut self.list.active_mut()[index];
+        let due = ends_at.is_some_and(|ends_at| ends_at <= now);
         match undo {
             // The fault lasts until the supervisor has restarted the nodes.
             Undo::Kill => due && record.nodes.is_disjoint(&self.supervisor.absent()),
@@ -347,7 +351,7 @@ impl FaultInjector {
         let lines = undo_result.map(|lines| {
             if lines.is_empty() {
                 let took = HumanMicros(record.until_us.unwrap_or(0).saturating_sub(record.at_us));
-                vec![format!("{} ended after {took}: {}", record.name(), record.shown())]
+                vec![format!("{} ended after {took}: {}", record.name(), record.evidence_text())]
             } else {
                 lines
             }
@@ -362,13 +366,13 @@ impl FaultInjector {
         match undo {
             Undo::Kill => self.supervisor.end_downtime(&record.nodes),
             Undo::Pause => return Ok(self.resume(&record.nodes)),
-            Undo::Links(links) => self.end_links(record, &links).await?,
-            Undo::Disks(disks) => self.end_disks(record, &disks).await?,
-            Undo::Clocks(updates) => self.end_clocks(record, updates).await?,
-            Undo::OpenFiles(limits) => self.end_open_files(record, limits),
-            Undo::BlockedLogs => self.end_blocked_logs(record),
-            Undo::Transfer(transfer) => Self::end_transfer(record, transfer),
-            Undo::Membership(change, members) => self.end_change(record, change, &members)?,
+            Undo::Links(links) => self.heal_links(record, &links).await?,
+            Undo::Disks(disks) => self.heal_disks(record, &disks).await?,
+            Undo::Clocks(updates) => self.reset_clocks(record, updates).await?,
+            Undo::OpenFiles(limits) => self.restore_open_files(record, limits),
+            Undo::BlockedLogs => self.unblock_logs(record),
+            Undo::Transfer(transfer) => Self::finish_transfer(record, transfer),
+            Undo::Membership(change, members) => self.finish_change(record, change, &members)?,
         }
         Ok(Vec::new())
     }
@@ -396,6 +400,6 @@ impl FaultInjector {
 }
 
 /// The duration of a fault whose range has been reduced to one value.
-pub(super) fn lasts(fault: &Fault) -> Duration {
-    fault.lasts().map_or(Duration::ZERO, DurationRange::max)
+pub(super) fn fault_duration(fault: &Fault) -> Duration {
+    fault.duration().map_or(Duration::ZERO, DurationRange::max)
 }

@@ -89,7 +89,7 @@ async fn follow_bench(
     let bench = source.id;
     drop(source);
     if let Some(sink) = sink {
-        sink.bench_ended(bench);
+        sink.bench_exited(bench);
     }
 }
 

@@ -18,10 +18,10 @@ use crate::plan::MembershipChange;
 use crate::process::exit_report::ExitKind;
 use crate::process::node_process::Exit;
 use crate::supervisor::{ExitCause, ExpectedExit, Shutdown, Supervisor};
-use crate::system::node_of;
+use crate::system::node_config;
 
 /// How long a node may take to detect the corruption, or to become healthy without detecting it.
-const DETECTION_MAX: Duration = Duration::from_secs(20);
+const DETECTION_TIMEOUT: Duration = Duration::from_secs(20);
 
 impl FaultInjector {
     /// Kills a node, flips a bit in its WAL, and restarts it. The node must detect the corruption
@@ -33,16 +33,17 @@ impl FaultInjector {
         view: &View,
     ) -> Result<Option<Undo>, Failure> {
         let Some(&id) = record.nodes.first() else { return Ok(None) };
-        record.what = format!("bit flipped in the WAL of {}", with_roles(&record.nodes, view));
+        record.title = format!("bit flipped in the WAL of {}", with_roles(&record.nodes, view));
         self.announce(record);
-        let killed = self.supervisor.end_nodes(&record.nodes, Shutdown::kill(None), view).await?;
+        let killed =
+            self.supervisor.terminate_nodes(&record.nodes, Shutdown::kill(None), view).await?;
         if killed.first().is_none_or(|node| node.cause == ExitCause::Crash) {
             return Err(Failure::new(ProgramExit::Crashed, format!("{id} exited unexpectedly")));
         }
-        let dir = node_of(self.supervisor.cluster().config(), id)?.data_dir;
+        let dir = node_config(self.supervisor.cluster().config(), id)?.data_dir;
         match flip_in(&dir, random_bits) {
             Ok(Some(location)) => {
-                record.what = format!("{} ({location})", record.what);
+                record.title = format!("{} ({location})", record.title);
                 record.count("bits flipped", 1);
             }
             Ok(None) => {
@@ -52,8 +53,8 @@ impl FaultInjector {
                 return Ok(None);
             }
             Err(error) => {
-                let what = format!("could not flip a bit in {}: {error}", dir.display());
-                return Err(Failure::usage(what));
+                let message = format!("could not flip a bit in {}: {error}", dir.display());
+                return Err(Failure::usage(message));
             }
         }
         let report = self.supervisor.cluster().process(id).exit_report();
@@ -63,7 +64,7 @@ impl FaultInjector {
         self.supervisor.start_now(id).await?;
         let exited = |supervisor: &Supervisor| !supervisor.cluster().process(id).is_running();
         let either = |supervisor: &Supervisor| exited(supervisor) || supervisor.is_healthy();
-        self.supervisor.wait_until(DETECTION_MAX, either).await?;
+        self.supervisor.wait_until(DETECTION_TIMEOUT, either).await?;
         self.supervisor.withdraw_expected_exit(id);
         if self.supervisor.take_signal() {
             return Err(Failure::new(ProgramExit::Interrupted, "interrupted"));
@@ -76,7 +77,7 @@ impl FaultInjector {
             return Ok(None);
         }
         record.count("damage found at the start", 1);
-        self.begin_change(record, MembershipChange::Replace).await.map(Some)
+        self.start_change(record, MembershipChange::Replace).await.map(Some)
     }
 }
 

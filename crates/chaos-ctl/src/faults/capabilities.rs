@@ -18,7 +18,7 @@ use crate::exit::Failure;
 use crate::plan::{Requirement, Scenario};
 use crate::supervisor::cluster::ExtraLaunchOptions;
 use crate::system::adapter::Injection;
-use crate::system::{System, node_of};
+use crate::system::{System, node_config};
 
 pub(super) const NO_FAKETIME: &str =
     "libfaketime is not installed (Debian: apt-get install libfaketime)";
@@ -99,11 +99,11 @@ impl Capabilities {
     }
 
     /// Records a file that the nodes wrote after `since`, and that is out of reach of disk faults.
-    pub(crate) fn note_writes_outside_disks(&mut self, since: SystemTime) {
+    pub(crate) fn record_writes_outside_disks(&mut self, since: SystemTime) {
         if self.disks.is_some()
-            && let Some(why) = self.system.write_outside_data(since)
+            && let Some(reason) = self.system.write_outside_data(since)
         {
-            self.missing.insert("other files", why);
+            self.missing.insert("other files", reason);
         }
     }
 
@@ -120,7 +120,7 @@ impl Capabilities {
         let net = Net::new(seed);
         let mut targets = BTreeMap::new();
         for &id in ids {
-            targets.insert(id, parse_address(&node_of(config, NodeId(id))?.peer)?);
+            targets.insert(id, parse_address(&node_config(config, NodeId(id))?.peer)?);
         }
         for link in chaos_net::partition::all(ids) {
             let target = targets[&link.to];

@@ -21,10 +21,10 @@ use crate::plan::Clock;
 use crate::process::procfs;
 
 /// The interval between offset updates.
-const STEP: Duration = Duration::from_millis(10);
+const UPDATE_INTERVAL: Duration = Duration::from_millis(10);
 
 impl FaultInjector {
-    pub(super) fn begin_clocks(
+    pub(super) fn inject_clock_skew(
         &mut self,
         record: &mut FaultRecord,
         clock: &Clock,
@@ -35,9 +35,9 @@ impl FaultInjector {
         let faster = rate.map(|rate| format!("runs {} times as fast", f64::from(rate) / 100.0));
         let effects: Vec<String> = jump.into_iter().chain(faster).collect();
         let description = effects.join(" and ");
-        record.what =
+        record.title =
             format!("the wall clock of {} {description}", with_roles(&record.nodes, view));
-        record.set_length(clock.lasts.max());
+        record.set_length(clock.duration.max());
         self.announce(record);
         let jump_s = clock.jump_s.unwrap_or(0);
         for &id in &record.nodes {
@@ -51,7 +51,7 @@ impl FaultInjector {
         Ok(Undo::Clocks(updates))
     }
 
-    pub(super) async fn end_clocks(
+    pub(super) async fn reset_clocks(
         &mut self,
         record: &mut FaultRecord,
         mut updates: JoinSet<()>,
@@ -95,7 +95,7 @@ async fn run_clock(jump_s: i64, rate_percent: u32, files: Vec<PathBuf>) {
                 tracing::warn!(%error, "could not update a clock offset");
             }
         }
-        tokio::time::sleep(STEP).await;
+        tokio::time::sleep(UPDATE_INTERVAL).await;
     }
 }
 

@@ -23,10 +23,10 @@ use crate::events::{Event, HumanMicros, micros};
 use crate::exit::Failure;
 use crate::observe::View;
 use crate::plan::{Choice, Target};
-use crate::supervisor::{EndedNode, ExitCause, Shutdown, Supervisor};
+use crate::supervisor::{ExitCause, ExitedNode, Shutdown, Supervisor};
 
 /// How long a command waits for a leader.
-const LEADER_MAX: Duration = Duration::from_secs(3);
+const LEADER_WAIT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The response to a command, as lines of text.
 pub(super) type Lines = Result<Vec<String>, Failure>;
@@ -36,7 +36,7 @@ pub(super) type Lines = Result<Vec<String>, Failure>;
 pub(super) struct ManualState {
     /// Receives commands, if they are accepted.
     socket: Option<CommandSocket>,
-    /// Receives the pauses that load generators measure.
+    /// Receives write-stall reports from load generators.
     pub(super) benches: Option<BenchListener>,
     /// The faults whose cost is being measured.
     pub(super) measured: Vec<MeasuredFault>,
@@ -76,26 +76,30 @@ impl FaultInjector {
     pub(super) async fn serve(&mut self, pending: PendingCommand) {
         match pending.command.clone() {
             Ok(command) => {
-                let what = command.to_string();
+                let description = command.to_string();
                 if pending.is_cancelled() {
-                    let why = "the client closed the connection".to_owned();
-                    self.supervisor.journal().record(&Event::Refused { what, why });
+                    let reason = "the client closed the connection".to_owned();
+                    self.supervisor
+                        .journal()
+                        .record(&Event::Refused { what: description, why: reason });
                     return;
                 }
-                self.supervisor.journal().record(&Event::Order { what });
+                self.supervisor.journal().record(&Event::Order { what: description });
                 self.execute_and_respond(&command, pending).await;
             }
-            Err(why) => self.respond(pending, ControlResponse::Refused { why, hint: None }).await,
+            Err(reason) => {
+                self.respond(pending, ControlResponse::Refused { why: reason, hint: None }).await;
+            }
         }
     }
 
     pub(super) async fn respond(&mut self, pending: PendingCommand, response: ControlResponse) {
         if let Ok(command) = &pending.command
-            && let ControlResponse::Refused { why, .. } = &response
+            && let ControlResponse::Refused { why: reason, .. } = &response
         {
-            let what = command.to_string();
-            let why = why.clone();
-            self.supervisor.journal().record(&Event::Refused { what, why });
+            let description = command.to_string();
+            let reason = reason.clone();
+            self.supervisor.journal().record(&Event::Refused { what: description, why: reason });
         }
         if let Some(socket) = &self.manual.socket {
             socket.respond(pending, &response).await;
@@ -103,20 +107,21 @@ impl FaultInjector {
     }
 
     pub(super) async fn execute(&mut self, command: &ControlCommand) -> Lines {
-        self.expect_capabilities(command)?;
+        self.require_capabilities(command)?;
         // The random fault timer restarts once the cluster is healthy.
         self.supervisor.fault_timer.discard();
         match command {
             ControlCommand::Kill { target, signal, restart_after } => {
                 let (view, running) = self.select_running(target).await?;
                 let restart = restart_after.map(|delay| delay.0);
-                self.end_by_command(&running, signal.signal(), restart, &view).await
+                self.handle_terminate(&running, signal.signal(), restart, &view).await
             }
-            ControlCommand::Stop { target } => self.stop_by_command(target).await,
-            ControlCommand::Start { target } => self.start_by_command(target).await,
+            ControlCommand::Stop { target } => self.handle_stop(target).await,
+            ControlCommand::Start { target } => self.handle_start(target).await,
             ControlCommand::Restart { target } => {
                 let (view, running) = self.select_running(target).await?;
-                let mut lines = self.end_by_command(&running, Signal::SIGTERM, None, &view).await?;
+                let mut lines =
+                    self.handle_terminate(&running, Signal::SIGTERM, None, &view).await?;
                 // The last line says that the nodes stay down.
                 lines.pop();
                 for id in running {
@@ -124,31 +129,24 @@ impl FaultInjector {
                 }
                 Ok(lines)
             }
-            ControlCommand::Pause { target, lasts } => {
-                self.pause_by_command(target, lasts.map(|duration| duration.0)).await
+            ControlCommand::Pause { target, duration } => {
+                self.handle_pause(target, duration.map(|duration| duration.0)).await
             }
-            ControlCommand::Resume { target } => self.resume_by_command(target).await,
-            ControlCommand::Partition { cut, one_way, refuse, lasts } => {
-                self.partition(cut, *one_way, *refuse, lasts.map(|duration| duration.0)).await
+            ControlCommand::Resume { target } => self.handle_resume(target).await,
+            ControlCommand::Partition { cut, one_way, refuse, duration } => {
+                self.partition(cut, *one_way, *refuse, duration.map(|duration| duration.0)).await
             }
-            ControlCommand::Link { links, effect, lasts } => {
-                self.break_links(links, effect, lasts.map(|duration| duration.0)).await
+            ControlCommand::Link { links, effect, duration } => {
+                self.handle_link(links, effect, duration.map(|duration| duration.0)).await
             }
-            ControlCommand::Heal { what } => self.heal(*what).await,
+            ControlCommand::Heal { what: scope } => self.heal(*scope).await,
             ControlCommand::PowerLoss { target, restart_after } => {
                 let (view, running) = self.select_running(target).await?;
-                self.lose_power_by_command(&running, restart_after.map(|delay| delay.0), &view)
-                    .await
+                self.handle_power_loss(&running, restart_after.map(|delay| delay.0), &view).await
             }
-            ControlCommand::Disk { target, trouble, lasts } => {
+            ControlCommand::Disk { target, effect, duration } => {
                 let (view, running) = self.select_running(target).await?;
-                self.break_disks_by_command(
-                    running,
-                    trouble,
-                    lasts.map(|duration| duration.0),
-                    &view,
-                )
-                .await
+                self.handle_disk(running, effect, duration.map(|duration| duration.0), &view).await
             }
         }
     }
@@ -187,7 +185,7 @@ impl FaultInjector {
 
     /// Waits for a view with a leader. The error lists each node's last status.
     async fn await_leader(&mut self) -> Result<View, Failure> {
-        let deadline = Instant::now() + LEADER_MAX;
+        let deadline = Instant::now() + LEADER_WAIT_TIMEOUT;
         let view = loop {
             let view = self.supervisor.observe().await;
             if view.leader().is_some() {
@@ -200,7 +198,7 @@ impl FaultInjector {
         };
         let responses = self.supervisor.members().into_iter().map(|id| match view.nodes.get(&id) {
             Some(Ok(status)) => format!("{id}: {} in term {}", status.role, status.term),
-            Some(Err(why)) => format!("{id}: {why}"),
+            Some(Err(reason)) => format!("{id}: {reason}"),
             None => format!("{id}: down"),
         });
         let responses = responses.collect::<Vec<_>>().join("; ");
@@ -217,14 +215,17 @@ impl FaultInjector {
         let mut running = chosen.clone();
         running.retain(|id| self.supervisor.is_running(*id));
         if running.is_empty() {
-            return Err(Failure::usage(format!("{} already down", are(&chosen)))
-                .hint("`chaos-ctl start` starts stopped nodes"));
+            return Err(Failure::usage(format!(
+                "{} already down",
+                format_nodes_with_verb(&chosen)
+            ))
+            .hint("`chaos-ctl start` starts stopped nodes"));
         }
         Ok((view, running))
     }
 
     /// Terminates nodes with a signal. Without a restart delay, they stay down.
-    async fn end_by_command(
+    async fn handle_terminate(
         &mut self,
         nodes: &BTreeSet<NodeId>,
         signal: Signal,
@@ -233,15 +234,19 @@ impl FaultInjector {
     ) -> Lines {
         let election = if signal == Signal::SIGKILL { LeaderLoss::Kill } else { LeaderLoss::Order };
         let shutdown = Shutdown { signal, restart_after, election };
-        let ended = self.supervisor.end_nodes(nodes, shutdown, view).await?;
-        Ok(self.report_ended(&ended, shutdown))
+        let exited = self.supervisor.terminate_nodes(nodes, shutdown, view).await?;
+        Ok(self.report_exits(&exited, shutdown))
     }
 
     /// Describes the nodes that a command terminated.
-    pub(super) fn report_ended(&mut self, ended: &[EndedNode], shutdown: Shutdown) -> Vec<String> {
+    pub(super) fn report_exits(
+        &mut self,
+        exited: &[ExitedNode],
+        shutdown: Shutdown,
+    ) -> Vec<String> {
         let mut lines = Vec::new();
-        for node in ended {
-            let EndedNode { id, pid, role, took, cause, status_text, has_exit_code } = node;
+        for node in exited {
+            let ExitedNode { id, pid, role, took, cause, status_text, has_exit_code } = node;
             if *cause != ExitCause::Crash {
                 let event = Event::Ended {
                     node: id.0,
@@ -251,26 +256,28 @@ impl FaultInjector {
                 };
                 self.supervisor.journal().record(&event);
             }
-            let late = if *cause == ExitCause::Timeout { " timed out, then SIGKILL" } else { "" };
+            let timeout_suffix =
+                if *cause == ExitCause::Timeout { " timed out, then SIGKILL" } else { "" };
             let signal = shutdown.signal;
             let took = HumanMicros(micros(*took));
             lines.push(format!(
-                "{id} {role}, pid {pid}, {signal}{late}; exited after {took}: {status_text}"
+                "{id} {role}, pid {pid}, {signal}{timeout_suffix}; exited after {took}: \
+                 {status_text}"
             ));
             self.manual.stopped.insert(*id);
         }
         let responsive = self.supervisor.members_responsive().len();
         let nodes = self.supervisor.members().len();
-        let down: Vec<String> = ended.iter().map(|node| node.id.to_string()).collect();
-        let back = match shutdown.restart_after {
+        let down: Vec<String> = exited.iter().map(|node| node.id.to_string()).collect();
+        let restart_hint = match shutdown.restart_after {
             Some(after) => format!("restarting {} after the signal", HumanMicros(micros(after))),
             None => format!("down until `chaos-ctl start {}`", down.join(" ")),
         };
-        lines.push(format!("{responsive} of {nodes} nodes up; {back}"));
+        lines.push(format!("{responsive} of {nodes} nodes up; {restart_hint}"));
         lines
     }
 
-    async fn stop_by_command(&mut self, target: &Target) -> Lines {
+    async fn handle_stop(&mut self, target: &Target) -> Lines {
         let (view, chosen) = self.select(target, Supervisor::is_running).await?;
         let (running, down): (BTreeSet<NodeId>, BTreeSet<NodeId>) =
             chosen.into_iter().partition(|id| self.supervisor.is_running(*id));
@@ -281,12 +288,12 @@ impl FaultInjector {
             lines.push(format!("{id} is already down, and will stay down"));
         }
         if !running.is_empty() {
-            lines.extend(self.end_by_command(&running, Signal::SIGTERM, None, &view).await?);
+            lines.extend(self.handle_terminate(&running, Signal::SIGTERM, None, &view).await?);
         }
         Ok(lines)
     }
 
-    async fn start_by_command(&mut self, target: &Target) -> Lines {
+    async fn handle_start(&mut self, target: &Target) -> Lines {
         let (_, chosen) = self.select(target, |supervisor, id| !supervisor.is_running(id)).await?;
         let mut lines = Vec::new();
         for id in chosen {
@@ -298,33 +305,36 @@ impl FaultInjector {
         Ok(lines)
     }
 
-    async fn pause_by_command(&mut self, target: &Target, lasts: Option<Duration>) -> Lines {
+    async fn handle_pause(&mut self, target: &Target, duration: Option<Duration>) -> Lines {
         let can_pause =
             |supervisor: &Supervisor, id| supervisor.is_running(id) && !supervisor.is_paused(id);
         let (view, chosen) = self.select(target, can_pause).await?;
         let paused = self.suspend(&chosen, &view).await?;
         if paused.is_empty() {
-            return Err(Failure::usage(format!("{} down, or already paused", are(&chosen))));
+            return Err(Failure::usage(format!(
+                "{} down, or already paused",
+                format_nodes_with_verb(&chosen)
+            )));
         }
-        let until = until(lasts, &format!("resume {}", names(&paused)));
+        let until = describe_duration(duration, &format!("resume {}", names(&paused)));
         let line = |id: &NodeId| {
             let pid = self.supervisor.cluster().pid(*id).unwrap_or_default();
-            let seen = self.supervisor.is_seen_paused(*id);
-            let seen = if seen { "seen stopped" } else { "not seen stopped" };
-            format!("{id} {}, pid {pid}, SIGSTOP, {seen}; {until}", view.role_of(*id))
+            let is_confirmed = self.supervisor.is_pause_confirmed(*id);
+            let confirmation = if is_confirmed { "seen stopped" } else { "stop not confirmed" };
+            format!("{id} {}, pid {pid}, SIGSTOP, {confirmation}; {until}", view.role_of(*id))
         };
         let lines = paused.iter().map(line).collect();
         let record = FaultRecord::new(None, FaultKind::Pause, paused);
-        self.list.add_active(ActiveFault::manual(record, lasts, Undo::Pause));
+        self.list.add_active(ActiveFault::manual(record, duration, Undo::Pause));
         Ok(lines)
     }
 
-    async fn resume_by_command(&mut self, target: &Target) -> Lines {
+    async fn handle_resume(&mut self, target: &Target) -> Lines {
         let (_, chosen) = self.select(target, Supervisor::is_paused).await?;
         let mut paused = chosen.clone();
         paused.retain(|id| self.supervisor.is_paused(*id));
         if paused.is_empty() && *target != Target::All {
-            return Err(Failure::usage(format!("{} not paused", are(&chosen))));
+            return Err(Failure::usage(format!("{} not paused", format_nodes_with_verb(&chosen))));
         }
         if paused.is_empty() {
             return Ok(vec!["no node is paused".to_owned()]);
@@ -345,14 +355,14 @@ impl FaultInjector {
 }
 
 /// Describes how long a fault lasts. Without a duration, it lasts until `command`.
-pub(super) fn until(lasts: Option<Duration>, command: &str) -> String {
-    match lasts {
+pub(super) fn describe_duration(duration: Option<Duration>, command: &str) -> String {
+    match duration {
         Some(time) => format!("for {}", HumanMicros(micros(time))),
         None => format!("until `chaos-ctl {command}`"),
     }
 }
 
 /// `n1 is`, or `n1 n2 are`.
-fn are(nodes: &BTreeSet<NodeId>) -> String {
+fn format_nodes_with_verb(nodes: &BTreeSet<NodeId>) -> String {
     format!("{} {}", names(nodes), if nodes.len() == 1 { "is" } else { "are" })
 }

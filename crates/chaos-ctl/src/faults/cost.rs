@@ -24,14 +24,14 @@ use crate::observe::StatusPoller;
 use crate::plan::down_max;
 
 /// How long the commit index is observed before the fault.
-const BEFORE: Duration = Duration::from_millis(100);
+const OBSERVATION_PERIOD: Duration = Duration::from_millis(100);
 /// How much longer the commit index is observed if it is advancing slowly.
-const BEFORE_MORE: Duration = Duration::from_millis(400);
+const EXTRA_OBSERVATION_PERIOD: Duration = Duration::from_millis(400);
 /// If the commit index advances fewer times than this, the workload is too light to measure an
 /// outage.
 const STEPS_MIN: u32 = 5;
 /// How long to wait for an outage to end, in microseconds.
-const OUTAGE_MAX_US: u64 = 3_000_000;
+const OUTAGE_TIMEOUT_US: u64 = 3_000_000;
 /// How often the supervisor checks whether an outage has ended.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
@@ -53,7 +53,7 @@ impl CommitObserver {
         let weak = Arc::downgrade(&source);
         // The highest index, and when it was first seen.
         let highest = Mutex::new((0, 0));
-        let note = move |index| {
+        let on_commit = move |index| {
             let mut highest = highest.lock();
             let (before, since_us) = *highest;
             let mono_us = monotonic_us();
@@ -74,7 +74,7 @@ impl CommitObserver {
             }
         };
         let mut task = JoinSet::new();
-        task.spawn(async move { nodes.follow_commits(note).await });
+        task.spawn(async move { nodes.follow_commits(on_commit).await });
         Self { steps, _source: source, _task: task }
     }
 
@@ -98,7 +98,7 @@ pub(super) struct MeasuredFault {
     /// The pending command and its response so far. `None` if no user is waiting.
     command: Option<(PendingCommand, Vec<String>)>,
     /// A description of the fault.
-    what: String,
+    description: String,
     /// The window in which the fault was injected.
     injection: Window,
     _before: StateBefore,
@@ -110,10 +110,10 @@ impl MeasuredFault {
     /// Whether to respond now: either the outage has ended and the leader is known, or it is too
     /// long to wait for.
     fn is_due(&self, effect: WriteEffect, can_elect: bool, has_leader: bool) -> bool {
-        let lasted_us = monotonic_us().saturating_sub(self.injection.from_us);
-        let is_stuck = !can_elect && effect != WriteEffect::Pending && lasted_us >= EFFECT_MAX_US;
+        let elapsed_us = monotonic_us().saturating_sub(self.injection.from_us);
+        let is_stuck = !can_elect && effect != WriteEffect::Pending && elapsed_us >= EFFECT_MAX_US;
         let is_over = effect.is_final() && has_leader;
-        let is_overdue = is_stuck || lasted_us >= OUTAGE_MAX_US;
+        let is_overdue = is_stuck || elapsed_us >= OUTAGE_TIMEOUT_US;
         is_over || (is_overdue && !self.is_announced)
     }
 }
@@ -140,26 +140,31 @@ impl FaultInjector {
     ) {
         let Some(verb) = verb(command) else {
             let lines = self.execute(command).await;
-            self.respond(pending, ControlResponse::of(lines)).await;
+            self.respond(pending, ControlResponse::from_result(lines)).await;
             return;
         };
         let before = match self.observe_writes().await {
             Ok(before) => before,
             Err(failure) => {
-                self.respond(pending, ControlResponse::of(Err(failure))).await;
+                self.respond(pending, ControlResponse::from_result(Err(failure))).await;
                 return;
             }
         };
         let lines = match self.execute(command).await {
             Ok(lines) => lines,
             failed => {
-                self.respond(pending, ControlResponse::of(failed)).await;
+                self.respond(pending, ControlResponse::from_result(failed)).await;
                 return;
             }
         };
-        let begun = self.list.active().last().filter(|active| before.at_us <= active.record.at_us);
-        let what = begun.map(|active| active.record.what.clone());
-        match self.measure(before, verb, what.unwrap_or_else(|| format!("`{command}` started"))) {
+        let injected =
+            self.list.active().last().filter(|active| before.at_us <= active.record.at_us);
+        let description = injected.map(|active| active.record.title.clone());
+        match self.measure(
+            before,
+            verb,
+            description.unwrap_or_else(|| format!("`{command}` started")),
+        ) {
             Some(fault) => fault.command = Some((pending, lines)),
             None => self.respond(pending, ControlResponse::Done { lines }).await,
         }
@@ -173,10 +178,10 @@ impl FaultInjector {
         if !costs.has_bench(monotonic_us()) {
             let source = costs.add_source(SourceKind::CommitIndex);
             let started = CommitObserver::start(self.supervisor.poller(), source);
-            self.supervisor.wait_until(BEFORE, |_| false).await?;
+            self.supervisor.wait_until(OBSERVATION_PERIOD, |_| false).await?;
             // Stop observing if the index is idle or advancing quickly.
             let is_clear = |_: &_| !(1..STEPS_MIN).contains(&started.steps());
-            self.supervisor.wait_until(BEFORE_MORE, is_clear).await?;
+            self.supervisor.wait_until(EXTRA_OBSERVATION_PERIOD, is_clear).await?;
             if started.steps() >= STEPS_MIN {
                 observer = Some(started);
             }
@@ -199,26 +204,31 @@ impl FaultInjector {
     }
 
     /// Starts measuring the cost of a fault. `verb` says what happened to the nodes that went down.
-    /// If `verb` is empty or no node went down, `what` describes the fault instead. Returns `None`
-    /// if no workload was observed.
+    /// If `verb` is empty or no node went down, `description` describes the fault instead. Returns
+    /// `None` if no workload was observed.
     fn measure(
         &mut self,
         before: StateBefore,
         verb: &str,
-        what: String,
+        description: String,
     ) -> Option<&mut MeasuredFault> {
         let injection = Window { from_us: before.at_us, to_us: monotonic_us() };
         if self.supervisor.journal().costs.effect(injection) == WriteEffect::Unknown {
             return None;
         }
         let hit = &self.supervisor.absent() - &before.absent;
-        let what = if hit.is_empty() || verb.is_empty() {
-            what
+        let description = if hit.is_empty() || verb.is_empty() {
+            description
         } else {
             format!("{} {verb}", names(&hit))
         };
-        let fault =
-            MeasuredFault { command: None, what, injection, _before: before, is_announced: false };
+        let fault = MeasuredFault {
+            command: None,
+            description,
+            injection,
+            _before: before,
+            is_announced: false,
+        };
         self.manual.measured.push(fault);
         self.manual.measured.last_mut()
     }
@@ -229,15 +239,15 @@ impl FaultInjector {
     }
 
     /// Responds to the commands whose cost is known, or to all of them if the run is about to end.
-    pub(super) async fn report_costs(&mut self, is_last_chance: bool) {
+    pub(super) async fn report_costs(&mut self, is_stopping: bool) {
         let can_elect = self.can_elect();
         let has_leader = !self.supervisor.is_leaderless();
         for mut fault in std::mem::take(&mut self.manual.measured) {
             let effect = self.supervisor.journal().costs.effect(fault.injection);
             let is_due = fault.is_due(effect, can_elect, has_leader);
-            let would_stay_unreported = is_last_chance && !fault.is_announced;
+            let would_stay_unreported = is_stopping && !fault.is_announced;
             if is_due || would_stay_unreported {
-                let text = format!("{}; {}", fault.what, self.describe(effect).await);
+                let text = format!("{}; {}", fault.description, self.describe(effect).await);
                 self.supervisor
                     .journal()
                     .record(&Event::Note { text: text.clone(), is_cost: true });
@@ -251,7 +261,7 @@ impl FaultInjector {
                     continue;
                 }
             }
-            if !is_last_chance {
+            if !is_stopping {
                 self.manual.measured.push(fault);
             }
         }

@@ -10,7 +10,7 @@ use super::FaultInjector;
 use super::active::{ActiveFault, Undo};
 use super::processes::with_roles;
 use super::record::FaultRecord;
-use super::simulated_disks::{HANG_MAX, SimulatedDisks};
+use super::simulated_disks::{HANG_TIMEOUT, SimulatedDisks};
 use crate::NodeId;
 use crate::control::DiskEffect;
 use crate::exit::Failure;
@@ -18,15 +18,15 @@ use crate::observe::View;
 use crate::supervisor::Supervisor;
 
 /// How long to wait for the nodes to notice that a disk fault was healed.
-const SETTLE_MAX: Duration = Duration::from_secs(10);
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Long enough for a node to read its control file more than once.
-const BETWEEN_HANGS: Duration = Duration::from_millis(25);
+const HANG_RETRY_DELAY: Duration = Duration::from_millis(25);
 /// How long a power loss waits for a large fsync.
-const LARGE_SYNC_MAX: Duration = Duration::from_secs(1);
+const LARGE_SYNC_TIMEOUT: Duration = Duration::from_secs(1);
 /// Long enough for a node to retry a failed fsync, and acknowledge its writes.
-const AFTER_FAILED_SYNC: Duration = Duration::from_millis(500);
+const SYNC_RETRY_WINDOW: Duration = Duration::from_millis(500);
 /// How long a scenario waits for a node to need space on its full disk.
-const NEEDS_SPACE_MAX: Duration = Duration::from_secs(30);
+const DISK_FULL_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A fault on one or more disks.
 #[derive(Clone, Debug)]
@@ -37,14 +37,14 @@ pub(super) struct DiskFaults {
     /// The generation of each control file that contains the fault.
     generations: BTreeMap<NodeId, u64>,
     /// Set while no node has needed space on its full disk.
-    unneeded: Option<UnneededSpace>,
+    pending_full: Option<PendingDiskFull>,
 }
 
 /// A full disk that has not rejected a write yet.
 #[derive(Clone, Copy, Debug)]
-struct UnneededSpace {
+struct PendingDiskFull {
     /// How long the disk stays full after the first rejected write.
-    lasts: Duration,
+    duration: Duration,
     /// When the fault expires if it has had no effect.
     deadline: Instant,
 }
@@ -59,7 +59,7 @@ struct EffectCount {
 }
 
 impl EffectCount {
-    fn note(&mut self, counter: u64) {
+    fn record(&mut self, counter: u64) {
         self.total += counter.checked_sub(self.counter).unwrap_or(counter);
         self.counter = counter;
     }
@@ -72,23 +72,23 @@ impl DiskFaults {
     }
 
     /// Updates the counts.
-    fn note(&mut self, ledgers: &BTreeMap<NodeId, Ledger>) {
+    fn record(&mut self, ledgers: &BTreeMap<NodeId, Ledger>) {
         for (id, ledger) in ledgers {
-            self.effects.entry(*id).or_default().note(counter(&self.effect, ledger));
+            self.effects.entry(*id).or_default().record(counter(&self.effect, ledger));
         }
     }
 
     /// Counts the evidence that the fault took effect.
     fn count(&self, record: &mut FaultRecord) {
-        let what = match self.effect {
+        let name = match self.effect {
             DiskEffect::SlowFsync(_) => "syncs slowed",
             DiskEffect::Full => "writes refused",
             DiskEffect::IoError => "syncs failed",
         };
-        record.count(what, self.effects.values().map(|count| count.total).sum());
+        record.count(name, self.effects.values().map(|count| count.total).sum());
         if self.effect == DiskEffect::Full && record.evidence.is_empty() {
-            let why = "no node needed more space: the WAL fills its existing segments first";
-            why.clone_into(&mut record.reason);
+            let reason = "no node needed more space: the WAL fills its existing segments first";
+            reason.clone_into(&mut record.reason);
         }
     }
 }
@@ -117,14 +117,14 @@ impl FaultInjector {
     }
 
     /// Injects a drawn disk fault.
-    pub(super) fn begin_disks(
+    pub(super) fn inject_disk_fault(
         &mut self,
         record: &mut FaultRecord,
         effect: DiskEffect,
         time: Duration,
         view: &View,
     ) -> Result<Undo, Failure> {
-        record.what = describe(&effect, &with_roles(&record.nodes, view));
+        record.title = describe(&effect, &with_roles(&record.nodes, view));
         let is_full = effect == DiskEffect::Full;
         if effect != DiskEffect::IoError {
             record.set_length(time);
@@ -133,31 +133,31 @@ impl FaultInjector {
             record.length.push_str(" from the first rejected write");
         }
         self.announce(record);
-        let mut faults = self.break_disks(&record.nodes, effect, time)?;
-        let deadline = Instant::now() + NEEDS_SPACE_MAX.max(time);
-        faults.unneeded = is_full.then_some(UnneededSpace { lasts: time, deadline });
+        let mut faults = self.apply_disk_fault(&record.nodes, effect, time)?;
+        let deadline = Instant::now() + DISK_FULL_TIMEOUT.max(time);
+        faults.pending_full = is_full.then_some(PendingDiskFull { duration: time, deadline });
         Ok(Undo::Disks(faults))
     }
 
     /// Updates the deadline of a scenario's disk-full fault. A node first uses its preallocated WAL
     /// space, so a briefly full disk may have no effect. The duration therefore counts from the
     /// first rejected write.
-    pub(super) fn await_need_for_space(&mut self, index: usize) {
+    pub(super) fn update_disk_full_deadline(&mut self, index: usize) {
         let ledgers = self.ledgers(&self.list.active()[index].record.nodes);
-        let ActiveFault { ends, undo, .. } = &mut self.list.active_mut()[index];
+        let ActiveFault { ends_at, undo, .. } = &mut self.list.active_mut()[index];
         let Undo::Disks(faults) = undo else { return };
-        let Some(UnneededSpace { lasts, deadline }) = faults.unneeded else { return };
-        faults.note(&ledgers);
+        let Some(PendingDiskFull { duration, deadline }) = faults.pending_full else { return };
+        faults.record(&ledgers);
         if faults.effects.values().any(|count| count.total > 0) {
-            faults.unneeded = None;
-            *ends = Some(Instant::now() + lasts);
+            faults.pending_full = None;
+            *ends_at = Some(Instant::now() + duration);
         } else {
-            *ends = Some(deadline);
+            *ends_at = Some(deadline);
         }
     }
 
     /// Injects a disk fault. A node that exits on a failed fsync is restarted after `downtime`.
-    pub(super) fn break_disks(
+    pub(super) fn apply_disk_fault(
         &mut self,
         nodes: &BTreeSet<NodeId>,
         effect: DiskEffect,
@@ -182,7 +182,7 @@ impl FaultInjector {
         let before =
             |(id, ledger)| (id, EffectCount { total: 0, counter: counter(&effect, &ledger) });
         let effects = ledgers.into_iter().map(before).collect();
-        Ok(DiskFaults { effect, effects, generations, unneeded: None })
+        Ok(DiskFaults { effect, effects, generations, pending_full: None })
     }
 
     /// Updates the nodes' disk control files, and returns their new generations.
@@ -207,14 +207,14 @@ impl FaultInjector {
     /// Counts the evidence that a disk fault took effect.
     pub(super) fn measure_disks(&self, record: &mut FaultRecord, faults: &DiskFaults) {
         let mut faults = faults.clone();
-        faults.note(&self.ledgers(&record.nodes));
+        faults.record(&self.ledgers(&record.nodes));
         faults.count(record);
     }
 
     /// Heals a disk fault. Waits until each node has either noticed that its disk works again or
     /// exited on a failed fsync. This ensures that the counters are complete, and that the exits
     /// are attributed to this fault.
-    pub(super) async fn end_disks(
+    pub(super) async fn heal_disks(
         &mut self,
         record: &mut FaultRecord,
         faults: &DiskFaults,
@@ -241,10 +241,10 @@ impl FaultInjector {
                 let Some(pid) = supervisor.cluster().pid(id) else { return true };
                 let Some(disks) = disks else { return true };
                 // A paused node cannot notice the change.
-                supervisor.is_seen_paused(id) || disks.is_settled(id, pid, generation)
+                supervisor.is_pause_confirmed(id) || disks.is_settled(id, pid, generation)
             })
         };
-        self.supervisor.wait_until(SETTLE_MAX, is_settled).await?;
+        self.supervisor.wait_until(SETTLE_TIMEOUT, is_settled).await?;
         self.measure_disks(record, faults);
 
         if loses_power {
@@ -252,11 +252,12 @@ impl FaultInjector {
                 let are_down = |supervisor: &Supervisor| {
                     !record.nodes.iter().any(|id| supervisor.is_running(*id))
                 };
-                self.supervisor.wait_until(AFTER_FAILED_SYNC, are_down).await?;
+                self.supervisor.wait_until(SYNC_RETRY_WINDOW, are_down).await?;
                 self.cut_power_briefly(&record.nodes).await?;
             }
-            record.doubt = record.evidence.is_empty().then(|| "no fsync failed".to_owned());
-            record.what.push_str(", followed by a power loss");
+            record.inconclusive_reason =
+                record.evidence.is_empty().then(|| "no fsync failed".to_owned());
+            record.title.push_str(", followed by a power loss");
             self.drop_unsynced(record, None)?;
         }
         if faults.effect == DiskEffect::IoError {
@@ -286,9 +287,9 @@ impl FaultInjector {
         })?;
         let disks = self.capabilities.disks.as_ref();
         let holds = |(id, generation): (&NodeId, &u64)| {
-            disks.is_some_and(|disks| disks.holds_back(*id, *generation))
+            disks.is_some_and(|disks| disks.has_unsynced_data(*id, *generation))
         };
-        self.supervisor.wait_until(LARGE_SYNC_MAX, |_| generations.iter().any(holds)).await?;
+        self.supervisor.wait_until(LARGE_SYNC_TIMEOUT, |_| generations.iter().any(holds)).await?;
         self.control_disks(nodes, |control| control.only_large = false).map(drop)
     }
 
@@ -297,7 +298,8 @@ impl FaultInjector {
     ///
     /// An fsync can hang even though its data reached the disk early, and the node then stops
     /// writing. If no disk has unsynced data, fsyncs are therefore released briefly and blocked
-    /// again, until `timeout` expires. Returns whether a hung fsync is holding data back.
+    /// again, until `timeout` expires. Returns whether a hung fsync is holding data
+    /// back.
     pub(super) async fn hang_syncs(
         &mut self,
         nodes: &BTreeSet<NodeId>,
@@ -308,15 +310,15 @@ impl FaultInjector {
             let generations = self.control_disks(nodes, |control| control.sync_hangs = true)?;
             let disks = self.capabilities.disks.as_ref();
             let holds = |(id, generation): (&NodeId, &u64)| {
-                disks.is_some_and(|disks| disks.holds_back(*id, *generation))
+                disks.is_some_and(|disks| disks.has_unsynced_data(*id, *generation))
             };
-            self.supervisor.wait_until(HANG_MAX, |_| generations.iter().all(holds)).await?;
+            self.supervisor.wait_until(HANG_TIMEOUT, |_| generations.iter().all(holds)).await?;
             let is_held = generations.iter().any(holds);
             if is_held || deadline <= Instant::now() {
                 return Ok(is_held);
             }
             self.resume_syncs(nodes)?;
-            tokio::time::sleep(BETWEEN_HANGS).await;
+            tokio::time::sleep(HANG_RETRY_DELAY).await;
         }
     }
 
@@ -326,12 +328,12 @@ impl FaultInjector {
     }
 }
 
-/// Describes a disk fault on `who`.
-pub(super) fn describe(effect: &DiskEffect, who: &str) -> String {
+/// Describes a disk fault on `targets`.
+pub(super) fn describe(effect: &DiskEffect, targets: &str) -> String {
     match effect {
-        DiskEffect::SlowFsync(time) => format!("each fsync on {who} takes {time} longer"),
-        DiskEffect::Full => format!("the disk of {who} is full"),
-        DiskEffect::IoError => format!("the next fsync on {who} fails"),
+        DiskEffect::SlowFsync(time) => format!("each fsync on {targets} takes {time} longer"),
+        DiskEffect::Full => format!("the disk of {targets} is full"),
+        DiskEffect::IoError => format!("the next fsync on {targets} fails"),
     }
 }
 
@@ -346,7 +348,7 @@ mod tests {
     fn effects_before_a_restart_count() {
         let mut count = EffectCount { total: 0, counter: 7 };
         for counter in [7, 9, 9, 0, 0, 3] {
-            count.note(counter);
+            count.record(counter);
         }
         assert_eq!(count.total, 5);
     }
@@ -359,13 +361,13 @@ mod tests {
                 effect: DiskEffect::Full,
                 effects: BTreeMap::new(),
                 generations: BTreeMap::new(),
-                unneeded: None,
+                pending_full: None,
             };
-            faults.note(&[(NodeId(1), ledger)].into());
+            faults.record(&[(NodeId(1), ledger)].into());
             let mut record = FaultRecord::new(Some(0), FaultKind::DiskFull, [NodeId(1)].into());
             faults.count(&mut record);
             record.conclude("unknown");
-            record.shown()
+            record.evidence_text()
         };
         assert_eq!(faults(3), "writes refused: 3");
         assert!(faults(0).starts_with("no node needed more space"), "{}", faults(0));

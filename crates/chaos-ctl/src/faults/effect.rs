@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use super::FaultInjector;
-use super::active::lasts;
+use super::active::fault_duration;
 use crate::NodeId;
 use crate::plan::{Draw, Fault, Shape, down_max};
 
@@ -15,7 +15,7 @@ use crate::plan::{Draw, Fault, Shape, down_max};
 pub(super) const EXTENSION_MAX: Duration = Duration::from_secs(25);
 
 /// A shorter fault is meant to end before the other nodes notice it.
-const PLANNED_MIN: Duration = Duration::from_millis(500);
+const PLANNED_DURATION_MIN: Duration = Duration::from_millis(500);
 
 /// The number of writes that the other nodes must acknowledge under their own leader.
 const WRITES_MIN: u64 = 40;
@@ -36,7 +36,11 @@ pub(super) struct AwaitedEffect {
 
 impl FaultInjector {
     /// The effect that a fault on these nodes must have. `None` if the fault is never extended.
-    pub(super) fn effect_of(&self, draw: &Draw, nodes: &BTreeSet<NodeId>) -> Option<AwaitedEffect> {
+    pub(super) fn awaited_effect(
+        &self,
+        draw: &Draw,
+        nodes: &BTreeSet<NodeId>,
+    ) -> Option<AwaitedEffect> {
         let absent = match &draw.fault {
             Fault::Kill(_) | Fault::Pause(_) => nodes.clone(),
             Fault::Partition(cut) if matches!(cut.shape[..], [Shape::Isolate | Shape::Halves]) => {
@@ -58,8 +62,9 @@ impl FaultInjector {
             | Fault::Membership(_) => return None,
         };
         let is_minority = absent.len() <= down_max(self.supervisor.members().len());
-        let is_long =
-            PLANNED_MIN <= lasts(&draw.fault) && draw.until.is_none() && !self.is_in_sequence;
+        let is_long = PLANNED_DURATION_MIN <= fault_duration(&draw.fault)
+            && draw.until.is_none()
+            && !self.is_in_sequence;
         if !(self.awaits_effects && is_minority && is_long) {
             return None;
         }
@@ -76,7 +81,7 @@ impl FaultInjector {
     pub(super) async fn is_awaiting_effect(&mut self, index: usize, now: Instant) -> bool {
         let active = &mut self.list.active_mut()[index];
         let Some(effect) = &mut active.effect else { return false };
-        let Some(ends) = active.ends else { return false };
+        let Some(ends_at) = active.ends_at else { return false };
         if effect.next_poll <= now {
             effect.next_poll = now + INTERVAL;
             let view = self.supervisor.observe().await;
@@ -89,23 +94,23 @@ impl FaultInjector {
             }
         }
         let is_reached = WRITES_MIN <= effect.writes_since;
-        if now < ends {
+        if now < ends_at {
             return true;
         }
-        if !is_reached && now < ends + EXTENSION_MAX {
+        if !is_reached && now < ends_at + EXTENSION_MAX {
             return true;
         }
         if !is_reached {
-            let what = match effect.writes_before {
+            let description = match effect.writes_before {
                 None => "no other node became leader".to_owned(),
                 Some(_) => {
                     format!("the other nodes acknowledged only {} writes", effect.writes_since)
                 }
             };
-            active.record.doubt = Some(format!("{what} in time"));
+            active.record.inconclusive_reason = Some(format!("{description} in time"));
             active.record.too_few_writes = Some(effect.writes_since);
         }
-        active.note_length();
+        active.record_duration();
         active.effect = None;
         self.supervisor.end_downtime(&active.record.nodes);
         false

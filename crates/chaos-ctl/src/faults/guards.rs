@@ -21,8 +21,9 @@ impl FaultInjector {
             nodes.retain(|id| !missing.contains(id));
         }
         // If the system does not report its leader, the nodes take turns in this role.
-        let in_turn = nodes.iter().cycle().nth(draw.number as usize).copied();
-        let leader = if self.capabilities.system.file.reports_leader() { leader } else { in_turn };
+        let round_robin = nodes.iter().cycle().nth(draw.number as usize).copied();
+        let leader =
+            if self.capabilities.system.file.reports_leader() { leader } else { round_robin };
         let choice = Choice {
             nodes: &nodes,
             leader,

@@ -36,7 +36,7 @@ impl FaultInjector {
     }
 
     /// Injects a drawn partition.
-    pub(super) async fn begin_partition(
+    pub(super) async fn inject_partition(
         &mut self,
         record: &mut FaultRecord,
         partition: &Partition,
@@ -46,18 +46,18 @@ impl FaultInjector {
         let victim = record.nodes.first().map_or(0, |id| id.0);
         let shape = partition.shape.first().copied().unwrap_or(plan::Shape::Isolate);
         let (links, description) = links_cut_by(shape, &nodes, victim, random_bits);
-        let (cut, how) = match partition.mode {
+        let (cut, suffix) = match partition.mode {
             Mode::Hang => (Shape::hang(), ""),
             Mode::Refuse => (Shape::refuse(), ", connections refused"),
         };
-        record.what = format!("{description}{how}");
-        record.set_length(partition.lasts.max());
+        record.title = format!("{description}{suffix}");
+        record.set_length(partition.duration.max());
         self.announce(record);
         self.shape_links(links.into_iter().map(|link| (link, cut)).collect()).await
     }
 
     /// Injects a drawn `link` fault.
-    pub(super) async fn begin_links(
+    pub(super) async fn inject_link_fault(
         &mut self,
         record: &mut FaultRecord,
         links: &Links,
@@ -67,7 +67,7 @@ impl FaultInjector {
         let nodes = self.member_numbers();
         let shape = shape_of(links);
         let chosen = chosen_links(links, &nodes, &record.nodes, random_bits);
-        let whose = match links.links {
+        let subject = match links.links {
             LinksOf::All => "all links".to_owned(),
             LinksOf::Target => format!("links of {}", with_roles(&record.nodes, view)),
             LinksOf::Pair => chosen.first().map_or_else(String::new, |link| {
@@ -80,24 +80,24 @@ impl FaultInjector {
             let hold = Hold { min: range.min(), max: range.max() };
             faults.holds = chosen.iter().map(|link| (*link, hold)).collect();
         }
-        record.what = format!("{whose} {}", describe_links(links));
-        record.set_length(links.lasts.max());
+        record.title = format!("{subject} {}", describe_links(links));
+        record.set_length(links.duration.max());
         self.announce(record);
-        self.begin_link_faults(faults).await
+        self.activate_link_faults(faults).await
     }
 
     /// Starts cutting and healing one node's links.
-    pub(super) async fn begin_swizzle(
+    pub(super) async fn inject_swizzle(
         &mut self,
         record: &mut FaultRecord,
         time: Duration,
         random_bits: u64,
     ) -> Result<Undo, Failure> {
         let steps = swizzle(&self.member_numbers(), random_bits, time);
-        "links cut and healed one by one".clone_into(&mut record.what);
+        "links cut and healed one by one".clone_into(&mut record.title);
         record.set_length(time);
         self.announce(record);
-        self.begin_link_faults(LinkFaults { steps, ..LinkFaults::default() }).await
+        self.activate_link_faults(LinkFaults { steps, ..LinkFaults::default() }).await
     }
 
     /// Applies traffic shaping to links.
@@ -105,10 +105,10 @@ impl FaultInjector {
         &mut self,
         shapes: BTreeMap<Link, Shape>,
     ) -> Result<Undo, Failure> {
-        self.begin_link_faults(LinkFaults { shapes, ..LinkFaults::default() }).await
+        self.activate_link_faults(LinkFaults { shapes, ..LinkFaults::default() }).await
     }
 
-    async fn begin_link_faults(&mut self, mut faults: LinkFaults) -> Result<Undo, Failure> {
+    async fn activate_link_faults(&mut self, mut faults: LinkFaults) -> Result<Undo, Failure> {
         let touched = faults.shapes.keys().chain(faults.steps.iter().map(|(_, link, _)| link));
         let mut touched: BTreeSet<Link> = touched.copied().collect();
         if self.capabilities.is_intercepted {
@@ -132,9 +132,9 @@ impl FaultInjector {
     ) -> BTreeSet<NodeId> {
         match partition.shape.first() {
             Some(plan::Shape::Halves) => {
-                let [few, _] =
+                let [minority, _] =
                     partition::halves(&self.member_numbers(), Place::Anywhere, random_bits);
-                few.into_iter().map(NodeId).collect()
+                minority.into_iter().map(NodeId).collect()
             }
             // The exact set is unknown, so assume that the largest tolerable minority is cut off.
             Some(plan::Shape::Ring | plan::Shape::Bridge) => {
@@ -166,13 +166,13 @@ impl FaultInjector {
         }
         let delayed =
             |shape: Shape| Shape { delay: shape.delay + self.capabilities.delay, ..shape };
-        let wanted = |link| delayed(shapes.get(&link).copied().unwrap_or_default());
-        self.supervisor.note_cuts(|from, to| wanted(Link::new(from, to)).cut != Cut::None);
+        let desired = |link| delayed(shapes.get(&link).copied().unwrap_or_default());
+        self.supervisor.record_cuts(|from, to| desired(Link::new(from, to)).cut != Cut::None);
 
         // A node with its own proxies sends only over the connections that it has dialled.
         let is_one_way = !self.capabilities.is_intercepted;
         let shape = |link| {
-            if is_one_way { wanted(link) } else { two_way(wanted(link), wanted(reverse(link))) }
+            if is_one_way { desired(link) } else { two_way(desired(link), desired(reverse(link))) }
         };
         for net in &self.capabilities.nets {
             net.hold(|link| faults.iter().find_map(|fault| fault.holds.get(&link)).copied());
@@ -186,7 +186,7 @@ impl FaultInjector {
     }
 
     /// Applies the link changes that are due, such as the next cut of a swizzle.
-    pub(super) async fn take_steps(&mut self, now: Instant) -> Result<(), Failure> {
+    pub(super) async fn apply_due_link_steps(&mut self, now: Instant) -> Result<(), Failure> {
         let mut changed = false;
         for active in self.list.active_mut() {
             let Undo::Links(links) = &mut active.undo else { continue };
@@ -214,7 +214,7 @@ impl FaultInjector {
     }
 
     /// Heals link faults, which must already have been removed from the active list.
-    pub(super) async fn end_links(
+    pub(super) async fn heal_links(
         &mut self,
         record: &mut FaultRecord,
         links: &LinkFaults,
@@ -355,10 +355,10 @@ fn chosen_links(
         LinksOf::All => all,
         LinksOf::Target => all.into_iter().filter(touches_victim).collect(),
         LinksOf::Pair => {
-            let mine: Vec<Link> = all.into_iter().filter(touches_victim).collect();
-            let count = u64::try_from(mine.len()).unwrap_or(1).max(1);
+            let candidates: Vec<Link> = all.into_iter().filter(touches_victim).collect();
+            let count = u64::try_from(candidates.len()).unwrap_or(1).max(1);
             let index = usize::try_from(random_bits % count).unwrap_or_default();
-            let pair = mine.get(index).map(|link| [*link, Link::new(link.to, link.from)]);
+            let pair = candidates.get(index).map(|link| [*link, Link::new(link.to, link.from)]);
             pair.into_iter().flatten().collect()
         }
     }

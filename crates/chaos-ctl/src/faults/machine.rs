@@ -10,7 +10,7 @@ use crate::exit::Failure;
 use crate::output::TextWidth;
 use crate::plan::{Fault, Requirement, Step, Trigger};
 use crate::system::adapter::Injection;
-use crate::system::{SystemFile, own_binary};
+use crate::system::{SystemFile, exe_path};
 
 /// For each group of faults, why this machine cannot inject it. The default has no limits.
 #[derive(Clone, Debug, Default)]
@@ -34,7 +34,7 @@ impl MachineLimits {
 
     /// The limits for all systems whose nodes run under a launcher.
     pub(crate) fn for_launcher(dir: &Path) -> Result<Self, Failure> {
-        let program = own_binary()?;
+        let program = exe_path()?;
         let dir = std::path::absolute(dir).map_err(anyhow::Error::from)?;
         let dir = dir.ancestors().find(|dir| dir.is_dir()).unwrap_or(&dir);
         let power_losses = check_disks(&program, dir).err();
@@ -43,7 +43,7 @@ impl MachineLimits {
     }
 
     /// Why this machine cannot inject a fault. `None` if it can.
-    pub(crate) fn cannot(&self, fault: &Fault) -> Option<&str> {
+    pub(crate) fn unsupported_reason(&self, fault: &Fault) -> Option<&str> {
         match fault.needs() {
             Requirement::Net => self.links.as_deref(),
             Requirement::Disk if matches!(fault, Fault::SlowDisk(_)) => self.syncs.as_deref(),
@@ -55,10 +55,10 @@ impl MachineLimits {
     }
 
     /// Why this machine cannot run a step or its sequence as planned. `None` if it can.
-    pub(crate) fn cannot_take(&self, step: &Step) -> Option<&str> {
+    pub(crate) fn step_skip_reason(&self, step: &Step) -> Option<&str> {
         step.sequence().find_map(|step| {
             let awaits_sync = step.after == Some(Trigger::Sync);
-            self.cannot(&step.fault).or(self.syncs.as_deref().filter(|_| awaits_sync))
+            self.unsupported_reason(&step.fault).or(self.syncs.as_deref().filter(|_| awaits_sync))
         })
     }
 
@@ -70,16 +70,19 @@ impl MachineLimits {
     /// One line for each reason: `no partitions, no link faults: REASON`.
     pub(crate) fn lines(&self) -> Vec<String> {
         let mut by_reason = BTreeMap::<&str, Vec<&str>>::new();
-        for (faults, why) in [
+        for (faults, reason) in [
             ("no partitions, no link faults", &self.links),
             ("no power losses, no disk errors", &self.power_losses),
             ("no slow disks", &self.syncs),
             ("no clock faults", &self.clocks),
         ] {
-            if let Some(why) = why {
-                by_reason.entry(why).or_default().push(faults);
+            if let Some(reason) = reason {
+                by_reason.entry(reason).or_default().push(faults);
             }
         }
-        by_reason.iter().map(|(why, faults)| format!("{}: {why}", faults.join(", "))).collect()
+        by_reason
+            .iter()
+            .map(|(reason, faults)| format!("{}: {reason}", faults.join(", ")))
+            .collect()
     }
 }

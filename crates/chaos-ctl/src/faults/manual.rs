@@ -10,7 +10,7 @@ use raft_console::units::DurationRange;
 use super::FaultInjector;
 use super::active::{ActiveFault, Undo};
 use super::capabilities::Capabilities;
-use super::commands::{Lines, until};
+use super::commands::{Lines, describe_duration};
 use super::disks::describe;
 use super::links::{between, describe_links, links_cut_by, shape_of};
 use super::manual_numbers::ManualNumbers;
@@ -25,11 +25,11 @@ use crate::plan::{self, Links, LinksOf, Target};
 use crate::supervisor::{Shutdown, Supervisor};
 
 /// How long to collect evidence of a new fault before responding.
-const EVIDENCE_MAX: Duration = Duration::from_millis(300);
+const EVIDENCE_WINDOW: Duration = Duration::from_millis(300);
 /// How long a node may take to pick up new disk faults.
-const READ_MAX: Duration = Duration::from_secs(2);
+const ACTIVATION_TIMEOUT: Duration = Duration::from_secs(2);
 /// The default restart delay after a disk error.
-const AFTER_ERROR: Duration = Duration::from_secs(1);
+const DISK_ERROR_DOWNTIME: Duration = Duration::from_secs(1);
 
 impl FaultInjector {
     /// Numbers manual faults separately from scenario faults. The scenario keeps exclusive control
@@ -40,7 +40,7 @@ impl FaultInjector {
     }
 
     /// Rejects a command that requires proxies or simulated disks if the cluster has none.
-    pub(super) fn expect_capabilities(&self, command: &ControlCommand) -> Result<(), Failure> {
+    pub(super) fn require_capabilities(&self, command: &ControlCommand) -> Result<(), Failure> {
         let Capabilities { nets, disks, .. } = &self.capabilities;
         let missing = match command {
             ControlCommand::Partition { .. } | ControlCommand::Link { .. } if nets.is_empty() => {
@@ -66,35 +66,35 @@ impl FaultInjector {
         cut: &str,
         one_way: Option<Direction>,
         refuse: bool,
-        lasts: Option<Duration>,
+        duration: Option<Duration>,
     ) -> Lines {
         let nodes = self.member_numbers();
-        let whole = match cut {
+        let named_shape = match cut {
             "halves" => Some(("halves", plan::Shape::Halves)),
             "ring" => Some(("a ring", plan::Shape::Ring)),
             _ => None,
         };
         let has_groups = cut.contains('/');
-        if one_way.is_some() && (has_groups || whole.is_some()) {
-            let what = whole.map_or("groups", |(what, _)| what);
-            return Err(Failure::usage(format!("--one-way requires a single node, not {what}")));
+        if one_way.is_some() && (has_groups || named_shape.is_some()) {
+            let message = named_shape.map_or("groups", |(message, _)| message);
+            return Err(Failure::usage(format!("--one-way requires a single node, not {message}")));
         }
         let (links, description) = if has_groups {
             let groups = partition::groups(&cut.replace('n', ""), &nodes)
                 .map_err(|error| Failure::usage(format!("`{cut}`: {error}")))?;
             between(&nodes, &groups)
-        } else if let Some((_, shape)) = whole {
+        } else if let Some((_, shape)) = named_shape {
             links_cut_by(shape, &nodes, 0, rand::random())
         } else {
-            let forms = "use groups such as 1,2/3,4,5, or leader, follower, n1, ring or halves";
+            let usage = "use groups such as 1,2/3,4,5, or leader, follower, n1, ring or halves";
             let target: Target = cut.parse().map_err(|_other: String| {
-                Failure::usage(format!("`{cut}` is not a partition: {forms}"))
+                Failure::usage(format!("`{cut}` is not a partition: {usage}"))
             })?;
             let (_, chosen) = self.select(&target, Supervisor::is_running).await?;
             let id = match chosen.first() {
                 Some(id) if chosen.len() == 1 => id,
                 _ => {
-                    return Err(Failure::usage(format!("`{cut}` is not a single node: {forms}")));
+                    return Err(Failure::usage(format!("`{cut}` is not a single node: {usage}")));
                 }
             };
             let shape = match one_way {
@@ -110,23 +110,23 @@ impl FaultInjector {
                 "`{cut}` does not cut any link between the {count} nodes"
             )));
         }
-        let (shape, how) =
+        let (shape, suffix) =
             if refuse { (Shape::refuse(), ", connections refused") } else { (Shape::hang(), "") };
-        self.shape_links_by_command(
+        self.inject_manual_link_fault(
             FaultKind::Partition,
-            format!("{description}{how}"),
+            format!("{description}{suffix}"),
             links,
             shape,
-            lasts,
+            duration,
         )
         .await
     }
 
-    pub(super) async fn break_links(
+    pub(super) async fn handle_link(
         &mut self,
         links: &str,
         effect: &LinkEffect,
-        lasts: Option<Duration>,
+        duration: Option<Duration>,
     ) -> Lines {
         let (shape, description) = shape_and_description(effect)?;
         let nodes = self.member_numbers();
@@ -136,44 +136,44 @@ impl FaultInjector {
                 let (_, chosen) = self.select(&target, Supervisor::is_running).await?;
                 chosen.iter().flat_map(|id| partition::isolate(&nodes, id.0)).collect()
             }
-            named => links_in(named, &nodes).map_err(Failure::usage)?,
+            named => parse_links(named, &nodes).map_err(Failure::usage)?,
         };
         let names: Vec<String> =
             links.iter().map(|link| format!("{}>{}", link.from, link.to)).collect();
-        let what = format!("links {} {description}", names.join(" "));
-        self.shape_links_by_command(FaultKind::Link, what, links, shape, lasts).await
+        let message = format!("links {} {description}", names.join(" "));
+        self.inject_manual_link_fault(FaultKind::Link, message, links, shape, duration).await
     }
 
-    async fn shape_links_by_command(
+    async fn inject_manual_link_fault(
         &mut self,
         kind: FaultKind,
-        what: String,
+        description: String,
         links: BTreeSet<Link>,
         shape: Shape,
-        lasts: Option<Duration>,
+        duration: Option<Duration>,
     ) -> Lines {
         let count = links.len();
-        let ends = links.iter().flat_map(|link| [link.from, link.to]).map(NodeId).collect();
-        let record = self.begin_record(kind, ends, &what, lasts);
+        let affected = links.iter().flat_map(|link| [link.from, link.to]).map(NodeId).collect();
+        let record = self.create_record(kind, affected, &description, duration);
         let shapes: BTreeMap<Link, Shape> = links.into_iter().map(|link| (link, shape)).collect();
         let undo = self.shape_links(shapes).await?;
-        let reach =
+        let extent =
             format!("this affects {}, counting each direction separately", counted(count, "link"));
-        self.activate(record, undo, lasts, reach).await
+        self.activate(record, undo, duration, extent).await
     }
 
     /// Creates the record for a manual fault.
-    fn begin_record(
+    fn create_record(
         &mut self,
         kind: FaultKind,
         nodes: BTreeSet<NodeId>,
-        what: &str,
-        lasts: Option<Duration>,
+        description: &str,
+        duration: Option<Duration>,
     ) -> FaultRecord {
         let number = self.manual.numbers.take_next();
         let mut record = FaultRecord::new(Some(number), kind, nodes);
-        what.clone_into(&mut record.what);
-        record.length = until(lasts, "heal");
+        description.clone_into(&mut record.title);
+        record.length = describe_duration(duration, "heal");
         self.announce(&record);
         record
     }
@@ -183,29 +183,29 @@ impl FaultInjector {
         &mut self,
         record: FaultRecord,
         undo: Undo,
-        lasts: Option<Duration>,
-        reach: String,
+        duration: Option<Duration>,
+        extent: String,
     ) -> Lines {
-        let mut so_far = record.clone();
-        let active = ActiveFault::manual(record, lasts, undo);
+        let mut interim = record.clone();
+        let active = ActiveFault::manual(record, duration, undo);
         self.list.add_active(active);
-        let timeout = EVIDENCE_MAX.min(lasts.unwrap_or(EVIDENCE_MAX));
+        let timeout = EVIDENCE_WINDOW.min(duration.unwrap_or(EVIDENCE_WINDOW));
         self.supervisor.wait_until(timeout, |_| false).await?;
         match self.list.active().last().map(|active| &active.undo) {
-            Some(Undo::Links(links)) => self.measure_links(&mut so_far, links),
-            Some(Undo::Disks(disks)) => self.measure_disks(&mut so_far, disks),
+            Some(Undo::Links(links)) => self.measure_links(&mut interim, links),
+            Some(Undo::Disks(disks)) => self.measure_disks(&mut interim, disks),
             _ => (),
         }
-        so_far.conclude("no evidence of an effect");
-        let after = HumanMicros(monotonic_us().saturating_sub(so_far.at_us));
+        interim.conclude("no evidence of an effect");
+        let after = HumanMicros(monotonic_us().saturating_sub(interim.at_us));
         Ok(vec![
-            format!("{}: {}", so_far.name(), so_far.description()),
-            reach,
-            format!("measured in the first {after}: {}", so_far.shown()),
+            format!("{}: {}", interim.name(), interim.description()),
+            extent,
+            format!("measured in the first {after}: {}", interim.evidence_text()),
         ])
     }
 
-    pub(super) async fn lose_power_by_command(
+    pub(super) async fn handle_power_loss(
         &mut self,
         nodes: &BTreeSet<NodeId>,
         restart_after: Option<Duration>,
@@ -213,7 +213,7 @@ impl FaultInjector {
     ) -> Lines {
         self.hang_syncs(nodes, Duration::ZERO).await?;
         let ended = self.cut_power(nodes, restart_after, view).await?;
-        let mut lines = self.report_ended(&ended, Shutdown::kill(restart_after));
+        let mut lines = self.report_exits(&ended, Shutdown::kill(restart_after));
         for (id, disk) in self.ledgers(nodes) {
             let bytes = grouped(disk.unsynced_bytes);
             let names = disk.unsynced_names;
@@ -225,52 +225,52 @@ impl FaultInjector {
         Ok(lines)
     }
 
-    pub(super) async fn break_disks_by_command(
+    pub(super) async fn handle_disk(
         &mut self,
         nodes: BTreeSet<NodeId>,
         effect: &DiskEffect,
-        lasts: Option<Duration>,
+        duration: Option<Duration>,
         view: &View,
     ) -> Lines {
         // After a disk error, the node exits and is restarted. Later fsyncs succeed.
-        let downtime = lasts.unwrap_or(AFTER_ERROR);
-        let (kind, lasts) = match effect {
-            DiskEffect::SlowFsync(_) => (FaultKind::SlowDisk, lasts),
-            DiskEffect::Full => (FaultKind::DiskFull, lasts),
-            DiskEffect::IoError => (FaultKind::DiskError, Some(downtime.max(EVIDENCE_MAX))),
+        let downtime = duration.unwrap_or(DISK_ERROR_DOWNTIME);
+        let (kind, duration) = match effect {
+            DiskEffect::SlowFsync(_) => (FaultKind::SlowDisk, duration),
+            DiskEffect::Full => (FaultKind::DiskFull, duration),
+            DiskEffect::IoError => (FaultKind::DiskError, Some(downtime.max(EVIDENCE_WINDOW))),
         };
-        let what = describe(effect, &with_roles(&nodes, view));
+        let description = describe(effect, &with_roles(&nodes, view));
         let all = nodes.clone();
-        let record = self.begin_record(kind, nodes, &what, lasts);
-        let faults = self.break_disks(&record.nodes, effect.clone(), downtime)?;
-        let deadline = Instant::now() + READ_MAX;
+        let record = self.create_record(kind, nodes, &description, duration);
+        let faults = self.apply_disk_fault(&record.nodes, effect.clone(), downtime)?;
+        let deadline = Instant::now() + ACTIVATION_TIMEOUT;
         while self.reached(&faults) != all && Instant::now() < deadline {
             self.supervisor.wait_until(Duration::from_millis(10), |_| false).await?;
         }
         let reached = self.reached(&faults);
-        let late: BTreeSet<NodeId> = all.difference(&reached).copied().collect();
-        let reach = match (reached.is_empty(), late.is_empty()) {
+        let pending: BTreeSet<NodeId> = all.difference(&reached).copied().collect();
+        let extent = match (reached.is_empty(), pending.is_empty()) {
             (_, true) => format!("active on {}", names(&reached)),
-            (true, false) => format!("not yet active on {}", names(&late)),
+            (true, false) => format!("not yet active on {}", names(&pending)),
             (false, false) => {
-                format!("active on {}, not yet on {}", names(&reached), names(&late))
+                format!("active on {}, not yet on {}", names(&reached), names(&pending))
             }
         };
-        self.activate(record, Undo::Disks(faults), lasts, reach).await
+        self.activate(record, Undo::Disks(faults), duration, extent).await
     }
 
     /// Heals manual faults.
-    pub(super) async fn heal(&mut self, what: Scope) -> Lines {
+    pub(super) async fn heal(&mut self, scope: Scope) -> Lines {
         let mut lines = Vec::new();
-        let ends = |active: &ActiveFault| {
+        let affected = |active: &ActiveFault| {
             !active.is_from_scenario
-                && (what != Scope::Links || matches!(active.undo, Undo::Links(_)))
+                && (scope != Scope::Links || matches!(active.undo, Undo::Links(_)))
         };
-        while let Some(index) = self.list.active().iter().position(ends) {
+        while let Some(index) = self.list.active().iter().position(affected) {
             let active = self.list.remove(index);
             lines.extend(self.end(active).await?);
         }
-        if what == Scope::All {
+        if scope == Scope::All {
             for id in self.supervisor.members() {
                 if self.supervisor.is_down(id) {
                     lines.push(self.supervisor.start_now(id).await?);
@@ -294,8 +294,8 @@ fn shape_and_description(effect: &LinkEffect) -> Result<(Shape, String), Failure
         return Err(Failure::usage("--jitter requires --delay"));
     }
     if rate.is_some_and(|rate| rate.0 < 1024) {
-        let what = "a rate below 1KiB lets nothing through; --hang cuts the link";
-        return Err(Failure::usage(what));
+        let description = "a rate below 1KiB lets nothing through; --hang cuts the link";
+        return Err(Failure::usage(description));
     }
     let delay = delay.and_then(|delay| {
         DurationRange::new(delay.0, delay.0 + jitter.map_or(Duration::ZERO, |jitter| jitter.0))
@@ -309,7 +309,7 @@ fn shape_and_description(effect: &LinkEffect) -> Result<(Shape, String), Failure
         reset,
         stall: None,
         hold: None,
-        lasts: DurationRange::default(),
+        duration: DurationRange::default(),
     };
     let cut = if hang { Cut::Hang } else { Cut::None };
     let parts = [if hang { "cut".to_owned() } else { String::new() }, describe_links(&links)];
@@ -318,11 +318,11 @@ fn shape_and_description(effect: &LinkEffect) -> Result<(Shape, String), Failure
 }
 
 /// Parses links: `1>2` or `1:2` for one direction, `1-2` for both directions, `all` for all links.
-fn links_in(text: &str, nodes: &BTreeSet<u64>) -> Result<BTreeSet<Link>, String> {
+fn parse_links(text: &str, nodes: &BTreeSet<u64>) -> Result<BTreeSet<Link>, String> {
     if text == "all" {
         return Ok(partition::all(nodes));
     }
-    let wrong = || {
+    let invalid = || {
         format!(
             "`{text}` is not a link: use '1>2' (in quotes, because of the shell), 1:2, 1-2 for \
              both directions, leader or all"
@@ -331,9 +331,9 @@ fn links_in(text: &str, nodes: &BTreeSet<u64>) -> Result<BTreeSet<Link>, String>
     let node = |name: &str| {
         let digits = name.trim();
         let digits = digits.strip_prefix('n').unwrap_or(digits);
-        digits.parse::<u64>().map_err(|_no_number| wrong())
+        digits.parse::<u64>().map_err(|_no_number| invalid())
     };
-    let (from, to) = text.split_once(['>', ':', '-']).ok_or_else(wrong)?;
+    let (from, to) = text.split_once(['>', ':', '-']).ok_or_else(invalid)?;
     let from = node(from)?;
     let to = node(to)?;
     if let Some(unknown) = [from, to].into_iter().find(|id| !nodes.contains(id)) {
@@ -354,16 +354,16 @@ mod tests {
     fn link_names_valid_and_invalid() {
         let nodes: BTreeSet<u64> = (1..=3).collect();
         let link = |from, to| Link::new(from, to);
-        assert_eq!(links_in("1>2", &nodes), Ok([link(1, 2)].into()));
-        assert_eq!(links_in("n1:n2", &nodes), Ok([link(1, 2)].into()));
-        assert_eq!(links_in("2-3", &nodes), Ok([link(2, 3), link(3, 2)].into()));
-        assert_eq!(links_in("all", &nodes).unwrap().len(), 6);
+        assert_eq!(parse_links("1>2", &nodes), Ok([link(1, 2)].into()));
+        assert_eq!(parse_links("n1:n2", &nodes), Ok([link(1, 2)].into()));
+        assert_eq!(parse_links("2-3", &nodes), Ok([link(2, 3), link(3, 2)].into()));
+        assert_eq!(parse_links("all", &nodes).unwrap().len(), 6);
         // The shell turns an unquoted 1>2 into this.
-        let lost = links_in("1", &nodes).unwrap_err();
+        let lost = parse_links("1", &nodes).unwrap_err();
         assert!(lost.contains("in quotes"), "{lost}");
-        assert_eq!(links_in("1>4", &nodes).unwrap_err(), "there is no node n4");
-        assert_eq!(links_in("1>1", &nodes).unwrap_err(), "n1 has no link to itself");
-        assert!(links_in("one>two", &nodes).is_err());
+        assert_eq!(parse_links("1>4", &nodes).unwrap_err(), "there is no node n4");
+        assert_eq!(parse_links("1>1", &nodes).unwrap_err(), "n1 has no link to itself");
+        assert!(parse_links("one>two", &nodes).is_err());
     }
 
     #[test]

@@ -1,11 +1,11 @@
 //! Numbers manual link and disk faults.
 
 /// In a scenario, manual faults are numbered above this value.
-const MANUAL_FROM: u32 = 1000;
+const MANUAL_BASE: u32 = 1000;
 
 /// Allocates numbers for manual faults. Outside a scenario, they start at 1.
 ///
-/// Invariant: in a scenario, `last` is at least [`MANUAL_FROM`]. The event log can therefore
+/// Invariant: in a scenario, `last` is at least [`MANUAL_BASE`]. The event log can therefore
 /// distinguish manual faults from scenario faults, which are numbered from 0.
 #[derive(Debug, Default)]
 pub(super) struct ManualNumbers {
@@ -15,7 +15,7 @@ pub(super) struct ManualNumbers {
 
 impl ManualNumbers {
     pub(super) fn in_scenario() -> Self {
-        Self { last: MANUAL_FROM, is_in_scenario: true }
+        Self { last: MANUAL_BASE, is_in_scenario: true }
     }
 
     pub(super) fn is_in_scenario(&self) -> bool {
@@ -30,7 +30,7 @@ impl ManualNumbers {
     /// A fault's display number during a scenario. Scenario faults are numbered from 0 in files,
     /// and from 1 in output. A manual fault keeps its number.
     pub(super) fn shown_in_scenario(number: u32) -> u32 {
-        if number < MANUAL_FROM { number + 1 } else { number }
+        if number < MANUAL_BASE { number + 1 } else { number }
     }
 }
 

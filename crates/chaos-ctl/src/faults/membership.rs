@@ -16,12 +16,12 @@ use crate::events::micros;
 use crate::exit::{Failure, ProgramExit};
 use crate::observe::View;
 use crate::plan::MembershipChange;
-use crate::system::{channel, node_of};
+use crate::system::{channel, node_config};
 
 /// How long a membership change may take, allowing for node kills.
-const CHANGE_MAX: Duration = Duration::from_mins(1);
+const CHANGE_TIMEOUT: Duration = Duration::from_mins(1);
 /// How long a leadership transfer may take.
-pub(super) const TRANSFER_MAX: Duration = Duration::from_secs(5);
+pub(super) const TRANSFER_TIMEOUT: Duration = Duration::from_secs(5);
 /// The retry delay after the leader temporarily rejects a change.
 const RETRY_DELAY: Duration = Duration::from_millis(20);
 
@@ -35,14 +35,14 @@ pub(super) struct ClusterRequest {
 }
 
 impl ClusterRequest {
-    fn begin(
-        within: Duration,
+    fn spawn(
+        duration: Duration,
         request: impl Future<Output = Result<(), String>> + Send + 'static,
     ) -> Self {
         let mut task = JoinSet::new();
         task.spawn(async move {
-            let done = timeout(within, request).await;
-            done.unwrap_or_else(|_elapsed| Err(format!("timed out after {within:?}")))
+            let done = timeout(duration, request).await;
+            done.unwrap_or_else(|_elapsed| Err(format!("timed out after {duration:?}")))
         });
         Self { started: Instant::now(), task, outcome: None }
     }
@@ -50,9 +50,9 @@ impl ClusterRequest {
     /// Whether the request has succeeded or failed.
     pub(super) fn is_done(&mut self) -> bool {
         if self.outcome.is_none()
-            && let Some(ended) = self.task.try_join_next()
+            && let Some(result) = self.task.try_join_next()
         {
-            let outcome = ended.unwrap_or_else(|error| Err(error.to_string()));
+            let outcome = result.unwrap_or_else(|error| Err(error.to_string()));
             self.outcome = Some(outcome.map(|()| self.started.elapsed()));
         }
         self.outcome.is_some()
@@ -65,14 +65,14 @@ impl ClusterRequest {
 
 impl FaultInjector {
     /// Starts a membership change. `Replace` replaces the first node in the record.
-    pub(super) async fn begin_change(
+    pub(super) async fn start_change(
         &mut self,
         record: &mut FaultRecord,
         change: MembershipChange,
     ) -> Result<Undo, Failure> {
         let before: BTreeSet<NodeId> = self.supervisor.members().into_iter().collect();
         let mut members = before.clone();
-        let what = match change {
+        let description = match change {
             MembershipChange::Grow => {
                 let new = [self.add_node().await?, self.add_node().await?];
                 members.extend(new);
@@ -95,12 +95,15 @@ impl FaultInjector {
             }
         };
         // After a bit flip, the record already describes the corruption.
-        record.what =
-            if record.what.is_empty() { what } else { format!("{}; {what}", record.what) };
+        record.title = if record.title.is_empty() {
+            description
+        } else {
+            format!("{}; {description}", record.title)
+        };
         self.announce(record);
         let mut target = Vec::new();
         for id in &members {
-            let node = node_of(self.supervisor.cluster().config(), *id)?;
+            let node = node_config(self.supervisor.cluster().config(), *id)?;
             target.push(Member {
                 id: id.0,
                 role: MemberRole::Voter,
@@ -111,11 +114,11 @@ impl FaultInjector {
         }
         let client = self.client()?;
         let request = async move { change_members(&client, &target).await };
-        Ok(Undo::Membership(ClusterRequest::begin(CHANGE_MAX, request), members))
+        Ok(Undo::Membership(ClusterRequest::spawn(CHANGE_TIMEOUT, request), members))
     }
 
     /// Requests a leadership transfer to the node in the record.
-    pub(super) fn begin_transfer(
+    pub(super) fn start_transfer(
         &mut self,
         record: &mut FaultRecord,
         view: &View,
@@ -124,14 +127,14 @@ impl FaultInjector {
             || Failure::new(ProgramExit::Internal, "cannot transfer leadership without a leader");
         let to = *record.nodes.first().ok_or_else(no_leader)?;
         let (leader, _) = view.leader().ok_or_else(no_leader)?;
-        record.what = format!("{leader} transfers leadership to {to}");
+        record.title = format!("{leader} transfers leadership to {to}");
         self.announce(record);
         let client = self.client()?;
         let request = async move {
-            let transferred = client.transfer_leadership(Some(to.0), TRANSFER_MAX).await;
+            let transferred = client.transfer_leadership(Some(to.0), TRANSFER_TIMEOUT).await;
             transferred.map(drop).map_err(|error| error.to_string())
         };
-        Ok(Undo::Transfer(ClusterRequest::begin(TRANSFER_MAX, request)))
+        Ok(Undo::Transfer(ClusterRequest::spawn(TRANSFER_TIMEOUT, request)))
     }
 
     /// A client with the endpoints of all members.
@@ -139,7 +142,7 @@ impl FaultInjector {
         let config = self.supervisor.cluster().config();
         let members = self.supervisor.members().into_iter();
         let addresses: Result<Vec<String>, _> =
-            members.map(|id| node_of(config, id).map(|node| node.client)).collect();
+            members.map(|id| node_config(config, id).map(|node| node.client)).collect();
         let certificate = channel::certificate(config)?;
         Ok(Client::with_certificate(Options::new(addresses?), certificate))
     }
@@ -152,21 +155,21 @@ impl FaultInjector {
         Ok(id)
     }
 
-    pub(super) fn end_transfer(record: &mut FaultRecord, transfer: ClusterRequest) {
+    pub(super) fn finish_transfer(record: &mut FaultRecord, transfer: ClusterRequest) {
         match transfer.outcome() {
             Ok(_took) => record.count("hand-overs confirmed", 1),
-            Err(why) => record.reason = why,
+            Err(reason) => record.reason = reason,
         }
     }
 
-    pub(super) fn end_change(
+    pub(super) fn finish_change(
         &mut self,
         record: &mut FaultRecord,
         change: ClusterRequest,
         members: &BTreeSet<NodeId>,
     ) -> Result<(), Failure> {
-        let took = change.outcome().map_err(|why| {
-            Failure::new(ProgramExit::NotRecovered, format!("{}: {why}", record.what))
+        let took = change.outcome().map_err(|reason| {
+            Failure::new(ProgramExit::NotRecovered, format!("{}: {reason}", record.title))
         })?;
         let mut removed = self.supervisor.members();
         removed.retain(|id| !members.contains(id));
@@ -182,11 +185,11 @@ impl FaultInjector {
 /// has taken them down.
 async fn change_members(client: &Client, target: &[Member]) -> Result<(), String> {
     loop {
-        let current = client.settled_configuration(CHANGE_MAX).await;
+        let current = client.settled_configuration(CHANGE_TIMEOUT).await;
         let current = current.map_err(|error| error.to_string())?;
         let change = raft_sdk::MembershipChange::new(current, target.to_vec())
             .map_err(|error| error.to_string())?;
-        match client.change_membership(&change, CHANGE_MAX).await {
+        match client.change_membership(&change, CHANGE_TIMEOUT).await {
             Err(ChangeError::Refused { why: Refused::Behind | Refused::Unreachable, .. }) => {
                 sleep(RETRY_DELAY).await;
             }

@@ -28,14 +28,14 @@ impl FaultInjector {
 
     /// Lowers each node's open file limit to its current usage, so that it can neither open files
     /// nor accept connections.
-    pub(super) fn begin_open_files(
+    pub(super) fn limit_open_files(
         &mut self,
         record: &mut FaultRecord,
         time: Duration,
         view: &View,
     ) -> Undo {
-        let who = with_roles(&record.nodes, view);
-        record.what = format!("{who} cannot open files or sockets");
+        let targets = with_roles(&record.nodes, view);
+        record.title = format!("{targets} cannot open files or sockets");
         record.set_length(time);
         self.announce(record);
         let mut before = BTreeMap::new();
@@ -58,7 +58,7 @@ impl FaultInjector {
         Undo::OpenFiles(before)
     }
 
-    pub(super) fn end_open_files(
+    pub(super) fn restore_open_files(
         &mut self,
         record: &mut FaultRecord,
         limits: BTreeMap<NodeId, (u64, u64)>,
@@ -81,14 +81,14 @@ impl FaultInjector {
     }
 
     /// Stops reading the nodes' log output, so that their pipes fill up.
-    pub(super) fn begin_blocked_logs(
+    pub(super) fn block_logs(
         &mut self,
         record: &mut FaultRecord,
         time: Duration,
         view: &View,
     ) -> Undo {
-        let who = with_roles(&record.nodes, view);
-        record.what = format!("the log output of {who} is blocked");
+        let targets = with_roles(&record.nodes, view);
+        record.title = format!("the log output of {targets} is blocked");
         record.set_length(time);
         self.announce(record);
         for &id in &record.nodes {
@@ -97,7 +97,7 @@ impl FaultInjector {
         Undo::BlockedLogs
     }
 
-    pub(super) fn end_blocked_logs(&mut self, record: &mut FaultRecord) {
+    pub(super) fn unblock_logs(&mut self, record: &mut FaultRecord) {
         for id in record.nodes.clone() {
             let process = self.supervisor.cluster().process(id);
             let before = process.block_log(true).unwrap_or(0);

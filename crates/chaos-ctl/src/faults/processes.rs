@@ -9,20 +9,20 @@ use chaos_intercept::PowerLossError;
 use nix::sys::signal::Signal;
 
 use super::FaultInjector;
-use super::active::{Undo, lasts};
+use super::active::{Undo, fault_duration};
 use super::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord, TIMED};
-use super::simulated_disks::HANG_MAX;
+use super::simulated_disks::HANG_TIMEOUT;
 use crate::NodeId;
 use crate::events::{HumanMicros, micros, monotonic_us};
 use crate::exit::{Failure, ProgramExit};
 use crate::observe::View;
 use crate::plan::Draw;
-use crate::supervisor::{EndedNode, ExitCause, Shutdown, Supervisor};
+use crate::supervisor::{ExitCause, ExitedNode, Shutdown, Supervisor};
 
 /// How long the kernel may take to report a node as stopped.
-const STOPPED_MAX: Duration = Duration::from_millis(500);
+const STOPPED_TIMEOUT: Duration = Duration::from_millis(500);
 /// How long a scenario tries to catch a node with unsynced data.
-const UNSYNCED_DATA_MAX: Duration = Duration::from_secs(2);
+const UNSYNCED_DATA_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl FaultInjector {
     /// Kills nodes. They are restarted after `downtime`.
@@ -32,10 +32,10 @@ impl FaultInjector {
         downtime: Duration,
         view: &View,
     ) -> Result<Undo, Failure> {
-        record.what = format!("SIGKILL {}", with_roles(&record.nodes, view));
+        record.title = format!("SIGKILL {}", with_roles(&record.nodes, view));
         let shutdown = Shutdown::kill(Some(downtime));
-        let ended = self.supervisor.end_nodes(&record.nodes, shutdown, view).await?;
-        count_kills(record, &ended)?;
+        let exited = self.supervisor.terminate_nodes(&record.nodes, shutdown, view).await?;
+        count_kills(record, &exited)?;
         Ok(Undo::Kill)
     }
 
@@ -47,10 +47,10 @@ impl FaultInjector {
         draw: &Draw,
         view: &View,
     ) -> Result<Undo, Failure> {
-        record.what = format!("power loss {}", with_roles(&record.nodes, view));
+        record.title = format!("power loss {}", with_roles(&record.nodes, view));
         // A scenario needs evidence from only one power loss. Later ones do not wait for it,
         // because another fault may prevent writes from reaching their nodes.
-        let timeout = if self.has_dropped_data { Duration::ZERO } else { UNSYNCED_DATA_MAX };
+        let timeout = if self.has_dropped_data { Duration::ZERO } else { UNSYNCED_DATA_TIMEOUT };
         // In a sequence, the power must fail immediately. A correct node may have no unsynced data
         // at this moment, so the timing itself counts as evidence.
         record.count(TIMED, self.is_in_sequence.into());
@@ -70,12 +70,12 @@ impl FaultInjector {
         if self.capabilities.is_intercepted {
             // A system that rarely fsyncs was unaffected until the last attempt to block an fsync,
             // so the fault counts from that attempt.
-            let noticed = if is_sync_hanging { HANG_MAX } else { Duration::ZERO };
+            let noticed = if is_sync_hanging { HANG_TIMEOUT } else { Duration::ZERO };
             record.at_us = record.at_us.max(monotonic_us().saturating_sub(micros(noticed)));
         }
 
-        let ended = self.cut_power(&record.nodes, Some(lasts(&draw.fault)), view).await?;
-        count_kills(record, &ended)?;
+        let exited = self.cut_power(&record.nodes, Some(fault_duration(&draw.fault)), view).await?;
+        count_kills(record, &exited)?;
         // Do not tear the files of a node that rarely fsyncs: that would mask its lost writes.
         let interrupts_later_sync = self.has_dropped_data && is_sync_hanging;
         let is_torn = may_tear && (self.is_in_sequence || interrupts_later_sync);
@@ -105,18 +105,20 @@ impl FaultInjector {
                     record.undone_names.extend(names);
                     record.count("disks that held back what was not synced", 1);
                     record.torn.extend(lost.torn.iter().map(|file| format!("{id}: {file}")));
-                    record.doubt =
-                        record.doubt.take().or(lost.doubt.map(|doubt| format!("{id}: {doubt}")));
+                    record.inconclusive_reason = record
+                        .inconclusive_reason
+                        .take()
+                        .or(lost.doubt.map(|doubt| format!("{id}: {doubt}")));
                 }
-                Err(PowerLossError::Refused(why)) => {
-                    record.doubt = Some(format!("{id} was only killed: {why}"));
+                Err(PowerLossError::Refused(reason)) => {
+                    record.inconclusive_reason = Some(format!("{id} was only killed: {reason}"));
                 }
                 Err(error) => {
                     // No real power loss could leave the files in this state, so the node must not
                     // read them.
                     self.supervisor.keep_down(id);
-                    let what = format!("could not drop the unsynced data of {id}: {error}");
-                    return Err(Failure::new(ProgramExit::Internal, what));
+                    let message = format!("could not drop the unsynced data of {id}: {error}");
+                    return Err(Failure::new(ProgramExit::Internal, message));
                 }
             }
         }
@@ -129,11 +131,11 @@ impl FaultInjector {
         nodes: &BTreeSet<NodeId>,
         restart_after: Option<Duration>,
         view: &View,
-    ) -> Result<Vec<EndedNode>, Failure> {
+    ) -> Result<Vec<ExitedNode>, Failure> {
         let shutdown = Shutdown::kill(restart_after);
-        let ended = self.supervisor.end_nodes(nodes, shutdown, view).await;
+        let exited = self.supervisor.terminate_nodes(nodes, shutdown, view).await;
         self.resume_syncs(nodes)?;
-        ended
+        exited
     }
 
     /// A rolling restart: stops each node with SIGTERM, and restarts it immediately.
@@ -142,21 +144,21 @@ impl FaultInjector {
         record: &mut FaultRecord,
         view: &View,
     ) -> Result<Option<Undo>, Failure> {
-        record.what = format!("SIGTERM {}", with_roles(&record.nodes, view));
+        record.title = format!("SIGTERM {}", with_roles(&record.nodes, view));
         for id in record.nodes.clone() {
             let shutdown = Shutdown {
                 signal: Signal::SIGTERM,
                 restart_after: Some(Duration::ZERO),
                 election: LeaderLoss::HandOver,
             };
-            let ended = self.supervisor.end_nodes(&[id].into(), shutdown, view).await?;
-            let Some(ended) = ended.first().filter(|node| node.cause == ExitCause::Requested)
+            let exited = self.supervisor.terminate_nodes(&[id].into(), shutdown, view).await?;
+            let Some(exited) = exited.first().filter(|node| node.cause == ExitCause::Requested)
             else {
-                let what = format!("{id} did not exit cleanly after SIGTERM");
-                return Err(Failure::new(ProgramExit::Crashed, what));
+                let message = format!("{id} did not exit cleanly after SIGTERM");
+                return Err(Failure::new(ProgramExit::Crashed, message));
             };
             record.count("clean ends after SIGTERM", 1);
-            record.took_us = record.took_us.max(Some(micros(ended.took)));
+            record.took_us = record.took_us.max(Some(micros(exited.took)));
         }
         record.outcome = FaultOutcome::Installed;
         self.report_end(record);
@@ -170,10 +172,11 @@ impl FaultInjector {
         time: Duration,
         view: &View,
     ) -> Result<Undo, Failure> {
-        record.what = format!("SIGSTOP {}", with_roles(&record.nodes, view));
+        record.title = format!("SIGSTOP {}", with_roles(&record.nodes, view));
         record.set_length(time);
         self.suspend(&record.nodes, view).await?;
-        let seen = record.nodes.iter().filter(|id| self.supervisor.is_seen_paused(**id)).count();
+        let seen =
+            record.nodes.iter().filter(|id| self.supervisor.is_pause_confirmed(**id)).count();
         record.count("nodes seen stopped", u64::try_from(seen).unwrap_or(0));
         Ok(Undo::Pause)
     }
@@ -187,8 +190,9 @@ impl FaultInjector {
     ) -> Result<BTreeSet<NodeId>, Failure> {
         let mut paused = nodes.clone();
         paused.retain(|id| self.supervisor.pause(*id, view.role_of(*id)));
-        let seen = |supervisor: &Supervisor| paused.iter().all(|id| supervisor.is_seen_paused(*id));
-        self.supervisor.wait_until(STOPPED_MAX, seen).await?;
+        let seen =
+            |supervisor: &Supervisor| paused.iter().all(|id| supervisor.is_pause_confirmed(*id));
+        self.supervisor.wait_until(STOPPED_TIMEOUT, seen).await?;
         Ok(paused)
     }
 
@@ -204,9 +208,9 @@ impl FaultInjector {
 }
 
 /// Counts the killed nodes. Fails if a node exited unexpectedly before it was killed.
-fn count_kills(record: &mut FaultRecord, ended: &[EndedNode]) -> Result<(), Failure> {
+fn count_kills(record: &mut FaultRecord, exited: &[ExitedNode]) -> Result<(), Failure> {
     for id in record.nodes.clone() {
-        let killed = ended.iter().find(|node| node.id == id && node.cause != ExitCause::Crash);
+        let killed = exited.iter().find(|node| node.id == id && node.cause != ExitCause::Crash);
         let Some(killed) = killed else {
             return Err(Failure::new(ProgramExit::Crashed, format!("{id} exited unexpectedly")));
         };

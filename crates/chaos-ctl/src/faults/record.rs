@@ -26,7 +26,7 @@ pub(crate) enum RecoveryTime {
     /// The time on the monotonic clock, in microseconds.
     At(u64),
     /// Unknown, because the next fault started before the cluster recovered.
-    Overtaken,
+    Preempted,
 }
 
 /// The record of one fault.
@@ -36,7 +36,7 @@ pub(crate) struct FaultRecord {
     pub(crate) number: Option<u32>,
     pub(crate) kind: FaultKind,
     /// A description of the fault and its nodes.
-    pub(crate) what: String,
+    pub(crate) title: String,
     /// The formatted duration, such as `for 2.00 s`. Empty if not applicable.
     pub(crate) length: String,
     pub(crate) nodes: BTreeSet<NodeId>,
@@ -58,7 +58,7 @@ pub(crate) struct FaultRecord {
     /// Whether the fault was skipped although the system supports it, so that the run cannot pass.
     pub(crate) is_blocked: bool,
     /// Why the fault proves nothing, regardless of its evidence.
-    pub(crate) doubt: Option<String>,
+    pub(crate) inconclusive_reason: Option<String>,
     /// The number of writes that the remaining quorum acknowledged during the fault. Set only if
     /// there were too few to show its effect.
     pub(crate) too_few_writes: Option<u64>,
@@ -80,7 +80,7 @@ impl FaultRecord {
         Self {
             number,
             kind,
-            what: String::new(),
+            title: String::new(),
             length: String::new(),
             nodes,
             at_us: monotonic_us(),
@@ -93,7 +93,7 @@ impl FaultRecord {
             outcome: FaultOutcome::Indeterminate,
             reason: String::new(),
             is_blocked: false,
-            doubt: None,
+            inconclusive_reason: None,
             too_few_writes: None,
             torn: Vec::new(),
             undone_names: Vec::new(),
@@ -111,16 +111,16 @@ impl FaultRecord {
     /// The description, including the duration.
     pub(crate) fn description(&self) -> String {
         if self.length.is_empty() {
-            self.what.clone()
+            self.title.clone()
         } else {
-            format!("{}, {}", self.what, self.length)
+            format!("{}, {}", self.title, self.length)
         }
     }
 
     /// Adds to an evidence counter. Zero is ignored.
-    pub(crate) fn count(&mut self, what: &'static str, more: u64) {
+    pub(crate) fn count(&mut self, name: &'static str, more: u64) {
         if more > 0 {
-            *self.evidence.entry(what).or_default() += more;
+            *self.evidence.entry(name).or_default() += more;
         }
     }
 
@@ -130,9 +130,9 @@ impl FaultRecord {
         if self.outcome == FaultOutcome::Skipped {
             return;
         }
-        if let Some(doubt) = &self.doubt {
+        if let Some(caveat) = &self.inconclusive_reason {
             self.outcome = FaultOutcome::Indeterminate;
-            self.reason = doubt.clone();
+            self.reason = caveat.clone();
         } else if self.evidence.is_empty() {
             self.outcome = FaultOutcome::Indeterminate;
             if self.reason.is_empty() {
@@ -144,14 +144,14 @@ impl FaultRecord {
     }
 
     /// The formatted evidence, or the reason why there is none.
-    pub(crate) fn shown(&self) -> String {
+    pub(crate) fn evidence_text(&self) -> String {
         if self.outcome != FaultOutcome::Installed {
             return self.reason.clone();
         }
-        let counters = self.evidence.iter().map(|(what, count)| {
+        let counters = self.evidence.iter().map(|(name, count)| {
             // In results.json, these counters keep their released names.
-            let what = what.replace("pieces", "chunks");
-            format!("{what}: {}", grouped(*count))
+            let name = name.replace("pieces", "chunks");
+            format!("{name}: {}", grouped(*count))
         });
         counters.collect::<Vec<_>>().join(", ")
     }
@@ -167,7 +167,7 @@ impl FaultRecord {
 
     /// Records a leader after the fault, and the causes of all elections since its injection. If
     /// the leader changes several times before the cluster recovers, the last one wins.
-    pub(crate) fn follow(&mut self, leader: (NodeId, u64), how: &str) {
+    pub(crate) fn record_leader(&mut self, leader: (NodeId, u64), causes: &str) {
         // The node that reports the causes may not have responded when the leader was first
         // recorded.
         let lacks_causes = self.recovery == RecoveryTime::NotYet
@@ -178,7 +178,7 @@ impl FaultRecord {
         }
         let (_, term) = leader;
         if self.is_later_term(term) {
-            how.clone_into(&mut self.election);
+            causes.clone_into(&mut self.election);
         }
         self.after = Some(leader);
     }
@@ -188,12 +188,12 @@ impl FaultRecord {
     }
 
     /// The event for the end of the fault, if it has a number.
-    pub(crate) fn over(&self) -> Option<Event> {
+    pub(crate) fn end_event(&self) -> Option<Event> {
         Some(Event::Over {
             number: self.number?,
             fault: self.kind,
             outcome: self.outcome,
-            evidence: self.shown(),
+            evidence: self.evidence_text(),
         })
     }
 
@@ -205,7 +205,7 @@ impl FaultRecord {
 }
 
 /// Records that the cluster is healthy. All earlier faults count as ended.
-pub(crate) fn note_recovery<'a>(records: impl Iterator<Item = &'a mut FaultRecord>) {
+pub(crate) fn record_recovery<'a>(records: impl Iterator<Item = &'a mut FaultRecord>) {
     let now = monotonic_us();
     for record in records.filter(|record| record.recovery == RecoveryTime::NotYet) {
         record.recovery = RecoveryTime::At(now);
@@ -214,9 +214,9 @@ pub(crate) fn note_recovery<'a>(records: impl Iterator<Item = &'a mut FaultRecor
 }
 
 /// Records the start of a new fault. Recovery from earlier faults can no longer be measured.
-pub(crate) fn note_next_fault<'a>(records: impl Iterator<Item = &'a mut FaultRecord>) {
+pub(crate) fn record_next_fault<'a>(records: impl Iterator<Item = &'a mut FaultRecord>) {
     for record in records.filter(|record| record.recovery == RecoveryTime::NotYet) {
-        record.recovery = RecoveryTime::Overtaken;
+        record.recovery = RecoveryTime::Preempted;
     }
 }
 
@@ -243,30 +243,30 @@ mod tests {
     #[test]
     fn the_last_leader_before_the_recovery_is_recorded() {
         let mut spared = record(false, None);
-        spared.follow((NodeId(2), 6), "timeout");
+        spared.record_leader((NodeId(2), 6), "timeout");
         assert_eq!(spared.after, None, "the fault is still active");
         spared.until_us = Some(1);
-        spared.follow((NodeId(1), 5), "");
+        spared.record_leader((NodeId(1), 5), "");
         assert_eq!((spared.after, spared.election.as_str()), (Some((NodeId(1), 5)), ""));
-        spared.follow((NodeId(2), 6), "timeout");
-        spared.follow((NodeId(1), 7), "timeout (2 elections)");
+        spared.record_leader((NodeId(2), 6), "timeout");
+        spared.record_leader((NodeId(1), 7), "timeout (2 elections)");
         assert_eq!(
             (spared.after, spared.election.as_str()),
             (Some((NodeId(1), 7)), "timeout (2 elections)")
         );
         spared.recovery = RecoveryTime::At(2);
-        spared.follow((NodeId(3), 8), "timeout (3 elections)");
+        spared.record_leader((NodeId(3), 8), "timeout (3 elections)");
         assert_eq!(spared.after, Some((NodeId(1), 7)), "after the recovery");
     }
 
     #[test]
     fn a_leader_that_was_taken_down_is_not_its_own_successor() {
         let mut killed = record(true, None);
-        killed.follow((NodeId(1), 5), "");
+        killed.record_leader((NodeId(1), 5), "");
         assert_eq!(killed.after, None);
         // The new leader's response is missing from the first view.
-        killed.follow((NodeId(3), 6), "");
-        killed.follow((NodeId(3), 6), "leader lost");
+        killed.record_leader((NodeId(3), 6), "");
+        killed.record_leader((NodeId(3), 6), "leader lost");
         assert_eq!((killed.after, killed.election.as_str()), (Some((NodeId(3), 6)), "leader lost"));
     }
 }

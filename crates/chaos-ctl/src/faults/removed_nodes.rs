@@ -28,7 +28,7 @@ struct QuietPeriod {
 }
 
 impl QuietPeriod {
-    fn begin(status: &StatusResponse) -> Self {
+    fn start(status: &StatusResponse) -> Self {
         Self { since: Instant::now(), elections: elections_started(status) }
     }
 
@@ -41,11 +41,11 @@ impl QuietPeriod {
 }
 
 /// How long a removed node may take to learn of its removal, including restarts.
-const INFORMED_MAX: Duration = Duration::from_secs(15);
+const REMOVAL_NOTICE_TIMEOUT: Duration = Duration::from_secs(15);
 /// After this time, the configuration in the node's own log is checked, too.
-const CHECK_LOG_AFTER: Duration = Duration::from_secs(3);
+const LOG_CHECK_DELAY: Duration = Duration::from_secs(3);
 /// How long the node is watched after it has learnt of its removal: several election timeouts.
-const QUIET_MIN: Duration = Duration::from_secs(2);
+const QUIET_PERIOD: Duration = Duration::from_secs(2);
 
 impl FaultInjector {
     pub(super) fn watch_removed(&mut self, nodes: &[NodeId]) {
@@ -78,38 +78,41 @@ impl FaultInjector {
                 self.removed.remove(index);
                 continue;
             }
-            let status = view.of(removed.node).and_then(|status| status.details.as_ref());
+            let status = view.status(removed.node).and_then(|status| status.details.as_ref());
             match (removed.quiet_period, status) {
-                (None, Some(status)) if self.knows(&removed, status).await => {
+                (None, Some(status)) if self.is_aware_of_removal(&removed, status).await => {
                     let after_us = micros(removed.since.elapsed());
                     let node = removed.node.0;
                     self.supervisor.journal().record(&Event::Told { node, after_us });
-                    self.removed[index].quiet_period = Some(QuietPeriod::begin(status));
+                    self.removed[index].quiet_period = Some(QuietPeriod::start(status));
                 }
-                (None, _) if removed.since.elapsed() > INFORMED_MAX => {
-                    let what = format!(
-                        "{} did not learn of its removal within {INFORMED_MAX:?}",
+                (None, _) if removed.since.elapsed() > REMOVAL_NOTICE_TIMEOUT => {
+                    let message = format!(
+                        "{} did not learn of its removal within {REMOVAL_NOTICE_TIMEOUT:?}",
                         removed.node
                     );
-                    return Err(Failure::new(ProgramExit::NotRecovered, what));
+                    return Err(Failure::new(ProgramExit::NotRecovered, message));
                 }
                 (Some(quiet_period), Some(status)) if quiet_period.is_refuted_by(status) => {
-                    if removed.since.elapsed() > INFORMED_MAX {
-                        let what = format!(
-                            "{id} is still starting elections {INFORMED_MAX:?} after its removal"
+                    if removed.since.elapsed() > REMOVAL_NOTICE_TIMEOUT {
+                        let message = format!(
+                            "{id} is still starting elections {REMOVAL_NOTICE_TIMEOUT:?} after \
+                             its removal"
                         );
-                        return Err(Failure::new(ProgramExit::NotRecovered, what));
+                        return Err(Failure::new(ProgramExit::NotRecovered, message));
                     }
-                    self.removed[index].quiet_period = Some(QuietPeriod::begin(status));
+                    self.removed[index].quiet_period = Some(QuietPeriod::start(status));
                 }
-                (Some(quiet_period), Some(_)) if quiet_period.since.elapsed() > QUIET_MIN => {
+                (Some(quiet_period), Some(_)) if quiet_period.since.elapsed() > QUIET_PERIOD => {
                     self.supervisor.retire(removed.node).await?;
                     self.removed.remove(index);
                     continue;
                 }
-                (Some(quiet_period), None) if quiet_period.since.elapsed() > INFORMED_MAX => {
-                    let what = format!("{} stopped responding after its removal", removed.node);
-                    return Err(Failure::new(ProgramExit::Inconclusive, what));
+                (Some(quiet_period), None)
+                    if quiet_period.since.elapsed() > REMOVAL_NOTICE_TIMEOUT =>
+                {
+                    let message = format!("{} stopped responding after its removal", removed.node);
+                    return Err(Failure::new(ProgramExit::Inconclusive, message));
                 }
                 _ => (),
             }
@@ -121,11 +124,13 @@ impl FaultInjector {
     /// Whether a removed node is aware of its removal. If it was killed during the removal, its log
     /// may contain the new configuration. Such a node sends no messages, so no member ever notifies
     /// it. After a while, this falls back to the node's own configuration.
-    async fn knows(&self, removed: &RemovedNode, status: &StatusResponse) -> bool {
-        if status.removed || !(CHECK_LOG_AFTER..INFORMED_MAX).contains(&removed.since.elapsed()) {
+    async fn is_aware_of_removal(&self, removed: &RemovedNode, status: &StatusResponse) -> bool {
+        if status.removed
+            || !(LOG_CHECK_DELAY..REMOVAL_NOTICE_TIMEOUT).contains(&removed.since.elapsed())
+        {
             return status.removed;
         }
-        let Ok(mut api) = self.supervisor.client_of(removed.node) else { return false };
+        let Ok(mut api) = self.supervisor.client_for(removed.node) else { return false };
         let request = api.get_configuration(GetConfigurationRequest {});
         let Ok(Ok(response)) = tokio::time::timeout(Duration::from_secs(1), request).await else {
             return false;
@@ -146,7 +151,7 @@ mod tests {
     #[test]
     fn an_election_or_a_restart_resets_the_quiet_period() {
         let status = |campaigns_timeout| StatusResponse { campaigns_timeout, ..Default::default() };
-        let quiet_period = QuietPeriod::begin(&status(3));
+        let quiet_period = QuietPeriod::start(&status(3));
         assert_eq!(
             [3, 4, 0].map(|count| quiet_period.is_refuted_by(&status(count))),
             [false, true, true]

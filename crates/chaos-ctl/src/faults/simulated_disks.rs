@@ -30,7 +30,7 @@ pub(crate) struct SimulatedDisks {
 }
 
 /// How long a power loss waits for unsynced data.
-pub(crate) const HANG_MAX: Duration = Duration::from_millis(100);
+pub(crate) const HANG_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// The fraction of unsynced data that the kernel would have written back before a power loss.
 const WRITEBACK: f64 = 0.2;
@@ -130,7 +130,7 @@ impl SimulatedDisks {
 
     /// Whether a disk has data that a power loss would drop. Its fsyncs hang as of `generation`.
     /// Earlier fsyncs must have completed, because they make their data durable.
-    pub(crate) fn holds_back(&self, node: NodeId, generation: u64) -> bool {
+    pub(crate) fn has_unsynced_data(&self, node: NodeId, generation: u64) -> bool {
         self.ledger(node).is_some_and(|ledger| {
             generation <= ledger.generation
                 && ledger.syncs_running == 0
@@ -156,7 +156,7 @@ impl SimulatedDisks {
             return ExpectedExit::new(downtime, move |exit| has_failed_sync(&control_dir, exit));
         }
         ExpectedExit::new(downtime, move |exit| {
-            report.confirms(exit, ExitKind::DISK_ERROR) && ended_by_failed_sync(&control_dir, exit)
+            report.confirms(exit, ExitKind::DISK_ERROR) && exited_on_failed_sync(&control_dir, exit)
         })
     }
 
@@ -176,7 +176,7 @@ fn read_ledger(control_dir: &Path) -> Option<Ledger> {
 
 /// Whether a node exited because of a failed fsync, which results in exit code 1. Its counters are
 /// better evidence than its logs, which may be incomplete.
-fn ended_by_failed_sync(control_dir: &Path, exit: &Exit) -> bool {
+fn exited_on_failed_sync(control_dir: &Path, exit: &Exit) -> bool {
     exit.status.code() == Some(1) && has_failed_sync(control_dir, exit)
 }
 
@@ -205,7 +205,7 @@ mod tests {
             });
             fs::write(disks.control_dir(NodeId(1)).join("ledger.json"), ledger.to_string())
                 .unwrap();
-            assert_eq!(disks.holds_back(NodeId(1), 2), expected, "{ledger}");
+            assert_eq!(disks.has_unsynced_data(NodeId(1), 2), expected, "{ledger}");
         }
     }
 
@@ -237,7 +237,7 @@ mod tests {
                 ends_by_signal: false,
                 tail: Vec::new(),
             };
-            ended_by_failed_sync(dir.path(), &exit)
+            exited_on_failed_sync(dir.path(), &exit)
         };
         assert!(!ended(1), "without counters");
         for (writer, failed, code, expected) in

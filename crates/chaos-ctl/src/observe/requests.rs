@@ -21,7 +21,7 @@ use crate::system::status::NodeReport;
 pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How long a poll waits for a silent node.
-pub(crate) const SILENT_WAIT: Duration = Duration::from_millis(100);
+pub(crate) const SILENT_NODE_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// The in-flight requests, and the silent nodes.
 #[derive(Debug, Default)]
@@ -61,7 +61,8 @@ impl Requests {
         request: impl Future<Output = Result<NodeReport, tonic::Status>> + Send + 'static,
         wait_max: Duration,
     ) -> Result<NodeReport, String> {
-        let wait = if self.silence.lock().contains(id) { SILENT_WAIT } else { REQUEST_TIMEOUT };
+        let wait =
+            if self.silence.lock().contains(id) { SILENT_NODE_TIMEOUT } else { REQUEST_TIMEOUT };
         let wait = wait.min(wait_max);
         let response = self.spawn(id, request);
         let response = if wait < REQUEST_TIMEOUT {
@@ -117,8 +118,8 @@ mod tests {
     const NODE: NodeId = NodeId(1);
 
     async fn slow_response() -> Result<NodeReport, tonic::Status> {
-        tokio::time::sleep(2 * SILENT_WAIT).await;
-        Ok(NodeReport::of(Role::Leader))
+        tokio::time::sleep(2 * SILENT_NODE_TIMEOUT).await;
+        Ok(NodeReport::with_role(Role::Leader))
     }
 
     async fn poll_without_response(requests: &Requests) -> String {

@@ -18,17 +18,17 @@ use super::target::TargetSelector;
 #[derive(Debug)]
 pub(super) struct ScenarioError {
     pub(super) at: Vec<yaml::Step>,
-    pub(super) what: String,
+    pub(super) message: String,
 }
 
 impl ScenarioError {
-    fn new(at: impl Into<Vec<yaml::Step>>, what: impl Into<String>) -> Self {
-        Self { at: at.into(), what: what.into() }
+    fn new(at: impl Into<Vec<yaml::Step>>, message: impl Into<String>) -> Self {
+        Self { at: at.into(), message: message.into() }
     }
 }
 
 /// The limits that `raft-client bench` puts on weights and value sizes.
-const SHARE_MAX: u32 = 1_000_000;
+const WEIGHT_MAX: u32 = 1_000_000;
 const VALUE_BYTES_MIN: u64 = 16;
 
 /// The maximum number of nodes.
@@ -39,34 +39,34 @@ const WAIT_MAX: Duration = Duration::from_hours(24 * 365);
 
 impl Scenario {
     pub(super) fn check(&self) -> Result<(), ScenarioError> {
-        let flaw = |key, what: &str| Err(ScenarioError::new([Key(key)], what));
+        let error = |key, message: &str| Err(ScenarioError::new([Key(key)], message));
         if self.version != 1 {
-            let what = format!("version {} is not supported; expected version 1", self.version);
-            return flaw("version", &what);
+            let message = format!("version {} is not supported; expected version 1", self.version);
+            return error("version", &message);
         }
         let plain = |symbol: char| symbol.is_ascii_alphanumeric() || "-_".contains(symbol);
         if self.name.is_empty() || !self.name.chars().all(plain) {
-            let what = format!("invalid name `{}`: use letters, digits, `-` and `_`", self.name);
-            return flaw("name", &what);
+            let message = format!("invalid name `{}`: use letters, digits, `-` and `_`", self.name);
+            return error("name", &message);
         }
         if !(1..=NODES_MAX).contains(&self.nodes) {
-            return flaw(
+            return error(
                 "nodes",
                 &format!("{} nodes: a scenario must have 1 to {NODES_MAX} nodes", self.nodes),
             );
         }
         if self.snapshot.0 < 20 {
-            return flaw("snapshot", "`snapshot` must be 20 entries or more");
+            return error("snapshot", "`snapshot` must be 20 entries or more");
         }
         if self.rounds == Some(0) {
-            return flaw("rounds", "`rounds` must be 1 or more");
+            return error("rounds", "`rounds` must be 1 or more");
         }
         match &self.random {
             Some(random) if random.faults.iter().all(|step| step.weight == 0) => {
-                return flaw("random", "`random` has no fault with a weight above 0");
+                return error("random", "`random` has no fault with a weight above 0");
             }
             Some(_) if self.rounds.is_none() && self.duration.is_none() => {
-                return flaw("random", "`random` needs `rounds` or `duration`");
+                return error("random", "`random` needs `rounds` or `duration`");
             }
             Some(random) => {
                 if let Some(index) = random.faults.iter().position(|step| step.at.is_some()) {
@@ -84,16 +84,16 @@ impl Scenario {
         }
         let mut steps = self.schedule.iter().enumerate();
         if let Some((index, step)) = steps.find(|(_, step)| step.at.is_none()) {
-            let what = format!("the fault {} in `schedule` needs `at`", step.fault.kind());
-            return Err(ScenarioError::new([Key("schedule"), Item(index)], what));
+            let message = format!("the fault {} in `schedule` needs `at`", step.fault.kind());
+            return Err(ScenarioError::new([Key("schedule"), Item(index)], message));
         }
         if self.guards.max_down == MaxDown::Minority && self.nodes < 3 && self.takes_nodes_down() {
-            let what = format!(
+            let message = format!(
                 "a cluster of {} cannot tolerate a node failure: use three nodes or more, or \
                  `guards: {{max_down: all}}`",
                 counted(self.nodes, "node")
             );
-            return flaw("nodes", &what);
+            return error("nodes", &message);
         }
         if self.expect.answers_within.is_some_and(|limit| limit.0.is_zero() || WAIT_MAX < limit.0) {
             let at = [Key("expect"), Key("answers_within")];
@@ -105,14 +105,15 @@ impl Scenario {
     }
 
     fn check_needs(&self) -> Result<(), ScenarioError> {
-        let flaw = |key, what: String| Err(ScenarioError::new([Key("needs"), Key(key)], what));
+        let error =
+            |key, message: String| Err(ScenarioError::new([Key("needs"), Key(key)], message));
         let is_planned = |kind: &&FaultKind| self.faults().any(|fault| fault.kind() == **kind);
         if let Some(kind) = self.needs.faults.iter().find(|kind| !is_planned(kind)) {
-            return flaw("faults", format!("the scenario has no fault of type `{kind}`"));
+            return error("faults", format!("the scenario has no fault of type `{kind}`"));
         }
         if let Some(id) = self.needs.checks.iter().find(|id| !CheckId::OPTIONAL.contains(id)) {
             let known = CheckId::OPTIONAL.map(CheckId::name).join(", ");
-            return flaw("checks", format!("`{id}` is not an optional check: use {known}"));
+            return error("checks", format!("`{id}` is not an optional check: use {known}"));
         }
         Ok(())
     }
@@ -148,10 +149,11 @@ impl Scenario {
             let targets = step.sequence().filter_map(|step| step.fault.target());
             let mut named = targets.flat_map(TargetSelector::named).filter(|_| has_fixed_nodes);
             if let Some(id) = named.find(|id| u64::from(self.nodes) < id.0) {
-                let what = format!("a fault targets {id}, but there are only {} nodes", self.nodes);
+                let message =
+                    format!("a fault targets {id}, but there are only {} nodes", self.nodes);
                 return Err(ScenarioError::new(
                     [at, vec![Key(step.fault.kind().name()), Key("target")]].concat(),
-                    what,
+                    message,
                 ));
             }
         }
@@ -165,40 +167,40 @@ impl Scenario {
 
 impl LoadPlan {
     fn check(&self) -> Result<(), ScenarioError> {
-        let flaw = |key, what: &str| Err(ScenarioError::new([Key("load"), Key(key)], what));
+        let error = |key, message: &str| Err(ScenarioError::new([Key("load"), Key(key)], message));
         let known = ["put", "get", "cas"];
         if let Some(kind) = self.mix.keys().find(|kind| !known.contains(&kind.as_str())) {
-            let what = format!("`{kind}` is not a supported operation: use put, get or cas");
-            return flaw("mix", &what);
+            let message = format!("`{kind}` is not a supported operation: use put, get or cas");
+            return error("mix", &message);
         }
         if self.mix.get("put").is_none_or(|share| *share == 0) {
-            return flaw("mix", "the workload must contain puts, or the run is inconclusive");
+            return error("mix", "the workload must contain puts, or the run is inconclusive");
         }
-        if let Some((kind, _)) = self.mix.iter().find(|(_, share)| SHARE_MAX < **share) {
-            return flaw("mix", &format!("the weight of {kind} must be at most {SHARE_MAX}"));
+        if let Some((kind, _)) = self.mix.iter().find(|(_, share)| WEIGHT_MAX < **share) {
+            return error("mix", &format!("the weight of {kind} must be at most {WEIGHT_MAX}"));
         }
         if self.value.0 < VALUE_BYTES_MIN {
-            let what = format!(
+            let message = format!(
                 "values of {} are too short to be unique: use {VALUE_BYTES_MIN} bytes or more",
                 self.value
             );
-            return flaw("value", &what);
+            return error("value", &message);
         }
         if self.keys.0 == 0 {
-            return flaw("keys", "the workload needs at least 1 key");
+            return error("keys", "the workload needs at least 1 key");
         }
         if self.concurrency == 0 {
-            return flaw("concurrency", "the workload needs at least 1 concurrent operation");
+            return error("concurrency", "the workload needs at least 1 concurrent operation");
         }
         if !["leader", "follower", "any"].contains(&self.read_from.as_str()) {
-            let what =
+            let message =
                 format!("read_from must be leader, follower or any, not `{}`", self.read_from);
-            return flaw("read_from", &what);
+            return error("read_from", &message);
         }
         if !["linearizable", "stale"].contains(&self.consistency.as_str()) {
-            let what =
+            let message =
                 format!("consistency must be linearizable or stale, not `{}`", self.consistency);
-            return flaw("consistency", &what);
+            return error("consistency", &message);
         }
         Ok(())
     }

@@ -41,7 +41,7 @@ pub(crate) struct Draw {
 #[derive(Debug)]
 pub(crate) struct Plan {
     scenario: Scenario,
-    stream: ChaCha8Rng,
+    rng: ChaCha8Rng,
     drawn: u32,
     /// The required random fault types that have not been drawn yet.
     undrawn: BTreeSet<FaultKind>,
@@ -53,23 +53,23 @@ impl Plan {
         let random = scenario.random.iter().flat_map(|random| &random.faults);
         let kinds = random.filter(|step| step.weight > 0).map(|step| step.fault.kind());
         let undrawn = kinds.filter(|kind| scenario.needs.faults.contains(kind)).collect();
-        Self { scenario, stream: ChaCha8Rng::seed_from_u64(seed), drawn: 0, undrawn }
+        Self { scenario, rng: ChaCha8Rng::seed_from_u64(seed), drawn: 0, undrawn }
     }
 
     /// Draws the next random fault. `None` after the last fault.
     pub(crate) fn draw(&mut self) -> Option<Draw> {
         let random = self.scenario.random.clone()?;
-        if self.is_spent() {
+        if self.is_exhausted() {
             return None;
         }
-        let delay = within(random.every, self.stream.next_u64());
+        let delay = sample_duration(random.every, self.rng.next_u64());
         // The last rounds are reserved for required types that have not been drawn yet.
-        let left = self.scenario.rounds.map_or(u32::MAX, |rounds| rounds - self.drawn);
-        let is_free = self.undrawn.len() < left as usize;
+        let remaining = self.scenario.rounds.map_or(u32::MAX, |rounds| rounds - self.drawn);
+        let is_free = self.undrawn.len() < remaining as usize;
         let is_allowed = |step: &Step| is_free || self.undrawn.contains(&step.fault.kind());
         let weight = |step: &Step| if is_allowed(step) { step.weight } else { 0 };
         let weights: Vec<u32> = random.faults.iter().map(weight).collect();
-        let index = weighted(&weights, self.stream.next_u64())?;
+        let index = weighted(&weights, self.rng.next_u64())?;
         let step = random.faults.into_iter().nth(index)?;
         let draw = self.draw_parameters(delay, step);
         self.drawn += 1;
@@ -77,7 +77,7 @@ impl Plan {
     }
 
     /// Whether all rounds have been drawn.
-    pub(crate) fn is_spent(&self) -> bool {
+    pub(crate) fn is_exhausted(&self) -> bool {
         self.scenario.rounds.is_some_and(|rounds| rounds <= self.drawn)
     }
 
@@ -88,8 +88,8 @@ impl Plan {
         let mut draws = Vec::new();
         for step in steps {
             // Skip the values that a random fault consumes for its delay and type.
-            self.stream.next_u64();
-            self.stream.next_u64();
+            self.rng.next_u64();
+            self.rng.next_u64();
             let at = step.at.unwrap_or_default();
             draws.push(self.draw_parameters(at, step));
             self.drawn += 1;
@@ -100,17 +100,17 @@ impl Plan {
 
     /// Draws the target, the duration and the shape of a step, and of the steps that follow it.
     fn draw_parameters(&mut self, delay: Duration, step: Step) -> Draw {
-        let selector = self.stream.next_u64();
-        let random_bits = self.stream.next_u64();
-        let time = self.stream.next_u64();
-        let shape = self.stream.next_u64();
+        let selector = self.rng.next_u64();
+        let random_bits = self.rng.next_u64();
+        let time = self.rng.next_u64();
+        let shape = self.rng.next_u64();
         let mut fault = step.fault;
         self.undrawn.remove(&fault.kind());
         if let Some(target) = fault.target().map(|target| target.pick(selector)) {
             fault = fault.with_target(target.into());
         }
-        if let Some(range) = fault.lasts() {
-            fault = fault.lasting(within(range, time));
+        if let Some(range) = fault.duration() {
+            fault = fault.with_duration(sample_duration(range, time));
         }
         if let Fault::Partition(partition) = &mut fault {
             let count = u64::try_from(partition.shape.len()).unwrap_or(1);
@@ -118,8 +118,8 @@ impl Plan {
             partition.shape = partition.shape.get(index).copied().into_iter().collect();
         }
         let then = step.then.into_iter().map(|step| {
-            let random = self.stream.next_u64();
-            let delay = step.wait.map_or(Duration::ZERO, |wait| within(wait, random));
+            let random = self.rng.next_u64();
+            let delay = step.wait.map_or(Duration::ZERO, |wait| sample_duration(wait, random));
             self.draw_parameters(delay, step)
         });
         let then = then.collect();
@@ -150,32 +150,32 @@ pub(crate) struct RandomFaults {
     /// The faults to choose from at random.
     pub(crate) faults: Vec<Fault>,
     /// The maximum number of faults. `None` for no limit.
-    pub(crate) most: Option<u64>,
-    stream: ChaCha8Rng,
+    pub(crate) count_max: Option<u64>,
+    rng: ChaCha8Rng,
     drawn: u32,
     done: u64,
 }
 
 impl RandomFaults {
     pub(crate) fn new(seed: u64, interval: DurationRange, faults: Vec<Fault>) -> Self {
-        let stream = ChaCha8Rng::seed_from_u64(seed);
-        Self { seed, interval, first: None, faults, most: None, stream, drawn: 0, done: 0 }
+        let rng = ChaCha8Rng::seed_from_u64(seed);
+        Self { seed, interval, first: None, faults, count_max: None, rng, drawn: 0, done: 0 }
     }
 
     /// Counts an injected fault. A drawn fault may never be injected.
-    pub(crate) fn note_fault(&mut self) {
+    pub(crate) fn record_fault(&mut self) {
         self.done += 1;
     }
 
     /// Whether the maximum number of faults has been injected.
     pub(crate) fn is_over(&self) -> bool {
-        self.most.is_some_and(|most| most <= self.done)
+        self.count_max.is_some_and(|count_max| count_max <= self.done)
     }
 
     /// The delay before the first fault.
     pub(crate) fn first_delay(&self) -> Duration {
         let random = || ChaCha8Rng::seed_from_u64(self.seed).next_u64();
-        self.first.unwrap_or_else(|| within(self.interval, random()))
+        self.first.unwrap_or_else(|| sample_duration(self.interval, random()))
     }
 
     /// Draws the next fault. `None` after the last one.
@@ -183,24 +183,25 @@ impl RandomFaults {
         if self.is_over() {
             return None;
         }
-        let delay = within(self.interval, self.stream.next_u64());
-        let time = self.stream.next_u64();
-        let random_bits = self.stream.next_u64();
+        let delay = sample_duration(self.interval, self.rng.next_u64());
+        let time = self.rng.next_u64();
+        let random_bits = self.rng.next_u64();
         // The low 32 bits select the node, and the high 32 bits the type.
         let count = u64::try_from(self.faults.len()).ok()?;
         let index = usize::try_from((random_bits >> 32).checked_rem(count)?).ok()?;
         let fault = self.faults.get(index)?.clone();
-        let lasts = fault.lasts().map_or(Duration::ZERO, |range| within(range, time));
+        let duration =
+            fault.duration().map_or(Duration::ZERO, |range| sample_duration(range, time));
         let delay = if self.drawn == 0 { self.first.unwrap_or(delay) } else { delay };
         let number = self.drawn;
         self.drawn += 1;
-        let fault = fault.lasting(lasts);
+        let fault = fault.with_duration(duration);
         Some(Draw { number, delay, fault, until: None, random_bits, after: None, then: Vec::new() })
     }
 }
 
 /// Maps a random number to a duration in the inclusive range, with microsecond resolution.
-fn within(range: DurationRange, random: u64) -> Duration {
+fn sample_duration(range: DurationRange, random: u64) -> Duration {
     let width = range.width().as_micros();
     let offset = (u128::from(random) * (width + 1)) >> 64;
     range.min() + Duration::from_micros(u64::try_from(offset).unwrap_or(u64::MAX))
@@ -281,8 +282,8 @@ schedule:
                 (1..=2).contains(&(draw.delay.as_micros() / 1_000_001))
                     || draw.delay.as_secs() == 1
             );
-            let lasts = draw.fault.lasts().unwrap();
-            assert_eq!(lasts.min(), lasts.max(), "the duration is fixed");
+            let duration = draw.fault.duration().unwrap();
+            assert_eq!(duration.min(), duration.max(), "the duration is fixed");
             if let Fault::Partition(partition) = &draw.fault {
                 assert_eq!(partition.shape.len(), 1);
             }
@@ -297,7 +298,7 @@ schedule:
         let downtime = range("1-5s");
         let faults = kinds.split(',').map(|kind| match kind {
             "kill" => Fault::Kill(Kill { target: target(), downtime }),
-            _ => Fault::Pause(Pause { target: target(), lasts: downtime }),
+            _ => Fault::Pause(Pause { target: target(), duration: downtime }),
         });
         RandomFaults::new(seed, range("15-30s"), faults.collect())
     }
@@ -310,10 +311,10 @@ schedule:
     #[test]
     fn the_random_faults_of_a_seed_never_change() {
         let draws = first(up(7, "kill"), 2);
-        let lasts = |draw: &Draw| draw.fault.lasts().unwrap().max().as_micros();
+        let duration = |draw: &Draw| draw.fault.duration().unwrap().max().as_micros();
         let seen: Vec<_> = draws
             .iter()
-            .map(|draw| (draw.delay.as_micros(), lasts(draw), draw.random_bits % 3))
+            .map(|draw| (draw.delay.as_micros(), duration(draw), draw.random_bits % 3))
             .collect();
         assert_eq!(seen, [(17_366_941, 1_671_957, 0), (25_901_120, 3_405_036, 2)]);
     }
@@ -323,10 +324,10 @@ schedule:
         let draws = first(up(7, "kill,pause"), 100);
         let pauses = draws.iter().filter(|draw| draw.fault.kind().name() == "pause").count();
         assert!((30..70).contains(&pauses), "{pauses}");
-        let mut faults = RandomFaults { most: Some(2), ..up(7, "kill") };
+        let mut faults = RandomFaults { count_max: Some(2), ..up(7, "kill") };
         for last in [false, true] {
             assert!(faults.draw().is_some());
-            faults.note_fault();
+            faults.record_fault();
             assert_eq!(faults.is_over(), last);
         }
         assert!(faults.draw().is_none());
@@ -337,14 +338,14 @@ schedule:
         for seed in 0..50 {
             let draws = first(up(seed, "kill"), 200);
             let least = Duration::from_secs(15);
-            let most = Duration::from_secs(30);
-            assert!(draws.iter().all(|draw| least <= draw.delay && draw.delay <= most));
+            let count_max = Duration::from_secs(30);
+            assert!(draws.iter().all(|draw| least <= draw.delay && draw.delay <= count_max));
             assert!(draws.iter().any(|draw| draw.delay < Duration::from_secs(17)));
             assert!(draws.iter().any(|draw| Duration::from_secs(28) < draw.delay));
         }
         let range: DurationRange = "2-4s".parse().unwrap();
-        assert_eq!(within(range, 0), Duration::from_secs(2));
-        assert_eq!(within(range, u64::MAX), Duration::from_secs(4));
+        assert_eq!(sample_duration(range, 0), Duration::from_secs(2));
+        assert_eq!(sample_duration(range, u64::MAX), Duration::from_secs(4));
     }
 
     #[test]

@@ -15,34 +15,34 @@ use super::target::{Target, TargetSelector};
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[cfg_attr(test, schemars(rename_all = "snake_case"))]
 pub(crate) enum Fault {
-    /// SIGKILL. The node is restarted after the downtime.
+    /// Kills the node with SIGKILL and restarts it after the downtime.
     Kill(Kill),
-    /// SIGKILL, and the loss of all unsynced data.
+    /// Kills the node with SIGKILL and discards its unsynced data.
     PowerLoss(Kill),
-    /// SIGTERM. The node is restarted immediately.
+    /// Stops the node with SIGTERM and restarts it immediately.
     Restart(Restart),
-    /// SIGSTOP, and SIGCONT at the end.
+    /// Pauses the node with SIGSTOP and resumes it with SIGCONT.
     Pause(Pause),
-    /// A partition: some nodes cannot reach some other nodes.
+    /// Partitions the network between the nodes.
     Partition(Partition),
     /// Links are slow, lossy, throttled or broken.
     Link(Links),
     /// A node's links are cut one by one, and healed in a different order.
     Swizzle(Swizzle),
-    /// Every fsync takes longer.
+    /// Adds latency to every fsync.
     SlowDisk(SlowDisk),
     /// Calls to fsync fail. The node then exits or loses power, and is restarted.
     DiskError(FileFault),
     /// Writes fail because the disk is full.
     DiskFull(FileFault),
-    /// A flipped bit in the WAL of a stopped node.
+    /// Flips a bit in the WAL of a stopped node.
     BitFlip(Flip),
     /// The wall clock jumps or drifts.
     Clock(Clock),
     /// The node runs out of file descriptors.
     #[cfg_attr(test, schemars(rename = "fds"))]
     FileDescriptors(FileFault),
-    /// The node's log output is not read.
+    /// Stops reading the node's log output, so that its pipe fills up.
     BlockLog(LogPipe),
     /// The leader transfers leadership to another node.
     Transfer(Transfer),
@@ -80,7 +80,7 @@ pub(crate) struct Pause {
     pub(crate) target: TargetSelector,
     /// How long the fault lasts.
     #[serde(rename = "for")]
-    pub(crate) lasts: DurationRange,
+    pub(crate) duration: DurationRange,
 }
 
 /// The shape of a partition.
@@ -90,11 +90,11 @@ pub(crate) struct Pause {
 pub(crate) enum Shape {
     /// The target is cut off from all other nodes.
     Isolate,
-    /// Two halves. The leader may be in either of them.
+    /// The cluster is split in two. The leader may be on either side.
     Halves,
     /// Every node reaches a different majority.
     Ring,
-    /// Two halves, and a node that reaches both.
+    /// The cluster is split in two, but one node can reach both sides.
     Bridge,
     /// The target sends messages, but receives none.
     OneWayIn,
@@ -119,7 +119,7 @@ pub(crate) enum Mode {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: shape, target, mode, for")]
 pub(crate) struct Partition {
-    /// The shape, or a list from which each fault draws one.
+    /// The partition shape, or a list of shapes to choose from at random.
     #[serde(default = "isolate", deserialize_with = "one_or_many")]
     #[cfg_attr(test, schemars(with = "super::schema::OneOrMany"))]
     pub(crate) shape: Vec<Shape>,
@@ -130,7 +130,7 @@ pub(crate) struct Partition {
     pub(crate) mode: Mode,
     /// How long the fault lasts.
     #[serde(rename = "for")]
-    pub(crate) lasts: DurationRange,
+    pub(crate) duration: DurationRange,
 }
 
 /// The links that a fault affects.
@@ -181,7 +181,7 @@ pub(crate) struct Links {
     pub(crate) hold: Option<DurationRange>,
     /// How long the fault lasts.
     #[serde(rename = "for")]
-    pub(crate) lasts: DurationRange,
+    pub(crate) duration: DurationRange,
 }
 
 /// See [`Fault::Swizzle`].
@@ -191,7 +191,7 @@ pub(crate) struct Links {
 pub(crate) struct Swizzle {
     /// The total time for cutting and healing.
     #[serde(rename = "for")]
-    pub(crate) lasts: DurationRange,
+    pub(crate) duration: DurationRange,
 }
 
 /// See [`Fault::SlowDisk`].
@@ -205,7 +205,7 @@ pub(crate) struct SlowDisk {
     pub(crate) sync: DurationRange,
     /// How long the fault lasts.
     #[serde(rename = "for")]
-    pub(crate) lasts: DurationRange,
+    pub(crate) duration: DurationRange,
 }
 
 /// See [`Fault::DiskError`], [`Fault::DiskFull`] and [`Fault::FileDescriptors`].
@@ -217,7 +217,7 @@ pub(crate) struct FileFault {
     pub(crate) target: TargetSelector,
     /// How long the fault lasts.
     #[serde(rename = "for")]
-    pub(crate) lasts: DurationRange,
+    pub(crate) duration: DurationRange,
 }
 
 /// See [`Fault::BitFlip`].
@@ -244,7 +244,7 @@ pub(crate) struct Clock {
     pub(crate) rate_percent: Option<u32>,
     /// How long the fault lasts.
     #[serde(rename = "for")]
-    pub(crate) lasts: DurationRange,
+    pub(crate) duration: DurationRange,
 }
 
 /// See [`Fault::BlockLog`].
@@ -256,7 +256,7 @@ pub(crate) struct LogPipe {
     pub(crate) target: TargetSelector,
     /// How long the fault lasts.
     #[serde(rename = "for")]
-    pub(crate) lasts: DurationRange,
+    pub(crate) duration: DurationRange,
 }
 
 /// See [`Fault::Transfer`].
@@ -414,17 +414,17 @@ impl Fault {
         match self {
             Self::Kill(spec) | Self::PowerLoss(spec) => (Some(&spec.target), Some(&spec.downtime)),
             Self::Restart(spec) => (Some(&spec.target), None),
-            Self::Pause(spec) => (Some(&spec.target), Some(&spec.lasts)),
-            Self::Partition(spec) => (Some(&spec.target), Some(&spec.lasts)),
-            Self::Link(spec) => (Some(&spec.target), Some(&spec.lasts)),
-            Self::Swizzle(spec) => (None, Some(&spec.lasts)),
-            Self::SlowDisk(spec) => (Some(&spec.target), Some(&spec.lasts)),
+            Self::Pause(spec) => (Some(&spec.target), Some(&spec.duration)),
+            Self::Partition(spec) => (Some(&spec.target), Some(&spec.duration)),
+            Self::Link(spec) => (Some(&spec.target), Some(&spec.duration)),
+            Self::Swizzle(spec) => (None, Some(&spec.duration)),
+            Self::SlowDisk(spec) => (Some(&spec.target), Some(&spec.duration)),
             Self::DiskError(spec) | Self::DiskFull(spec) | Self::FileDescriptors(spec) => {
-                (Some(&spec.target), Some(&spec.lasts))
+                (Some(&spec.target), Some(&spec.duration))
             }
             Self::BitFlip(spec) => (Some(&spec.target), None),
-            Self::Clock(spec) => (Some(&spec.target), Some(&spec.lasts)),
-            Self::BlockLog(spec) => (Some(&spec.target), Some(&spec.lasts)),
+            Self::Clock(spec) => (Some(&spec.target), Some(&spec.duration)),
+            Self::BlockLog(spec) => (Some(&spec.target), Some(&spec.duration)),
             Self::Transfer(spec) => (Some(&spec.target), None),
             Self::Membership(spec) => (Some(&spec.target), None),
         }
@@ -437,17 +437,17 @@ impl Fault {
                 (Some(&mut spec.target), Some(&mut spec.downtime))
             }
             Self::Restart(spec) => (Some(&mut spec.target), None),
-            Self::Pause(spec) => (Some(&mut spec.target), Some(&mut spec.lasts)),
-            Self::Partition(spec) => (Some(&mut spec.target), Some(&mut spec.lasts)),
-            Self::Link(spec) => (Some(&mut spec.target), Some(&mut spec.lasts)),
-            Self::Swizzle(spec) => (None, Some(&mut spec.lasts)),
-            Self::SlowDisk(spec) => (Some(&mut spec.target), Some(&mut spec.lasts)),
+            Self::Pause(spec) => (Some(&mut spec.target), Some(&mut spec.duration)),
+            Self::Partition(spec) => (Some(&mut spec.target), Some(&mut spec.duration)),
+            Self::Link(spec) => (Some(&mut spec.target), Some(&mut spec.duration)),
+            Self::Swizzle(spec) => (None, Some(&mut spec.duration)),
+            Self::SlowDisk(spec) => (Some(&mut spec.target), Some(&mut spec.duration)),
             Self::DiskError(spec) | Self::DiskFull(spec) | Self::FileDescriptors(spec) => {
-                (Some(&mut spec.target), Some(&mut spec.lasts))
+                (Some(&mut spec.target), Some(&mut spec.duration))
             }
             Self::BitFlip(spec) => (Some(&mut spec.target), None),
-            Self::Clock(spec) => (Some(&mut spec.target), Some(&mut spec.lasts)),
-            Self::BlockLog(spec) => (Some(&mut spec.target), Some(&mut spec.lasts)),
+            Self::Clock(spec) => (Some(&mut spec.target), Some(&mut spec.duration)),
+            Self::BlockLog(spec) => (Some(&mut spec.target), Some(&mut spec.duration)),
             Self::Transfer(spec) => (Some(&mut spec.target), None),
             Self::Membership(spec) => (Some(&mut spec.target), None),
         }
@@ -468,15 +468,15 @@ impl Fault {
     }
 
     /// The duration of the fault or the downtime of its node. `None` if the fault has no duration.
-    pub(crate) fn lasts(&self) -> Option<DurationRange> {
-        let (_, lasts) = self.parameters();
-        lasts.copied()
+    pub(crate) fn duration(&self) -> Option<DurationRange> {
+        let (_, duration) = self.parameters();
+        duration.copied()
     }
 
     /// The same fault with exactly this duration.
-    pub(crate) fn lasting(mut self, time: Duration) -> Self {
-        if let (_, Some(lasts)) = self.parameters_mut() {
-            *lasts = DurationRange::exactly(time);
+    pub(crate) fn with_duration(mut self, time: Duration) -> Self {
+        if let (_, Some(duration)) = self.parameters_mut() {
+            *duration = DurationRange::exactly(time);
         }
         self
     }

@@ -25,7 +25,7 @@ pub(crate) struct Scenario {
     /// The file format version: 1.
     #[cfg_attr(test, schemars(range(min = 1, max = 1)))]
     pub(crate) version: u32,
-    /// Letters, digits, `-` and `_`.
+    /// A name consisting of letters, digits, `-` and `_`.
     pub(crate) name: String,
     /// One sentence that states the property under test.
     pub(crate) shows: String,
@@ -54,7 +54,8 @@ pub(crate) struct Scenario {
     /// Whether a power loss also reverts unsynced directory changes, regardless of the system file.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) strict_names: bool,
-    /// The same, but a new file keeps its name once the file itself is synced, as on ext4.
+    /// Like `strict_names`, but a new file keeps its name once the file itself is synced, as on
+    /// ext4.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) strict_renames: bool,
     #[serde(default)]
@@ -62,7 +63,7 @@ pub(crate) struct Scenario {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, schemars(with = "Random"))]
     pub(crate) random: Option<Random>,
-    /// Faults at fixed times.
+    /// Faults to inject at fixed times.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(test, schemars(transform = super::schema::with_time))]
     pub(crate) schedule: Vec<Step>,
@@ -77,7 +78,7 @@ pub(crate) struct Scenario {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: faults, checks")]
 pub(crate) struct Needs {
-    /// The fault types that must take effect. Defaults to all types that the run draws.
+    /// The fault types that must take effect. Defaults to all types selected for the run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(test, schemars(with = "Vec<String>"))]
     pub(crate) faults: Vec<FaultKind>,
@@ -133,7 +134,7 @@ pub(crate) struct Random {
     /// The delay before each fault. It starts when the cluster is healthy again or, if faults may
     /// overlap, with the previous fault.
     pub(crate) every: DurationRange,
-    /// The steps from which the run draws. Each step has exactly one fault.
+    /// The steps to choose from at random. Each step has exactly one fault.
     #[cfg_attr(test, schemars(transform = super::schema::without_time))]
     pub(crate) faults: Vec<Step>,
 }
@@ -147,7 +148,7 @@ pub(crate) struct LoadPlan {
     #[serde(default = "ten")]
     #[cfg_attr(test, schemars(with = "u32", range(min = 1)))]
     pub(crate) concurrency: u16,
-    /// The total number of operations per second. Without it, the clients send as many as possible.
+    /// The total number of operations per second. Unlimited by default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) rate: Option<Count>,
     /// The size of each value.
@@ -266,7 +267,7 @@ impl Scenario {
 
     fn read(source: &Source) -> Result<Self, ConfigError> {
         let scenario: Self = source.parse()?;
-        scenario.check().map_err(|ScenarioError { at, what }| source.error(&at, what))?;
+        scenario.check().map_err(|ScenarioError { at, message }| source.error(&at, message))?;
         Ok(scenario)
     }
 
@@ -276,8 +277,8 @@ impl Scenario {
     }
 
     /// Revalidates a scenario after command-line overrides.
-    pub(crate) fn check_changed(&self) -> Result<(), String> {
-        self.check().map_err(|flaw| flaw.what)
+    pub(crate) fn revalidate(&self) -> Result<(), String> {
+        self.check().map_err(|error| error.message)
     }
 
     /// All steps that can occur, excluding the later steps of sequences.
@@ -292,7 +293,7 @@ impl Scenario {
     }
 
     /// Whether the scenario is fault-free.
-    pub(crate) fn is_calm(&self) -> bool {
+    pub(crate) fn is_fault_free(&self) -> bool {
         self.faults().next().is_none()
     }
 

@@ -40,7 +40,7 @@ impl JsonSchema for TargetSelector {
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
         json_schema!({
             "description": "any, leader, follower, minority, majority, all, next, or nodes as in n1 or 1,3. \
-                            Several targets have weights: {leader: 60, follower: 40}.",
+                            To choose at random, give weights: {leader: 60, follower: 40}.",
             "anyOf": [
                 { "type": "string" },
                 { "type": "integer", "minimum": 1 },

@@ -81,7 +81,7 @@ macro_rules! entry {
         #[cfg_attr(test, derive(schemars::JsonSchema))]
         #[serde(deny_unknown_fields, expecting = "a step such as {kill: {target: leader}}")]
         pub(super) struct Entry {
-            /// The fault's relative weight in random draws.
+            /// The relative probability that this fault is chosen.
             #[serde(default, skip_serializing_if = "Option::is_none")]
             weight: Option<u32>,
             /// The time since the end of the warm-up.
@@ -112,7 +112,7 @@ macro_rules! entry {
                 [$(self.$key.map(Fault::$variant)),*].into_iter().flatten()
             }
 
-            fn of(fault: Fault) -> Self {
+            fn from_fault(fault: Fault) -> Self {
                 let mut entry = Self::default();
                 match fault {
                     $(Fault::$variant(parameters) => entry.$key = Some(parameters),)*
@@ -144,7 +144,7 @@ entry! {
 
 impl Serialize for Step {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut entry = Entry::of(self.fault.clone());
+        let mut entry = Entry::from_fault(self.fault.clone());
         entry.weight = (self.weight != 1).then_some(self.weight);
         entry.at = self.at.map(HumanDuration);
         entry.until = self.until;

@@ -96,12 +96,12 @@ impl TargetSelector {
 /// Picks an index by weighted random selection. `None` if all weights are 0.
 pub(crate) fn weighted(weights: &[u32], random: u64) -> Option<usize> {
     let total: u64 = weights.iter().copied().map(u64::from).sum();
-    let mut left = random.checked_rem(total)?;
+    let mut remaining = random.checked_rem(total)?;
     for (index, weight) in weights.iter().copied().map(u64::from).enumerate() {
-        if left < weight {
+        if remaining < weight {
             return Some(index);
         }
-        left -= weight;
+        remaining -= weight;
     }
     None
 }
@@ -156,8 +156,8 @@ impl Target {
                 }
                 None => BTreeSet::new(),
             },
-            Self::Minority => some(nodes, down_max(nodes.len()), random_bits),
-            Self::Majority => some(nodes, nodes.len() / 2 + 1, random_bits),
+            Self::Minority => sample(nodes, down_max(nodes.len()), random_bits),
+            Self::Majority => sample(nodes, nodes.len() / 2 + 1, random_bits),
             Self::All => nodes.iter().copied().collect(),
             Self::Nodes(named) => {
                 nodes.iter().copied().filter(|node| named.contains(node)).collect()
@@ -172,15 +172,15 @@ pub(crate) fn down_max(nodes: usize) -> usize {
 }
 
 /// Samples this many nodes without replacement.
-fn some(nodes: &[NodeId], count: usize, random_bits: u64) -> BTreeSet<NodeId> {
-    let mut left = nodes.to_vec();
+fn sample(nodes: &[NodeId], count: usize, random_bits: u64) -> BTreeSet<NodeId> {
+    let mut remaining = nodes.to_vec();
     let mut random_bits = random_bits;
     let mut chosen = BTreeSet::new();
-    while chosen.len() < count && !left.is_empty() {
-        let length = u64::try_from(left.len()).unwrap_or(u64::MAX);
+    while chosen.len() < count && !remaining.is_empty() {
+        let length = u64::try_from(remaining.len()).unwrap_or(u64::MAX);
         let index = usize::try_from(random_bits % length).unwrap_or_default();
         random_bits /= length;
-        chosen.insert(left.remove(index));
+        chosen.insert(remaining.remove(index));
     }
     chosen
 }

@@ -30,9 +30,9 @@ pub(crate) struct Load {
     /// The value size. `None` for the benchmark's default.
     pub(crate) value_bytes: Option<u64>,
     /// The shortest pause that the report lists. `None` for the benchmark's default.
-    pub(crate) gaps_from: Option<Duration>,
+    pub(crate) gap_threshold: Option<Duration>,
     /// Extra benchmark arguments, including the connection options.
-    pub(crate) more: Vec<OsString>,
+    pub(crate) extra_args: Vec<OsString>,
 }
 
 /// A running workload. It has its own process group, so that Ctrl-C in the terminal does not reach
@@ -46,12 +46,12 @@ pub(crate) struct Bench {
 }
 
 impl Load {
-    /// Starts the workload, which runs for `lasts` or until [`Bench::finish`]. The report is
+    /// Starts the workload, which runs for `duration` or until [`Bench::finish`]. The report is
     /// written to `<files>.json`, and the logs to `<files>.log`.
     pub(crate) async fn start(
         &self,
         spawner: &Spawner,
-        lasts: Option<Duration>,
+        duration: Option<Duration>,
         files: &Path,
     ) -> Result<Bench, Failure> {
         let create = |extension| {
@@ -62,10 +62,10 @@ impl Load {
         let log = create("log")?;
         let ms = |time: Duration| format!("{}ms", time.as_millis());
         let mut args: Vec<OsString> = ["bench", "-o", "json"].map(Into::into).into();
-        args.extend(self.more.iter().cloned());
+        args.extend(self.extra_args.iter().cloned());
         let mut add = |option: &str, value: OsString| args.extend([option.into(), value]);
         add("-c", self.concurrency.to_string().into());
-        add("-z", ms(lasts.unwrap_or(UNBOUNDED)).into());
+        add("-z", ms(duration.unwrap_or(UNBOUNDED)).into());
         add("--warmup", "0s".into()); // The first fault may start immediately.
         // The benchmark must not give up on an unresponsive cluster. Checking recovery is left to
         // the run, which knows the faults.
@@ -73,7 +73,7 @@ impl Load {
         if let Some(bytes) = self.value_bytes {
             add("--value-size", bytes.to_string().into());
         }
-        if let Some(from) = self.gaps_from {
+        if let Some(from) = self.gap_threshold {
             add("--gaps-from", ms(from).into());
         }
 
@@ -86,7 +86,7 @@ impl Load {
         };
         let child = spawner.spawn(launch).await;
         let child = child.with_context(|| format!("could not start {}", self.client.display()))?;
-        let has_script = self.more.iter().any(|arg| arg == "--client");
+        let has_script = self.extra_args.iter().any(|arg| arg == "--client");
         Ok(Bench { child, has_script, status: None })
     }
 }
@@ -112,7 +112,7 @@ impl Bench {
     }
 
     /// Whether the benchmark has exited.
-    pub(crate) fn has_ended(&mut self) -> bool {
+    pub(crate) fn has_exited(&mut self) -> bool {
         if self.status.is_none() {
             self.status = self.child.try_wait().ok().flatten();
         }
@@ -135,7 +135,7 @@ impl Bench {
     }
 
     /// Waits until the benchmark exits. This method is cancel safe.
-    pub(crate) async fn ended(&mut self) {
+    pub(crate) async fn wait(&mut self) {
         match self.child.wait().await {
             Ok(status) => self.status = Some(status),
             Err(error) => tracing::error!(%error, "could not wait for the benchmark"),
@@ -160,8 +160,8 @@ impl Bench {
                 Some(failure) => failure.error,
                 None => "the load generator did not exit".to_owned(),
             };
-            let what = format!("the workload produced no report ({error}): {ended}");
-            Failure::new(ProgramExit::Inconclusive, what)
+            let message = format!("the workload produced no report ({error}): {ended}");
+            Failure::new(ProgramExit::Inconclusive, message)
         })
     }
 }
@@ -210,9 +210,9 @@ mod tests {
         };
         assert_eq!(message(""), "");
         assert_eq!(message("error: no such option\n\n"), "error: no such option");
-        let why = "{\"level\":\"error\",\"message\":\"the disk is full\"}\n";
+        let reason = "{\"level\":\"error\",\"message\":\"the disk is full\"}\n";
         assert_eq!(
-            message(&format!("{why}{{\"level\":\"progress\",\"ok\":7}}\n")),
+            message(&format!("{reason}{{\"level\":\"progress\",\"ok\":7}}\n")),
             "the disk is full"
         );
         assert_eq!(message("{\"level\":\"progress\",\"ok\":7}\n"), "", "no message");

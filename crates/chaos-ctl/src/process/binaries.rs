@@ -10,6 +10,6 @@ pub(crate) fn find(name: &Path, dirs: impl IntoIterator<Item = PathBuf>) -> Opti
 }
 
 /// The directory of this binary, where the project's other binaries are installed too.
-pub(crate) fn own_dir() -> Option<PathBuf> {
+pub(crate) fn exe_dir() -> Option<PathBuf> {
     std::env::current_exe().ok()?.parent().map(Path::to_owned)
 }

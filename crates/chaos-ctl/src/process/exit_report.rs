@@ -37,7 +37,7 @@ struct ReportedCause {
 
 impl ExitReport {
     /// The report for the node that logs to `log`.
-    pub(crate) fn beside(log: &Path) -> Self {
+    pub(crate) fn for_log(log: &Path) -> Self {
         Self(log.with_extension("exit"))
     }
 
@@ -72,7 +72,7 @@ mod tests {
     #[test]
     fn code_and_cause_decide_and_the_log_does_not() {
         let dir = tempfile::tempdir().unwrap();
-        let report = ExitReport::beside(&dir.path().join("n1.log"));
+        let report = ExitReport::for_log(&dir.path().join("n1.log"));
         let confirms = |status| {
             let exit = Exit {
                 id: NodeId(1),

@@ -31,7 +31,7 @@ const TAIL_LINES: usize = 20;
 const LOG_BYTES_MAX: u64 = 64 << 20;
 
 /// A process that is younger than this may not have installed its signal handlers yet.
-const LISTENS_AFTER: Duration = Duration::from_secs(2);
+const SIGNAL_SETUP_TIME: Duration = Duration::from_secs(2);
 
 /// The command line, environment and log of a node.
 #[derive(Clone, Debug)]
@@ -107,7 +107,7 @@ impl Exit {
             Some(Signal::SIGKILL) => self.status.signal() == Some(Signal::SIGKILL as i32),
             Some(signal) => {
                 let died_of_signal = self.status.signal() == Some(signal as i32);
-                let may_die_of_signal = self.ends_by_signal || self.uptime < LISTENS_AFTER;
+                let may_die_of_signal = self.ends_by_signal || self.uptime < SIGNAL_SETUP_TIME;
                 if died_of_signal { may_die_of_signal } else { self.status.success() }
             }
             None => false,
@@ -160,7 +160,7 @@ impl Process {
 
     /// The file in which the node reports why it exited.
     pub(crate) fn exit_report(&self) -> ExitReport {
-        ExitReport::beside(&self.launch_spec.log)
+        ExitReport::for_log(&self.launch_spec.log)
     }
 
     /// The process identity, while the node is running.
@@ -236,25 +236,25 @@ impl Process {
             return std::future::pending().await;
         };
         let status = running.child.wait().await?;
-        let ProcessState::Running(mut ended) =
+        let ProcessState::Running(mut exited) =
             std::mem::replace(&mut self.state, ProcessState::Stopped)
         else {
             unreachable!("the state was checked above");
         };
         // Kill the processes that the node started in its group.
-        if !ended.identity.group_members().is_empty() {
-            signal_group(ended.identity.pid, Signal::SIGKILL);
+        if !exited.identity.group_members().is_empty() {
+            signal_group(exited.identity.pid, Signal::SIGKILL);
         }
-        if let Some(pipe) = ended.pipe.take() {
+        if let Some(pipe) = exited.pipe.take() {
             pipe.drained().await;
         }
-        let tail = tail(&self.launch_spec.log, ended.log_start).unwrap_or_default();
+        let tail = tail(&self.launch_spec.log, exited.log_start).unwrap_or_default();
         Ok(Exit {
             id: self.id,
-            identity: ended.identity,
+            identity: exited.identity,
             status,
-            ending: ended.ending,
-            uptime: ended.since.elapsed(),
+            ending: exited.ending,
+            uptime: exited.since.elapsed(),
             ends_by_signal: self.launch_spec.ends_by_signal,
             tail,
         })

@@ -78,7 +78,7 @@ impl ProcessIdentity {
     }
 
     /// The identity of this process.
-    pub(crate) fn own() -> Result<Self, Failure> {
+    pub(crate) fn current() -> Result<Self, Failure> {
         Self::of(std::process::id().cast_signed()).ok_or_else(|| Failure::usage(NOT_MOUNTED))
     }
 

@@ -22,7 +22,7 @@ pub(crate) struct RunDir {
 impl RunDir {
     /// A cluster's run directory, derived from its log directory: `.raft/demo` for
     /// `.raft/demo/logs`.
-    pub(crate) fn of(config: &ClusterSpec) -> Self {
+    pub(crate) fn for_cluster(config: &ClusterSpec) -> Self {
         let logs = &config.runner.logs_dir;
         let is_named_logs = logs.file_name().is_some_and(|name| name == "logs");
         match logs.parent() {
@@ -69,7 +69,7 @@ impl RunDir {
         })?;
         match file.try_lock() {
             Ok(()) => (),
-            Err(TryLockError::WouldBlock) => return Err(held(&mut file, &path)),
+            Err(TryLockError::WouldBlock) => return Err(already_locked_error(&mut file, &path)),
             Err(TryLockError::Error(error)) => {
                 return Err(Failure::usage(format!("could not lock {}: {error}", path.display())));
             }
@@ -115,15 +115,18 @@ impl RunDir {
     }
 }
 
-fn held(file: &mut File, path: &Path) -> Failure {
+fn already_locked_error(file: &mut File, path: &Path) -> Failure {
     let mut pid = String::new();
     let read = file.rewind().and_then(|()| file.read_to_string(&mut pid));
-    let who = match read {
+    let owner = match read {
         Ok(_) if !pid.trim().is_empty() => format!("process {}", pid.trim()),
         _ => "another process".to_owned(),
     };
-    Failure::usage(format!("{who} is already running this cluster ({} is locked)", path.display()))
-        .hint("`chaos-ctl status` shows it, `chaos-ctl down` stops it")
+    Failure::usage(format!(
+        "{owner} is already running this cluster ({} is locked)",
+        path.display()
+    ))
+    .hint("`chaos-ctl status` shows it, `chaos-ctl down` stops it")
 }
 
 /// Prevents other processes from running the same cluster. The kernel releases the lock however the
@@ -168,9 +171,9 @@ pub(crate) struct NodeProcess {
 /// Fails if the disk that holds `dir` is full, in which case nodes are not to blame for failing.
 pub(crate) fn check_space(dir: &Path) -> Result<(), Failure> {
     // A full disk may have regained a little space if a node removed a partial file.
-    const FREE_MIN: u64 = 1 << 20;
-    let is_full =
-        statvfs(dir).is_ok_and(|disk| disk.blocks_available() * disk.fragment_size() < FREE_MIN);
+    const FREE_BYTES_MIN: u64 = 1 << 20;
+    let is_full = statvfs(dir)
+        .is_ok_and(|disk| disk.blocks_available() * disk.fragment_size() < FREE_BYTES_MIN);
     if is_full {
         return Err(Failure::new(
             ProgramExit::Internal,

@@ -46,7 +46,7 @@ impl Launch {
         let mut command = Command::new(self.program);
         command.args(self.args).envs(self.env).stdin(Stdio::null());
         command.stdout(self.stdout).stderr(self.stderr);
-        die_with(&mut command, parent);
+        set_parent_death_signal(&mut command, parent);
         command
     }
 }
@@ -76,8 +76,8 @@ impl Spawner {
     pub async fn spawn(&self, launch: Launch) -> io::Result<Child> {
         let (reply, outcome) = oneshot::channel();
         let requests = self.requests.as_ref().expect("the channel is open until drop");
-        requests.send((launch, reply)).map_err(|_gone| gone())?;
-        outcome.await.map_err(|_gone| gone())?
+        requests.send((launch, reply)).map_err(|_gone| thread_exited_error())?;
+        outcome.await.map_err(|_gone| thread_exited_error())?
     }
 }
 
@@ -105,7 +105,7 @@ fn serve(runtime: &Handle, inbox: &Receiver<SpawnRequest>) {
     }
 }
 
-fn gone() -> io::Error {
+fn thread_exited_error() -> io::Error {
     io::Error::other("the spawner thread has exited")
 }
 
@@ -114,7 +114,7 @@ fn gone() -> io::Error {
 /// binary with file capabilities or a set-user-ID bit. `chaos-ctl down` and the next `up` terminate
 /// such nodes.
 #[expect(unsafe_code, reason = "prctl must run between fork and exec")]
-fn die_with(command: &mut Command, parent: Pid) {
+fn set_parent_death_signal(command: &mut Command, parent: Pid) {
     use std::os::unix::process::CommandExt as _;
     command.process_group(0);
     let hook = move || {

@@ -9,7 +9,7 @@ use raft_console::units::HumanDuration;
 use tokio::time::sleep;
 
 use super::start::StartedRun;
-use super::{Run, end_clients};
+use super::{Run, finish_clients};
 use crate::NodeId;
 use crate::events::{HumanMicros, counted, micros, monotonic_us};
 use crate::exit::{Failure, ProgramExit};
@@ -20,7 +20,7 @@ use crate::plan::{Draw, Fault, Plan, Scenario};
 use crate::process::run_dir::check_space;
 use crate::supervisor::{EndReason, Recovery};
 use crate::system::adapter::Change;
-use crate::system::{Promise, SystemFile, fit_load, written_files};
+use crate::system::{Promise, SystemFile, adapt_load, written_files};
 
 /// The faults to inject. The slow disk reveals whether the nodes fsync files in their data
 /// directory.
@@ -45,7 +45,7 @@ pub(crate) fn scenario(system: &SystemFile) -> Scenario {
     let nodes = system.nodes.unwrap_or(3);
     let mut scenario = Scenario::parse(FAULTS).expect("the command's tests parse this scenario");
     scenario.schedule.retain(|step| nodes > 1 || !matches!(step.fault, Fault::Partition(_)));
-    fit_load(system, &mut scenario);
+    adapt_load(system, &mut scenario);
     Scenario { nodes, ..scenario }
 }
 
@@ -56,7 +56,7 @@ impl Run {
         let checked = self.check_steps(&mut started).await;
         let checked = checked.map_err(|failure| check_space(&started.dir).err().unwrap_or(failure));
         let faults = &mut started.faults;
-        let healed = faults.end_all_faults().await;
+        let healed = faults.heal_all_faults().await;
         faults.supervisor.stop("the check has finished").await?;
         faults.stop_proxies().await;
         checked.and(healed).map(|()| ProgramExit::Done)
@@ -64,11 +64,11 @@ impl Run {
 
     async fn check_steps(&self, started: &mut StartedRun) -> Result<(), Failure> {
         for limit in self.machine.lines() {
-            say("warning", &limit);
+            print_text("warning", &limit);
         }
         let nodes = counted(self.scenario.nodes, "node");
-        say("ok", &format!("{nodes} ready in {}", HumanMicros(micros(started.took))));
-        say("ok", &operations(&started.faults));
+        print_text("ok", &format!("{nodes} ready in {}", HumanMicros(micros(started.took))));
+        print_text("ok", &operations(&started.faults));
         self.check_load(started).await?;
         let faults = &mut started.faults;
         for draw in Plan::new(self.scenario.clone(), self.seed).schedule() {
@@ -77,21 +77,26 @@ impl Run {
             let took_effect = record.outcome == FaultOutcome::Installed;
             match draw.fault {
                 Fault::SlowDisk(_) if record.outcome == FaultOutcome::Skipped => {
-                    say("not run", &format!("checking the files in $DATA: {}", record.reason));
+                    print_text(
+                        "not run",
+                        &format!("checking the files in $DATA: {}", record.reason),
+                    );
                 }
                 _ if record.outcome == FaultOutcome::Skipped => {
-                    say("not run", &format!("{}: {}", record.kind, record.reason));
+                    print_text("not run", &format!("{}: {}", record.kind, record.reason));
                 }
                 Fault::SlowDisk(_) => check_data(faults, took_effect, since)?,
                 Fault::Partition(_) if !took_effect => {
-                    let what = "no peer connection used a port listed in `ports`, so partitions would \
-                         have no effect";
+                    let message = "no peer connection used a port listed in `ports`, so \
+                         partitions would have no effect";
                     let hint = "nodes must reach each other over TCP, on the ports given by those \
                          variables";
-                    return Err(Failure::usage(what).hint(hint));
+                    return Err(Failure::usage(message).hint(hint));
                 }
-                Fault::Partition(_) => say("ok", &format!("n1 was cut off ({})", record.shown())),
-                _ => say("ok", "n1 was killed, and is serving again"),
+                Fault::Partition(_) => {
+                    print_text("ok", &format!("n1 was cut off ({})", record.evidence_text()));
+                }
+                _ => print_text("ok", "n1 was killed, and is serving again"),
             }
         }
         Ok(())
@@ -102,29 +107,31 @@ impl Run {
         let StartedRun { faults, dir, bench, .. } = started;
         let mut clients =
             self.client_setup(bench.clone(), dir).start(&faults.supervisor, dir).await?;
-        clients.begin_store_load(monotonic_us());
+        clients.start_store_load(monotonic_us());
         let deadline = Instant::now() + faults.capabilities.system.file.timeout;
         let costs = faults.supervisor.journal().costs.clone();
-        let mut ending = EndReason::Done;
-        while ending == EndReason::Done && clients.are_starting(&costs) && Instant::now() < deadline
+        let mut end_reason = EndReason::Done;
+        while end_reason == EndReason::Done
+            && clients.are_starting(&costs)
+            && Instant::now() < deadline
         {
-            ending = faults.drive(sleep(Duration::from_millis(20))).await?;
+            end_reason = faults.drive(sleep(Duration::from_millis(20))).await?;
         }
-        if ending == EndReason::Done {
-            ending = faults.drive(sleep(LOAD_TIME)).await?;
+        if end_reason == EndReason::Done {
+            end_reason = faults.drive(sleep(LOAD_TIME)).await?;
         }
-        if let EndReason::Stopped(_) = ending {
+        if let EndReason::Stopped(_) = end_reason {
             clients.kill().await;
-            return Err(faults.supervisor.stopped_early("interrupted"));
+            return Err(faults.supervisor.early_stop_error("interrupted"));
         }
         // The nodes must prove that they are still serving.
-        faults.supervisor.poller().observer.notify(Change::HealthInDoubt);
+        faults.supervisor.poller().observer.notify(Change::RecheckHealth);
         if let Some(problem) = await_health(faults).await? {
             clients.kill().await;
-            let what = format!("under load, and without any fault, {problem}");
-            return Err(Failure::usage(what).hint(format!("{}; {LOAD_HINT}", logs_hint(faults))));
+            let message = format!("under load, and without any fault, {problem}");
+            return Err(Failure::usage(message).hint(format!("{}; {LOAD_HINT}", logs_hint(faults))));
         }
-        let (results, failure) = end_clients(faults, &mut clients, Recovery::Healthy).await;
+        let (results, failure) = finish_clients(faults, &mut clients, Recovery::Healthy).await;
         if let Some(failure) = failure {
             return Err(failure);
         }
@@ -136,12 +143,12 @@ impl Run {
         }
         let rate: f64 = reports.iter().map(|report| report.ops_per_s).sum();
         let bytes = self.scenario.load.value.0;
-        say("ok", &format!("the workload reached {rate:.0} ops/s with {bytes}-byte values"));
+        print_text("ok", &format!("the workload reached {rate:.0} ops/s with {bytes}-byte values"));
         Ok(())
     }
 }
 
-fn say(result: &str, text: &str) {
+fn print_text(result: &str, text: &str) {
     Output::stdout().line(&TextWidth::of_stdout().fold(&format!("{result:<9}{text}"), 9));
 }
 
@@ -161,12 +168,12 @@ async fn inject(faults: &mut FaultInjector, draw: &Draw) -> Result<FaultRecord, 
     let view = faults.supervisor.observe().await;
     let record = FaultRecord::new(Some(draw.number), draw.fault.kind(), faults.victims(draw, None));
     faults.begin(draw, record, &view).await?;
-    let mut ending = EndReason::Done;
-    while ending == EndReason::Done && !faults.is_idle() {
-        ending = faults.drive(sleep(Duration::from_millis(20))).await?;
+    let mut end_reason = EndReason::Done;
+    while end_reason == EndReason::Done && !faults.is_idle() {
+        end_reason = faults.drive(sleep(Duration::from_millis(20))).await?;
     }
-    if let EndReason::Stopped(_) = ending {
-        return Err(faults.supervisor.stopped_early("interrupted"));
+    if let EndReason::Stopped(_) = end_reason {
+        return Err(faults.supervisor.early_stop_error("interrupted"));
     }
     let Some(problem) = await_health(faults).await? else {
         return Ok(faults.take_records().pop().expect("the fault has ended"));
@@ -183,7 +190,9 @@ async fn await_health(faults: &mut FaultInjector) -> Result<Option<String>, Fail
     let healthy =
         if has_crashed(faults) { Ok(false) } else { faults.drive_until_healthy(timeout).await? };
     Ok(match healthy {
-        Err(EndReason::Stopped(_)) => return Err(faults.supervisor.stopped_early("interrupted")),
+        Err(EndReason::Stopped(_)) => {
+            return Err(faults.supervisor.early_stop_error("interrupted"));
+        }
         _ if has_crashed(faults) => Some("a node exited unexpectedly".to_owned()),
         Ok(true) => None,
         _ => {
@@ -213,18 +222,21 @@ fn check_data(faults: &FaultInjector, has_synced: bool, since: SystemTime) -> Re
                         leave `durable` out of `promises`";
             return Err(Failure::usage(format!("{id} wrote no file in $DATA")).hint(hint));
         }
-        Some(id) => say("note", &format!("{id} wrote no file in $DATA")),
-        None if has_synced => say("ok", "the nodes write and fsync files in $DATA"),
+        Some(id) => print_text("note", &format!("{id} wrote no file in $DATA")),
+        None if has_synced => print_text("ok", "the nodes write and fsync files in $DATA"),
         // A built-in client sends no writes during this fault.
         None if !system.file.client.is_from_user() => {
-            say("ok", "the nodes created their data files")
+            print_text("ok", "the nodes created their data files");
         }
         None => {
-            say("note", "the nodes write files in $DATA, but did not fsync them during the check")
+            print_text(
+                "note",
+                "the nodes write files in $DATA, but did not fsync them during the check",
+            );
         }
     }
     if let Some(text) = system.write_outside_data(since) {
-        say("note", &text);
+        print_text("note", &text);
     }
     Ok(())
 }

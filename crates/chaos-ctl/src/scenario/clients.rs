@@ -53,7 +53,7 @@ pub(crate) struct ClientSetup {
 }
 
 /// The shortest gap between acknowledged writes that the clients report.
-pub(crate) const GAPS_FROM: Duration = Duration::from_micros(SHORT_PAUSE_US);
+pub(crate) const GAP_THRESHOLD: Duration = Duration::from_micros(SHORT_PAUSE_US);
 
 impl ClientSetup {
     /// Starts all clients for the run in `run_dir`.
@@ -89,16 +89,16 @@ impl ClientSetup {
                 events: cluster.run_dir().events(),
                 concurrency,
                 value_bytes: Some(self.plan.value.0),
-                gaps_from: Some(GAPS_FROM),
-                more: [args, target.clone()].concat(),
+                gap_threshold: Some(GAP_THRESHOLD),
+                extra_args: [args, target.clone()].concat(),
             };
             let files = dir.join(name);
             let bench = load.start(cluster.spawner(), None, &files).await?;
             Ok::<_, Failure>(RunningBench { bench, files })
         };
         let benches = system.adapter().benches(&system.file, &self.plan, members.len());
-        if system.offers(Operation::Append) {
-            let args = [vec!["--append".into()], self.history(), self.pace(0)].concat();
+        if system.supports(Operation::Append) {
+            let args = [vec!["--append".into()], self.history(), self.pacing_args(0)].concat();
             return Ok(Clients {
                 registers: None,
                 lists: start("lists", benches.shared_workers, args).await?,
@@ -108,7 +108,9 @@ impl ClientSetup {
         let mut registers =
             start("registers", benches.shared_workers, self.registers(&benches)).await?;
         let args = benches.traced.args.iter().chain(&["--no-files"]).map(Into::into);
-        match start("lists", benches.traced_workers, args.chain(self.pace(1)).collect()).await {
+        match start("lists", benches.traced_workers, args.chain(self.pacing_args(1)).collect())
+            .await
+        {
             Ok(lists) => Ok(Clients { registers: Some(registers), lists, store }),
             Err(failure) => {
                 registers.bench.kill().await;
@@ -124,7 +126,7 @@ impl ClientSetup {
         add("--mix", &plan.mix_text());
         add("--keys", &plan.keys.0.to_string());
         args.extend(benches.read_args.iter().map(Into::into));
-        [args, self.history(), self.pace(0)].concat()
+        [args, self.history(), self.pacing_args(0)].concat()
     }
 
     fn history(&self) -> Vec<OsString> {
@@ -135,7 +137,7 @@ impl ClientSetup {
 
     /// The arguments for the benchmark with this index: its seed, its half of the rate, and
     /// `--rests`.
-    fn pace(&self, bench: u64) -> Vec<OsString> {
+    fn pacing_args(&self, bench: u64) -> Vec<OsString> {
         let mut args = vec!["--seed".into(), self.seed.wrapping_add(bench).to_string().into()];
         if let Some(rate) = self.plan.rate {
             args.extend(["--rate".into(), (rate.0 / 2).max(1).to_string().into()]);
@@ -168,7 +170,7 @@ impl Clients {
     }
 
     /// Signals the [`StoreLoad`] to start sending requests.
-    pub(crate) fn begin_store_load(&self, zero_us: u64) {
+    pub(crate) fn start_store_load(&self, zero_us: u64) {
         self.store.iter().for_each(|store| store.begin(zero_us));
     }
 
@@ -185,7 +187,7 @@ impl Clients {
     /// The error if a benchmark has exited. They should run until stopped.
     pub(crate) fn failure(&mut self) -> Option<Failure> {
         for RunningBench { bench, files } in self.all_benches() {
-            if bench.has_ended() {
+            if bench.has_exited() {
                 return bench.failure(files);
             }
         }
@@ -199,14 +201,14 @@ impl Clients {
     }
 
     /// Waits until all clients have exited.
-    pub(crate) async fn ended(&mut self) {
+    pub(crate) async fn wait(&mut self) {
         for RunningBench { bench, .. } in self.all_benches() {
-            if !bench.has_ended() {
-                bench.ended().await;
+            if !bench.has_exited() {
+                bench.wait().await;
             }
         }
         if let Some(store) = &mut self.store {
-            store.ended().await;
+            store.wait().await;
         }
     }
 
@@ -217,7 +219,7 @@ impl Clients {
         }
         if let Some(store) = &mut self.store {
             store.abort();
-            store.ended().await;
+            store.wait().await;
         }
     }
 

@@ -17,7 +17,7 @@ const CAUSES: [&str; 3] = ["timeout", "leader lost", "hand-over"];
 
 impl ElectionCounts {
     /// The counters in a view.
-    pub(crate) fn of(view: &View) -> Self {
+    pub(crate) fn from_view(view: &View) -> Self {
         let counts = view.details().map(|(id, status)| {
             let counts =
                 [status.campaigns_timeout, status.campaigns_leader_lost, status.campaigns_transfer];
@@ -37,11 +37,11 @@ impl ElectionCounts {
             }
         }
         let causes = CAUSES.into_iter().zip(fresh).filter(|(_, count)| 0 < *count);
-        let words = causes.map(|(cause, count)| match count {
+        let text = causes.map(|(cause, count)| match count {
             1 => cause.to_owned(),
             _ => format!("{cause} ({count} elections)"),
         });
-        words.collect::<Vec<_>>().join(", ")
+        text.collect::<Vec<_>>().join(", ")
     }
 }
 
@@ -69,8 +69,8 @@ mod tests {
 
     #[test]
     fn election_counts_ignore_earlier_elections() {
-        let before = ElectionCounts::of(&view(&[(1, 10, [1, 0, 0]), (2, 20, [0, 4, 0])]));
-        let since = |nodes: &[_]| ElectionCounts::of(&view(nodes)).since(&before);
+        let before = ElectionCounts::from_view(&view(&[(1, 10, [1, 0, 0]), (2, 20, [0, 4, 0])]));
+        let since = |nodes: &[_]| ElectionCounts::from_view(&view(nodes)).since(&before);
         assert_eq!(since(&[(1, 10, [1, 0, 0]), (2, 20, [0, 5, 0])]), "leader lost");
         assert_eq!(
             since(&[(1, 10, [1, 2, 0]), (2, 20, [0, 4, 1])]),

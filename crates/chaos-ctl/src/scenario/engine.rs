@@ -14,13 +14,13 @@ use super::sequence::{NextStep, Sequence};
 use crate::events::monotonic_us;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
-use crate::faults::record::{FaultRecord, RecoveryTime, note_next_fault, note_recovery};
+use crate::faults::record::{FaultRecord, RecoveryTime, record_next_fault, record_recovery};
 use crate::output::TextWidth;
 use crate::plan::{Condition, Draw, Plan, Scenario, Step, Target};
 use crate::supervisor::EndReason;
 use crate::system::adapter::{Change, WarmUp};
 use crate::verdict::fault_text;
-use crate::verdict::narrator::Narrator;
+use crate::verdict::reporter::FaultReporter;
 
 /// The warm-up continues until this many entries are committed. It is several times the number that
 /// the verdict requires.
@@ -30,18 +30,18 @@ const WARM_ENTRIES: u64 = 400;
 const WARM_RESPONSES: u64 = 150;
 
 /// How long the warm-up may overrun the scenario's setting, unless the system has a longer timeout.
-const WARM_UP_MORE: Duration = Duration::from_secs(15);
+const WARM_UP_OVERRUN_MAX: Duration = Duration::from_secs(15);
 
 /// A cluster under load, with its faults.
 #[derive(Debug)]
 pub(crate) struct Engine {
     pub(crate) faults: FaultInjector,
     pub(crate) clients: Clients,
-    pub(crate) narrator: Narrator,
+    pub(crate) reporter: FaultReporter,
     /// When the workload started, on the monotonic clock. All reported times are relative to this.
-    pub(crate) begun_us: u64,
+    pub(crate) start_us: u64,
     /// The time from the end of the warm-up until the cluster had recovered from the last fault.
-    pub(crate) lasted: Duration,
+    pub(crate) elapsed: Duration,
     /// The number of faults so far.
     fault_count: u32,
     elections: ElectionCounts,
@@ -64,7 +64,7 @@ pub(crate) struct Engine {
 }
 
 /// If the cluster does not recover within this time after a fault, the run fails.
-const RECOVERY_MAX: Duration = Duration::from_mins(1);
+const RECOVERY_TIMEOUT: Duration = Duration::from_mins(1);
 /// The retry interval for a fault that is waiting for a healthy cluster.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// A fault that the guards block for this long is skipped.
@@ -83,15 +83,15 @@ impl Engine {
     ) -> Self {
         let mut plan = Plan::new(scenario.clone(), seed);
         let scheduled = plan.schedule().into();
-        let has_own_times = faults.capabilities.system.file.own_timeout().is_some();
+        let has_own_times = faults.capabilities.system.file.custom_timeout().is_some();
         faults.awaits_effects = has_own_times && scenario.guards.healthy_first;
         let costs = faults.supervisor.journal().costs.clone();
         Self {
             faults,
             clients,
-            narrator: Narrator::new(costs),
-            begun_us: monotonic_us(),
-            lasted: Duration::ZERO,
+            reporter: FaultReporter::new(costs),
+            start_us: monotonic_us(),
+            elapsed: Duration::ZERO,
             fault_count: 0,
             elections: ElectionCounts::default(),
             scenario,
@@ -107,41 +107,41 @@ impl Engine {
     }
 
     /// Warms up, and then executes the plan. Stops early if two nodes diverge.
-    pub(crate) async fn act(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn run_plan(&mut self) -> Result<(), Failure> {
         if self.scenario.load.rests {
-            self.faults.supervisor.poller().observer.notify(Change::LoadRests);
+            self.faults.supervisor.poller().observer.notify(Change::LoadIdles);
         }
         self.warm_up().await?;
         if self.faults.capabilities.system.adapter().warm_up() == WarmUp::Responses {
             // The workload starts only once the benchmark has started its clients. Measure fault
             // times from then, as the benchmark does for its findings.
-            self.begun_us = self.narrator.load_begun_us().unwrap_or(self.begun_us);
-            let since = Duration::from_micros(monotonic_us().saturating_sub(self.begun_us));
+            self.start_us = self.reporter.load_started_us().unwrap_or(self.start_us);
+            let since = Duration::from_micros(monotonic_us().saturating_sub(self.start_us));
             self.faults.supervisor.journal().restart_clock(since);
         }
         self.warm_up_end = Instant::now();
         loop {
             self.faults.check_removed_nodes().await?;
             self.clients.set_members(&self.faults.supervisor.members());
-            self.record_aftermath().await;
+            self.track_recovery().await;
             self.report_faults();
             if self.faults.supervisor.journal().summary().diverged > 0 {
                 // Further faults would only hide the cause.
-                self.lasted = self.warm_up_end.elapsed();
+                self.elapsed = self.warm_up_end.elapsed();
                 return Ok(());
             }
             self.inject_due_faults().await?;
             if self.is_done() {
                 self.settle().await?;
-                if let Some(Err(why)) = self.completion.take() {
-                    let what = format!("no sequence reached its last step: {why}");
-                    return Err(Failure::new(ProgramExit::Inconclusive, what));
+                if let Some(Err(reason)) = self.completion.take() {
+                    let message = format!("no sequence reached its last step: {reason}");
+                    return Err(Failure::new(ProgramExit::Inconclusive, message));
                 }
                 return Ok(());
             }
             let wake = self.next_wake();
-            let ending = self.faults.drive(sleep_until(wake.into())).await?;
-            self.check_can_continue(ending)?;
+            let end_reason = self.faults.drive(sleep_until(wake.into())).await?;
+            self.check_can_continue(end_reason)?;
         }
     }
 
@@ -149,16 +149,16 @@ impl Engine {
     /// machine, until enough entries are committed.
     async fn warm_up(&mut self) -> Result<(), Failure> {
         let before = self.committed().await;
-        let ends = Instant::now() + self.scenario.warmup.0;
-        let own_timeout = self.faults.capabilities.system.file.own_timeout();
-        let deadline = ends + own_timeout.unwrap_or_default().max(WARM_UP_MORE);
+        let ends_at = Instant::now() + self.scenario.warmup.0;
+        let custom_timeout = self.faults.capabilities.system.file.custom_timeout();
+        let deadline = ends_at + custom_timeout.unwrap_or_default().max(WARM_UP_OVERRUN_MAX);
         while Instant::now() < deadline && !self.is_warm(before).await {
             self.run_for(Duration::from_millis(100)).await?;
         }
         // Start the store workload only now. Its calls do not count towards the load checks, so it
         // must not compete with the benchmarks while a slow cluster warms up.
-        self.clients.begin_store_load(self.begun_us);
-        self.run_for(ends.saturating_duration_since(Instant::now())).await
+        self.clients.start_store_load(self.start_us);
+        self.run_for(ends_at.saturating_duration_since(Instant::now())).await
     }
 
     /// Whether the workload has made enough progress since the commit index was `before`.
@@ -173,14 +173,15 @@ impl Engine {
     }
 
     /// How long the cluster may take to recover from a fault.
-    fn recovery_max(&self) -> Duration {
-        self.faults.capabilities.system.file.own_timeout().unwrap_or(RECOVERY_MAX)
+    fn recovery_timeout(&self) -> Duration {
+        self.faults.capabilities.system.file.custom_timeout().unwrap_or(RECOVERY_TIMEOUT)
     }
 
     fn not_recovered(&self) -> Failure {
-        let what = format!("the cluster did not become healthy within {:?}", self.recovery_max());
+        let message =
+            format!("the cluster did not become healthy within {:?}", self.recovery_timeout());
         let problems = self.faults.supervisor.client_problems();
-        Failure::new(ProgramExit::NotRecovered, [vec![what], problems].concat().join("; "))
+        Failure::new(ProgramExit::NotRecovered, [vec![message], problems].concat().join("; "))
     }
 
     /// The highest commit index that a node reports.
@@ -191,15 +192,17 @@ impl Engine {
 
     /// Runs the cluster for this long.
     async fn run_for(&mut self, time: Duration) -> Result<(), Failure> {
-        let ending = self.faults.drive(sleep(time)).await?;
-        self.check_can_continue(ending)
+        let end_reason = self.faults.drive(sleep(time)).await?;
+        self.check_can_continue(end_reason)
     }
 
     /// Returns an error if the run cannot continue.
-    fn check_can_continue(&mut self, ending: EndReason) -> Result<(), Failure> {
-        match ending {
-            EndReason::Stopped(_) => Err(self.faults.supervisor.stopped_early("interrupted")),
-            EndReason::GaveUp => Err(Failure::new(ProgramExit::Crashed, "a node exits repeatedly")),
+    fn check_can_continue(&mut self, end_reason: EndReason) -> Result<(), Failure> {
+        match end_reason {
+            EndReason::Stopped(_) => Err(self.faults.supervisor.early_stop_error("interrupted")),
+            EndReason::CrashLoop => {
+                Err(Failure::new(ProgramExit::Crashed, "a node exits repeatedly"))
+            }
             EndReason::Done => match self.clients.failure() {
                 Some(failure) => Err(failure),
                 None => Ok(()),
@@ -209,31 +212,31 @@ impl Engine {
 
     /// Waits until the cluster is healthy after the last fault.
     async fn settle(&mut self) -> Result<(), Failure> {
-        match self.faults.drive_until_healthy(self.recovery_max()).await? {
+        match self.faults.drive_until_healthy(self.recovery_timeout()).await? {
             Ok(true) => {
-                self.record_aftermath().await;
-                note_recovery(self.faults.records());
-                self.lasted = self.warm_up_end.elapsed();
+                self.track_recovery().await;
+                record_recovery(self.faults.records());
+                self.elapsed = self.warm_up_end.elapsed();
                 self.run_for(Duration::from_millis(500)).await?;
                 self.report_faults();
                 Ok(())
             }
             Ok(false) => Err(self.not_recovered()),
-            Err(ending) => self.check_can_continue(ending),
+            Err(end_reason) => self.check_can_continue(end_reason),
         }
     }
 
     /// Prints a line for each fault whose cost is now known.
     fn report_faults(&mut self) {
         let (ended, active) = self.faults.ended_and_active();
-        for fault in self.narrator.news(ended, &active) {
-            let line = fault_text::line(&fault, self.begun_us, TextWidth::of_stdout());
-            self.faults.supervisor.journal().say(&line);
+        for fault in self.reporter.take_unreported(ended, &active) {
+            let line = fault_text::line(&fault, self.start_us, TextWidth::of_stdout());
+            self.faults.supervisor.journal().print_text(&line);
         }
     }
 
     /// Records the new leader after a fault, and whether the cluster is healthy.
-    async fn record_aftermath(&mut self) {
+    async fn track_recovery(&mut self) {
         let leader = |engine: &Self| {
             let supervisor = &engine.faults.supervisor;
             supervisor.leader().filter(|_leader| !supervisor.is_leaderless())
@@ -247,16 +250,16 @@ impl Engine {
         if self.faults.records().any(needs_update) {
             // The supervisor's last poll may be a second old, and the leader may have changed.
             let view = self.faults.supervisor.observe().await;
-            let how = ElectionCounts::of(&view).since(&self.elections);
+            let causes = ElectionCounts::from_view(&view).since(&self.elections);
             if let Some(leader) = leader(self) {
                 for record in self.faults.records() {
-                    record.follow(leader, &how);
+                    record.record_leader(leader, &causes);
                 }
             }
         }
         if self.has_recovered() {
             self.unhealthy_since = None;
-            note_recovery(self.faults.records());
+            record_recovery(self.faults.records());
         }
     }
 
@@ -266,18 +269,19 @@ impl Engine {
     }
 
     fn is_done(&self) -> bool {
-        let over = self.scenario.duration.is_none_or(|lasts| lasts.0 <= self.warm_up_end.elapsed());
+        let is_expired =
+            self.scenario.duration.is_none_or(|duration| duration.0 <= self.warm_up_end.elapsed());
         let is_random_part_done = match (&self.scenario.random, self.scenario.duration) {
-            (None, _) => over,
-            (Some(_), Some(_)) => over || self.is_spent(),
-            (Some(_), None) => self.is_spent(),
+            (None, _) => is_expired,
+            (Some(_), Some(_)) => is_expired || self.is_exhausted(),
+            (Some(_), None) => self.is_exhausted(),
         };
         let idle = self.faults.is_idle() && !self.faults.has_removed_nodes();
         is_random_part_done && self.scheduled.is_empty() && self.sequence.is_none() && idle
     }
 
-    fn is_spent(&self) -> bool {
-        self.next.is_none() && self.plan.is_spent()
+    fn is_exhausted(&self) -> bool {
+        self.next.is_none() && self.plan.is_exhausted()
     }
 
     fn next_wake(&self) -> Instant {
@@ -311,12 +315,12 @@ impl Engine {
     /// Draws the next random fault when the scenario allows one, and injects it after its delay.
     async fn inject_random_if_due(&mut self, now: Instant) -> Result<(), Failure> {
         let overlap = !self.scenario.guards.healthy_first;
-        let over =
-            self.scenario.duration.is_some_and(|lasts| lasts.0 <= self.warm_up_end.elapsed());
+        let is_expired =
+            self.scenario.duration.is_some_and(|duration| duration.0 <= self.warm_up_end.elapsed());
         let idle = self.faults.is_idle() && !self.faults.has_removed_nodes();
         let healthy = idle && self.faults.supervisor.is_healthy();
         if self.next.is_none()
-            && !over
+            && !is_expired
             && (overlap || healthy)
             && let Some(draw) = self.plan.draw()
         {
@@ -324,13 +328,13 @@ impl Engine {
         }
         if !overlap && !healthy && idle {
             let since = *self.unhealthy_since.get_or_insert(now);
-            if since.elapsed() > self.recovery_max() {
+            if since.elapsed() > self.recovery_timeout() {
                 return Err(self.not_recovered());
             }
         }
 
         let Some((due, draw)) = self.next.take_if(|(due, _)| *due <= now) else { return Ok(()) };
-        if over {
+        if is_expired {
             return Ok(());
         }
         if !overlap && !healthy {
@@ -346,19 +350,19 @@ impl Engine {
     /// fire.
     async fn continue_sequence(&mut self) -> Result<(), Failure> {
         while let Some(sequence) = &mut self.sequence {
-            match sequence.look(&mut self.faults).await {
-                NextStep::Waits => break,
+            match sequence.poll(&mut self.faults).await {
+                NextStep::Pending => break,
                 NextStep::Due(draw, due) => {
                     let then = sequence.steps.iter().skip(1).cloned().collect();
                     if !self.attempt(&Draw { then, ..draw }, due).await? {
                         break;
                     }
                 }
-                NextStep::Skipped(draw, why) => {
+                NextStep::Skipped(draw, reason) => {
                     let record =
                         FaultRecord::new(Some(self.fault_count), draw.fault.kind(), [].into());
                     self.fault_count += 1;
-                    self.skip(record, why);
+                    self.skip(record, reason);
                 }
             }
         }
@@ -366,16 +370,16 @@ impl Engine {
     }
 
     /// Records a fault that cannot be injected, and abandons the rest of its sequence.
-    fn skip(&mut self, record: FaultRecord, why: String) {
+    fn skip(&mut self, record: FaultRecord, reason: String) {
         if self.sequence.is_some() && self.completion != Some(Ok(())) {
-            self.completion = Some(Err(why.clone()));
+            self.completion = Some(Err(reason.clone()));
         }
-        self.faults.skip_step(record, why);
+        self.faults.skip_step(record, reason);
         self.set_sequence(Vec::new());
     }
 
     /// Records a fault as it is injected. A later step in a sequence keeps its trigger.
-    fn note_executed(&mut self, draw: &Draw) {
+    fn record_executed(&mut self, draw: &Draw) {
         let step = Step {
             weight: 1,
             at: None,
@@ -395,7 +399,7 @@ impl Engine {
 
     /// Sets the steps that follow the latest fault.
     fn set_sequence(&mut self, steps: Vec<Draw>) {
-        self.sequence = Sequence::of(steps.into(), &self.faults);
+        self.sequence = Sequence::new(steps.into(), &self.faults);
         self.faults.is_in_sequence = self.sequence.is_some();
         self.faults
             .supervisor
@@ -410,7 +414,7 @@ impl Engine {
         let view = self.faults.supervisor.observe().await;
         let leader = view.leader().map(|(leader, claim)| (leader, claim.term));
         let wants_snapshot = draw.until == Some(Condition::SnapshotNeeded);
-        let draw = &self.faults.capabilities.system.fit_fault(draw.clone());
+        let draw = &self.faults.capabilities.system.adapt_fault(draw.clone());
         let nodes = self.faults.victims(draw, leader.map(|(leader, _)| leader));
         let allowed = self.faults.is_allowed(&draw.fault, &nodes, self.scenario.guards.max_down);
         if !allowed && Instant::now() <= due + GUARD_TIMEOUT {
@@ -425,7 +429,8 @@ impl Engine {
         record.before = leader;
         record.has_terms = self.faults.supervisor.has_terms();
         if wants_snapshot && draw.until.is_none() {
-            record.doubt = Some("the nodes do not report whether one needs a snapshot".to_owned());
+            record.inconclusive_reason =
+                Some("the nodes do not report whether one needs a snapshot".to_owned());
         }
         self.fault_count += 1;
         if !allowed {
@@ -434,11 +439,11 @@ impl Engine {
             return Ok(true);
         }
 
-        note_next_fault(self.faults.records());
-        self.elections = ElectionCounts::of(&view);
-        let aimed = draw.fault.clone().with_target(Target::Nodes(nodes).into());
-        let executed = Draw { fault: aimed, ..draw.clone() };
-        self.note_executed(&executed);
+        record_next_fault(self.faults.records());
+        self.elections = ElectionCounts::from_view(&view);
+        let targeted = draw.fault.clone().with_target(Target::Nodes(nodes).into());
+        let executed = Draw { fault: targeted, ..draw.clone() };
+        self.record_executed(&executed);
         self.faults.is_in_sequence |= !draw.then.is_empty();
         self.faults.begin(&executed, record, &view).await?;
         if self.sequence.is_some() && executed.then.is_empty() {

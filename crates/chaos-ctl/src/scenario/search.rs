@@ -17,11 +17,11 @@ use rand::rngs::ChaCha8Rng;
 use self::findings::Findings;
 use self::table::Table;
 use super::start::StartError;
-use super::{EndedRun, Run};
+use super::{FinishedRun, Run};
 use crate::events::counted;
 use crate::exit::{Failure, ProgramExit, headline};
 use crate::faults::machine::MachineLimits;
-use crate::output::{Output, TextWidth, own_name};
+use crate::output::{Output, TextWidth, invoked_name};
 use crate::plan::{Fault, Requirement, Scenario};
 use crate::process::signals::Signals;
 use crate::system::{Promise, SystemFile, quoted};
@@ -29,7 +29,7 @@ use crate::verdict::text::finding_text;
 
 /// After this fraction of its time, a search enables `strict_renames`: power losses then also
 /// revert directory changes, as POSIX allows.
-const STRICT_FROM: f64 = 0.8;
+const STRICT_START_FRACTION: f64 = 0.8;
 
 /// The options of a search.
 #[derive(Debug)]
@@ -41,7 +41,7 @@ pub(crate) struct Search {
     /// The seed of the first run. Each later run increments it.
     pub(crate) seed: u64,
     /// No run starts after this time.
-    pub(crate) lasts: Duration,
+    pub(crate) duration: Duration,
     /// The `chaos-ctl run` options that select the system, each with a leading space.
     pub(crate) options: String,
     /// The scenarios and faults to skip.
@@ -54,7 +54,7 @@ pub(crate) struct Search {
 struct RunningSearch {
     search: Search,
     machine: MachineLimits,
-    begun: Instant,
+    started_at: Instant,
     table: Table,
     findings: Findings,
     output: Output,
@@ -68,17 +68,18 @@ impl Search {
     pub(crate) async fn run(self) -> Result<ProgramExit, Failure> {
         let mut signals = Signals::listen().context("could not listen for signals")?;
         let machine = MachineLimits::probe(&self.system, &self.dir)?;
-        let (scenarios, table) = order::suitable(&self.system, &machine, &self.skipped, self.seed);
+        let (scenarios, table) =
+            order::applicable(&self.system, &machine, &self.skipped, self.seed);
         let count = counted(scenarios.len(), "scenario");
-        let lasts = HumanDuration(self.lasts);
-        let opening = format!(
-            "searching {} for {lasts} with the {count} that it supports; seed {}\n",
+        let duration = HumanDuration(self.duration);
+        let banner = format!(
+            "searching {} for {duration} with the {count} that it supports; seed {}\n",
             self.system.name, self.seed
         );
         let mut running = RunningSearch {
             search: self,
             machine,
-            begun: Instant::now(),
+            started_at: Instant::now(),
             table,
             findings: Findings::default(),
             output: Output::stdout(),
@@ -87,28 +88,28 @@ impl Search {
             refuses_disk_filter: false,
         };
         for warning in running.machine.warnings(running.width) {
-            running.say(&warning);
+            running.print_text(&warning);
         }
-        running.say(&opening);
+        running.print_text(&banner);
         let mut order = order::order(&scenarios);
         while !running.is_over() && !signals.has_arrived() {
             let Some(scenario) = running.next(&scenarios, &mut order) else { break };
-            if let Some(ended) = Box::pin(running.execute(&scenario, &scenarios)).await? {
-                running.note(&ended, scenario.strict_renames);
+            if let Some(finished) = Box::pin(running.execute(&scenario, &scenarios)).await? {
+                running.record(&finished, scenario.strict_renames);
             }
         }
         Ok(running.end(signals.has_arrived()))
     }
 
     /// Whether `strict_renames` makes a difference for a scenario.
-    fn has_strict_form(&self, scenario: &Scenario) -> bool {
+    fn has_strict_variant(&self, scenario: &Scenario) -> bool {
         let loses_power = scenario.faults().any(|fault| matches!(fault, Fault::PowerLoss(_)));
         loses_power && !self.system.strict_names && self.system.filters_disks(scenario)
     }
 }
 
 impl RunningSearch {
-    fn say(&mut self, text: &str) {
+    fn print_text(&mut self, text: &str) {
         if !self.search.is_json {
             self.output.line(text);
         }
@@ -116,7 +117,8 @@ impl RunningSearch {
 
     /// Whether the search must end.
     fn is_over(&self) -> bool {
-        let has_no_time = self.table.runs() > 0 && self.search.lasts <= self.begun.elapsed();
+        let has_no_time =
+            self.table.runs() > 0 && self.search.duration <= self.started_at.elapsed();
         has_no_time || self.stops_at_finding() || self.output.is_closed()
     }
 
@@ -137,20 +139,21 @@ impl RunningSearch {
         };
         // `order` is endless, so at least one scenario must be able to run.
         all.iter().find(can_run)?;
-        let is_late = self.search.lasts.mul_f64(STRICT_FROM) <= self.begun.elapsed();
-        let is_strict = is_late && !self.table.lacks_proof_of(Promise::Durable);
+        let is_late =
+            self.search.duration.mul_f64(STRICT_START_FRACTION) <= self.started_at.elapsed();
+        let is_strict = is_late && !self.table.is_unproven(Promise::Durable);
         let first_strict =
-            all.iter().filter(can_run).find(|scenario| self.search.has_strict_form(scenario));
+            all.iter().filter(can_run).find(|scenario| self.search.has_strict_variant(scenario));
         let scenario = match first_strict {
             Some(scenario) if is_strict && !self.has_tried_strict_renames => scenario,
             _ => order.find(can_run)?,
         };
-        let strict_renames = is_strict && self.search.has_strict_form(scenario);
+        let strict_renames = is_strict && self.search.has_strict_variant(scenario);
         self.has_tried_strict_renames |= strict_renames;
         let seed = self.search.seed.wrapping_add(self.table.runs());
         let mut scenario = Scenario { seed: Some(seed), strict_renames, ..scenario.clone() };
         let mut random = ChaCha8Rng::seed_from_u64(seed);
-        self.search.system.adapter().vary(&mut scenario, &mut random);
+        self.search.system.adapter().randomise(&mut scenario, &mut random);
         if self.search.system.nodes.is_none() && self.table.has_run(&scenario.name) {
             order::resize(&mut scenario, &mut random);
         }
@@ -163,47 +166,47 @@ impl RunningSearch {
         &mut self,
         scenario: &Scenario,
         all: &[Scenario],
-    ) -> Result<Option<EndedRun>, Failure> {
+    ) -> Result<Option<FinishedRun>, Failure> {
         // A long search would otherwise reserve all ports.
         ports::release_all();
-        let run = self.run_of(scenario);
+        let run = self.build_run(scenario);
         let is_failed_start =
             |failure: &Failure| matches!(failure.code, ProgramExit::Usage | ProgramExit::NotReady);
-        let mut ended = Box::pin(run.execute(scenario)).await;
-        if let Err(StartError { failure, .. }) = &ended
+        let mut finished = Box::pin(run.execute(scenario)).await;
+        if let Err(StartError { failure, .. }) = &finished
             && is_failed_start(failure)
         {
             let error = failure.error.lines().next().unwrap_or_default();
             let text = format!("{} did not start, retrying: {error}", scenario.name);
-            self.say(&table::timed(self.begun.elapsed(), &text, self.width));
-            ended = Box::pin(run.execute(scenario)).await;
+            self.print_text(&table::timed(self.started_at.elapsed(), &text, self.width));
+            finished = Box::pin(run.execute(scenario)).await;
         }
         let needs_filter = |other: &&Scenario| self.search.system.filters_disks(other);
         let has_others = !all.iter().all(|other| needs_filter(&other));
-        match ended {
-            Ok(mut ended) => {
-                ended.save();
-                Ok(Some(ended))
+        match finished {
+            Ok(mut finished) => {
+                finished.save();
+                Ok(Some(finished))
             }
             Err(StartError { failure, have_nodes_run: true })
                 if is_failed_start(&failure) && needs_filter(&scenario) && has_others =>
             {
                 for other in all.iter().filter(needs_filter) {
-                    self.table.leave_out(
+                    self.table.exclude(
                         &other.name,
                         "the nodes did not start under the seccomp filter for disk faults",
                     );
                 }
                 self.refuses_disk_filter = true;
                 let text = format!("continuing the search without disk faults: {}", failure.error);
-                self.say(&text);
+                self.print_text(&text);
                 Ok(None)
             }
             Err(error) => Err(error.into()),
         }
     }
 
-    fn run_of(&self, scenario: &Scenario) -> Run {
+    fn build_run(&self, scenario: &Scenario) -> Run {
         let Search { system, bin, dir, options, seed, .. } = &self.search;
         let mut dir = dir.components().collect::<PathBuf>().into_os_string();
         if self.findings.count() > 0 {
@@ -213,19 +216,24 @@ impl RunningSearch {
         let dir = PathBuf::from(dir);
         // A replay would use the run's copy of the system file, without the user's fix.
         let file = quoted(&dir.join("scenario.yaml").to_string_lossy());
-        let repro = format!("{} run {file}{options}", own_name());
+        let repro = format!("{} run {file}{options}", invoked_name());
         let machine = self.machine.clone();
         Run { repro, ..Run::silent(scenario.clone(), system.clone(), machine, bin.clone(), dir) }
     }
 
-    fn note(&mut self, EndedRun { results, dir, .. }: &EndedRun, is_strict: bool) {
-        self.say(&table::progress(results, is_strict, self.begun.elapsed(), self.width));
+    fn record(&mut self, FinishedRun { results, dir, .. }: &FinishedRun, is_strict: bool) {
+        self.print_text(&table::progress(
+            results,
+            is_strict,
+            self.started_at.elapsed(),
+            self.width,
+        ));
         self.table.add(results);
         // Verdicts are ordered by severity. Those above `Interrupted` are worse than inconclusive.
         let has_failed = ProgramExit::Interrupted < results.exit;
         if has_failed && self.findings.add(results, dir) {
             let end = if self.is_over() { "" } else { "\n" };
-            self.say(&(finding_text(results, dir, self.width) + end));
+            self.print_text(&(finding_text(results, dir, self.width) + end));
         }
     }
 
@@ -237,7 +245,7 @@ impl RunningSearch {
             0 => "no violation".to_owned(),
             count => counted(count, "distinct finding"),
         };
-        let why = format!("{found} in {}", self.table.summary());
+        let reason = format!("{found} in {}", self.table.summary());
         let name = &self.search.system.name;
         if self.search.is_json {
             let mut result = self.table.json();
@@ -246,7 +254,7 @@ impl RunningSearch {
             result["seed"] = self.search.seed.into();
             result["verdict"] = exit.word().into();
             result["code"] = exit.exit_code().into();
-            result["why"] = why.into();
+            result["why"] = reason.into();
             result["findings"] = serde_json::json!(self.findings);
             self.output.line(&result.to_string());
         } else if !self.stops_at_finding() {
@@ -256,7 +264,7 @@ impl RunningSearch {
             }
             self.output.line(&format!(
                 "\n{}",
-                self.width.fold(&format!("{}  {name}  {why}", headline(exit)), 2)
+                self.width.fold(&format!("{}  {name}  {reason}", headline(exit)), 2)
             ));
         }
         exit

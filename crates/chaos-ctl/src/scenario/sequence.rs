@@ -9,7 +9,7 @@ use crate::faults::FaultInjector;
 use crate::plan::{Draw, Trigger};
 
 /// How long a step waits for its trigger, unless the system defines a timeout.
-const EVENT_MAX: Duration = Duration::from_secs(15);
+const TRIGGER_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The remaining steps of a sequence.
 #[derive(Debug)]
@@ -31,7 +31,7 @@ pub(super) struct Sequence {
 
 /// The state of the next step.
 pub(super) enum NextStep {
-    Waits,
+    Pending,
     /// The step has been due since this time.
     Due(Draw, Instant),
     /// The step's trigger will not fire, for this reason.
@@ -40,7 +40,7 @@ pub(super) enum NextStep {
 
 impl Sequence {
     /// The steps after the one that has just started. `None` if there are none.
-    pub(super) fn of(steps: VecDeque<Draw>, faults: &FaultInjector) -> Option<Self> {
+    pub(super) fn new(steps: VecDeque<Draw>, faults: &FaultInjector) -> Option<Self> {
         (!steps.is_empty()).then(|| Self {
             steps,
             since: Instant::now(),
@@ -53,7 +53,7 @@ impl Sequence {
     }
 
     /// Polls for the next step's trigger.
-    pub(super) async fn look(&mut self, faults: &mut FaultInjector) -> NextStep {
+    pub(super) async fn poll(&mut self, faults: &mut FaultInjector) -> NextStep {
         let draw = self.steps.front().expect("a sequence has a next step").clone();
         if self.event.is_none()
             && let Some(trigger) = draw.after
@@ -62,20 +62,22 @@ impl Sequence {
                 return NextStep::Skipped(draw, "the client does not support `status`".to_owned());
             }
             if self.deadline.is_some_and(|deadline| deadline <= Instant::now()) {
-                let why =
+                let reason =
                     format!("the earlier faults ended while waiting for {}", trigger.description());
-                return NextStep::Skipped(draw, why);
+                return NextStep::Skipped(draw, reason);
             }
             if !self.has_happened(trigger, &draw, faults).await {
-                let most = faults.capabilities.system.file.own_timeout().unwrap_or(EVENT_MAX);
-                let why = format!("timed out waiting for {} after {most:?}", trigger.description());
-                let is_late = self.since.elapsed() > most;
-                return if is_late { NextStep::Skipped(draw, why) } else { NextStep::Waits };
+                let limit =
+                    faults.capabilities.system.file.custom_timeout().unwrap_or(TRIGGER_TIMEOUT);
+                let reason =
+                    format!("timed out waiting for {} after {limit:?}", trigger.description());
+                let is_late = self.since.elapsed() > limit;
+                return if is_late { NextStep::Skipped(draw, reason) } else { NextStep::Pending };
             }
             self.event = Some(Instant::now());
         }
         let due = self.event.unwrap_or(self.since) + draw.delay;
-        if due <= Instant::now() { NextStep::Due(draw, due) } else { NextStep::Waits }
+        if due <= Instant::now() { NextStep::Due(draw, due) } else { NextStep::Pending }
     }
 
     async fn has_happened(

@@ -8,7 +8,7 @@ use chaos_files::cpu_time::CpuTime;
 use raft_api::cluster::ClusterSpec;
 use raft_console::units::HumanDuration;
 
-use super::{MARK, OTHER_DIR, Run, baseline};
+use super::{DIR_HINT, MARKER, Run, baseline};
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::faults::FaultInjector;
@@ -18,7 +18,7 @@ use crate::process::new_files::{NewFiles, is_unused};
 use crate::process::run_dir::{Lock, RunDir};
 use crate::process::scratch_cluster::{IDS_MAX, ScratchCluster};
 use crate::store_load;
-use crate::supervisor::certificates::secure;
+use crate::supervisor::certificates::enable_tls;
 use crate::supervisor::cluster::{ClusterSetup, find_binary};
 use crate::supervisor::{ReadyNodes, Supervisor};
 use crate::system::{self, System, SystemFile};
@@ -79,7 +79,7 @@ impl Run {
             Some((config, _)) => config.clone(),
             None => self.write_cluster_file(ids.max(system::ids_for_ports(&self.system, nodes)))?,
         };
-        let config = if self.tls { secure(&config, self.bin.as_deref(), ids)? } else { config };
+        let config = if self.tls { enable_tls(&config, self.bin.as_deref(), ids)? } else { config };
         let bench = find_binary(Path::new("raft-client"), &config)?;
         std::fs::create_dir_all(&dir).map_err(|error| {
             Failure::usage(format!("could not create {}: {error}", dir.display()))
@@ -104,7 +104,7 @@ impl Run {
         new_files.into_iter().for_each(NewFiles::keep);
         setup.system.clear_logs(supervisor.cluster().config())?;
         self.write_scenario(&dir)?;
-        begin_events(&mut supervisor, &dir)?;
+        init_event_log(&mut supervisor, &dir)?;
         let mut faults = FaultInjector::new(supervisor, capabilities);
         faults.share_with_scenario();
         if let Some(feed) = &self.feed {
@@ -127,7 +127,7 @@ impl Run {
         }
         if let Some(disks) = &faults.capabilities.disks
             && let Err(failure) =
-                faults.capabilities.system.check_data_is_reached().and_then(|()| disks.keep_all())
+                faults.capabilities.system.check_data_location().and_then(|()| disks.keep_all())
         {
             faults.supervisor.stop("the disks could not be prepared").await?;
             return Err(failure);
@@ -140,8 +140,8 @@ impl Run {
         let file = self.system.path.as_ref().and_then(|path| path.canonicalize().ok());
         match file.zip(dir.canonicalize().ok()) {
             Some((file, dir)) if file.starts_with(&dir) => {
-                let what = format!("{} is inside the run directory", file.display());
-                Err(Failure::usage(what).hint(OTHER_DIR))
+                let message = format!("{} is inside the run directory", file.display());
+                Err(Failure::usage(message).hint(DIR_HINT))
             }
             _ => Ok(()),
         }
@@ -153,20 +153,20 @@ impl Run {
             fresh: self.config.as_ref().is_none_or(|(_, fresh)| *fresh),
             extra: capabilities.extra.clone(),
             system: capabilities.system.clone(),
-            other_ports: self.other_ports(),
+            port_hint: self.port_hint(),
             ..ClusterSetup::default()
         }
     }
 
     /// Tracks new files in this run's directory, and in that of an existing cluster.
     fn new_files(&self, dir: &Path) -> Vec<NewFiles> {
-        let cluster = self.config.as_ref().map(|(config, _)| RunDir::of(config));
+        let cluster = self.config.as_ref().map(|(config, _)| RunDir::for_cluster(config));
         let cluster = cluster.iter().map(RunDir::dir);
         cluster.chain([dir]).map(NewFiles::in_dir).collect()
     }
 
     /// How the user can choose other ports.
-    fn other_ports(&self) -> &'static str {
+    fn port_hint(&self) -> &'static str {
         if self.config.is_some() {
             "change cluster.base_port in the cluster file, or run the scenario without --config: it \
              then chooses free ports"
@@ -183,16 +183,17 @@ impl Run {
         // The snapshot thresholds are reached within seconds, so nodes recover both from snapshots
         // and from the log, and the log is compacted during the run. All other settings keep their
         // defaults. Other systems use the timeout in their system file for startup and shutdown.
-        let stop = self.system.own_timeout().map(HumanDuration).map_or_else(String::new, |time| {
-            format!("  stop: {{grace: {time}}}\n  ready_timeout: {time}\n")
-        });
+        let stop =
+            self.system.custom_timeout().map(HumanDuration).map_or_else(String::new, |time| {
+                format!("  stop: {{grace: {time}}}\n  ready_timeout: {time}\n")
+            });
         let yaml = format!(
             "version: 1\ncluster: {{name: NAME, host: 127.0.0.1, base_port: BASE_PORT}}\nnodes: \
              [{nodes}]\nraft:\n  snapshot: {{entries: {entries}, bytes: 8MiB, trailing: {trailing}}}\nstorage: \
              {{dir: 'n{{id}}', segment: 2MiB}}\nrunner:\n  logs: {{dir: logs}}\n{stop}"
         );
         let name = &self.scenario.name;
-        ScratchCluster { dir: &self.dir, mark: MARK, hint: OTHER_DIR, yaml: &yaml, name, ids }
+        ScratchCluster { dir: &self.dir, mark: MARKER, hint: DIR_HINT, yaml: &yaml, name, ids }
             .write()
     }
 
@@ -221,31 +222,31 @@ fn highest_id(scenario: &Scenario, system: &SystemFile) -> u16 {
     let mut ids = scenario.nodes;
     // A run with a duration has no limit on rounds.
     let rounds = scenario.rounds.and_then(|count| u16::try_from(count).ok()).unwrap_or(u16::MAX);
-    let more = |fault: &Fault| match fault.membership_change() {
-        _ if system.adapter().cannot(fault).is_some() => 0,
+    let added_nodes = |fault: &Fault| match fault.membership_change() {
+        _ if system.adapter().unsupported_reason(fault).is_some() => 0,
         Some(MembershipChange::Grow) => 2,
         Some(MembershipChange::Replace) => 1,
         Some(MembershipChange::Shrink) | None => 0,
     };
     for step in &scenario.schedule {
-        ids = ids.saturating_add(more(&step.fault));
+        ids = ids.saturating_add(added_nodes(&step.fault));
     }
     let random = scenario.random.iter().flat_map(|random| &random.faults);
-    let most = random.map(|step| more(&step.fault)).max().unwrap_or(0);
-    ids.saturating_add(most.saturating_mul(rounds)).min(IDS_MAX)
+    let added_max = random.map(|step| added_nodes(&step.fault)).max().unwrap_or(0);
+    ids.saturating_add(added_max.saturating_mul(rounds)).min(IDS_MAX)
 }
 
 /// Ensures that `events.jsonl` in `dir` contains only this run's events.
 ///
 /// With an existing cluster, events go to that cluster's directory, which keeps earlier ones. `dir`
 /// then receives a copy, because `verify` reads nothing else.
-fn begin_events(supervisor: &mut Supervisor, dir: &Path) -> Result<(), Failure> {
+fn init_event_log(supervisor: &mut Supervisor, dir: &Path) -> Result<(), Failure> {
     let real = |dir: &Path| std::fs::canonicalize(dir).ok();
     let same = real(supervisor.cluster().run_dir().dir()) == real(dir);
     let path = dir.join("events.jsonl");
     let journal = supervisor.journal();
-    let begun = if same { journal.clear() } else { journal.copy_to(&path) };
-    begun.map_err(|error| Failure::usage(format!("could not write {}: {error}", path.display())))
+    let started = if same { journal.clear() } else { journal.copy_to(&path) };
+    started.map_err(|error| Failure::usage(format!("could not write {}: {error}", path.display())))
 }
 
 /// Locks the directory for a run on an existing cluster, so that no other run uses it at the same
@@ -254,7 +255,7 @@ fn lock_run_dir(dir: &Path, config: &ClusterSpec) -> Result<Option<Lock>, Failur
     check_run_dir(dir)?;
     let run_dir = RunDir::at(dir);
     // The run directory of the cluster is locked together with the cluster.
-    if RunDir::of(config).dir() == dir { Ok(None) } else { run_dir.lock().map(Some) }
+    if RunDir::for_cluster(config).dir() == dir { Ok(None) } else { run_dir.lock().map(Some) }
 }
 
 /// Rejects a directory that contains the user's own files.
@@ -262,9 +263,9 @@ fn check_run_dir(dir: &Path) -> Result<(), Failure> {
     let unused = is_unused(dir)
         .map_err(|error| Failure::usage(format!("could not read {}: {error}", dir.display())))?;
     if !unused && !dir.join("scenario.yaml").is_file() {
-        let what =
+        let message =
             format!("{} is not empty, and was not created by `chaos-ctl run`", dir.display());
-        return Err(Failure::usage(what).hint(OTHER_DIR));
+        return Err(Failure::usage(message).hint(DIR_HINT));
     }
     Ok(())
 }

@@ -35,7 +35,7 @@ use tonic::{Code, Status};
 
 use super::CURRENT_REVISION;
 use super::wire::{self, LockService};
-use crate::system::adapter::StorePromises;
+use crate::system::adapter::StoreGuarantees;
 use crate::system::channel;
 
 /// How long a client waits for a response.
@@ -48,8 +48,8 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(150);
 /// run. Each entry takes less than 1 KiB.
 const ENTRIES_MAX: usize = 300_000;
 /// A client backs off for this multiple of its last transaction's latency, up to a limit.
-const PAUSE_FACTOR: u32 = 10;
-const PAUSE_MAX: Duration = Duration::from_secs(1);
+const BACKOFF_FACTOR: u32 = 10;
+const BACKOFF_MAX: Duration = Duration::from_secs(1);
 
 /// The workload's lifecycle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -68,12 +68,12 @@ type Member = (NodeId, Channel);
 pub(super) struct LoadState {
     config: ClusterSpec,
     certificate: Option<ClientCertificate>,
-    promises: StorePromises,
+    guarantees: StoreGuarantees,
     seed: u64,
     /// Distinguishes this run's keys and leases from those of earlier runs on the same cluster.
     run: u32,
     /// The run's epoch on the monotonic clock.
-    pub(super) zero_ns: OnceLock<u64>,
+    pub(super) epoch_ns: OnceLock<u64>,
     phase: watch::Sender<LoadPhase>,
     recording: Mutex<Recording>,
 }
@@ -93,17 +93,17 @@ struct Recording {
 
 impl LoadState {
     pub(super) fn new(
-        promises: StorePromises,
+        guarantees: StoreGuarantees,
         config: &ClusterSpec,
         seed: u64,
     ) -> Result<Self, Failure> {
         Ok(Self {
             config: config.clone(),
             certificate: channel::certificate(config)?,
-            promises,
+            guarantees,
             seed,
             run: rand::random::<u32>() >> 1,
-            zero_ns: OnceLock::new(),
+            epoch_ns: OnceLock::new(),
             phase: watch::Sender::new(LoadPhase::Waiting),
             recording: Mutex::default(),
         })
@@ -127,7 +127,7 @@ impl LoadState {
 
     /// The time since the start of the run.
     pub(super) fn now_ns(&self) -> u64 {
-        monotonic_ns() - self.zero_ns.get().unwrap_or(&0)
+        monotonic_ns() - self.epoch_ns.get().unwrap_or(&0)
     }
 
     pub(super) fn enter(&self, phase: LoadPhase) {
@@ -191,7 +191,7 @@ impl LoadState {
     }
 
     /// Adds a record that applies to the whole workload.
-    pub(super) fn note(&self, called_ns: u64, returned_ns: u64, action: Action) {
+    pub(super) fn record(&self, called_ns: u64, returned_ns: u64, action: Action) {
         self.recording.lock().records.push(Record {
             client: 0,
             node: 0,
@@ -241,7 +241,7 @@ pub(super) struct Caller<'a> {
     number: u64,
     random: ChaCha8Rng,
     /// The member that this client is pinned to. If `None`, each call goes to a random member.
-    home: Option<Member>,
+    pinned: Option<Member>,
     /// The term in the last transaction response.
     pub(super) term: u64,
     /// The value of `term` before the last lease grant.
@@ -267,7 +267,15 @@ impl<'a> Caller<'a> {
     pub(super) fn new(state: &'a LoadState, number: u64) -> Self {
         let mut random = ChaCha8Rng::seed_from_u64(state.seed);
         random.set_stream(number + 1);
-        Self { state, number, random, home: None, term: 0, grant_term: 0, latency: Duration::ZERO }
+        Self {
+            state,
+            number,
+            random,
+            pinned: None,
+            term: 0,
+            grant_term: 0,
+            latency: Duration::ZERO,
+        }
     }
 
     pub(super) fn pick(&mut self, range: Range<u64>) -> u64 {
@@ -280,8 +288,8 @@ impl<'a> Caller<'a> {
         if self.state.is_full() {
             self.state.reached(LoadPhase::Finishing).await;
         }
-        let factor = if self.state.is_finishing() { 0 } else { PAUSE_FACTOR };
-        let least = (factor * std::mem::take(&mut self.latency)).min(PAUSE_MAX);
+        let factor = if self.state.is_finishing() { 0 } else { BACKOFF_FACTOR };
+        let least = (factor * std::mem::take(&mut self.latency)).min(BACKOFF_MAX);
         sleep(Duration::from_millis(self.pick(millis)).max(least)).await;
     }
 
@@ -292,11 +300,11 @@ impl<'a> Caller<'a> {
 
     /// Pins all later calls to the member currently at `position`.
     pub(super) fn pin_to(&mut self, position: usize) {
-        self.home = Some(self.state.member(position));
+        self.pinned = Some(self.state.member(position));
     }
 
     fn member(&mut self) -> Member {
-        self.home.clone().unwrap_or_else(|| self.state.member(self.random.next_u32() as usize))
+        self.pinned.clone().unwrap_or_else(|| self.state.member(self.random.next_u32() as usize))
     }
 
     /// Records an action that started at `called_ns` and has just completed. Returns its index in
@@ -351,11 +359,11 @@ impl<'a> Caller<'a> {
             *term = response_term;
             Ok(result)
         });
-        let began = Instant::now();
+        let started_at = Instant::now();
         let reply = reply.await;
         self.state.complete(call, Action::Txn { txn, reply: reply.clone() });
         let Reply::Done(result) = reply else { return None };
-        self.latency = began.elapsed();
+        self.latency = started_at.elapsed();
         Some(result)
     }
 
@@ -399,7 +407,7 @@ impl<'a> Caller<'a> {
     }
 
     /// Records that the member did not install a snapshot during this period.
-    pub(super) fn note_continuous(&mut self, from_ns: u64, to_ns: u64) {
+    pub(super) fn record_continuous(&mut self, from_ns: u64, to_ns: u64) {
         let (node, _) = self.member();
         let period = self.record(node, from_ns, Action::Continuous);
         self.state.recording.lock().records[period].returned_ns = to_ns;
@@ -435,7 +443,9 @@ impl<'a> Caller<'a> {
         let reply = match reply.await {
             // A deposed etcd leader is unaware of its successor's leases, so its response does not
             // prove that the lease has ended.
-            Reply::Done(None) if self.state.promises == StorePromises::Documented => Reply::Failed,
+            Reply::Done(None) if self.state.guarantees == StoreGuarantees::Documented => {
+                Reply::Failed
+            }
             // Such a leader can also revoke a lease on its own timer, even though its successor has
             // renewed it.
             Reply::Done(_) if self.may_have_former_leader().await => Reply::Unknown,
@@ -449,7 +459,7 @@ impl<'a> Caller<'a> {
     /// Whether the cluster is etcd, and its leader may have changed since the last grant.
     async fn may_have_former_leader(&mut self) -> bool {
         let key = Keys::One(self.state.key(""));
-        self.state.promises == StorePromises::Documented
+        self.state.guarantees == StoreGuarantees::Documented
             && (self.read(key).await.is_none() || self.term != self.grant_term)
     }
 
@@ -457,7 +467,7 @@ impl<'a> Caller<'a> {
     pub(super) async fn query_ttl(&mut self, lease: i64) -> bool {
         // Only `raft-server` promises that a lease lasts for the reported time. etcd's
         // documentation does not.
-        if self.state.promises == StorePromises::Documented {
+        if self.state.guarantees == StoreGuarantees::Documented {
             return true;
         }
         let mut term = 0;
@@ -510,26 +520,27 @@ impl<'a> Caller<'a> {
         let deadline = Duration::from_millis(self.pick(1..50));
         // Never retry against etcd: when a call fails, etcd deletes the key, even if a retry holds
         // the lock with that key.
-        let retries = self.state.promises == StorePromises::Strict && self.pick(0..4) > 0;
+        let retries = self.state.guarantees == StoreGuarantees::Strict && self.pick(0..4) > 0;
         // A cancellation can reach its member late. Then both calls wait until one has succeeded.
-        let first_lasts = if retries && self.pick(0..2) == 0 { deadline } else { RESPONSE_TIMEOUT };
+        let first_timeout =
+            if retries && self.pick(0..2) == 0 { deadline } else { RESPONSE_TIMEOUT };
         let first = self.random.next_u32() as usize / 2;
         let others = self.state.member_count().max(2) - 1;
         let second = first + 1 + self.random.next_u32() as usize % others;
 
         let this = &*self;
-        let attempt = |position, delay, lasts| async move {
+        let attempt = |position, delay, duration| async move {
             sleep(delay).await;
             let (node, channel) = this.state.member(position);
             let call = this.record(node, this.state.now_ns(), action(Reply::Unknown));
-            let response = timeout(lasts, wire::acquire(channel, service, name, lease)).await;
+            let response = timeout(duration, wire::acquire(channel, service, name, lease)).await;
             let is_held = matches!(response, Ok(Ok(())));
             // The fencing token is 0 until `lock` has read it.
             this.state
                 .complete(call, action(if is_held { Reply::Done(0) } else { Reply::Unknown }));
             if is_held { Ok(call) } else { Err(()) }
         };
-        let mut calls = vec![Box::pin(attempt(first, Duration::ZERO, first_lasts))];
+        let mut calls = vec![Box::pin(attempt(first, Duration::ZERO, first_timeout))];
         if retries {
             calls.push(Box::pin(attempt(second, deadline, RESPONSE_TIMEOUT)));
         }
@@ -561,7 +572,7 @@ impl<'a> Caller<'a> {
     ) -> Result<(), Status> {
         // etcd applies this option only after it has started the watch, so the first events may be
         // missing their previous version.
-        if self.state.promises == StorePromises::Documented {
+        if self.state.guarantees == StoreGuarantees::Documented {
             watch.prev_kv = false;
         }
         let (key, range_end) = messages::range(&watch.keys);
@@ -594,7 +605,7 @@ impl<'a> Caller<'a> {
         let mut responses = opened.inspect_err(on_error)?.into_inner();
         // etcd can send a progress notification before it confirms the watch. Such a notification
         // does not apply to the watch.
-        let mut accepts_responses = state.promises == StorePromises::Strict;
+        let mut accepts_responses = state.guarantees == StoreGuarantees::Strict;
         while let Some(response) = responses.message().await.inspect_err(on_error)? {
             accepts_responses |= response.created;
             if !accepts_responses {

@@ -71,7 +71,7 @@ pub(super) async fn watch(
         let start_revision = next;
         let resumes = continues;
         let watch = Watch { keys: keys.clone(), start_revision, prev_kv, responses: Vec::new() };
-        let lasts = Duration::from_millis(caller.pick(200..800));
+        let duration = Duration::from_millis(caller.pick(200..800));
         let on_notice = |notice: &Notice| {
             if let Notice::Compacted(oldest) = *notice {
                 next = next.max(oldest + 1);
@@ -84,7 +84,7 @@ pub(super) async fn watch(
             !state.is_past_the_end(next)
         };
         // However the watch ends, the next one resumes it.
-        drop(timeout(lasts, Box::pin(caller.watch(watch, requests_progress, on_notice))).await);
+        drop(timeout(duration, Box::pin(caller.watch(watch, requests_progress, on_notice))).await);
         if has_resumed && state.is_past_the_end(next) {
             return;
         }
@@ -127,10 +127,10 @@ async fn watch_until_it_ends(caller: &mut Caller<'_>, requests_progress: bool) {
     let Some(current) = caller.read(keys()).await else { return };
     let from_ns = state.now_ns();
     let keep_watching = |_: &Notice| !state.is_full();
-    let ended = caller.watch(from(current.revision + 1), requests_progress, keep_watching).await;
+    let result = caller.watch(from(current.revision + 1), requests_progress, keep_watching).await;
     let to_ns = state.now_ns();
-    if ended.is_ok() && snapshots.is_some() && snapshots == caller.snapshots_received().await {
-        caller.note_continuous(from_ns, to_ns);
+    if result.is_ok() && snapshots.is_some() && snapshots == caller.snapshots_received().await {
+        caller.record_continuous(from_ns, to_ns);
     }
 }
 

@@ -77,7 +77,7 @@ pub(crate) struct FailedRequest {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RequestLog {
     /// The times of the successful requests. Each client that has sent a request has an entry.
-    pub(crate) answered: BTreeMap<(NodeId, RequestKind), Vec<Window>>,
+    pub(crate) succeeded: BTreeMap<(NodeId, RequestKind), Vec<Window>>,
     pub(crate) failed: u64,
     pub(crate) first_failed: Option<FailedRequest>,
     /// Whether all clients have waited for the outcome of their last request.
@@ -113,11 +113,11 @@ impl DeadlineClients {
     async fn repeat(&self, state: &LoadState, position: usize, kind: RequestKind) {
         while !state.is_finishing() {
             let (node, channel) = state.member(position);
-            self.log.lock().answered.entry((node, kind)).or_default();
+            self.log.lock().succeeded.entry((node, kind)).or_default();
             let key = state.unwatched_key(&node.to_string());
             let sent_us = monotonic_us();
             let outcome = self.request(channel, key, kind).await;
-            self.note(node, kind, sent_us, outcome);
+            self.record(node, kind, sent_us, outcome);
             _ = timeout(kind.pause(), state.reached(LoadPhase::Finishing)).await;
         }
     }
@@ -164,12 +164,12 @@ impl DeadlineClients {
         request
     }
 
-    fn note(&self, node: NodeId, kind: RequestKind, sent_us: u64, outcome: Result<(), String>) {
+    fn record(&self, node: NodeId, kind: RequestKind, sent_us: u64, outcome: Result<(), String>) {
         let mut log = self.log.lock();
         match outcome {
             Ok(()) => {
                 let time = Window { from_us: sent_us, to_us: monotonic_us() };
-                log.answered.entry((node, kind)).or_default().push(time);
+                log.succeeded.entry((node, kind)).or_default().push(time);
             }
             Err(error) => {
                 log.failed += 1;

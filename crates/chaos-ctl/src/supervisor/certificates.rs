@@ -11,7 +11,7 @@ use crate::exit::Failure;
 
 /// Creates any missing certificates, and enables TLS in the cluster file. `ids` is the highest node
 /// ID, because nodes that are not in the file may join later.
-pub(crate) fn secure(
+pub(crate) fn enable_tls(
     config: &ClusterSpec,
     bin: Option<&Path>,
     ids: u16,

@@ -58,7 +58,7 @@ pub(crate) struct ClusterSetup {
     /// The system under test.
     pub(crate) system: System,
     /// The hint for a port conflict: how to choose other ports with this command.
-    pub(crate) other_ports: &'static str,
+    pub(crate) port_hint: &'static str,
     /// Whether random faults are guaranteed to kill a leader. Benchmarks read this from the state
     /// file.
     pub(crate) will_kill_leader: Option<bool>,
@@ -83,15 +83,15 @@ impl Cluster {
         config: ClusterSpec,
         setup: &ClusterSetup,
     ) -> Result<Self, Failure> {
-        let supervisor = ProcessIdentity::own()?;
+        let supervisor = ProcessIdentity::current()?;
         let program = match setup.system.program() {
             Some(program) => program,
             None => server_binary(setup.bin.as_deref(), &config)?,
         };
-        let run_dir = RunDir::of(&config);
+        let run_dir = RunDir::for_cluster(&config);
         let lock = run_dir.lock()?;
-        end_previous(&run_dir).await?;
-        check_ports(&config.nodes, setup.other_ports)?;
+        kill_orphans(&run_dir).await?;
+        check_ports(&config.nodes, setup.port_hint)?;
         check_system_ports(&setup.system)?;
         if setup.fresh {
             for node in &config.nodes {
@@ -227,7 +227,7 @@ impl Cluster {
     }
 
     /// Waits until this node exits.
-    pub(crate) async fn exit_of(&mut self, id: NodeId) -> Result<Exit, Failure> {
+    pub(crate) async fn wait_for_exit(&mut self, id: NodeId) -> Result<Exit, Failure> {
         let process = self.processes.get_mut(&id).expect("IDs come from the configuration");
         let exit = process.exit().await.context("could not wait for a process")?;
         self.refresh_state()?;
@@ -255,7 +255,7 @@ impl Cluster {
     }
 
     /// Kills all remaining processes of the nodes. Returns the processes that are still alive.
-    pub(crate) async fn end_leftovers(&mut self) -> Vec<i32> {
+    pub(crate) async fn kill_leftovers(&mut self) -> Vec<i32> {
         let latest: Vec<ProcessIdentity> = self.latest.values().cloned().collect();
         end_groups(&latest).await
     }
@@ -312,7 +312,7 @@ fn process(
         env.extend(extra.env.iter().cloned());
     }
     let log = config.runner.logs_dir.join(format!("{}.log", node.id));
-    if let Some(path) = ExitReport::beside(&log).path().to_str() {
+    if let Some(path) = ExitReport::for_log(&log).path().to_str() {
         env.push((exit_report::VARIABLE.to_owned(), path.to_owned()));
     }
     let piped = extra.is_some_and(|extra| extra.piped);
@@ -322,7 +322,7 @@ fn process(
 
 /// Kills a previous supervisor's nodes. Usually none are left, because the kernel kills them when
 /// their supervisor dies.
-async fn end_previous(run_dir: &RunDir) -> Result<(), Failure> {
+async fn kill_orphans(run_dir: &RunDir) -> Result<(), Failure> {
     let nodes = run_dir.state().map(|state| state.nodes).unwrap_or_default();
     let processes: Vec<ProcessIdentity> = nodes.into_iter().map(|node| node.process).collect();
     match end_groups(&processes).await.first() {
@@ -357,25 +357,25 @@ pub(crate) fn find_binary(name: &Path, config: &ClusterSpec) -> Result<PathBuf, 
     let roots = here.ancestors().chain(config.path.ancestors().skip(1));
     let built =
         roots.flat_map(|root| ["target/release", "target/debug"].map(|profile| root.join(profile)));
-    binaries::find(name, binaries::own_dir().into_iter().chain(built)).ok_or_else(|| {
+    binaries::find(name, binaries::exe_dir().into_iter().chain(built)).ok_or_else(|| {
         let name = name.display();
         Failure::usage(format!("binary {name} not found"))
             .hint("build it with `cargo build --release`")
     })
 }
 
-/// Checks that every port of these nodes is free, before any node starts. `other_ports` tells the
+/// Checks that every port of these nodes is free, before any node starts. `port_hint` tells the
 /// user how to choose other ports.
 pub(crate) fn check_ports<'a>(
     nodes: impl IntoIterator<Item = &'a NodeConfig>,
-    other_ports: &str,
+    port_hint: &str,
 ) -> Result<(), Failure> {
     for node in nodes {
-        for (what, address) in
+        for (subject, address) in
             [("peer", &node.peer), ("client", &node.client), ("http", &node.http)]
         {
-            check_port(address, other_ports).map_err(|(problem, hint)| {
-                let failure = format!("{}'s {what} address {address} {problem}", node.id);
+            check_port(address, port_hint).map_err(|(problem, hint)| {
+                let failure = format!("{}'s {subject} address {address} {problem}", node.id);
                 let failure = Failure::usage(failure);
                 Failure { hint, ..failure }
             })?;
@@ -399,7 +399,7 @@ fn check_system_ports(system: &System) -> Result<(), Failure> {
 }
 
 /// Checks that a port is free. The error holds the problem and a hint.
-fn check_port(address: &str, other_ports: &str) -> Result<(), (String, Option<String>)> {
+fn check_port(address: &str, port_hint: &str) -> Result<(), (String, Option<String>)> {
     let mut resolved = address
         .to_socket_addrs()
         .map_err(|error| (format!("cannot be resolved: {error}"), None))?;
@@ -412,12 +412,12 @@ fn check_port(address: &str, other_ports: &str) -> Result<(), (String, Option<St
         Ok(_free) => Ok(()),
         Err(error) if error.kind() == io::ErrorKind::AddrInUse => {
             let holder = procfs::listener_on(address.port());
-            let who = match holder {
+            let owner = match holder {
                 Some(stat) => format!("process {} ({})", stat.pid, stat.name),
                 None => "another process".to_owned(),
             };
-            let hint = format!("stop that process, or {other_ports}");
-            Err((format!("is in use by {who}"), Some(hint)))
+            let hint = format!("stop that process, or {port_hint}");
+            Err((format!("is in use by {owner}"), Some(hint)))
         }
         Err(error) => Err((format!("cannot be used here: {error}"), None)),
     }

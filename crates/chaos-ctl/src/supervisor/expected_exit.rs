@@ -7,7 +7,7 @@ use crate::process::node_process::Exit;
 
 /// The supervisor may notice an exit only after the fault has ended, because the node flushes its
 /// logs first. Exits after this window are not attributed to the fault.
-const NOTICED_WITHIN: Duration = Duration::from_secs(10);
+const ATTRIBUTION_WINDOW: Duration = Duration::from_secs(10);
 
 /// An active fault that may make a node exit. Such an exit is not a crash.
 pub(crate) struct ExpectedExit {
@@ -36,7 +36,8 @@ impl ExpectedExit {
 
     /// The downtime after this exit, if the fault caused the exit.
     pub(super) fn downtime_after(&self, exit: &Exit, now: Instant) -> Option<Duration> {
-        let in_time = self.ended.is_none_or(|ended| now.duration_since(ended) <= NOTICED_WITHIN);
+        let in_time =
+            self.ended.is_none_or(|ended| now.duration_since(ended) <= ATTRIBUTION_WINDOW);
         (in_time && (self.caused)(exit)).then_some(self.downtime)
     }
 }
@@ -77,11 +78,11 @@ mod tests {
         let start = Instant::now();
         let downtime = Duration::from_secs(2);
         let mut expected = ExpectedExit::new(downtime, |exit| exit.status.code() == Some(1));
-        let later = start + 2 * NOTICED_WITHIN;
+        let later = start + 2 * ATTRIBUTION_WINDOW;
         assert_eq!(expected.downtime_after(&exit(1), later), Some(downtime), "the fault is active");
         assert_eq!(expected.downtime_after(&exit(2), start), None, "another cause");
         expected.end(start);
-        assert_eq!(expected.downtime_after(&exit(1), start + NOTICED_WITHIN), Some(downtime));
+        assert_eq!(expected.downtime_after(&exit(1), start + ATTRIBUTION_WINDOW), Some(downtime));
         assert_eq!(expected.downtime_after(&exit(1), later), None, "long after the fault");
     }
 }

@@ -21,9 +21,9 @@ pub(crate) struct FaultTimer {
 }
 
 impl FaultTimer {
-    /// Schedules faults for `lasts`, or indefinitely.
-    pub(crate) fn new(faults: RandomFaults, lasts: Option<Duration>) -> Self {
-        let end = lasts.and_then(|lasts| Instant::now().checked_add(lasts));
+    /// Schedules faults for `duration`, or indefinitely.
+    pub(crate) fn new(faults: RandomFaults, duration: Option<Duration>) -> Self {
+        let end = duration.and_then(|duration| Instant::now().checked_add(duration));
         Self { faults: Some(faults), next: None, end, is_blocked: false }
     }
 
@@ -43,7 +43,7 @@ impl FaultTimer {
     }
 
     /// The time until the next fault, if it will be injected.
-    pub(super) fn left_us(&self) -> Option<u64> {
+    pub(super) fn remaining_us(&self) -> Option<u64> {
         let due = self.due().filter(|due| self.end.is_none_or(|end| *due < end))?;
         Some(micros(due.duration_since(Instant::now())))
     }
@@ -65,9 +65,9 @@ impl FaultTimer {
     }
 
     /// Counts an injected fault.
-    pub(crate) fn note_fault(&mut self) {
+    pub(crate) fn record_fault(&mut self) {
         if let Some(faults) = &mut self.faults {
-            faults.note_fault();
+            faults.record_fault();
         }
     }
 

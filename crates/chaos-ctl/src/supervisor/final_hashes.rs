@@ -16,21 +16,21 @@ use crate::system::adapter::{Change, Hashes};
 const HASH_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// This long after the last write, the latest status of each probe includes all writes.
-const AT_REST: Duration = Duration::from_millis(500);
+const QUIESCE_DELAY: Duration = Duration::from_millis(500);
 
 impl Supervisor {
     /// Waits until all nodes are at the same position, and compares their hashes there.
-    pub(super) async fn compare_at_rest(&mut self, time_limit: Duration) -> HashComparison {
+    pub(super) async fn compare_when_idle(&mut self, timeout: Duration) -> HashComparison {
         self.poller.observer.notify(Change::LoadEnded);
-        let Hashes::AtRest { unit, is_in_status } = self.poller.observer.hashes() else {
+        let Hashes::WhenIdle { unit, is_in_status } = self.poller.observer.hashes() else {
             let caught_up = true; // Established during recovery.
             self.compared = ComparisonResult { index: None, caught_up, is_without_hashes: true };
             return HashComparison::NotReported;
         };
         if is_in_status {
-            sleep(AT_REST).await;
+            sleep(QUIESCE_DELAY).await;
         }
-        let deadline = Instant::now() + time_limit;
+        let deadline = Instant::now() + timeout;
         let (index, hashes) = loop {
             match self.common_hashes().await {
                 Some(found) => break found,
@@ -45,7 +45,7 @@ impl Supervisor {
         let mut pairs = hashes.iter();
         let (one, hash) = pairs.next().map_or((NodeId(0), 0), |(id, hash)| (*id, *hash));
         if let Some((other, other_hash)) = pairs.find(|(_, other)| **other != hash) {
-            self.note_divergence(index, (one.0, hash), (other.0, *other_hash));
+            self.record_divergence(index, (one.0, hash), (other.0, *other_hash));
         }
         if self.journal.summary().diverged > 0 {
             return HashComparison::Different;

@@ -30,8 +30,8 @@ impl HealthTracker {
         self.published.borrow().health
     }
 
-    pub(super) fn note(&mut self, view: &View) {
-        self.catch_up.note(view);
+    pub(super) fn record(&mut self, view: &View) {
+        self.catch_up.record(view);
         if let Some((leader, report)) = view.leader()
             && let Some(status) = &report.details
         {
@@ -54,7 +54,7 @@ impl Supervisor {
     }
 
     /// Records whether any active fault leaves its nodes running.
-    pub(crate) fn note_other_fault(&mut self, is_active: bool) {
+    pub(crate) fn set_other_fault(&mut self, is_active: bool) {
         self.health.has_other_fault = is_active;
         self.update_health();
     }
@@ -81,7 +81,7 @@ impl Supervisor {
 
         let now = Instant::now();
         let has_caught_up = |id: &NodeId| {
-            self.poller.observer.serves(*id, now, self.health.catch_up.keeps_up(*id, now))
+            self.poller.observer.is_serving(*id, now, self.health.catch_up.is_keeping_up(*id, now))
         };
         let are_up = members.iter().all(|id| matches!(self.nodes[id].phase, Phase::Up));
         let is_healthy = match self.health.current() {

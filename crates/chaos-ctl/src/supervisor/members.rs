@@ -10,13 +10,13 @@ use crate::NodeId;
 use crate::events::{Event, micros};
 use crate::exit::Failure;
 use crate::observe::{REQUEST_TIMEOUT, StatusPoller, View};
-use crate::system::node_of;
+use crate::system::node_config;
 use crate::system::raft::ManagementClient;
 use crate::system::raft::management_client;
 
 impl Supervisor {
     /// All supervised nodes: members, new nodes and removed nodes.
-    pub(super) fn known(&self) -> Vec<NodeId> {
+    pub(super) fn node_ids(&self) -> Vec<NodeId> {
         self.nodes.keys().copied().collect()
     }
 
@@ -64,7 +64,7 @@ impl Supervisor {
                     if matches!(node.phase, Phase::Up) {
                         node.phase = Phase::Joining {
                             since: Instant::now(),
-                            goal: None,
+                            target_index: None,
                             missed_from: node.applied,
                             is_reported_late: false,
                         };
@@ -91,13 +91,13 @@ impl Supervisor {
         if self.cluster.process(id).is_running() {
             self.cluster.signal(id, Signal::SIGTERM);
             let grace = self.cluster.config().runner.stop_grace;
-            match tokio::time::timeout(grace, self.cluster.exit_of(id)).await {
+            match tokio::time::timeout(grace, self.cluster.wait_for_exit(id)).await {
                 Ok(exit) => self.on_last_exit(exit?),
                 Err(_elapsed) => {
                     let text = format!("{id} did not exit within {grace:?}, and was killed");
                     self.journal.record(&Event::note(text));
                     self.cluster.signal(id, Signal::SIGKILL);
-                    self.cluster.exit_of(id).await?;
+                    self.cluster.wait_for_exit(id).await?;
                 }
             }
         }
@@ -113,8 +113,8 @@ impl Supervisor {
     }
 
     /// The management client of a node.
-    pub(crate) fn client_of(&self, id: NodeId) -> Result<ManagementClient, Failure> {
+    pub(crate) fn client_for(&self, id: NodeId) -> Result<ManagementClient, Failure> {
         let config = self.cluster.config();
-        management_client(config, &node_of(config, id)?)
+        management_client(config, &node_config(config, id)?)
     }
 }

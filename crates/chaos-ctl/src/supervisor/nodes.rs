@@ -51,7 +51,7 @@ pub(crate) enum ExitCause {
 
 /// A terminated node.
 #[derive(Clone, Debug)]
-pub(crate) struct EndedNode {
+pub(crate) struct ExitedNode {
     pub(crate) id: NodeId,
     pub(crate) pid: i32,
     pub(crate) role: Role,
@@ -67,12 +67,12 @@ pub(crate) struct EndedNode {
 impl Supervisor {
     /// Terminates those of `nodes` that are running. Signals all of them before waiting for any, so
     /// that they exit simultaneously.
-    pub(crate) async fn end_nodes(
+    pub(crate) async fn terminate_nodes(
         &mut self,
         nodes: &BTreeSet<NodeId>,
         shutdown: Shutdown,
         view: &View,
-    ) -> Result<Vec<EndedNode>, Failure> {
+    ) -> Result<Vec<ExitedNode>, Failure> {
         let Shutdown { signal, restart_after, election } = shutdown;
         let since = Instant::now();
         let running = nodes.iter().filter_map(|id| Some((*id, self.cluster.pid(*id)?)));
@@ -86,8 +86,8 @@ impl Supervisor {
         }
 
         let members = self.members();
-        let mut left = self.members_responsive();
-        left.retain(|id| !running.iter().any(|(ended, _)| ended == id));
+        let mut remaining = self.members_responsive();
+        remaining.retain(|id| !running.iter().any(|(exited, _)| exited == id));
         for &(id, pid) in &running {
             let node = id.0;
             let role = view.role_of(id);
@@ -99,7 +99,7 @@ impl Supervisor {
                     role,
                     pid,
                     signal: signal.as_str().to_owned(),
-                    running: left.len(),
+                    running: remaining.len(),
                     nodes: members.len(),
                 }
             });
@@ -110,7 +110,7 @@ impl Supervisor {
             self.health.publish(Health::NodeDown);
         }
 
-        let mut ended = Vec::new();
+        let mut exited = Vec::new();
         for (id, pid) in running {
             let (exit, cause) = self.await_exit(id, signal, since).await?;
             let took = since.elapsed();
@@ -123,7 +123,7 @@ impl Supervisor {
             self.set_phase(id, Phase::Down { since, restart });
             self.node(id).paused_since = None;
             self.expect_election(id, since, election);
-            ended.push(EndedNode {
+            exited.push(ExitedNode {
                 id,
                 pid,
                 role: view.role_of(id),
@@ -133,7 +133,7 @@ impl Supervisor {
                 has_exit_code,
             });
         }
-        Ok(ended)
+        Ok(exited)
     }
 
     /// Waits until a signalled node has exited. After the grace period, the node is killed.
@@ -144,12 +144,12 @@ impl Supervisor {
         since: Instant,
     ) -> Result<(Exit, ExitCause), Failure> {
         let grace = self.cluster.config().runner.stop_grace;
-        let Ok(exit) = timeout(grace, self.cluster.exit_of(id)).await else {
+        let Ok(exit) = timeout(grace, self.cluster.wait_for_exit(id)).await else {
             if signal == Signal::SIGTERM {
                 self.record_hung(id, since);
             }
             self.cluster.signal(id, Signal::SIGKILL);
-            return Ok((self.cluster.exit_of(id).await?, ExitCause::Timeout));
+            return Ok((self.cluster.wait_for_exit(id).await?, ExitCause::Timeout));
         };
         let exit = exit?;
         // After other signals, such as SIGSEGV, any exit status is acceptable.
@@ -214,7 +214,7 @@ impl Supervisor {
     pub(crate) fn continue_without_crashed_nodes(&mut self) -> bool {
         let has_nodes_left =
             self.nodes.keys().any(|id| self.is_running(*id) || self.will_restart(*id));
-        self.gave_up = !has_nodes_left;
+        self.has_crash_loop = !has_nodes_left;
         has_nodes_left
     }
 
@@ -265,18 +265,18 @@ impl Supervisor {
     /// Makes a node prove again that it is keeping up.
     pub(crate) fn forget_progress(&mut self, id: NodeId) {
         self.catch_up.forget(id);
-        self.poller.observer.notify(Change::HealthInDoubt);
+        self.poller.observer.notify(Change::RecheckHealth);
     }
 
     /// Whether the kernel reports the process of a node as stopped.
-    pub(crate) fn is_seen_paused(&self, id: NodeId) -> bool {
+    pub(crate) fn is_pause_confirmed(&self, id: NodeId) -> bool {
         let state = self.cluster.pid(id).and_then(Stat::of).map(|stat| stat.state);
         state == Some('T')
     }
 
     /// Records which nodes cannot reach a quorum. `is_cut` returns whether messages from one node
     /// to another are dropped.
-    pub(crate) fn note_cuts(&mut self, is_cut: impl Fn(u64, u64) -> bool) {
+    pub(crate) fn record_cuts(&mut self, is_cut: impl Fn(u64, u64) -> bool) {
         let members = self.members();
         for (id, node) in &mut self.nodes {
             let reached = members.iter().filter(|to| !is_cut(id.0, to.0) && !is_cut(to.0, id.0));
@@ -335,7 +335,7 @@ impl Supervisor {
         let node = self.node(exit.id);
         let delay = backoff(&mut node.crashes, now);
         node.phase = Phase::Down { since: now, restart: delay.map(|delay| now + delay) };
-        self.gave_up |= delay.is_none();
+        self.has_crash_loop |= delay.is_none();
         self.journal.record(&Event::Crash {
             node: exit.id.0,
             pid: exit.identity.pid,
@@ -349,9 +349,9 @@ impl Supervisor {
         self.expect_election(exit.id, now, LeaderLoss::Crash);
     }
 
-    pub(super) fn expect_election(&mut self, gone: NodeId, since: Instant, cause: LeaderLoss) {
-        self.poller.expect_silence(gone);
-        if let Some((_, term)) = self.leader.filter(|(leader, _)| *leader == gone) {
+    pub(super) fn expect_election(&mut self, lost: NodeId, since: Instant, cause: LeaderLoss) {
+        self.poller.expect_silence(lost);
+        if let Some((_, term)) = self.leader.filter(|(leader, _)| *leader == lost) {
             self.election = Some(Election { since, term, cause });
         }
     }
@@ -362,7 +362,7 @@ impl Supervisor {
 
     /// Restarts the nodes whose downtime has elapsed.
     pub(super) async fn restart_due(&mut self, now: Instant) -> Result<(), Failure> {
-        for id in self.known() {
+        for id in self.node_ids() {
             let node = &self.nodes[&id];
             let Phase::Down { since, restart: Some(due) } = node.phase else {
                 continue;
@@ -381,7 +381,7 @@ impl Supervisor {
             self.poller.expect_silence(id);
             self.set_phase(
                 id,
-                Phase::Joining { since, goal: None, missed_from, is_reported_late: false },
+                Phase::Joining { since, target_index: None, missed_from, is_reported_late: false },
             );
         }
         Ok(())

@@ -11,7 +11,7 @@ use crate::observe::{REQUEST_TIMEOUT, View};
 use crate::system::adapter::Hashes;
 
 /// If a node takes longer than this to catch up, the supervisor reports it.
-const CATCH_UP_MAX: Duration = Duration::from_secs(10);
+const CATCH_UP_WARN_THRESHOLD: Duration = Duration::from_secs(10);
 
 impl Supervisor {
     /// Polls the running nodes, and updates the supervisor's state.
@@ -21,7 +21,7 @@ impl Supervisor {
 
     /// Like [`Self::observe`], for a caller that cannot wait longer than `wait_max` for slow nodes.
     pub(crate) async fn observe_within(&mut self, wait_max: Duration) -> View {
-        self.note_frozen_nodes();
+        self.detect_frozen_nodes();
         let running = |id| {
             self.nodes[&id].membership != MemberStatus::Former
                 && self.cluster.process(id).is_running()
@@ -33,21 +33,21 @@ impl Supervisor {
             node.applied = status.applied_index;
         }
         self.compare_hashes(&view);
-        self.catch_up.note(&view);
-        self.health.note(&view);
+        self.catch_up.record(&view);
+        self.health.record(&view);
         if self.is_observed() {
             self.record(&view, wait_max).await;
         }
-        self.note_leader(&view);
-        self.note_caught_up(&view);
+        self.detect_leader_change(&view);
+        self.detect_caught_up(&view);
         self.update_health();
         view
     }
 
     /// Detects nodes stopped by an external SIGSTOP, so that polls do not wait for them.
-    pub(super) fn note_frozen_nodes(&mut self) {
+    pub(super) fn detect_frozen_nodes(&mut self) {
         let unpaused = self.nodes.keys().copied().filter(|id| !self.is_paused(*id));
-        self.health.frozen = unpaused.filter(|id| self.is_seen_paused(*id)).collect();
+        self.health.frozen = unpaused.filter(|id| self.is_pause_confirmed(*id)).collect();
         for id in &self.health.frozen {
             self.poller.expect_silence(*id);
         }
@@ -56,7 +56,7 @@ impl Supervisor {
     pub(super) fn compare_hashes(&mut self, view: &View) {
         let reports = matches!(
             self.poller.observer.hashes(),
-            Hashes::Always | Hashes::AtRest { is_in_status: true, .. }
+            Hashes::Always | Hashes::WhenIdle { is_in_status: true, .. }
         );
         if !reports {
             return;
@@ -64,13 +64,13 @@ impl Supervisor {
         for (id, status) in view.responses() {
             let found = self.hashes.record_hash(id.0, status.applied_index, status.state_hash);
             let Some(found) = found else { continue };
-            self.note_divergence(found.index, found.one, found.other);
+            self.record_divergence(found.index, found.one, found.other);
         }
     }
 
     /// Records the first divergence, with each node's ID and hash. Diverged states usually differ
     /// at every later index too.
-    pub(super) fn note_divergence(&mut self, index: u64, one: (u64, u64), other: (u64, u64)) {
+    pub(super) fn record_divergence(&mut self, index: u64, one: (u64, u64), other: (u64, u64)) {
         if self.journal.summary().diverged == 0 {
             let (node, hash) = one;
             let (other, other_hash) = other;
@@ -86,7 +86,7 @@ impl Supervisor {
 
     /// Detects a leader change. Followers may still report a killed leader, so only a node that
     /// claims leadership itself counts.
-    fn note_leader(&mut self, view: &View) {
+    fn detect_leader_change(&mut self, view: &View) {
         let leaderless = self.leaderless_since.take();
         let Some((leader, claim)) = view.leader() else {
             if self.leader.is_some() {
@@ -96,10 +96,10 @@ impl Supervisor {
         };
         let seen = (leader, claim.term);
         // A leader that was paused and resumed may still be the leader.
-        let back = |election: &Election| {
+        let has_resumed = |election: &Election| {
             election.cause == LeaderLoss::Pause && election.term == claim.term
         };
-        if self.election.as_ref().is_some_and(back) {
+        if self.election.as_ref().is_some_and(has_resumed) {
             self.election = None;
         }
         let known_term = self.leader.map_or(0, |(_, term)| term);
@@ -123,7 +123,7 @@ impl Supervisor {
         let after_us = since.map(|since| micros(elected_at.duration_since(since)));
         if self.leader != Some(seen) {
             self.leader = Some(seen);
-            let term = self.shown_term(claim.term);
+            let term = self.reported_term(claim.term);
             self.journal.record(&Event::Leader { node: leader.0, term, after_us, cause });
         }
     }
@@ -136,31 +136,34 @@ impl Supervisor {
     }
 
     /// Detects nodes that have caught up.
-    fn note_caught_up(&mut self, view: &View) {
+    fn detect_caught_up(&mut self, view: &View) {
         let commit = view.leader().map(|(_, claim)| claim.commit_index);
-        for id in self.known() {
+        for id in self.node_ids() {
             let node = self.nodes.get_mut(&id).expect("IDs come from the configuration");
             let is_member = node.membership == MemberStatus::Member;
-            let Phase::Joining { since, goal, missed_from, is_reported_late } = &mut node.phase
+            let Phase::Joining { since, target_index, missed_from, is_reported_late } =
+                &mut node.phase
             else {
                 continue;
             };
-            *goal = goal.or(commit);
-            let applied = view.of(id).map(|status| status.applied_index);
-            let has_applied = goal.zip(applied).is_some_and(|(goal, applied)| goal <= applied);
-            if self.poller.observer.serves(id, view.at, has_applied) {
-                let goal = goal.unwrap_or(0);
+            *target_index = target_index.or(commit);
+            let applied = view.status(id).map(|status| status.applied_index);
+            let has_applied = target_index
+                .zip(applied)
+                .is_some_and(|(target_index, applied)| target_index <= applied);
+            if self.poller.observer.is_serving(id, view.at, has_applied) {
+                let target_index = target_index.unwrap_or(0);
                 let took_us = micros(since.elapsed());
-                let entries = goal.saturating_sub(*missed_from);
+                let entries = target_index.saturating_sub(*missed_from);
                 node.phase = Phase::Up;
                 if self.is_healthy() {
                     self.fault_timer.start();
                 }
-                let next_us = self.fault_timer.left_us();
+                let next_us = self.fault_timer.remaining_us();
                 self.journal.record(&Event::Healthy { node: id.0, entries, took_us, next_us });
-            } else if is_member && !*is_reported_late && since.elapsed() > CATCH_UP_MAX {
+            } else if is_member && !*is_reported_late && since.elapsed() > CATCH_UP_WARN_THRESHOLD {
                 *is_reported_late = true;
-                let text = format!("{id} has not caught up after {CATCH_UP_MAX:?}");
+                let text = format!("{id} has not caught up after {CATCH_UP_WARN_THRESHOLD:?}");
                 self.journal.record(&Event::note(text));
             }
         }

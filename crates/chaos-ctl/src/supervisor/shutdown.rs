@@ -19,13 +19,13 @@ use crate::process::node_process::Exit;
 use crate::system::adapter::{Change, Hashes};
 
 /// How long to search for an index at which all nodes can be compared.
-pub(crate) const COMPARE_MAX: Duration = Duration::from_secs(15);
+pub(crate) const COMPARE_TIMEOUT: Duration = Duration::from_secs(15);
 /// A node that has not exited this long after SIGTERM counts as hung. This is also the default for
 /// `runner.stop.grace` in the cluster file.
-const HANGS_AFTER: Duration = Duration::from_secs(5);
-const COMPARE_BRIEFLY: Duration = Duration::from_secs(1);
+const HANG_THRESHOLD: Duration = Duration::from_secs(5);
+const SHORT_COMPARE_TIMEOUT: Duration = Duration::from_secs(1);
 /// The length of a polling burst, after which the responses are evaluated.
-const BURST: Duration = Duration::from_millis(200);
+const BURST_DURATION: Duration = Duration::from_millis(200);
 
 /// Whether the cluster recovered at the end of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -92,7 +92,7 @@ struct StateComparison {
 }
 
 impl StateComparison {
-    fn note(&mut self, view: &View, nodes: usize) {
+    fn record(&mut self, view: &View, nodes: usize) {
         if self.index_min.is_none() && view.leader().is_some() && view.responses().count() == nodes
         {
             let commits = view.responses().map(|(_, status)| status.commit_index);
@@ -118,11 +118,11 @@ impl StateComparison {
 impl Supervisor {
     /// Ends all downtimes, and makes each node prove again that it is keeping up. Responses
     /// received during the faults do not count.
-    pub(crate) fn begin_recovery(&mut self) {
+    pub(crate) fn start_recovery(&mut self) {
         let all = self.nodes.keys().copied().collect();
         self.end_downtime(&all);
         self.catch_up.restart();
-        self.poller.observer.notify(Change::HealthInDoubt);
+        self.poller.observer.notify(Change::RecheckHealth);
     }
 
     /// Reports the nodes that keep the cluster from being healthy.
@@ -133,7 +133,7 @@ impl Supervisor {
         let down = members.iter().filter(|id| down(id));
         lines.extend(down.map(|id| format!("{id} is down")));
         let by_indexes = match view.leader() {
-            Some((_, claim)) => view.short_of(claim.commit_index),
+            Some((_, claim)) => view.describe_lagging(claim.commit_index),
             None => vec!["there is no leader".to_owned()],
         };
         lines.extend(self.poller.observer.problems(&members, by_indexes));
@@ -147,19 +147,19 @@ impl Supervisor {
     /// this is also recorded as an event.
     pub(crate) async fn compare(&mut self, timeout: Duration) -> HashComparison {
         if self.poller.observer.hashes() != Hashes::Always {
-            return self.compare_at_rest(timeout).await;
+            return self.compare_when_idle(timeout).await;
         }
         let nodes = self.members();
         let among = |id: NodeId| nodes.contains(&id);
         // If a node is unavailable, a long search is unlikely to succeed.
-        let timeout = if self.is_healthy() { timeout } else { timeout.min(COMPARE_BRIEFLY) };
+        let timeout = if self.is_healthy() { timeout } else { timeout.min(SHORT_COMPARE_TIMEOUT) };
         let deadline = Instant::now() + timeout;
         let mut comparison = StateComparison::default();
         while self.members_running() == nodes.len() && Instant::now() < deadline {
-            self.note_frozen_nodes();
+            self.detect_frozen_nodes();
             let view = self.poller.poll_nodes(among, REQUEST_TIMEOUT).await;
             self.compare_hashes(&view);
-            comparison.note(&view, nodes.len());
+            comparison.record(&view, nodes.len());
             if comparison.compared(nodes.len()).is_some() || self.journal.output_lost().is_some() {
                 break;
             }
@@ -168,11 +168,11 @@ impl Supervisor {
                     self.skip_grace = true;
                     break;
                 }
-                views = self.poller.poll_repeatedly(among, BURST) => views,
+                views = self.poller.poll_repeatedly(among, BURST_DURATION) => views,
             };
             for view in views {
                 self.compare_hashes(&view);
-                comparison.note(&view, nodes.len());
+                comparison.record(&view, nodes.len());
             }
         }
         let index = comparison.compared(nodes.len());
@@ -236,22 +236,22 @@ impl Supervisor {
                 }
                 killed = true;
                 self.skip_grace = false;
-                let left = self.nodes_with_process();
+                let remaining = self.nodes_with_process();
                 let text =
-                    format!("{left} killed after {}", HumanMicros(micros(started.elapsed())));
+                    format!("{remaining} killed after {}", HumanMicros(micros(started.elapsed())));
                 self.journal.record(&Event::note(text));
                 self.cluster.signal_all(Signal::SIGKILL);
             }
         }
 
-        let leftovers = self.cluster.end_leftovers().await.len();
+        let leftovers = self.cluster.kill_leftovers().await.len();
         self.cluster.run_dir().clear_state().map_err(anyhow::Error::from)?;
         let took_us = micros(started.elapsed());
         self.journal.record(&Event::Stopped { took_us, leftovers });
         let took = HumanMicros(took_us);
-        let left = left_over(leftovers);
+        let remaining = describe_leftovers(leftovers);
         if !names.is_empty() || leftovers > 0 {
-            self.journal.say(&format!("stopped {names} in {took}; {left}"));
+            self.journal.print_text(&format!("stopped {names} in {took}; {remaining}"));
         }
         Ok(leftovers)
     }
@@ -262,12 +262,12 @@ impl Supervisor {
         running.map(|id| id.to_string()).collect::<Vec<_>>().join(" ")
     }
 
-    /// Records a node as hung if it is still running [`HANGS_AFTER`] after SIGTERM. A node that is
-    /// killed sooner may just have been slow: the configured grace period can be short, and a
+    /// Records a node as hung if it is still running [`HANG_THRESHOLD`] after SIGTERM. A node that
+    /// is killed sooner may just have been slow: the configured grace period can be short, and a
     /// second signal skips it.
     pub(super) fn record_hung(&mut self, id: NodeId, since: Instant) {
         if let Some(pid) = self.cluster.pid(id)
-            && since.elapsed() >= HANGS_AFTER
+            && since.elapsed() >= HANG_THRESHOLD
         {
             let after_us = micros(since.elapsed());
             self.journal.record(&Event::Hung { node: id.0, pid, after_us });
@@ -291,14 +291,14 @@ impl Supervisor {
     /// The verdict of a run. If the run was not interrupted, all nodes must have been seen with the
     /// same state. If it was interrupted, all nodes must at least have caught up.
     pub(crate) fn verdict(&mut self, recovery: Recovery, leftovers: usize) -> ProgramExit {
-        let code = judge(self.journal.summary(), leftovers, recovery, self.compared);
+        let code = evaluate(self.journal.summary(), leftovers, recovery, self.compared);
         self.explain_verdict(code);
         code
     }
 }
 
 /// Describes the processes left after the nodes were stopped.
-pub(crate) fn left_over(processes: usize) -> String {
+pub(crate) fn describe_leftovers(processes: usize) -> String {
     match processes {
         0 => "all processes exited".to_owned(),
         1 => "1 process is still running".to_owned(),
@@ -307,7 +307,7 @@ pub(crate) fn left_over(processes: usize) -> String {
 }
 
 /// The most severe finding.
-fn judge(
+fn evaluate(
     summary: &Summary,
     leftovers: usize,
     recovery: Recovery,
@@ -322,7 +322,7 @@ fn judge(
         (recovery == Recovery::Healthy && lacks_hashes, ProgramExit::Inconclusive),
         (!compared.caught_up, ProgramExit::Degraded),
     ];
-    let seen = seen.into_iter().filter_map(|(is_so, verdict)| is_so.then_some(verdict));
+    let seen = seen.into_iter().filter_map(|(applies, verdict)| applies.then_some(verdict));
     seen.max().unwrap_or(ProgramExit::Done)
 }
 
@@ -354,10 +354,10 @@ mod tests {
     #[test]
     fn comparison_starts_at_the_commit_index() {
         let mut comparison = StateComparison::default();
-        comparison.note(&view([20, 18, 19]), 3);
+        comparison.record(&view([20, 18, 19]), 3);
         assert!(!comparison.caught_up(&NODES));
-        comparison.note(&view([23, 19, 20]), 3);
-        comparison.note(&view([25, 20, 22]), 3);
+        comparison.record(&view([23, 19, 20]), 3);
+        comparison.record(&view([25, 20, 22]), 3);
         assert_eq!(comparison.compared(3), Some(20), "seen at different moments");
         assert!(comparison.caught_up(&NODES));
     }
@@ -365,9 +365,9 @@ mod tests {
     #[test]
     fn comparison_with_a_node_at_index_0() {
         let mut comparison = StateComparison::default();
-        comparison.note(&view([0, 0, 0]), 3);
+        comparison.record(&view([0, 0, 0]), 3);
         for index in [1, 20, 20] {
-            comparison.note(&view([index, 0, index]), 3);
+            comparison.record(&view([index, 0, index]), 3);
         }
         assert_eq!(comparison.compared(3), None);
         assert!(!comparison.caught_up(&NODES));
@@ -387,20 +387,20 @@ mod tests {
         let late = Recovery::Late;
         let stopped = Recovery::Unknown;
         let table = [
-            ("all is well", judge(&quiet, 0, healthy, fine), 0),
-            ("the nodes were never at the same index", judge(&quiet, 0, healthy, apart), 10),
-            ("a node is behind as well", judge(&quiet, 0, healthy, behind), 10),
-            ("the cluster never recovered", judge(&quiet, 0, late, fine), 6),
-            ("nor were the nodes compared", judge(&quiet, 0, late, behind), 6),
-            ("Ctrl-C", judge(&quiet, 0, stopped, apart), 0),
-            ("Ctrl-C while a node was down", judge(&quiet, 0, stopped, behind), 8),
-            ("a process was leaked", judge(&quiet, 1, healthy, behind), 1),
-            ("a node exited unexpectedly", judge(&crashed, 1, late, behind), 9),
-            ("a node hung during shutdown", judge(&hung, 0, healthy, fine), 9),
-            ("two nodes diverged", judge(&diverged, 1, late, behind), 5),
+            ("all is well", evaluate(&quiet, 0, healthy, fine), 0),
+            ("the nodes were never at the same index", evaluate(&quiet, 0, healthy, apart), 10),
+            ("a node is behind as well", evaluate(&quiet, 0, healthy, behind), 10),
+            ("the cluster never recovered", evaluate(&quiet, 0, late, fine), 6),
+            ("nor were the nodes compared", evaluate(&quiet, 0, late, behind), 6),
+            ("Ctrl-C", evaluate(&quiet, 0, stopped, apart), 0),
+            ("Ctrl-C while a node was down", evaluate(&quiet, 0, stopped, behind), 8),
+            ("a process was leaked", evaluate(&quiet, 1, healthy, behind), 1),
+            ("a node exited unexpectedly", evaluate(&crashed, 1, late, behind), 9),
+            ("a node hung during shutdown", evaluate(&hung, 0, healthy, fine), 9),
+            ("two nodes diverged", evaluate(&diverged, 1, late, behind), 5),
         ];
-        for (what, verdict, code) in table {
-            assert_eq!(verdict.exit_code(), code, "{what}");
+        for (message, verdict, code) in table {
+            assert_eq!(verdict.exit_code(), code, "{message}");
         }
     }
 }

@@ -17,7 +17,7 @@ use crate::system::adapter::Change;
 
 /// The entries that all nodes must apply before the cluster is ready.
 #[derive(Default)]
-struct StartGoal {
+struct StartTarget {
     /// The latest leader and its term.
     leader: Option<(NodeId, u64)>,
     /// That leader's last log index when it was first seen. This includes the no-op entry at the
@@ -25,7 +25,7 @@ struct StartGoal {
     last_index: u64,
 }
 
-impl StartGoal {
+impl StartTarget {
     /// Returns the index that the nodes must apply, or 0 if the view has no leader.
     fn update(&mut self, view: &View) -> u64 {
         let Some((leader, claim)) = view.leader() else { return 0 };
@@ -39,12 +39,12 @@ impl StartGoal {
 
 impl Supervisor {
     /// Starts all nodes and waits until the cluster is ready: all nodes respond, agree on a leader,
-    /// and have applied all entries that its log contained when it was first seen. `enough` may
+    /// and have applied all entries that its log contained when it was first seen. `readiness` may
     /// relax this. If startup fails, all nodes are stopped.
     pub(crate) async fn start(
         &mut self,
         seed: Option<u64>,
-        enough: ReadyNodes,
+        readiness: ReadyNodes,
     ) -> Result<Duration, Failure> {
         let config = self.cluster.config();
         let cluster = config.name.clone();
@@ -58,7 +58,7 @@ impl Supervisor {
             pid: std::process::id(),
         });
         let started = Instant::now();
-        let problems = match self.bring_up(enough).await {
+        let problems = match self.bring_up(readiness).await {
             Ok(problems) => problems,
             Err(failure) => {
                 self.stop("it did not become ready").await?;
@@ -70,7 +70,7 @@ impl Supervisor {
         }
         // Node 0 is a placeholder for systems that do not report their leader.
         let (leader, term) = self.leader.unwrap_or((NodeId(0), 0));
-        let term = self.shown_term(term);
+        let term = self.reported_term(term);
         self.cluster.set_ready(leader, term, problems)?;
         self.journal.restart_clock(Duration::ZERO);
         let took_us = micros(started.elapsed());
@@ -79,19 +79,19 @@ impl Supervisor {
     }
 
     /// Returns any per-node problems.
-    async fn bring_up(&mut self, enough: ReadyNodes) -> Result<Vec<String>, Failure> {
+    async fn bring_up(&mut self, readiness: ReadyNodes) -> Result<Vec<String>, Failure> {
         let mut problems = Vec::new();
         let observer = Arc::clone(&self.poller.observer);
         let system = self.cluster.system().clone();
         let config = self.cluster.config().clone();
-        self.while_starting(observer.try_client_alone(&system, &config)).await??;
+        self.while_starting(observer.test_client_offline(&system, &config)).await??;
         for id in self.cluster.ids() {
             self.cluster.start(id).await?;
         }
         observer.notify(Change::NodesStarted);
         let deadline =
-            Instant::now() + system.file.own_timeout().unwrap_or(config.runner.ready_timeout);
-        let mut goal = StartGoal::default();
+            Instant::now() + system.file.custom_timeout().unwrap_or(config.runner.ready_timeout);
+        let mut target_index = StartTarget::default();
         loop {
             let view = self.poller.poll().await;
             self.check_identities(&view)?;
@@ -100,20 +100,21 @@ impl Supervisor {
                 self.record(&view, REQUEST_TIMEOUT).await;
             }
             let leader = view.leader().map(|(leader, claim)| (leader, claim.term));
-            let end = goal.update(&view);
-            let has_caught_up = view.is_agreed() && end > 0 && view.short_of(end).is_empty();
+            let end = target_index.update(&view);
+            let has_caught_up =
+                view.is_agreed() && end > 0 && view.describe_lagging(end).is_empty();
             let has_leader = leader.is_some() || !system.file.reports_leader();
             if has_leader && observer.has_started(view.at, has_caught_up) {
                 self.leader = leader;
-                self.catch_up.note(&view);
+                self.catch_up.record(&view);
                 problems.extend(self.mark_removed_nodes(&view));
-                self.while_starting(observer.try_client(&system, &config)).await??;
+                self.while_starting(observer.smoke_test_client(&system, &config)).await??;
                 return Ok(problems);
             }
-            if deadline < Instant::now() && enough != ReadyNodes::All && view.serves() {
+            if deadline < Instant::now() && readiness != ReadyNodes::All && view.is_serving() {
                 self.leader = leader;
                 problems.extend(self.mark_removed_nodes(&view));
-                problems.extend(view.short_of(end));
+                problems.extend(view.describe_lagging(end));
                 self.health.publish(Health::CatchingUp);
                 return Ok(problems);
             }
@@ -131,10 +132,10 @@ impl Supervisor {
                 }
                 exit = self.cluster.next_exit() => {
                     let exit = exit?;
-                    let failure = self.died_early(&exit);
+                    let failure = self.startup_exit_error(&exit);
                     let down = |node: &&Node| matches!(node.phase, Phase::Down { .. });
-                    let left = self.nodes.len() - self.nodes.values().filter(down).count() - 1;
-                    if enough != ReadyNodes::Majority || 2 * left <= self.nodes.len() {
+                    let remaining = self.nodes.len() - self.nodes.values().filter(down).count() - 1;
+                    if readiness != ReadyNodes::Majority || 2 * remaining <= self.nodes.len() {
                         return Err(failure);
                     }
                     self.set_phase(exit.id, Phase::Down { since: Instant::now(), restart: None });
@@ -153,13 +154,13 @@ impl Supervisor {
         let exit = tokio::select! {
             biased;
             signal = self.signals.next() => {
-                let what = format!("{signal} before it was ready");
-                return Err(Failure::new(ProgramExit::Interrupted, what));
+                let message = format!("{signal} before it was ready");
+                return Err(Failure::new(ProgramExit::Interrupted, message));
             }
             exit = self.cluster.next_exit() => exit?,
             done = future => return Ok(done),
         };
-        Err(self.died_early(&exit))
+        Err(self.startup_exit_error(&exit))
     }
 
     /// Client errors that keep the cluster from being healthy.
@@ -173,7 +174,7 @@ impl Supervisor {
         lines.extend(self.client_problems().iter().map(|line| format!("  {line}")));
         let now = Instant::now();
         if let Some(id) =
-            self.members().into_iter().find(|id| !self.poller.observer.serves(*id, now, true))
+            self.members().into_iter().find(|id| !self.poller.observer.is_serving(*id, now, true))
         {
             let tail = self.cluster.process(id).tail();
             let latest = tail.iter().skip(tail.len().saturating_sub(5));
@@ -193,8 +194,8 @@ impl Supervisor {
         for id in &removed {
             self.nodes.entry(*id).and_modify(|node| node.membership = MemberStatus::Former);
         }
-        let what = "was removed from the cluster; remove it from the cluster file too";
-        removed.into_iter().map(|id| format!("{id} {what}")).collect()
+        let message = "was removed from the cluster; remove it from the cluster file too";
+        removed.into_iter().map(|id| format!("{id} {message}")).collect()
     }
 
     /// Checks that every response comes from a node of this cluster. Another server at the same
@@ -207,8 +208,8 @@ impl Supervisor {
             if status.node_id != id.0 || !right_pid {
                 let node = status.node_id;
                 let pid = status.pid;
-                let what = format!("process {pid} is responding as n{node} at {id}'s address");
-                return Err(Failure::new(ProgramExit::NotReady, what).hint("stop that process"));
+                let message = format!("process {pid} is responding as n{node} at {id}'s address");
+                return Err(Failure::new(ProgramExit::NotReady, message).hint("stop that process"));
             }
         }
         Ok(())
@@ -234,24 +235,24 @@ impl Supervisor {
             lines.extend(latest.map(|line| format!("      | {line}")));
         }
         if let Some((_, claim)) = view.leader() {
-            lines.extend(view.short_of(claim.commit_index));
+            lines.extend(view.describe_lagging(claim.commit_index));
         }
         let file = self.cluster.config().path.display();
         let hint = format!("if it needs more time, increase runner.ready_timeout in {file}");
-        let hint = self.cluster.system().file.own_timeout().is_none().then_some(hint);
-        Failure::new(self.failed_start(), lines.join("\n")).maybe_hint(hint)
+        let hint = self.cluster.system().file.custom_timeout().is_none().then_some(hint);
+        Failure::new(self.startup_exit_code(), lines.join("\n")).maybe_hint(hint)
     }
 
     /// The error for a node that exits during startup.
-    fn died_early(&self, exit: &Exit) -> Failure {
+    fn startup_exit_error(&self, exit: &Exit) -> Failure {
         let mut lines = vec![format!("{} exited before it was ready: {}", exit.id, exit.cause())];
         lines.extend(exit.tail.iter().map(|line| format!("  | {line}")));
         let hint = self.cluster.system().start_hint(exit.id.0, exit.status.success());
-        Failure::new(self.failed_start(), lines.join("\n")).maybe_hint(hint)
+        Failure::new(self.startup_exit_code(), lines.join("\n")).maybe_hint(hint)
     }
 
     /// The verdict if the cluster does not start. The cause is usually in the user's system file.
-    fn failed_start(&self) -> ProgramExit {
+    fn startup_exit_code(&self) -> ProgramExit {
         if self.cluster.system().file.path.is_some() {
             ProgramExit::Usage
         } else {

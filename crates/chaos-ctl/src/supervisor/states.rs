@@ -28,7 +28,7 @@ pub(super) struct States {
 }
 
 impl States {
-    fn note(&mut self, written: io::Result<()>) {
+    fn record(&mut self, written: io::Result<()>) {
         if let Err(error) = written
             && self.failed.is_none()
         {
@@ -94,11 +94,12 @@ impl Supervisor {
             let recorded =
                 &mut self.nodes.get_mut(&id).expect("only supervised nodes are polled").steps;
             let trace = response.trace.unwrap_or_default();
-            let reported = trace.steps.iter().map(|step| step_of(id, step, &response.messages));
+            let reported =
+                trace.steps.iter().map(|step| to_election_step(id, step, &response.messages));
             steps.extend(reported.filter(|step| recorded.is_new(step)));
             let new =
                 response.messages.into_iter().filter(|message| recorded.is_new_message(message));
-            messages.extend(new.map(|message| line_of(id, message)));
+            messages.extend(new.map(|message| to_message_line(id, message)));
             traces.insert(id, trace);
         }
 
@@ -138,8 +139,8 @@ impl Supervisor {
         let mono_us = monotonic_us();
         let members = self.nodes.iter().filter(|(_, node)| node.membership != MemberStatus::Former);
         let states: Vec<StateLine> =
-            members.map(|(id, node)| state_of(*id, node, view, mono_us)).collect();
-        let shown = |line: StateLine| StateLine { term: self.shown_term(line.term), ..line };
+            members.map(|(id, node)| to_state_line(*id, node, view, mono_us)).collect();
+        let shown = |line: StateLine| StateLine { term: self.reported_term(line.term), ..line };
         let states: Vec<StateLine> = states.into_iter().map(shown).collect();
         if let Some(sink) = &self.sink {
             sink.states(&states, traces);
@@ -147,7 +148,7 @@ impl Supervisor {
         let Some(files) = &mut self.states else { return };
         for line in &states {
             let written = writeln!(files.file, "{}", line.json());
-            files.note(written);
+            files.record(written);
         }
     }
 
@@ -159,14 +160,14 @@ impl Supervisor {
         for message in messages {
             let line = serde_json::to_string(message).expect("plain data serializes to JSON");
             let written = writeln!(files.messages, "{line}");
-            files.note(written);
+            files.record(written);
         }
     }
 }
 
 /// Converts a trace step. The reason for a rejected vote comes from the message with the same
 /// timestamp.
-fn step_of(id: NodeId, step: &TraceStep, messages: &[TraceMessage]) -> ElectionStep {
+fn to_election_step(id: NodeId, step: &TraceStep, messages: &[TraceMessage]) -> ElectionStep {
     let message = messages.iter().find(|message| message.mono_us == step.mono_us);
     ElectionStep {
         mono_us: step.mono_us,
@@ -179,7 +180,7 @@ fn step_of(id: NodeId, step: &TraceStep, messages: &[TraceMessage]) -> ElectionS
     }
 }
 
-fn line_of(id: NodeId, message: TraceMessage) -> MessageLine {
+fn to_message_line(id: NodeId, message: TraceMessage) -> MessageLine {
     let refusal = refusal_of(&message);
     let TraceMessage { mono_us, kind, from, to, term, index, .. } = message;
     MessageLine { mono_us, node: id.0, kind, from, to, term, index, refusal }
@@ -189,8 +190,8 @@ fn refusal_of(message: &TraceMessage) -> Option<VoteRefusal> {
     (!message.refusal.is_empty()).then(|| VoteRefusal::named(&message.refusal))
 }
 
-fn state_of(id: NodeId, node: &Node, view: &View, mono_us: u64) -> StateLine {
-    let response = view.of(id);
+fn to_state_line(id: NodeId, node: &Node, view: &View, mono_us: u64) -> StateLine {
+    let response = view.status(id);
     let state = match (&node.phase, node.paused_since, response) {
         (Phase::Down { .. }, _, _) => NodeState::Down,
         (_, Some(_), _) => NodeState::Paused,

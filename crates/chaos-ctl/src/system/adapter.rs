@@ -40,7 +40,7 @@ pub(crate) trait Adapter: Sync {
 
     /// Assigns directories and ports to each node in a cluster file, and locates the server binary,
     /// which `bin` overrides.
-    fn lay_out(
+    fn assign_layouts(
         &self,
         file: &mut SystemFile,
         config: &ClusterSpec,
@@ -73,7 +73,7 @@ pub(crate) trait Adapter: Sync {
     }
 
     /// Why the nodes cannot run with `--tls`. `None` if they can.
-    fn cannot_use_tls(&self) -> Option<&'static str> {
+    fn tls_unsupported_reason(&self) -> Option<&'static str> {
         Some("--tls works only with this project's servers")
     }
 
@@ -85,27 +85,27 @@ pub(crate) trait Adapter: Sync {
     }
 
     /// Why this fault cannot be injected. `None` if it can be.
-    fn cannot(&self, fault: &Fault) -> Option<&'static str> {
+    fn unsupported_reason(&self, fault: &Fault) -> Option<&'static str> {
         needs_raft_server(fault)
     }
 
     /// Why a fault cannot last until its node needs a snapshot. `None` if it can.
-    fn cannot_await_snapshot(&self) -> Option<&'static str> {
+    fn snapshot_wait_skip_reason(&self) -> Option<&'static str> {
         Some("the nodes do not report whether one needs a snapshot")
     }
 
     /// Why a search must not choose this fault at this cluster size. `None` if it may.
-    fn cannot_search(&self, _fault: &Fault, _nodes: u16) -> Option<&'static str> {
+    fn search_skip_reason(&self, _fault: &Fault, _nodes: u16) -> Option<&'static str> {
         None
     }
 
     /// Randomises the parameters, other than faults, that a search varies between runs.
-    fn vary(&self, _scenario: &mut Scenario, _random: &mut ChaCha8Rng) {}
+    fn randomise(&self, _scenario: &mut Scenario, _random: &mut ChaCha8Rng) {}
 
     // Workload.
 
     /// Adapts a scenario's workload to the client.
-    fn fit_load(&self, _file: &SystemFile, load: &mut LoadPlan) {
+    fn adapt_load(&self, _file: &SystemFile, load: &mut LoadPlan) {
         load.rests = false;
     }
 
@@ -124,7 +124,7 @@ pub(crate) trait Adapter: Sync {
 
     /// The guarantees for etcd transactions, watches, leases and locks. `None` if these are
     /// unsupported.
-    fn store(&self) -> Option<StorePromises> {
+    fn store(&self) -> Option<StoreGuarantees> {
         None
     }
 
@@ -140,7 +140,7 @@ pub(crate) trait Adapter: Sync {
     -> Result<Arc<dyn Observer>, Failure>;
 
     /// Why a check cannot be evaluated for this system. `None` if it may be.
-    fn cannot_check(&self, check: CheckId) -> Option<&'static str> {
+    fn check_skip_reason(&self, check: CheckId) -> Option<&'static str> {
         match check {
             CheckId::NoWriteTwice => Some("clients do not retry writes with an unknown outcome"),
             CheckId::LogsAgree => Some("the system's log format is unknown"),
@@ -201,7 +201,7 @@ pub(crate) enum WarmUp {
 
 /// The lease and lock semantics that the nodes guarantee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum StorePromises {
+pub(crate) enum StoreGuarantees {
     /// Those documented by etcd.
     Documented,
     /// Also those that `raft-server` adds: only a current leader serves lease requests, and a lock
@@ -221,19 +221,19 @@ pub(crate) trait Observer: Debug + Send + Sync {
 
     /// Whether a leader of this term can be current once the cluster has reached term `least`. A
     /// third-party system may lose its term along with its data, and then reuse terms.
-    fn can_be_current(&self, _term: u64, _least: u64) -> bool {
+    fn can_be_current(&self, _term: u64, _term_min: u64) -> bool {
         true
     }
 
     /// How node states can be compared.
     fn hashes(&self) -> Hashes;
 
-    /// The number of changes that a node has applied, for [`Hashes::AtRest`].
+    /// The number of changes that a node has applied, for [`Hashes::WhenIdle`].
     fn position(&self, id: NodeId) -> BoxFuture<'_, Option<u64>> {
         Box::pin(async move { Some(self.status(id).await.ok()?.applied_index) })
     }
 
-    /// A node's state hash at this position, for [`Hashes::AtRest`].
+    /// A node's state hash at this position, for [`Hashes::WhenIdle`].
     fn hash(&self, id: NodeId, position: u64) -> BoxFuture<'_, Option<u64>> {
         Box::pin(async move {
             let status = self.status(id).await.ok()?;
@@ -264,7 +264,7 @@ pub(crate) trait Observer: Debug + Send + Sync {
     }
 
     /// Whether a node is participating in the cluster. `has_caught_up` is derived from its indexes.
-    fn serves(&self, _id: NodeId, _now: Instant, has_caught_up: bool) -> bool {
+    fn is_serving(&self, _id: NodeId, _now: Instant, has_caught_up: bool) -> bool {
         has_caught_up
     }
 
@@ -275,7 +275,7 @@ pub(crate) trait Observer: Debug + Send + Sync {
     }
 
     /// Whether there is a stale leader that cannot be recognised by its term.
-    fn has_rival_leaders(&self, _now: Instant) -> bool {
+    fn has_multiple_leaders(&self, _now: Instant) -> bool {
         false
     }
 
@@ -299,7 +299,7 @@ pub(crate) trait Observer: Debug + Send + Sync {
     fn notify(&self, _change: Change) {}
 
     /// Tests the client while no node is running.
-    fn try_client_alone<'a>(
+    fn test_client_offline<'a>(
         &'a self,
         _system: &'a System,
         _config: &'a ClusterSpec,
@@ -313,7 +313,7 @@ pub(crate) trait Observer: Debug + Send + Sync {
     }
 
     /// Smoke-tests each client operation against a running cluster.
-    fn try_client<'a>(
+    fn smoke_test_client<'a>(
         &'a self,
         _system: &'a System,
         _config: &'a ClusterSpec,
@@ -339,11 +339,11 @@ pub(crate) enum Change {
     /// This node's earlier responses are stale, because it has exited, started or been paused.
     ResponsesStale(NodeId, Instant),
     /// All nodes must prove again that they are serving, for example after a fault.
-    HealthInDoubt,
+    RecheckHealth,
     /// Whether a fault is waiting for the next election, and must follow it closely.
     AwaitsElection(bool),
     /// From now on, the workload pauses its writes periodically.
-    LoadRests,
+    LoadIdles,
     /// The workload has stopped. The observer must stop writing, so that the nodes can be compared.
     LoadEnded,
     Stopping,
@@ -356,7 +356,7 @@ pub(crate) enum Hashes {
     /// Each status has a hash, and nodes pass the same index often enough, even under load.
     Always,
     /// The nodes reach a common position only when idle.
-    AtRest {
+    WhenIdle {
         /// The display name for a position.
         unit: &'static str,
         /// Whether each status has a hash too.

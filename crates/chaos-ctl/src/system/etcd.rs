@@ -15,17 +15,17 @@ use raft_api::etcd::maintenance_client::MaintenanceClient;
 use raft_api::etcd::{HashKvRequest, StatusRequest};
 use tonic::transport::Channel;
 
-use super::adapter::{Adapter, Hashes, Leaders, Observer, StorePromises};
+use super::adapter::{Adapter, Hashes, Leaders, Observer, StoreGuarantees};
 use super::status::NodeReport;
-use super::{System, channel, logs_of};
+use super::{System, channel, log_paths};
 use crate::NodeId;
 use crate::exit::Failure;
 
 pub(super) struct Etcd;
 
 impl Adapter for Etcd {
-    fn store(&self) -> Option<StorePromises> {
-        Some(StorePromises::Documented)
+    fn store(&self) -> Option<StoreGuarantees> {
+        Some(StoreGuarantees::Documented)
     }
 
     fn observer(&self, system: &System, _: &ClusterSpec) -> Result<Arc<dyn Observer>, Failure> {
@@ -80,13 +80,13 @@ impl Observer for EtcdObserver {
                 commit_index: status.raft_index,
                 applied_index: status.raft_applied_index,
                 last_index: status.raft_index,
-                ..NodeReport::of(role)
+                ..NodeReport::with_role(role)
             })
         })
     }
 
     fn hashes(&self) -> Hashes {
-        Hashes::AtRest { unit: "revision", is_in_status: false }
+        Hashes::WhenIdle { unit: "revision", is_in_status: false }
     }
 
     fn position(&self, id: NodeId) -> BoxFuture<'_, Option<u64>> {
@@ -116,13 +116,15 @@ impl Observer for EtcdObserver {
 fn leaders(config: &ClusterSpec) -> Result<Leaders, String> {
     let mut leaders = Leaders::new();
     for node in &config.nodes {
-        let [renamed, log] = logs_of(config, node.id);
+        let [renamed, log] = log_paths(config, node.id);
         let logs = if renamed.is_file() { vec![renamed, log] } else { vec![log] };
         for log in logs {
             let failed = |error: std::io::Error| format!("{}: {error}", log.display());
             let file = std::fs::File::open(&log).map_err(failed)?;
             for line in BufReader::new(file).split(b'\n') {
-                if let Some(term) = won(&String::from_utf8_lossy(&line.map_err(failed)?)) {
+                if let Some(term) =
+                    parse_election_term(&String::from_utf8_lossy(&line.map_err(failed)?))
+                {
                     leaders.entry(term).or_default().insert(node.id.0);
                 }
             }
@@ -132,7 +134,7 @@ fn leaders(config: &ClusterSpec) -> Result<Leaders, String> {
 }
 
 /// The term of the election that a member won, if this line reports an election.
-fn won(line: &str) -> Option<u64> {
+fn parse_election_term(line: &str) -> Option<u64> {
     let (_, rest) = line.split_once(" became leader at term ")?;
     let digits = rest.find(|symbol: char| !symbol.is_ascii_digit()).unwrap_or(rest.len());
     rest[..digits].parse().ok()
@@ -144,7 +146,13 @@ mod tests {
 
     #[test]
     fn only_a_won_election_yields_a_term() {
-        assert_eq!(won(r#"{"msg":"8e9e05c52164694d became leader at term 12"}"#), Some(12));
-        assert_eq!(won(r#"{"msg":"8e9e05c52164694d became candidate at term 12"}"#), None);
+        assert_eq!(
+            parse_election_term(r#"{"msg":"8e9e05c52164694d became leader at term 12"}"#),
+            Some(12)
+        );
+        assert_eq!(
+            parse_election_term(r#"{"msg":"8e9e05c52164694d became candidate at term 12"}"#),
+            None
+        );
     }
 }

@@ -71,7 +71,7 @@ impl SystemFile {
                 let absolute = path.canonicalize().or_else(|_| std::path::absolute(path));
                 let absolute =
                     absolute.map_err(|error| Failure::usage(format!("{name_or_path}: {error}")))?;
-                Self::of(Document::read(&source)?, Some(absolute))
+                Self::from_document(Document::read(&source)?, Some(absolute))
             }
         };
         for (name, value) in set {
@@ -82,10 +82,10 @@ impl SystemFile {
 
     /// Parses a system from a string. Errors contain `label` instead of a path.
     pub(crate) fn parse(label: &Path, text: &str) -> Result<Self, ConfigError> {
-        Ok(Self::of(Document::read(&Source::of_bytes(label, text.as_bytes())?)?, None))
+        Ok(Self::from_document(Document::read(&Source::of_bytes(label, text.as_bytes())?)?, None))
     }
 
-    fn of(document: Document, path: Option<PathBuf>) -> Self {
+    fn from_document(document: Document, path: Option<PathBuf>) -> Self {
         use Operation::{Append, Cas, Get, Put, Status};
         let Document { name, nodes, host, ports, settings, lists, start, client, .. } = document;
         let operations = document.operations.unwrap_or_else(|| match client {

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use raft_api::cluster::ClusterSpec;
 
-use super::{CLIENT_PORT, NodeLayout, PROGRAM, SystemFile, node_of};
+use super::{CLIENT_PORT, NodeLayout, PROGRAM, SystemFile, node_config};
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::process::binaries;
@@ -30,12 +30,12 @@ pub(super) fn find_binary(file: &mut SystemFile, bin: Option<&Path>) -> Result<(
         if bin.is_none() {
             return Ok(());
         }
-        let what = format!("--bin requires a {PROGRAM} setting, but {} has none", file.name);
-        return Err(Failure::usage(what));
+        let message = format!("--bin requires a {PROGRAM} setting, but {} has none", file.name);
+        return Err(Failure::usage(message));
     };
     let name = bin.unwrap_or(Path::new(setting));
     let found = if bin.is_none() && name.components().count() == 1 {
-        binaries::find(name, binaries::own_dir())
+        binaries::find(name, binaries::exe_dir())
     } else {
         std::path::absolute(name).ok().filter(|path| path.is_file())
     };
@@ -54,7 +54,7 @@ pub(super) fn assign(
     let mut layouts = BTreeMap::new();
     for node in &config.nodes {
         let dir = node.data_dir.clone();
-        let ports = ports_of(file, config, node.id)?;
+        let ports = node_ports(file, config, node.id)?;
         layouts.insert(node.id.0, NodeLayout { data: dir.join("data"), dir, ports });
     }
     Ok(layouts)
@@ -62,7 +62,7 @@ pub(super) fn assign(
 
 /// A node's ports, in file order. [`CLIENT_PORT`] is the client port from the cluster file. If
 /// three ports are not enough, the node borrows those of a higher ID.
-pub(super) fn ports_of(
+pub(super) fn node_ports(
     file: &SystemFile,
     config: &ClusterSpec,
     id: NodeId,
@@ -70,7 +70,7 @@ pub(super) fn ports_of(
     let mut ports = Vec::new();
     for round in 0..file.ports.names.len().div_ceil(PORTS_PER_ID) {
         let slot = id.0 - 1 + (round * config.nodes.len()) as u64;
-        let node = node_of(config, NodeId(1 + slot * u64::from(port_stride(file))))?;
+        let node = node_config(config, NodeId(1 + slot * u64::from(port_stride(file))))?;
         let port = |address: &String| address.rsplit(':').next()?.parse::<u16>().ok();
         let all = [&node.client, &node.peer, &node.http].map(port);
         ports.extend(all.map(|port| port.expect("an address ends with its port")));
@@ -78,5 +78,5 @@ pub(super) fn ports_of(
     ports.truncate(file.ports.names.len());
     ports.swap(0, file.ports.names.iter().position(|name| name == CLIENT_PORT).unwrap_or(0));
     let numbers = file.ports.numbers(id.0, &ports);
-    numbers.map_err(|(name, what)| Failure::usage(format!("port {name}: {what}")))
+    numbers.map_err(|(name, message)| Failure::usage(format!("port {name}: {message}")))
 }

@@ -17,12 +17,12 @@ const RATE_MAX: u64 = 400;
 const FALLBACK_DURATION: Duration = Duration::from_secs(5);
 
 /// Adapts a scenario's workload to a system.
-pub(crate) fn fit_load(file: &SystemFile, scenario: &mut Scenario) {
+pub(crate) fn adapt_load(file: &SystemFile, scenario: &mut Scenario) {
     if file.load.rate.is_some() || file.filters_disks(scenario) {
         limit_rate(file, &mut scenario.load);
     }
     scenario.load.value.0 = file.value_bytes(scenario.load.value.0);
-    file.adapter().fit_load(file, &mut scenario.load);
+    file.adapter().adapt_load(file, &mut scenario.load);
 }
 
 /// Caps a workload's rate at the file's limit, which defaults to [`RATE_MAX`].
@@ -38,18 +38,18 @@ impl SystemFile {
     }
 
     /// Why this system cannot run a step or its sequence as planned. `None` if it can.
-    pub(crate) fn cannot_take(&self, step: &Step) -> Option<&'static str> {
+    pub(crate) fn step_skip_reason(&self, step: &Step) -> Option<&'static str> {
         step.sequence().find_map(|step| {
             if matches!(step.until, Some(Condition::SnapshotNeeded))
-                && let Some(why) = self.adapter().cannot_await_snapshot()
+                && let Some(reason) = self.adapter().snapshot_wait_skip_reason()
             {
-                return Some(why);
+                return Some(reason);
             }
             match step.after {
                 Some(Trigger::NewLeader | Trigger::FirstCommit) if !self.reports_leader() => {
-                    Some("the client has no `status`")
+                    Some("the client does not support `status`")
                 }
-                _ => self.adapter().cannot(&step.fault),
+                _ => self.adapter().unsupported_reason(&step.fault),
             }
         })
     }
@@ -57,17 +57,17 @@ impl SystemFile {
 
 impl System {
     /// Replaces an end condition that the nodes do not report.
-    pub(crate) fn fit_fault(&self, mut draw: Draw) -> Draw {
+    pub(crate) fn adapt_fault(&self, mut draw: Draw) -> Draw {
         if draw.until.take_if(|until| !self.reports(*until)).is_some() {
-            let planned = draw.fault.lasts().map(|range| range.max().min(FALLBACK_DURATION));
-            draw.fault = draw.fault.lasting(planned.unwrap_or_default());
+            let planned = draw.fault.duration().map(|range| range.max().min(FALLBACK_DURATION));
+            draw.fault = draw.fault.with_duration(planned.unwrap_or_default());
         }
         draw
     }
 
     fn reports(&self, condition: Condition) -> bool {
         match condition {
-            Condition::SnapshotNeeded => self.adapter().cannot_await_snapshot().is_none(),
+            Condition::SnapshotNeeded => self.adapter().snapshot_wait_skip_reason().is_none(),
             Condition::NewLeader => self.file.reports_leader(),
             Condition::NextStep | Condition::LastStep => true,
         }
@@ -79,12 +79,13 @@ impl System {
         let has_roles = targets
             .any(|target| target.may_be(&Target::Leader) || target.may_be(&Target::Follower));
         let mut parts = Vec::new();
-        if self.adapter().cannot_check(CheckId::NoWriteTwice).is_some() {
+        if self.adapter().check_skip_reason(CheckId::NoWriteTwice).is_some() {
             parts.push("write retries: clients do not retry a write whose outcome is unknown");
         }
         if !self.file.reports_leader() && has_roles && scenario.nodes > 1 {
             parts.push(
-                "leader faults: the client has no `status`, so the nodes took turns as the target",
+                "leader faults: the client does not support `status`, so the nodes took turns as \
+                 the target",
             );
         }
         parts.into_iter().map(str::to_owned).collect()

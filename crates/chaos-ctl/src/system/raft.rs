@@ -23,7 +23,9 @@ use raft_sdk::ClientCertificate;
 use tonic::transport::Channel;
 
 use self::contents::Contents;
-use super::adapter::{Adapter, Hashes, Injection, NodeCommand, NodeStart, Observer, StorePromises};
+use super::adapter::{
+    Adapter, Hashes, Injection, NodeCommand, NodeStart, Observer, StoreGuarantees,
+};
 use super::benches::{APPEND_TO_LISTS, Benches};
 use super::status::NodeReport;
 use super::{NodeLayout, PROGRAM, System, SystemFile, channel};
@@ -43,7 +45,7 @@ impl Adapter for Raft {
     }
 
     /// The cluster file already defines the nodes' directories and ports.
-    fn lay_out(
+    fn assign_layouts(
         &self,
         _: &mut SystemFile,
         _: &ClusterSpec,
@@ -54,9 +56,9 @@ impl Adapter for Raft {
 
     fn server_binary(&self, file: &SystemFile) -> Option<PathBuf> {
         let program = file.settings.get(PROGRAM)?;
-        let is_usual = SystemFile::default().settings.get(PROGRAM) == Some(program);
+        let is_default = SystemFile::default().settings.get(PROGRAM) == Some(program);
         let found = || binaries::find(Path::new(program), None).unwrap_or_else(|| program.into());
-        (!is_usual).then(found)
+        (!is_default).then(found)
     }
 
     fn node_command(&self, system: &System, start: NodeStart<'_>) -> Result<NodeCommand, Failure> {
@@ -71,7 +73,7 @@ impl Adapter for Raft {
         None
     }
 
-    fn cannot_use_tls(&self) -> Option<&'static str> {
+    fn tls_unsupported_reason(&self) -> Option<&'static str> {
         None
     }
 
@@ -79,11 +81,11 @@ impl Adapter for Raft {
         Injection::Server
     }
 
-    fn cannot(&self, _fault: &Fault) -> Option<&'static str> {
+    fn unsupported_reason(&self, _fault: &Fault) -> Option<&'static str> {
         None
     }
 
-    fn cannot_await_snapshot(&self) -> Option<&'static str> {
+    fn snapshot_wait_skip_reason(&self) -> Option<&'static str> {
         None
     }
 
@@ -91,11 +93,11 @@ impl Adapter for Raft {
         Benches::built_in(load, APPEND_TO_LISTS)
     }
 
-    fn store(&self) -> Option<StorePromises> {
-        Some(StorePromises::Strict)
+    fn store(&self) -> Option<StoreGuarantees> {
+        Some(StoreGuarantees::Strict)
     }
 
-    fn cannot_check(&self, _check: CheckId) -> Option<&'static str> {
+    fn check_skip_reason(&self, _check: CheckId) -> Option<&'static str> {
         None
     }
 
@@ -141,8 +143,8 @@ impl Observer for RaftObserver {
         )
     }
 
-    fn can_be_current(&self, term: u64, least: u64) -> bool {
-        least <= term
+    fn can_be_current(&self, term: u64, term_min: u64) -> bool {
+        term_min <= term
     }
 
     fn hashes(&self) -> Hashes {

@@ -2,8 +2,8 @@
 
 mod probe_state;
 mod probes;
+mod smoke_test;
 pub(crate) mod template_client;
-mod trial;
 
 use std::ffi::OsString;
 use std::sync::Arc;
@@ -37,21 +37,21 @@ const KEYS_MAX: u64 = 8;
 pub(super) struct ScriptedSystem;
 
 impl Adapter for ScriptedSystem {
-    fn cannot(&self, fault: &Fault) -> Option<&'static str> {
+    fn unsupported_reason(&self, fault: &Fault) -> Option<&'static str> {
         if matches!(fault, Fault::FileDescriptors(_)) {
             return Some("chaos-ctl cannot tell which of a node's processes to limit");
         }
         needs_raft_server(fault)
     }
 
-    fn cannot_search(&self, fault: &Fault, nodes: u16) -> Option<&'static str> {
+    fn search_skip_reason(&self, fault: &Fault, nodes: u16) -> Option<&'static str> {
         let fails_syncs = matches!(fault, Fault::DiskError(_)) && nodes > 1;
         fails_syncs.then_some(
             "few replicated systems promise to survive a failed fsync, so run it by name",
         )
     }
 
-    fn vary(&self, scenario: &mut Scenario, random: &mut ChaCha8Rng) {
+    fn randomise(&self, scenario: &mut Scenario, random: &mut ChaCha8Rng) {
         let entries = SNAPSHOT_ENTRIES.choose(random).expect("the list is not empty");
         // A scenario that sets a threshold depends on it.
         if scenario.snapshot == default_snapshot() {
@@ -60,7 +60,7 @@ impl Adapter for ScriptedSystem {
         scenario.load.rests = random.random();
     }
 
-    fn fit_load(&self, file: &SystemFile, load: &mut LoadPlan) {
+    fn adapt_load(&self, file: &SystemFile, load: &mut LoadPlan) {
         limit_rate(file, load);
         // The checker's search needs one key for every two clients.
         load.keys.0 = load.keys.0.min(KEYS_MAX).max(u64::from(load.concurrency / 4));
@@ -107,19 +107,19 @@ impl Adapter for ScriptedSystem {
 
     fn blind_spots(&self, file: &SystemFile) -> Vec<(&'static str, &'static str)> {
         let spots = [
-            (Operation::Get, "stale reads", "the client has no `put` and `get`"),
-            (Operation::Delete, "deletions", "the client has no `delete`"),
-            (Operation::Cas, "compare-and-swap", "the client has no `cas`"),
+            (Operation::Get, "stale reads", "the client does not support `put` and `get`"),
+            (Operation::Delete, "deletions", "the client does not support `delete`"),
+            (Operation::Cas, "compare-and-swap", "the client does not support `cas`"),
             (
                 Operation::Append,
                 CheckId::NoWriteTwice.title(),
-                "the client has no `append` and `list`",
+                "the client does not support `append` and `list`",
             ),
         ];
         let lacking =
             spots.into_iter().filter(|(operation, ..)| !file.operations.contains(operation));
         let watches = (CheckId::Watches.title(), "only a built-in client supports this workload");
-        lacking.map(|(_, what, why)| (what, why)).chain([watches]).collect()
+        lacking.map(|(_, subject, reason)| (subject, reason)).chain([watches]).collect()
     }
 
     fn observer(
@@ -127,7 +127,7 @@ impl Adapter for ScriptedSystem {
         system: &System,
         config: &ClusterSpec,
     ) -> Result<Arc<dyn Observer>, Failure> {
-        Ok(Arc::new(Probes::of(system, config)?))
+        Ok(Arc::new(Probes::new(system, config)?))
     }
 
     fn bench_args(&self, system: &System, config: &ClusterSpec) -> Result<Vec<OsString>, Failure> {
@@ -149,19 +149,19 @@ impl Observer for Probes {
     }
 
     fn hashes(&self) -> Hashes {
-        let reported = Hashes::AtRest { unit: "index", is_in_status: true };
+        let reported = Hashes::WhenIdle { unit: "index", is_in_status: true };
         if self.state().has_hashes() { reported } else { Hashes::Never }
     }
 
-    fn serves(&self, id: NodeId, now: Instant, _has_caught_up: bool) -> bool {
-        self.state().serves(id, now)
+    fn is_serving(&self, id: NodeId, now: Instant, _has_caught_up: bool) -> bool {
+        self.state().is_serving(id, now)
     }
 
     fn writes(&self, nodes: &[NodeId], _commit_index: u64) -> u64 {
         nodes.iter().map(|id| self.state().writes(*id)).sum()
     }
 
-    fn has_rival_leaders(&self, now: Instant) -> bool {
+    fn has_multiple_leaders(&self, now: Instant) -> bool {
         self.state().claimants(now).count() > 1
     }
 
@@ -185,32 +185,32 @@ impl Observer for Probes {
             Change::NodesStarted => self.enter(ProbePhase::StatusAndWrites),
             Change::ResponsesStale(id, since) => self.state().forget(id, since),
             // A probe only vouches for its own write, and the fault may have cut off other nodes.
-            Change::HealthInDoubt => self.state().forget_writes(Instant::now()),
+            Change::RecheckHealth => self.state().forget_writes(Instant::now()),
             Change::AwaitsElection(is_awaited) => self.set_fast_polling(is_awaited),
-            Change::LoadRests => self.enter(ProbePhase::WithRests),
+            Change::LoadIdles => self.enter(ProbePhase::WithIdlePeriods),
             Change::LoadEnded => self.enter(ProbePhase::StatusOnly),
             Change::Stopping => self.enter(ProbePhase::Ended),
         }
     }
 
-    fn try_client_alone<'a>(
+    fn test_client_offline<'a>(
         &'a self,
         system: &'a System,
         config: &'a ClusterSpec,
     ) -> BoxFuture<'a, Result<(), Failure>> {
-        Box::pin(trial::check_no_other_server(system, config))
+        Box::pin(smoke_test::check_no_other_server(system, config))
     }
 
     fn has_started(&self, now: Instant, _has_caught_up: bool) -> bool {
         self.state().is_ready(now)
     }
 
-    fn try_client<'a>(
+    fn smoke_test_client<'a>(
         &'a self,
         system: &'a System,
         config: &'a ClusterSpec,
     ) -> BoxFuture<'a, Result<(), Failure>> {
-        Box::pin(trial::try_operations(system, config, self))
+        Box::pin(smoke_test::try_operations(system, config, self))
     }
 
     fn client_text(&self, system: &System) -> String {
@@ -224,7 +224,7 @@ impl Observer for Probes {
         ];
         let mut tried: Vec<&str> = names
             .iter()
-            .filter(|(operation, _)| system.offers(*operation))
+            .filter(|(operation, _)| system.supports(*operation))
             .map(|(_, name)| *name)
             .collect();
         let last = tried.pop().expect("a client has at least two operations");

@@ -10,7 +10,7 @@ use chaos_intercept::Launcher;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 
 use super::adapter::NodeCommand;
-use super::layouts::ports_of;
+use super::layouts::node_ports;
 use super::scripted::template_client;
 use super::{PROGRAM, System};
 use crate::exit::Failure;
@@ -40,10 +40,10 @@ impl System {
             match &self.file.client {
                 ClientKind::Script(body) => write(CLIENT, body).map_err(failed)?,
                 ClientKind::Templates(Templates { append, list }) => {
-                    let program = own_binary()?.display().to_string();
+                    let program = exe_path()?.display().to_string();
                     let node = self.client_addresses()[&id].to_string();
-                    let words = [&program, template_client::ARGUMENT, &node, append, list];
-                    let body = format!("exec {}", words.map(quoted).join(" "));
+                    let argv = [&program, template_client::ARGUMENT, &node, append, list];
+                    let body = format!("exec {}", argv.map(quoted).join(" "));
                     write(CLIENT, &body).map_err(failed)?;
                 }
                 ClientKind::Builtin(_) => (),
@@ -61,7 +61,7 @@ impl System {
     ) -> Result<NodeCommand, Failure> {
         let script = self.layouts[&id].dir.join(START);
         let args = launcher.args(&[SHELL.into(), script.into()]);
-        Ok(NodeCommand { program: own_binary()?, args, process: Process::for_launcher })
+        Ok(NodeCommand { program: exe_path()?, args, process: Process::for_launcher })
     }
 
     /// The command that starts a node that reads the cluster file.
@@ -81,7 +81,7 @@ impl System {
         let dir = config.path.parent().unwrap_or(Path::new("."));
         let mut layouts = BTreeMap::new();
         for node in config.nodes.iter().chain([node]) {
-            let ports = ports_of(&self.file, config, node.id)?;
+            let ports = node_ports(&self.file, config, node.id)?;
             layouts.insert(
                 node.id.0,
                 NodeLayout { dir: dir.into(), data: node.data_dir.clone(), ports },
@@ -119,19 +119,20 @@ impl System {
     /// The shell command that starts a client, for each node.
     pub(super) fn client_commands(&self) -> Result<BTreeMap<u64, String>, Failure> {
         let commands = self.layouts.iter().map(|(id, layout)| {
-            let args = Launcher::default().args(&[SHELL.into(), layout.dir.join(CLIENT).into()]);
-            let words = [own_binary()?.into_os_string()].into_iter().chain(args);
-            let words: Vec<String> = words.map(|word| quoted(&word.to_string_lossy())).collect();
+            let launcher =
+                Launcher::default().args(&[SHELL.into(), layout.dir.join(CLIENT).into()]);
+            let argv = [exe_path()?.into_os_string()].into_iter().chain(launcher);
+            let argv: Vec<String> = argv.map(|word| quoted(&word.to_string_lossy())).collect();
             // `exit` keeps the shell as the launcher's parent. When the shell is killed, the
             // launcher kills all of the client's processes.
-            Ok((*id, format!("{}; exit", words.join(" "))))
+            Ok((*id, format!("{}; exit", argv.join(" "))))
         });
         commands.collect()
     }
 }
 
 /// The path to this binary, which is also the launcher.
-pub(crate) fn own_binary() -> Result<PathBuf, Failure> {
+pub(crate) fn exe_path() -> Result<PathBuf, Failure> {
     let path = std::env::current_exe().context("could not determine the path to this binary")?;
     // Linux appends this suffix if a build or an upgrade has replaced the file.
     let replaced =

@@ -20,7 +20,7 @@ pub(crate) struct NodeReport {
 
 impl NodeReport {
     /// A report that contains only a role.
-    pub(crate) fn of(role: Role) -> Self {
+    pub(crate) fn with_role(role: Role) -> Self {
         Self {
             role,
             term: 0,

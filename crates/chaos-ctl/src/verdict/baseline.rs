@@ -6,9 +6,9 @@ use chaos_files::results::Results;
 use crate::exit::{Failure, ProgramExit};
 
 /// Adds the baseline's results, or the reason why there are none. The more severe verdict wins.
-pub(crate) fn add_baseline(results: &mut Results, calm: Result<Results, Failure>) {
-    let (code, evidence) = match &calm {
-        Ok(calm) => (calm.exit, calm.why.clone()),
+pub(crate) fn add_baseline(results: &mut Results, baseline: Result<Results, Failure>) {
+    let (code, evidence) = match &baseline {
+        Ok(baseline) => (baseline.exit, baseline.why.clone()),
         Err(failure) => (failure.code, failure.error.clone()),
     };
     // If both runs are inconclusive, the baseline's reason takes precedence over a mere timing
@@ -24,11 +24,11 @@ pub(crate) fn add_baseline(results: &mut Results, calm: Result<Results, Failure>
         ProgramExit::Unsafe | ProgramExit::Crashed | ProgramExit::NotRecovered => CheckResult::Fail,
         _ => CheckResult::Unknown,
     };
-    let how = "runs the same workload for the same time on a new cluster without faults, with the same \
-         checks";
-    results.checks.push(Check { code, ..Check::new(CheckId::Calm, verdict, how, evidence) });
-    results.calm = calm.ok().map(Box::new);
-    results.busy = results.busy.or(results.calm.as_ref().and_then(|calm| calm.busy));
+    let method = "runs the same workload for the same time on a new cluster without faults, with \
+         the same checks";
+    results.checks.push(Check { code, ..Check::new(CheckId::Calm, verdict, method, evidence) });
+    results.calm = baseline.ok().map(Box::new);
+    results.busy = results.busy.or(results.calm.as_ref().and_then(|baseline| baseline.busy));
 }
 
 #[cfg(test)]
@@ -39,9 +39,9 @@ mod tests {
     use super::super::text::tests::results;
     use super::*;
 
-    fn ended(exit: ProgramExit, why: &str) -> Results {
-        let mut results = Results { is_speed_open: why == TIMING_UNCHECKED, ..results() };
-        results.set_verdict(exit, why.to_owned());
+    fn ended(exit: ProgramExit, reason: &str) -> Results {
+        let mut results = Results { is_speed_open: reason == TIMING_UNCHECKED, ..results() };
+        results.set_verdict(exit, reason.to_owned());
         results
     }
 
@@ -60,12 +60,16 @@ mod tests {
             ((Inconclusive, TIMING_UNCHECKED), Done, 10, TIMING_UNCHECKED),
             ((Inconclusive, TIMING_UNCHECKED), Inconclusive, 10, "baseline run: seen"),
         ];
-        for ((chaos, chaos_why), calm, code, why) in table {
+        for ((chaos, chaos_why), baseline, code, reason) in table {
             let mut both = ended(chaos, chaos_why);
-            add_baseline(&mut both, Ok(ended(calm, "seen")));
-            assert_eq!((both.code.unwrap(), both.why.as_str()), (code, why), "{chaos:?} {calm:?}");
+            add_baseline(&mut both, Ok(ended(baseline, "seen")));
+            assert_eq!(
+                (both.code.unwrap(), both.why.as_str()),
+                (code, reason),
+                "{chaos:?} {baseline:?}"
+            );
             assert_eq!(both.verdict == VerdictWord::Pass, code == 0);
-            assert_eq!(both.checks.last().unwrap().verdict == CheckResult::Pass, calm == Done);
+            assert_eq!(both.checks.last().unwrap().verdict == CheckResult::Pass, baseline == Done);
         }
     }
 

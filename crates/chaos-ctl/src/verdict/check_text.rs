@@ -9,13 +9,13 @@ pub(crate) const NOT_EXERCISED: &str = "skipped";
 pub(crate) const NOT_PROMISED: &str = "failed";
 
 /// The column where check names start.
-const NAMES: usize = 9;
+const NAME_COLUMN: usize = 9;
 
 /// How much detail the terminal shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ResultDetail {
     /// The outcome, and the evidence for any problems.
-    Answer,
+    Minimal,
     /// The same, and the names of the checks that passed.
     Short,
     /// All results and all evidence.
@@ -24,7 +24,7 @@ pub(crate) enum ResultDetail {
 
 /// A check as the terminal shows it.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct ShownCheck<'a> {
+pub(crate) struct CheckRow<'a> {
     /// The result, in at most seven characters.
     pub(crate) mark: &'static str,
     pub(crate) title: &'static str,
@@ -36,14 +36,15 @@ pub(crate) struct ShownCheck<'a> {
 /// The problems and the unpromised failures with their evidence, and then the other checks. In the
 /// short form, the other checks with the same mark share a line.
 pub(crate) fn check_lines(
-    checks: &[ShownCheck<'_>],
+    checks: &[CheckRow<'_>],
     detail: ResultDetail,
     width: TextWidth,
 ) -> String {
-    let line = |mark: &str, text: &str| width.fold(&format!("{mark:<NAMES$}{text}"), NAMES);
+    let line =
+        |mark: &str, text: &str| width.fold(&format!("{mark:<NAME_COLUMN$}{text}"), NAME_COLUMN);
     let mut checks = checks.to_vec();
     checks.sort_by_key(|check| (!check.is_problem, check.mark != NOT_PROMISED, check.mark));
-    let is_short = |check: &ShownCheck<'_>| {
+    let is_short = |check: &CheckRow<'_>| {
         detail != ResultDetail::Full && !check.is_problem && check.mark != NOT_PROMISED
     };
     let mut lines = Vec::new();
@@ -52,7 +53,7 @@ pub(crate) fn check_lines(
         let remark = if group[0].mark == NOT_PROMISED { " (not promised)" } else { "" };
         lines.push(line(group[0].mark, &(names.join(", ") + remark)));
         if !is_short(&group[0]) {
-            let indent = NAMES + 2;
+            let indent = NAME_COLUMN + 2;
             lines.push(width.fold(&format!("{:indent$}{}", "", group[0].evidence), indent));
         }
     }

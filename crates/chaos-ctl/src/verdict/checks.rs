@@ -23,8 +23,8 @@ use crate::system::benches::APPEND_TO_LISTS;
 pub(super) fn all(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Vec<Check> {
     let mut checks = vec![
         linearizable(evidence),
-        nothing_lost(evidence),
-        nothing_twice(evidence),
+        no_lost_writes(evidence),
+        no_duplicate_writes(evidence),
         one_leader(evidence),
         equal_states(evidence),
         logs_agree(evidence),
@@ -34,22 +34,22 @@ pub(super) fn all(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Vec<Check> {
         load::enough_load(evidence),
     ];
     checks.extend(served::every_request_served(evidence));
-    checks.extend(load::fast_enough(evidence, pauses));
+    checks.extend(load::short_outages(evidence, pauses));
     checks
 }
 
 /// A check for which the system gives no evidence.
-pub(super) fn not_exercised(id: CheckId, why: &str) -> Check {
-    Check::new(id, CheckResult::NotExercised, "not checked", why.to_owned())
+pub(super) fn not_exercised(id: CheckId, reason: &str) -> Check {
+    Check::new(id, CheckResult::NotExercised, "not checked", reason.to_owned())
 }
 
 fn linearizable(evidence: &Evidence<'_>) -> Check {
     let id = CheckId::Linearizable;
-    let how = "searches for an order of all operations on shared keys that explains every response and \
-         its timing; if the responses carry log indexes, tries that order first";
+    let method = "searches for an order of all operations on shared keys that explains every \
+         response and its timing; if the responses carry log indexes, tries that order first";
     let lists = evidence.findings.clients.lists.as_ref();
     let (verdict, evidence) =
-        match (evidence.judged, lists.and_then(|report| report.verify.as_ref())) {
+        match (evidence.checked, lists.and_then(|report| report.verify.as_ref())) {
             (_, Some(Verification::Done(found))) if found.wrong_reads > 0 => {
                 let reads = counted(found.wrong_reads, "final read");
                 // The findings list lost or incorrect writes first, and another check reports
@@ -61,22 +61,22 @@ fn linearizable(evidence: &Evidence<'_>) -> Check {
                 };
                 (CheckResult::Fail, format!("{reads} missed an acknowledged write{example}"))
             }
-            (CheckedHistory::Missing(why), _) => (CheckResult::Unknown, why.clone()),
+            (CheckedHistory::Missing(reason), _) => (CheckResult::Unknown, reason.clone()),
             (CheckedHistory::Checked(judgement, _), _) => {
                 (judgement.result(), judgement.sentence())
             }
         };
-    Check::new(id, verdict, how, evidence)
+    Check::new(id, verdict, method, evidence)
 }
 
-fn nothing_lost(evidence: &Evidence<'_>) -> Check {
+fn no_lost_writes(evidence: &Evidence<'_>) -> Check {
     let check = check_lost_writes(
         evidence.findings.clients.lists.as_ref().and_then(|report| report.verify.as_ref()),
     );
     let RunDescription { system, scenario, .. } = &evidence.findings.run;
     let benches = system.adapter().benches(&system.file, &scenario.load, scenario.nodes.into());
-    let how = benches.traced.method;
-    Check { how: how.to_owned(), ..check }
+    let method = benches.traced.method;
+    Check { how: method.to_owned(), ..check }
 }
 
 /// The number of acknowledged writes that are missing. `None` if the writes were not read back.
@@ -88,7 +88,7 @@ pub(super) fn writes_lost(evidence: &Evidence<'_>) -> Option<u64> {
 /// Checks for lost writes, using the list client's final read-back.
 pub(super) fn check_lost_writes(verify: Option<&Verification>) -> Check {
     let id = CheckId::NoWriteLost;
-    let how = APPEND_TO_LISTS.method;
+    let method = APPEND_TO_LISTS.method;
     let (verdict, evidence) = match verify {
         Some(Verification::Done(found)) => {
             let VerifyResult { checked, lost, applied_twice, unexpected, findings, .. } = found;
@@ -96,7 +96,7 @@ pub(super) fn check_lost_writes(verify: Option<&Verification>) -> Check {
                 let first = findings.first().map_or("", String::as_str);
                 let others = [(applied_twice, "applied twice"), (unexpected, "other errors")];
                 let others = others.iter().filter(|(count, _)| **count > 0);
-                let others = others.map(|(count, what)| format!(", {count} {what}"));
+                let others = others.map(|(count, label)| format!(", {count} {label}"));
                 let lost = counted(*lost, "acknowledged write");
                 let others: String = others.collect();
                 (CheckResult::Fail, format!("{lost} lost{others}: {first}"))
@@ -114,12 +114,14 @@ pub(super) fn check_lost_writes(verify: Option<&Verification>) -> Check {
         }
         None => (CheckResult::Unknown, "the writes were not read back".to_owned()),
     };
-    Check::new(id, verdict, how, evidence)
+    Check::new(id, verdict, method, evidence)
 }
 
-fn nothing_twice(evidence: &Evidence<'_>) -> Check {
-    if let Some(why) = evidence.findings.run.system.adapter().cannot_check(CheckId::NoWriteTwice) {
-        return not_exercised(CheckId::NoWriteTwice, why);
+fn no_duplicate_writes(evidence: &Evidence<'_>) -> Check {
+    if let Some(reason) =
+        evidence.findings.run.system.adapter().check_skip_reason(CheckId::NoWriteTwice)
+    {
+        return not_exercised(CheckId::NoWriteTwice, reason);
     }
     let lists = evidence.findings.clients.lists.as_ref();
     check_duplicate_writes(
@@ -131,8 +133,8 @@ fn nothing_twice(evidence: &Evidence<'_>) -> Check {
 /// Checks for duplicate writes, using the list client's final read-back.
 pub(super) fn check_duplicate_writes(verify: Option<&Verification>, retries: u64) -> Check {
     let id = CheckId::NoWriteTwice;
-    let how = "no list may contain a write twice; clients retry writes with the same session and \
-         sequence number";
+    let method = "no list may contain a write twice; clients retry writes with the same session \
+         and sequence number";
     let (verdict, evidence) = match verify {
         Some(Verification::Done(VerifyResult { applied_twice: 0, checked, .. })) => (
             CheckResult::Pass,
@@ -146,7 +148,7 @@ pub(super) fn check_duplicate_writes(verify: Option<&Verification>, retries: u64
             (CheckResult::Unknown, "the lists were not read".to_owned())
         }
     };
-    Check::new(id, verdict, how, evidence)
+    Check::new(id, verdict, method, evidence)
 }
 
 fn one_leader(evidence: &Evidence<'_>) -> Check {
@@ -156,8 +158,8 @@ fn one_leader(evidence: &Evidence<'_>) -> Check {
         return not_exercised(id, "the client does not report `term`");
     }
     let (verdict, evidence) = match run.system.file.adapter().logged_leaders(&run.config) {
-        None => return one_leader_of(evidence.dir),
-        Some(Err(why)) => (CheckResult::Unknown, why),
+        None => return check_sampled_leaders(evidence.dir),
+        Some(Err(reason)) => (CheckResult::Unknown, reason),
         Some(Ok(leaders)) if leaders.is_empty() => {
             (CheckResult::Unknown, "the logs show no successful election".to_owned())
         }
@@ -171,12 +173,12 @@ fn one_leader(evidence: &Evidence<'_>) -> Check {
 }
 
 /// Checks Election Safety (at most one leader per term) against the samples in `states.jsonl`.
-pub(super) fn one_leader_of(dir: &Path) -> Check {
+pub(super) fn check_sampled_leaders(dir: &Path) -> Check {
     let id = CheckId::OneLeader;
-    let how = "polls every node for its role and term at least ten times a second";
+    let method = "polls every node for its role and term at least ten times a second";
     let SeenLeaders { leaders, samples, .. } = match SeenLeaders::read(dir) {
         Ok(seen) => seen,
-        Err(why) => return Check::new(id, CheckResult::Unknown, how, why),
+        Err(reason) => return Check::new(id, CheckResult::Unknown, method, reason),
     };
     let (verdict, evidence) = match two_leaders(&leaders) {
         Some(failed) => failed,
@@ -189,7 +191,7 @@ pub(super) fn one_leader_of(dir: &Path) -> Check {
             (CheckResult::Pass, format!("{terms} with one leader each, in {samples}"))
         }
     };
-    Check::new(id, verdict, how, evidence)
+    Check::new(id, verdict, method, evidence)
 }
 
 /// The leaders in `states.jsonl`.
@@ -235,38 +237,38 @@ fn two_leaders(leaders: &Leaders) -> Option<(CheckResult, String)> {
     Some((CheckResult::Fail, format!("n{one} and n{other} were both leaders in term {term}")))
 }
 
-const HOW_HASHES: &str = "compares the nodes' state hashes at the same index";
+const HASH_METHOD: &str = "compares the nodes' state hashes at the same index";
 
 fn equal_states(evidence: &Evidence<'_>) -> Check {
     let id = CheckId::EqualStates;
-    let how = "compares the nodes' state hashes at the same index, during the run and at its end, and \
-         then all keys and values on every node";
+    let method = "compares the nodes' state hashes at the same index, during the run and at its \
+         end, and then all keys and values on every node";
     let findings = evidence.findings;
     if let Some((_, divergence)) = &findings.summary.first_divergence {
-        return Check::new(id, CheckResult::Fail, HOW_HASHES, divergence.clone());
+        return Check::new(id, CheckResult::Fail, HASH_METHOD, divergence.clone());
     }
     let Some(contents) = &findings.contents else { return equal_hashes(evidence) };
     let contents_read: Vec<_> = contents.values().collect();
-    let unread = contents.iter().find_map(|(id, read)| Some((id, read.as_ref().err()?)));
+    let read_error = contents.iter().find_map(|(id, read)| Some((id, read.as_ref().err()?)));
     let differ = contents_read.windows(2).any(|pair| pair[0] != pair[1]);
     let keys =
         contents_read.first().and_then(|read| read.as_ref().ok()).map_or(0, |content| content.keys);
     let compared = findings.hashes.is_equal();
-    let read = if unread.is_some() || contents_read.is_empty() {
-        ContentComparison::NotAll
+    let read = if read_error.is_some() || contents_read.is_empty() {
+        ContentComparison::Incomplete
     } else if differ {
-        ContentComparison::Differ
+        ContentComparison::Different
     } else {
-        ContentComparison::Alike
+        ContentComparison::Equal
     };
-    let verdict = alike(findings.cluster, compared, read);
-    let contents = match unread {
+    let verdict = states_result(findings.cluster, compared, read);
+    let contents = match read_error {
         Some((id, error)) => format!("{id} could not be read: {error}"),
         None if differ => "the nodes hold different keys or values".to_owned(),
         None => format!("all nodes have the same {} keys and values", grouped(keys)),
     };
     let evidence = format!("{}; {contents}", findings.hashes);
-    Check::new(id, verdict, how, evidence)
+    Check::new(id, verdict, method, evidence)
 }
 
 /// Checks for equal states when only the nodes' hashes are known.
@@ -280,43 +282,43 @@ fn equal_hashes(evidence: &Evidence<'_>) -> Check {
         HashComparison::Equal { .. } => CheckResult::Pass,
         HashComparison::Different | HashComparison::NotCompared => CheckResult::Unknown,
     };
-    Check::new(id, verdict, HOW_HASHES, findings.hashes.to_string())
+    Check::new(id, verdict, HASH_METHOD, findings.hashes.to_string())
 }
 
 /// The result of reading all keys and values from every node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ContentComparison {
-    Alike,
-    Differ,
-    NotAll,
+    Equal,
+    Different,
+    Incomplete,
 }
 
 /// Whether the states are equal. Nodes without a common index may still be applying entries, so a
 /// difference between them proves nothing.
-fn alike(cluster: ProgramExit, compared: bool, read: ContentComparison) -> CheckResult {
+fn states_result(cluster: ProgramExit, compared: bool, read: ContentComparison) -> CheckResult {
     match (cluster, compared, read) {
-        (ProgramExit::Unsafe, ..) | (_, true, ContentComparison::Differ) => CheckResult::Fail,
+        (ProgramExit::Unsafe, ..) | (_, true, ContentComparison::Different) => CheckResult::Fail,
         (ProgramExit::Inconclusive | ProgramExit::Degraded | ProgramExit::Interrupted, ..)
         | (_, false, _)
-        | (_, true, ContentComparison::NotAll) => CheckResult::Unknown,
-        (_, true, ContentComparison::Alike) => CheckResult::Pass,
+        | (_, true, ContentComparison::Incomplete) => CheckResult::Unknown,
+        (_, true, ContentComparison::Equal) => CheckResult::Pass,
     }
 }
 
 fn logs_agree(evidence: &Evidence<'_>) -> Check {
     match &evidence.findings.logs {
-        Ok((logs, _)) => logs_agree_of(logs),
-        Err(why) => not_exercised(CheckId::LogsAgree, why),
+        Ok((logs, _)) => check_log_matching(logs),
+        Err(reason) => not_exercised(CheckId::LogsAgree, reason),
     }
 }
 
-pub(super) fn logs_agree_of(logs: &Logs) -> Check {
+pub(super) fn check_log_matching(logs: &Logs) -> Check {
     let id = CheckId::LogsAgree;
-    let how = "reads the Raft logs of the stopped nodes: they must have the same entry at each index, \
-         and each acknowledged write at the index given in its response";
-    let (verdict, description) = match (&logs.wrong, &logs.unread) {
-        (Some(wrong), _) => (CheckResult::Fail, wrong.clone()),
-        (None, Some(unread)) => (CheckResult::Unknown, unread.clone()),
+    let method = "reads the Raft logs of the stopped nodes: they must have the same entry at each \
+         index, and each acknowledged write at the index given in its response";
+    let (verdict, description) = match (&logs.violation, &logs.read_error) {
+        (Some(violation), _) => (CheckResult::Fail, violation.clone()),
+        (None, Some(read_error)) => (CheckResult::Unknown, read_error.clone()),
         (None, None) if logs.agree == 0 => {
             (CheckResult::Unknown, "the logs have no common index".to_owned())
         }
@@ -333,44 +335,47 @@ pub(super) fn logs_agree_of(logs: &Logs) -> Check {
             )
         }
     };
-    Check::new(id, verdict, how, description)
+    Check::new(id, verdict, method, description)
 }
 
 pub(super) fn no_crash(summary: &Summary) -> Check {
     let Summary { crashes, hung, .. } = *summary;
     let id = CheckId::NoCrash;
-    let how = "a process may exit only because of a fault, and must exit promptly on SIGTERM";
-    if summary.blames_filter() {
-        let why =
+    let method = "a process may exit only because of a fault, and must exit promptly on SIGTERM";
+    if summary.may_be_caused_by_seccomp() {
+        let reason =
             format!("{}; a handler with SA_RESTART avoids that", chaos_intercept::INTERRUPTED);
-        let evidence = format!("{}, but {why}", counted(crashes, "unexpected exit"));
-        return Check::new(id, CheckResult::Unknown, how, evidence);
+        let evidence = format!("{}, but {reason}", counted(crashes, "unexpected exit"));
+        return Check::new(id, CheckResult::Unknown, method, evidence);
     }
     let verdict = if crashes + hung == 0 { CheckResult::Pass } else { CheckResult::Fail };
     let killed = match hung {
         0 => String::new(),
         _ => format!(", {hung} killed after ignoring SIGTERM"),
     };
-    let first =
-        summary.first_crash.as_ref().map(|(_, what)| format!("; {what}")).unwrap_or_default();
+    let first = summary
+        .first_crash
+        .as_ref()
+        .map(|(_, description)| format!("; {description}"))
+        .unwrap_or_default();
     let evidence = format!("{}{killed}{first}", counted(crashes, "unexpected exit"));
-    Check::new(id, verdict, how, evidence)
+    Check::new(id, verdict, method, evidence)
 }
 
 fn recovered(evidence: &Evidence<'_>) -> Check {
-    let halted = |code| evidence.findings.halts.iter().any(|halt| halt.code == code);
+    let halted = |code| evidence.findings.errors.iter().any(|halt| halt.code == code);
     let late =
         evidence.findings.cluster == ProgramExit::NotRecovered || halted(ProgramExit::NotRecovered);
     let times: Vec<u64> = evidence.faults.iter().filter_map(|fault| fault.whole_us).collect();
     let run = &evidence.findings.run;
     let bound =
-        run.scenario.expect.recovered_within.filter(|_| run.system.file.own_timeout().is_none());
-    let check = recovered_of(late, &times, bound);
+        run.scenario.expect.recovered_within.filter(|_| run.system.file.custom_timeout().is_none());
+    let check = check_recovery_times(late, &times, bound);
     if halted(ProgramExit::Crashed) && check.verdict == CheckResult::Pass {
         let evidence = "the run ended early, because a node exited unexpectedly".to_owned();
         return Check { verdict: CheckResult::Unknown, evidence, ..check };
     }
-    if evidence.is_calm() && !late {
+    if evidence.is_fault_free() && !late {
         return Check {
             verdict: CheckResult::NotExercised,
             evidence: NO_FAULTS.to_owned(),
@@ -382,9 +387,9 @@ fn recovered(evidence: &Evidence<'_>) -> Check {
 
 /// `late` is true if the cluster was unhealthy at the end. `times` has the time from each fault
 /// until the cluster was healthy again.
-fn recovered_of(late: bool, times: &[u64], bound: Option<HumanDuration>) -> Check {
+fn check_recovery_times(late: bool, times: &[u64], bound: Option<HumanDuration>) -> Check {
     let id = CheckId::Recovered;
-    let how = "after each fault, or after the last one, all nodes must be up and serving again";
+    let method = "after each fault, or after the last one, all nodes must be up and serving again";
     let (verdict, evidence, code) = match (late, times.iter().copied().max()) {
         (true, _) => (
             CheckResult::Fail,
@@ -411,7 +416,7 @@ fn recovered_of(late: bool, times: &[u64], bound: Option<HumanDuration>) -> Chec
             ProgramExit::NotRecovered,
         ),
     };
-    Check { code, ..Check::new(id, verdict, how, evidence) }
+    Check { code, ..Check::new(id, verdict, method, evidence) }
 }
 
 #[cfg(test)]
@@ -422,22 +427,28 @@ mod tests {
 
     #[test]
     fn equal_states_needs_a_common_index() {
-        assert_eq!(alike(ProgramExit::Done, true, ContentComparison::Differ), CheckResult::Fail);
-        assert_eq!(alike(ProgramExit::Done, true, ContentComparison::Alike), CheckResult::Pass);
         assert_eq!(
-            alike(ProgramExit::Unsafe, false, ContentComparison::NotAll),
+            states_result(ProgramExit::Done, true, ContentComparison::Different),
+            CheckResult::Fail
+        );
+        assert_eq!(
+            states_result(ProgramExit::Done, true, ContentComparison::Equal),
+            CheckResult::Pass
+        );
+        assert_eq!(
+            states_result(ProgramExit::Unsafe, false, ContentComparison::Incomplete),
             CheckResult::Fail,
             "the hashes differ"
         );
         for (cluster, compared, read) in [
-            (ProgramExit::Done, false, ContentComparison::Differ),
-            (ProgramExit::Degraded, false, ContentComparison::Differ),
-            (ProgramExit::Done, false, ContentComparison::Alike),
-            (ProgramExit::Done, true, ContentComparison::NotAll),
-            (ProgramExit::Inconclusive, true, ContentComparison::Alike),
+            (ProgramExit::Done, false, ContentComparison::Different),
+            (ProgramExit::Degraded, false, ContentComparison::Different),
+            (ProgramExit::Done, false, ContentComparison::Equal),
+            (ProgramExit::Done, true, ContentComparison::Incomplete),
+            (ProgramExit::Inconclusive, true, ContentComparison::Equal),
         ] {
             assert_eq!(
-                alike(cluster, compared, read),
+                states_result(cluster, compared, read),
                 CheckResult::Unknown,
                 "{cluster:?} {read:?}"
             );
@@ -448,7 +459,7 @@ mod tests {
     fn a_slow_cluster_on_a_busy_machine_proves_nothing() {
         let busy = BusyMachine::of(63, 2, 3);
         let excused = |late| {
-            let mut check = recovered_of(late, &[2_100_000], "2s".parse().ok());
+            let mut check = check_recovery_times(late, &[2_100_000], "2s".parse().ok());
             check.excuse(busy);
             (check.exit(), check.evidence)
         };
@@ -462,11 +473,11 @@ mod tests {
     #[test]
     fn recovery_late_or_missing() {
         let bound = "2s".parse().ok();
-        let judged = |late, times: &[u64], bound| recovered_of(late, times, bound).exit();
-        assert_eq!(judged(false, &[900_000, 1_900_000], bound), ProgramExit::Done);
-        assert_eq!(judged(false, &[2_100_000, 900_000], bound), ProgramExit::TooSlow, "any fault");
-        assert_eq!(judged(false, &[2_100_000], None), ProgramExit::Done);
-        assert_eq!(judged(true, &[900_000], None), ProgramExit::NotRecovered);
-        assert_eq!(judged(false, &[], bound), ProgramExit::Inconclusive);
+        let checked = |late, times: &[u64], bound| check_recovery_times(late, times, bound).exit();
+        assert_eq!(checked(false, &[900_000, 1_900_000], bound), ProgramExit::Done);
+        assert_eq!(checked(false, &[2_100_000, 900_000], bound), ProgramExit::TooSlow, "any fault");
+        assert_eq!(checked(false, &[2_100_000], None), ProgramExit::Done);
+        assert_eq!(checked(true, &[900_000], None), ProgramExit::NotRecovered);
+        assert_eq!(checked(false, &[], bound), ProgramExit::Inconclusive);
     }
 }

@@ -10,9 +10,10 @@ pub(crate) fn comparison_lines([first, second]: [&str; 2], figures: &[Figure]) -
         [figure.title.to_owned(), before, after, figure.difference()]
     }));
     let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max();
-    let [titles, left, right] = [0, 1, 2].map(|column| width(column).unwrap_or(0));
+    let [titles, before_width, after_width] = [0, 1, 2].map(|column| width(column).unwrap_or(0));
     let line = |[title, before, after, change]: &[String; 4]| {
-        let line = format!("{title:<titles$}  {before:>left$}  {after:>right$}  {change}");
+        let line =
+            format!("{title:<titles$}  {before:>before_width$}  {after:>after_width$}  {change}");
         line.trim_end().to_owned()
     };
     rows.iter().map(line).collect()

@@ -21,23 +21,23 @@ use crate::system::Operation;
 impl Findings {
     /// Computes the results.
     pub(crate) fn conclude(mut self, dir: &Path) -> Results {
-        let (judged, of_lists) = self.judge_history(dir);
-        self.halts.extend(judged.wrong_client());
-        if let CheckedHistory::Checked(_, history) = &judged
+        let (checked, list_checks) = self.check_history(dir);
+        self.errors.extend(checked.client_failure());
+        if let CheckedHistory::Checked(_, history) = &checked
             && let Ok((logs, entries)) = &mut self.logs
         {
             entries.look_up(history, logs);
         }
 
         let write_pauses = self.clients.lists.as_ref().map(Pauses::of);
-        let faults = fault_results::of(&self.records, write_pauses.as_ref());
+        let faults = fault_results::compute(&self.records, write_pauses.as_ref());
         let effective: Vec<&FaultResult> =
             faults.iter().filter(|fault| fault.has_evidence()).collect();
         let on_leader = || effective.iter().copied().filter(|fault| fault.leader_hit);
         let gaps = fault_results::outages(effective.iter().copied());
         let leader_gaps = fault_results::outages(on_leader());
         let later_gaps = Spread::of(effective.iter().filter_map(|fault| fault.later_gap_us));
-        let evidence = Evidence { findings: &self, judged: &judged, faults: &faults, dir };
+        let evidence = Evidence { findings: &self, checked: &checked, faults: &faults, dir };
         let pauses = PauseSpreads {
             during_faults: fault_results::pauses(effective.iter().copied()),
             during_leader_faults: fault_results::pauses(on_leader()),
@@ -46,26 +46,26 @@ impl Findings {
 
         let mut checks = checks::all(&evidence, pauses);
         let busy = self.busy();
-        let store = StoreVerdict::of_run(self.clients.store.as_ref(), dir);
+        let store = StoreVerdict::from_run(self.clients.store.as_ref(), dir);
         checks.extend(store.checks);
-        let writes_lost = match of_lists {
-            Some(of_lists) => of_lists.replace(&mut checks),
+        let writes_lost = match list_checks {
+            Some(list_checks) => list_checks.replace(&mut checks),
             None => checks::writes_lost(&evidence),
         };
         coverage::require_checks(&self.run.scenario.needs.checks, &mut checks);
         let hint = self.apply_system(&mut checks);
-        self.excuse_exits(&mut checks);
+        self.attribute_exits(&mut checks);
         if busy.is_none() {
-            self.halts.extend(coverage::stalled_majority(&self.records));
+            self.errors.extend(coverage::stalled_majority(&self.records));
         }
 
         let is_speed_open = self.is_speed_open(&checks);
         let found = self.decide(&mut checks);
-        let (exit, why) =
+        let (exit, reason) =
             found.unwrap_or_else(|| (ProgramExit::Done, self.passed(&faults, &checks)));
-        let (code, why) = interfered(exit, why, self.summary.orders);
+        let (code, reason) = adjust_for_manual_faults(exit, reason, self.summary.commands);
 
-        let coverage = coverage::of(&self);
+        let coverage = coverage::compute(&self);
         let logs =
             self.until.zip(self.logs.as_ref().ok()).map(|(until, (logs, _))| logs.summary(until));
         let described = self.description();
@@ -73,11 +73,11 @@ impl Findings {
             hint,
             checks,
             faults,
-            orders_by_hand: self.summary.orders,
+            orders_by_hand: self.summary.commands,
             gaps,
             leader_gaps,
             later_gaps,
-            judgement: judged.shown(),
+            judgement: checked.to_result(),
             store: store.result,
             logs,
             registers: self.clients.registers,
@@ -92,15 +92,15 @@ impl Findings {
             ..described
         };
         results.first_symptom = suspects::first_symptom(&results, &self.summary, dir);
-        results.suspects = suspects::of(&results);
-        results.set_verdict(code, why);
+        results.suspects = suspects::compute(&results);
+        results.set_verdict(code, reason);
         results
     }
 
     /// The part of the results that describes the run.
     fn description(&self) -> Results {
         let RunDescription { scenario, system, .. } = &self.run;
-        let is_usual = system.file.is_default();
+        let is_default = system.file.is_default();
         Results {
             schema: SCHEMA.to_owned(),
             version: Some(env!("CARGO_PKG_VERSION").to_owned()),
@@ -108,11 +108,11 @@ impl Findings {
             shows: scenario.shows.clone(),
             system: system.kind(),
             system_file: system.file.path.as_ref().map(|path| path.display().to_string()),
-            settings: if is_usual { BTreeMap::new() } else { system.file.settings.clone() },
+            settings: if is_default { BTreeMap::new() } else { system.file.settings.clone() },
             seed: Some(self.run.seed),
             command: self.run.repro.clone(),
             ended: self.run.wall.clone(),
-            begun_mono_us: self.run.begun_us,
+            begun_mono_us: self.run.start_us,
             ended_mono_us: self.run.ended_us,
             program: self.run.program.display().to_string(),
             debug_build: self.run.debug_build,
@@ -123,20 +123,20 @@ impl Findings {
     }
 
     /// Checks the history. For a single-list system, also returns the list checks.
-    fn judge_history(&self, dir: &Path) -> (CheckedHistory, Option<ListChecks>) {
+    fn check_history(&self, dir: &Path) -> (CheckedHistory, Option<ListChecks>) {
         let system = &self.run.system;
         let missing = self.clients.missing(system);
-        if !system.offers(Operation::Append) {
+        if !system.supports(Operation::Append) {
             let started_us = self.clients.registers.as_ref().map(|report| report.started_mono_us);
             let offset_us =
-                started_us.and_then(|started| started.checked_signed_diff(self.run.begun_us));
+                started_us.and_then(|started| started.checked_signed_diff(self.run.start_us));
             return (
-                history::judge(dir, missing, system.file.client.is_from_user(), offset_us),
+                history::evaluate(dir, missing, system.file.client.is_from_user(), offset_us),
                 None,
             );
         }
-        let found = lists::judge(dir, missing);
-        (found.judged, Some(ListChecks { checks: found.checks, writes_lost: found.writes_lost }))
+        let found = lists::evaluate(dir, missing);
+        (found.checked, Some(ListChecks { checks: found.checks, writes_lost: found.writes_lost }))
     }
 
     /// Adjusts the checks to what the system promises. If the user's client is faulty, failed
@@ -147,14 +147,14 @@ impl Findings {
         if !system.file.client.is_from_user() {
             return None;
         }
-        let wrong = self.halts.iter().find(|halt| halt.code == ProgramExit::Usage)?;
+        let client_error = self.errors.iter().find(|error| error.code == ProgramExit::Usage)?;
         promises::distrust_client(checks);
-        wrong.hint.clone()
+        client_error.hint.clone()
     }
 
     /// If a full disk or the launcher's seccomp filter may have made the nodes fail, reports that
     /// cause instead. The crash and recovery checks then become unknown.
-    fn excuse_exits(&mut self, checks: &mut [Check]) {
+    fn attribute_exits(&mut self, checks: &mut [Check]) {
         let is_node_failure =
             |code| matches!(code, ProgramExit::Crashed | ProgramExit::NotRecovered);
         let has_failed = is_node_failure(self.cluster)
@@ -163,15 +163,15 @@ impl Findings {
             && has_failed
         {
             full_disk
-        } else if self.summary.blames_filter()
+        } else if self.summary.may_be_caused_by_seccomp()
             && let Some(exits) = checks.iter().find(|check| check.id == CheckId::NoCrash)
         {
             Failure::new(ProgramExit::Inconclusive, &exits.evidence)
         } else {
             return;
         };
-        self.halts.retain(|halt| !is_node_failure(halt.code));
-        self.halts.insert(0, cause);
+        self.errors.retain(|error| !is_node_failure(error.code));
+        self.errors.insert(0, cause);
         if is_node_failure(self.cluster) {
             self.cluster = ProgramExit::Inconclusive;
         }
@@ -190,14 +190,14 @@ impl Findings {
         let has_unpromised_failure =
             checks.iter().any(|check| check.verdict == CheckResult::NotPromised);
         !has_unpromised_failure
-            && self.halts.is_empty()
+            && self.errors.is_empty()
             && self.cluster == ProgramExit::Done
             && only_timing_failed(checks)
     }
 
     /// Whether a busy machine is the only reason why the run does not pass.
     fn is_speed_open(&self, checks: &[Check]) -> bool {
-        self.is_only_slow(checks) && self.busy().is_some() && self.summary.orders == 0
+        self.is_only_slow(checks) && self.busy().is_some() && self.summary.commands == 0
     }
 
     /// Computes the verdict. If the cluster was only slow, the verdict says so, and on a busy
@@ -207,24 +207,24 @@ impl Findings {
         for check in checks.iter_mut() {
             check.excuse(busy);
         }
-        let (code, why) = verdict(&self.halts, checks, self.cluster)?;
+        let (code, reason) = verdict(&self.errors, checks, self.cluster)?;
         if self.is_speed_open(checks) {
             return Some((code, TIMING_UNCHECKED.to_owned()));
         }
         let has_no_fault =
             self.records.iter().all(|record| record.outcome == FaultOutcome::Skipped);
-        if code >= ProgramExit::NotRecovered && has_no_fault && !self.run.scenario.is_calm() {
-            return Some((code, format!("before any fault: {why}")));
+        if code >= ProgramExit::NotRecovered && has_no_fault && !self.run.scenario.is_fault_free() {
+            return Some((code, format!("before any fault: {reason}")));
         }
         let passed = if self.is_only_slow(checks) { "all other checks passed; " } else { "" };
-        Some((code, format!("{passed}{why}")))
+        Some((code, format!("{passed}{reason}")))
     }
 
     /// The reason for a pass.
     fn passed(&self, faults: &[FaultResult], checks: &[Check]) -> String {
         let faults = faults.iter().filter(|fault| fault.took_effect()).count();
         let passed = passed_text(checks);
-        if self.run.scenario.is_calm() {
+        if self.run.scenario.is_fault_free() {
             return format!("the workload ran without faults, and {passed}");
         }
         format!("{} took effect under load, and {passed}", counted(faults, "fault"))
@@ -290,11 +290,11 @@ fn only_timing_failed(checks: &[Check]) -> bool {
 /// An inconclusive run therefore never passes, and a lost write is a failure even if the run did
 /// little else. `cluster` is the verdict based on the nodes alone.
 fn verdict(
-    halts: &[Failure],
+    errors: &[Failure],
     checks: &[Check],
     cluster: ProgramExit,
 ) -> Option<(ProgramExit, String)> {
-    let halts = halts.iter().map(|halt| (halt.code, format!("{:#}", halt.error)));
+    let errors = errors.iter().map(|error| (error.code, format!("{:#}", error.error)));
     let described = |check: &Check| match check.id {
         // The evidence says what went wrong, and the title would say the opposite.
         CheckId::NoWriteLost
@@ -317,27 +317,31 @@ fn verdict(
         .into_iter()
         .map(|check| (check.exit(), described(check)))
         .partition(|(code, _)| *code == ProgramExit::Crashed);
-    let why = match cluster {
+    let reason = match cluster {
         ProgramExit::Crashed => "a node exited unexpectedly",
         ProgramExit::Internal => "a process could not be stopped",
         _ => "at the end, the cluster was not healthy, or the nodes had different states",
     };
     // If several findings are equally serious, the first is reported. The reason why a run ended
     // early explains more than the evidence that is missing because of it.
-    let findings = crashes.into_iter().chain(halts).chain(others);
-    ProgramExit::gravest(findings.chain([(cluster, why.to_owned())]))
+    let findings = crashes.into_iter().chain(errors).chain(others);
+    ProgramExit::gravest(findings.chain([(cluster, reason.to_owned())]))
 }
 
 /// Adjusts the verdict if the user injected faults manually. Safety violations and crashes still
 /// fail the run, but slowness or a failure to recover is inconclusive.
-fn interfered(code: ProgramExit, why: String, orders: u64) -> (ProgramExit, String) {
-    if orders == 0 {
-        return (code, why);
+fn adjust_for_manual_faults(
+    code: ProgramExit,
+    reason: String,
+    commands: u64,
+) -> (ProgramExit, String) {
+    if commands == 0 {
+        return (code, reason);
     }
     let slow = matches!(code, ProgramExit::TooSlow | ProgramExit::NotRecovered);
     let code = if slow { ProgramExit::Inconclusive } else { code };
-    let were = if orders == 1 { "was" } else { "were" };
-    (code, format!("{why}; {} {were} issued manually", counted(orders, "command")))
+    let were = if commands == 1 { "was" } else { "were" };
+    (code, format!("{reason}; {} {were} issued manually", counted(commands, "command")))
 }
 
 #[cfg(test)]
@@ -354,8 +358,8 @@ mod tests {
     fn a_failed_check_is_named_once() {
         let evidence = "9 operations, but an index is wrong".to_owned();
         let check = Check::new(CheckId::Linearizable, CheckResult::Fail, "", evidence);
-        let (_, why) = verdict(&[], &[check], ProgramExit::Done).unwrap();
-        assert_eq!(why, "linearizable: 9 operations, but an index is wrong");
+        let (_, reason) = verdict(&[], &[check], ProgramExit::Done).unwrap();
+        assert_eq!(reason, "linearizable: 9 operations, but an index is wrong");
     }
 
     /// Each row has a description, the findings, and the exit code of `run`.
@@ -367,7 +371,7 @@ mod tests {
         let slow = || check(CheckResult::Fail, ProgramExit::TooSlow);
         let unmeasured = || check(CheckResult::NotExercised, ProgramExit::TooSlow);
         let away = || check(CheckResult::Fail, ProgramExit::NotRecovered);
-        let halt = |code| vec![Failure::new(code, "it was halted")];
+        let error = |code| vec![Failure::new(code, "it was halted")];
         let well = ProgramExit::Done;
         let table = [
             ("every promise was kept", vec![], vec![kept()], well, 0, 0),
@@ -375,7 +379,7 @@ mod tests {
             ("a read was stale", vec![], vec![kept(), stale()], well, 0, 5),
             (
                 "and a client gave no report",
-                halt(ProgramExit::Inconclusive),
+                error(ProgramExit::Inconclusive),
                 vec![stale()],
                 well,
                 0,
@@ -383,7 +387,7 @@ mod tests {
             ),
             (
                 "and somebody pressed Ctrl-C",
-                halt(ProgramExit::Interrupted),
+                error(ProgramExit::Interrupted),
                 vec![stale()],
                 well,
                 0,
@@ -391,7 +395,7 @@ mod tests {
             ),
             (
                 "somebody pressed Ctrl-C",
-                halt(ProgramExit::Interrupted),
+                error(ProgramExit::Interrupted),
                 vec![unread()],
                 well,
                 0,
@@ -403,7 +407,7 @@ mod tests {
             ("and somebody issued manual commands", vec![], vec![slow()], well, 1, 10),
             (
                 "a client gave up, because the cluster never recovered",
-                halt(ProgramExit::Inconclusive),
+                error(ProgramExit::Inconclusive),
                 vec![away(), unread()],
                 ProgramExit::NotRecovered,
                 0,
@@ -411,11 +415,15 @@ mod tests {
             ),
             ("a node exited unexpectedly", vec![], vec![slow()], ProgramExit::Crashed, 0, 9),
             ("a process is left", vec![], vec![kept()], ProgramExit::Internal, 0, 1),
-            ("a disk was full", halt(ProgramExit::Internal), vec![unread()], well, 0, 1),
+            ("a disk was full", error(ProgramExit::Internal), vec![unread()], well, 0, 1),
         ];
-        for (what, halts, checks, cluster, orders, code) in table {
-            let (exit, why) = verdict(&halts, &checks, cluster).unwrap_or_default();
-            assert_eq!(interfered(exit, why, orders).0.exit_code(), code, "{what}");
+        for (message, errors, checks, cluster, commands, code) in table {
+            let (exit, reason) = verdict(&errors, &checks, cluster).unwrap_or_default();
+            assert_eq!(
+                adjust_for_manual_faults(exit, reason, commands).0.exit_code(),
+                code,
+                "{message}"
+            );
         }
     }
 

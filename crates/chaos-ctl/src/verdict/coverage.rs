@@ -13,11 +13,12 @@ use crate::exit::{Failure, ProgramExit};
 use crate::faults::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord, TIMED};
 use crate::plan::Fault;
 
-/// A quorum that acknowledges fewer writes during a fault counts as stalled rather than slow.
-const STALLED_BELOW: u64 = 10;
+/// A quorum that acknowledges fewer than this many writes during a fault counts as stalled rather
+/// than slow.
+const STALL_WRITE_THRESHOLD: u64 = 10;
 
 /// The fault types that the run did and did not exercise.
-pub(super) fn of(findings: &Findings) -> Coverage {
+pub(super) fn compute(findings: &Findings) -> Coverage {
     let Findings { run, records, missing, .. } = findings;
     let kinds = count(records);
     let planned: BTreeSet<FaultKind> = run.scenario.faults().map(Fault::kind).collect();
@@ -31,12 +32,12 @@ pub(super) fn of(findings: &Findings) -> Coverage {
         (kind.name(), skipped.map_or("not injected", |record| &record.reason))
     };
     let mut reasons: Vec<(&str, &str)> = without_effect.map(reason).collect();
-    for (part, why) in missing {
-        if reasons.iter().all(|(_, listed)| listed != why) {
-            reasons.push((part, why));
+    for (part, cause) in missing {
+        if reasons.iter().all(|(_, listed)| listed != cause) {
+            reasons.push((part, cause));
         }
     }
-    let lines = reasons.into_iter().map(|(what, why)| format!("{what}: {why}"));
+    let lines = reasons.into_iter().map(|(message, cause)| format!("{message}: {cause}"));
     Coverage {
         kinds,
         not_exercised: lines.chain(run.system.unchecked_parts(&run.scenario)).collect(),
@@ -56,18 +57,19 @@ fn count(records: &[FaultRecord]) -> BTreeMap<FaultKind, OutcomeCounts> {
     kinds
 }
 
-/// Reports a quorum that stopped serving during several faults. A single occurrence may be chance.
+/// Reports a quorum that stopped serving during several faults. A single occurrence may be a fluke.
 pub(super) fn stalled_majority(records: &[FaultRecord]) -> Option<Failure> {
-    let is_stalled =
-        |record: &&FaultRecord| record.too_few_writes.is_some_and(|writes| writes < STALLED_BELOW);
+    let is_stalled = |record: &&FaultRecord| {
+        record.too_few_writes.is_some_and(|writes| writes < STALL_WRITE_THRESHOLD)
+    };
     let stalled: Vec<&FaultRecord> = records.iter().filter(is_stalled).collect();
     let [first, _, ..] = stalled[..] else { return None };
     let count = stalled.len();
-    let what = format!(
+    let message = format!(
         "the majority stopped serving during {count} faults that affected only a minority: {}",
-        first.doubt.as_ref()?
+        first.inconclusive_reason.as_ref()?
     );
-    Some(Failure::new(ProgramExit::NotRecovered, what))
+    Some(Failure::new(ProgramExit::NotRecovered, message))
 }
 
 /// Makes the run inconclusive if it has skipped a check that its scenario needs.
@@ -88,27 +90,27 @@ pub(super) fn require_checks(needed: &[CheckId], checks: &mut Vec<Check>) {
 /// Checks that every required fault type took effect.
 pub(super) fn faults_took_effect(evidence: &Evidence<'_>) -> Check {
     let id = CheckId::FaultsTookEffect;
-    let how = "each fault needs evidence, such as the signal in the exit status, bytes that a proxy \
-         held back, or failed fsyncs";
-    let (verdict, evidence) = if evidence.is_calm() {
+    let method = "each fault needs evidence, such as the signal in the exit status, bytes that a \
+         proxy held back, or failed fsyncs";
+    let (verdict, evidence) = if evidence.is_fault_free() {
         (CheckResult::NotExercised, NO_FAULTS.to_owned())
     } else {
-        judge(&evidence.findings.records, &evidence.findings.run.scenario.needs.faults)
+        evaluate(&evidence.findings.records, &evidence.findings.run.scenario.needs.faults)
     };
-    Check::new(id, verdict, how, evidence)
+    Check::new(id, verdict, method, evidence)
 }
 
-/// If `needed` is empty, every type that the run drew is required.
-fn judge(records: &[FaultRecord], needed: &[FaultKind]) -> (CheckResult, String) {
+/// If `needed` is empty, every type selected for this run is required.
+fn evaluate(records: &[FaultRecord], needed: &[FaultKind]) -> (CheckResult, String) {
     let kinds = count(records);
     let description = kinds.iter().map(|(kind, counts)| {
-        let aside = |count: u64, word: &str| match count {
+        let count_suffix = |count: u64, word: &str| match count {
             0 => String::new(),
             _ => format!(" ({count} {word})"),
         };
-        let skipped = aside(counts.skipped, "skipped");
-        let open = aside(counts.indeterminate, "without evidence");
-        format!("{} {kind}{skipped}{open}", counts.installed)
+        let skipped = count_suffix(counts.skipped, "skipped");
+        let unconfirmed = count_suffix(counts.indeterminate, "without evidence");
+        format!("{} {kind}{skipped}{unconfirmed}", counts.installed)
     });
     let description = description.collect::<Vec<_>>().join(", ");
 
@@ -120,9 +122,11 @@ fn judge(records: &[FaultRecord], needed: &[FaultKind]) -> (CheckResult, String)
     let blocked = records.iter().find(|record| is_needed(record) && never_attempted(&record.kind));
     // Skipped faults count as neither effective nor uncertain.
     let in_doubt = kinds.iter().find(|(_, counts)| counts.installed < counts.indeterminate);
-    // A fault with a `doubt` was active, but is inconclusive. Its type passes only if effective
-    // faults outnumber uncertain ones.
-    let unproven = records.iter().filter_map(|record| Some((record.kind, record.doubt.as_ref()?)));
+    // A fault with an `inconclusive_reason` was active, but is inconclusive. Its type passes only
+    // if effective faults outnumber uncertain ones.
+    let unproven = records
+        .iter()
+        .filter_map(|record| Some((record.kind, record.inconclusive_reason.as_ref()?)));
     let mut unproven =
         unproven.filter(|(kind, _)| kinds[kind].installed <= kinds[kind].indeterminate);
     let dropped: u64 = records.iter().filter_map(|record| record.evidence.get(BYTES_DROPPED)).sum();
@@ -131,8 +135,8 @@ fn judge(records: &[FaultRecord], needed: &[FaultKind]) -> (CheckResult, String)
     let has_evidence =
         |counter: &str| records.iter().any(|record| record.evidence.contains_key(counter));
     let is_proven_by_timing = dropped == 0 && has_evidence(TIMED);
-    let doubt = if let Some((kind, why)) = unproven.next() {
-        format!("too many {kind} faults were inconclusive: {why}")
+    let caveat = if let Some((kind, reason)) = unproven.next() {
+        format!("too many {kind} faults were inconclusive: {reason}")
     } else if kinds.values().all(|counts| counts.installed == 0) {
         "no fault took effect".to_owned()
     } else if let Some((kind, _)) = in_doubt {
@@ -152,7 +156,7 @@ fn judge(records: &[FaultRecord], needed: &[FaultKind]) -> (CheckResult, String)
     };
     (
         CheckResult::Unknown,
-        if description.is_empty() { doubt } else { format!("{doubt}; in total: {description}") },
+        if description.is_empty() { caveat } else { format!("{caveat}; in total: {description}") },
     )
 }
 
@@ -174,10 +178,10 @@ mod tests {
     #[test]
     fn a_majority_that_stalls_twice_is_a_finding() {
         let is_finding = |writes: [Option<u64>; 2]| {
-            let doubt = Some("too few writes".to_owned());
+            let caveat = Some("too few writes".to_owned());
             let fault = |too_few_writes| FaultRecord {
                 too_few_writes,
-                doubt: doubt.clone(),
+                inconclusive_reason: caveat.clone(),
                 ..record(Partition, Indeterminate)
             };
             stalled_majority(&writes.map(fault)).is_some()
@@ -191,7 +195,7 @@ mod tests {
         let with = |evidence| {
             let mut record = record(FaultKind::PowerLoss, Installed);
             record.count(evidence, 1);
-            judge(&[record], &[]).0
+            evaluate(&[record], &[]).0
         };
         assert_eq!(with("killed by SIGKILL"), CheckResult::Unknown);
         assert_eq!([BYTES_DROPPED, ALL_DURABLE].map(with), [CheckResult::Pass; 2]);
@@ -199,7 +203,7 @@ mod tests {
 
     #[test]
     fn coverage_needs_an_effect_of_each_needed_kind() {
-        let with_kill = |other| judge(&[record(Kill, Installed), other], &[Kill]);
+        let with_kill = |other| evaluate(&[record(Kill, Installed), other], &[Kill]);
         let expected =
             "no partition fault was injected: no room; in total: 1 kill, 0 partition (1 skipped)";
         assert_eq!(with_kill(blocked(Partition)), (CheckResult::Unknown, expected.to_owned()));
@@ -207,15 +211,17 @@ mod tests {
         assert_eq!(with_kill(record(Clock, Skipped)).0, CheckResult::Pass, "not needed");
         let skipped = [record(Kill, Installed), record(Clock, Skipped)];
         for needed in [&[][..], &[Clock], &[Kill, Pause]] {
-            assert_eq!(judge(&skipped, needed).0, CheckResult::Unknown, "{needed:?}");
+            assert_eq!(evaluate(&skipped, needed).0, CheckResult::Unknown, "{needed:?}");
         }
         assert_eq!(with_kill(record(Pause, Indeterminate)).0, CheckResult::Unknown);
-        let unproven =
-            FaultRecord { doubt: Some("no leader".to_owned()), ..record(Kill, Indeterminate) };
+        let unproven = FaultRecord {
+            inconclusive_reason: Some("no leader".to_owned()),
+            ..record(Kill, Indeterminate)
+        };
         assert_eq!(with_kill(unproven).0, CheckResult::Unknown, "only half took effect");
-        assert_eq!(judge(&[], &[]), (CheckResult::Unknown, "no fault took effect".to_owned()));
-        let mut most = vec![record(Kill, Installed), blocked(Kill)];
-        most.extend((0..9).map(|_| record(Kill, Indeterminate)));
-        assert_eq!(judge(&most, &[]).0, CheckResult::Unknown, "nine of ten left no evidence");
+        assert_eq!(evaluate(&[], &[]), (CheckResult::Unknown, "no fault took effect".to_owned()));
+        let mut limit = vec![record(Kill, Installed), blocked(Kill)];
+        limit.extend((0..9).map(|_| record(Kill, Indeterminate)));
+        assert_eq!(evaluate(&limit, &[]).0, CheckResult::Unknown, "nine of ten left no evidence");
     }
 }

@@ -10,7 +10,7 @@ use crate::faults::record::{FaultRecord, RecoveryTime};
 
 /// The fault results, in injection order. Without the list client's write gaps, the outages are
 /// unknown.
-pub(super) fn of(records: &[FaultRecord], pauses: Option<&Pauses>) -> Vec<FaultResult> {
+pub(super) fn compute(records: &[FaultRecord], pauses: Option<&Pauses>) -> Vec<FaultResult> {
     let mut records: Vec<&FaultRecord> = records.iter().collect();
     records.sort_by_key(|record| record.at_us);
     let mut results: Vec<FaultResult> = records.into_iter().map(without_outages).collect();
@@ -88,9 +88,9 @@ fn without_outages(record: &FaultRecord) -> FaultResult {
         took_us: record.took_us,
         whole_us: match record.recovery {
             RecoveryTime::At(recovery) => Some(recovery.saturating_sub(record.at_us)),
-            RecoveryTime::NotYet | RecoveryTime::Overtaken => None,
+            RecoveryTime::NotYet | RecoveryTime::Preempted => None,
         },
-        overtaken: record.recovery == RecoveryTime::Overtaken,
+        overtaken: record.recovery == RecoveryTime::Preempted,
         outcome: record.outcome,
         reason: record.reason.clone(),
         torn: record.torn.clone(),
@@ -145,7 +145,7 @@ mod tests {
     fn outages_that_were_not_measured_are_not_short() {
         let records = [fault(0, 5, 10, true)];
         let gaps = |pauses| {
-            let result = of(&records, pauses).remove(0);
+            let result = compute(&records, pauses).remove(0);
             (result.pause_us, result.later_pause_us)
         };
         assert_eq!(gaps(None), (None, None));
@@ -163,7 +163,7 @@ mod tests {
             fault(4, 7000, 8000, true),
         ];
         let pauses = [(1500, 1510), (2500, 2512), (3600, 3640), (5001, 5013), (7900, 7912)];
-        let results = of(&records, Some(&load(&pauses)));
+        let results = compute(&records, Some(&load(&pauses)));
         let gaps: Vec<_> = results.iter().map(|result| result.gap_us).collect();
         assert_eq!(gaps, [None, Some(40 * MS), Some(12 * MS), None]);
         assert_eq!((results[0].pause_us, results[0].later_gap_us), (Some(10 * MS), None));
@@ -175,7 +175,7 @@ mod tests {
     fn a_later_outage_does_not_hide_the_cost_of_the_fault() {
         let pauses = load(&[(1000, 1014), (1417, 1446)]);
         let text = super::super::fault_text::sentence(
-            &of(&[fault(1, 1000, 2000, true)], Some(&pauses))[0],
+            &compute(&[fault(1, 1000, 2000, true)], Some(&pauses))[0],
         );
         assert!(
             text.ends_with(
@@ -189,7 +189,7 @@ mod tests {
     fn an_outage_that_two_faults_overlap_counts_once() {
         let records =
             [fault(1, 1000, 4000, false), fault(2, 1500, 4000, true), fault(3, 5000, 6000, true)];
-        let results = of(&records, Some(&load(&[(1100, 1945), (5000, 5040), (6100, 6200)])));
+        let results = compute(&records, Some(&load(&[(1100, 1945), (5000, 5040), (6100, 6200)])));
         let gaps: Vec<_> =
             results.iter().map(|result| (result.gap_us, result.same_outage_as)).collect();
         let long = Some(845 * MS);

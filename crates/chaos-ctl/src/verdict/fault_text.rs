@@ -9,13 +9,13 @@ use crate::events::{HumanMicros, id_list};
 use crate::output::TextWidth;
 
 /// The line printed for a fault while the run is in progress.
-pub(crate) fn line(fault: &FaultResult, begun_us: u64, width: TextWidth) -> String {
-    width.fold(&format!("{}  {}", number_and_time(fault, begun_us), sentence(fault)), 16)
+pub(crate) fn line(fault: &FaultResult, start_us: u64, width: TextWidth) -> String {
+    width.fold(&format!("{}  {}", number_and_time(fault, start_us), sentence(fault)), 16)
 }
 
 /// The one-based fault number, and its time since the workload started.
-pub(super) fn number_and_time(fault: &FaultResult, begun_us: u64) -> String {
-    let at = Duration::from_micros(fault.at_mono_us.saturating_sub(begun_us));
+pub(super) fn number_and_time(fault: &FaultResult, start_us: u64) -> String {
+    let at = Duration::from_micros(fault.at_mono_us.saturating_sub(start_us));
     format!("{:>4} {:>7.2} s", fault.number + 1, at.as_secs_f64())
 }
 

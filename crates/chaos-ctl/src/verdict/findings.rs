@@ -35,7 +35,11 @@ pub(crate) struct ClientResults {
 impl ClientResults {
     /// The report of the client that records the history.
     pub(super) fn recorder(&self, system: &System) -> Option<&LoadReport> {
-        if system.offers(Operation::Append) { self.lists.as_ref() } else { self.registers.as_ref() }
+        if system.supports(Operation::Append) {
+            self.lists.as_ref()
+        } else {
+            self.registers.as_ref()
+        }
     }
 
     /// Why the history may be incomplete. `None` if it is complete.
@@ -43,8 +47,8 @@ impl ClientResults {
         match self.recorder(system) {
             None => Some("the clients did not finish".to_owned()),
             Some(recorder) => {
-                let why = recorder.history_error.as_ref()?;
-                Some(format!("the history is incomplete: {why}"))
+                let reason = recorder.history_error.as_ref()?;
+                Some(format!("the history is incomplete: {reason}"))
             }
         }
     }
@@ -59,7 +63,7 @@ pub(crate) struct RunDescription {
     /// When the run ended, on the wall clock.
     pub(crate) wall: String,
     /// When the workload started and ended, on the monotonic clock.
-    pub(crate) begun_us: u64,
+    pub(crate) start_us: u64,
     pub(crate) ended_us: u64,
     pub(crate) program: PathBuf,
     pub(crate) debug_build: bool,
@@ -81,7 +85,7 @@ pub(crate) struct Findings {
     /// The verdict based on the nodes alone.
     pub(crate) cluster: ProgramExit,
     /// Errors that ended the run early or made its evidence incomplete.
-    pub(crate) halts: Vec<Failure>,
+    pub(crate) errors: Vec<Failure>,
     /// The error if the real disk that holds the run directory is full.
     pub(crate) full_disk: Option<Failure>,
     pub(crate) hashes: HashComparison,
@@ -102,15 +106,15 @@ pub(crate) struct Findings {
 /// The evidence that the checks use.
 pub(super) struct Evidence<'a> {
     pub(crate) findings: &'a Findings,
-    pub(super) judged: &'a CheckedHistory,
+    pub(super) checked: &'a CheckedHistory,
     pub(crate) faults: &'a [FaultResult],
     pub(crate) dir: &'a Path,
 }
 
 impl Evidence<'_> {
     /// Whether the scenario plans no faults. False if faults were planned but never occurred.
-    pub(super) fn is_calm(&self) -> bool {
-        self.findings.run.scenario.is_calm()
+    pub(super) fn is_fault_free(&self) -> bool {
+        self.findings.run.scenario.is_fault_free()
     }
 }
 

@@ -25,13 +25,13 @@ pub(super) enum CheckedHistory {
 }
 
 /// The search budget per key, in steps.
-const STEPS: u64 = 20_000_000;
+const STEP_BUDGET: u64 = 20_000_000;
 
 /// Why a corrupt history is incomplete.
 pub(super) const LINES_MISSING: &str = "some lines are missing";
 
 impl CheckedHistory {
-    pub(super) fn shown(&self) -> Option<HistoryResult> {
+    pub(super) fn to_result(&self) -> Option<HistoryResult> {
         match self {
             Self::Missing(_) => None,
             Self::Checked(judgement, _) => Some(HistoryResult::clone(judgement)),
@@ -39,7 +39,7 @@ impl CheckedHistory {
     }
 
     /// The client error, if the history only looks wrong because of the client's `fail` responses.
-    pub(super) fn wrong_client(&self) -> Option<Failure> {
+    pub(super) fn client_failure(&self) -> Option<Failure> {
         let Self::Checked(judgement, _) = self else { return None };
         judgement.client_hint.as_ref().map(|hint| Failure::usage(&judgement.words).hint(hint))
     }
@@ -49,32 +49,32 @@ impl CheckedHistory {
 ///
 /// `missing` explains why the history may be incomplete. If the client is a script, its `fail`
 /// responses are not trusted to prove a violation. The history started `offset_us` after the run.
-pub(super) fn judge(
+pub(super) fn evaluate(
     dir: &Path,
     missing: Option<String>,
     is_script: bool,
     offset_us: Option<i64>,
 ) -> CheckedHistory {
-    let history = keep(dir, missing.as_deref()).and_then(|kept| match missing {
+    let history = move_to_run_dir(dir, missing.as_deref()).and_then(|kept| match missing {
         None => History::load(&kept).map_err(|error| error.to_string()),
         Some(_) => partial_history::load(&kept),
     });
-    judge_history(history, Some(&dir.join("certificate.json")), missing, is_script, offset_us)
+    check_history(history, Some(&dir.join("certificate.json")), missing, is_script, offset_us)
 }
 
 /// Moves the workload's history into the run directory, and returns its new path.
-pub(super) fn keep(dir: &Path, missing: Option<&str>) -> Result<PathBuf, String> {
+pub(super) fn move_to_run_dir(dir: &Path, missing: Option<&str>) -> Result<PathBuf, String> {
     let written = dir.join("load/history.jsonl");
     let kept = dir.join("history.jsonl");
     if let Err(error) = fs::rename(&written, &kept) {
-        let why = missing.map(|why| format!("{why}; ")).unwrap_or_default();
-        return Err(format!("{why}could not move {}: {error}", written.display()));
+        let reason = missing.map(|reason| format!("{reason}; ")).unwrap_or_default();
+        return Err(format!("{reason}could not move {}: {error}", written.display()));
     }
     Ok(kept)
 }
 
 /// Checks a history. Any proof is written to `proof`, if given.
-fn judge_history(
+fn check_history(
     history: Result<History, String>,
     proof: Option<&Path>,
     missing: Option<String>,
@@ -88,23 +88,23 @@ fn judge_history(
     if history.operations().is_empty() {
         return CheckedHistory::Missing("the history contains no operations".to_owned());
     }
-    let budget = Budget::steps(STEPS);
-    let judge = |history: &History| {
+    let budget = Budget::steps(STEP_BUDGET);
+    let evaluate = |history: &History| {
         let completed = missing.as_ref().map(|_| partial_history::with_missing_writes(history));
-        shifted(
+        shift_timestamps(
             lin_check::judge(completed.as_ref().unwrap_or(history), budget),
             offset_us.unwrap_or(0),
         )
     };
-    let judged = judge(&history);
-    let mut result = result_of(&history, &judged);
-    let second = if is_script { SecondCheck::of(&history, &judged, judge) } else { None };
+    let checked = evaluate(&history);
+    let mut result = result_of(&history, &checked);
+    let second = if is_script { SecondCheck::run(&history, &checked, evaluate) } else { None };
     match second {
         None => (),
-        Some(SecondCheck { judged, doubt: None }) => {
-            result.words = words(&judged);
-            result.violation = violation(&judged);
-            result.violation_us = violation_us(&judged);
+        Some(SecondCheck { checked, doubt: None }) => {
+            result.words = describe(&checked);
+            result.violation = violation(&checked);
+            result.violation_us = violation_us(&checked);
         }
         Some(SecondCheck { doubt: Some((finding, hint)), .. }) => {
             result.verdict = HistoryVerdict::Undecided;
@@ -114,14 +114,14 @@ fn judge_history(
         }
     }
     // Do not write a proof for a partial history: it says nothing about the rest.
-    let incomplete = missing.or_else(|| save_proof(judged.certificate.as_ref(), proof));
+    let incomplete = missing.or_else(|| save_proof(checked.certificate.as_ref(), proof));
     let result = HistoryResult { incomplete, is_script, offset_us, ..result };
     CheckedHistory::Checked(Box::new(result), history)
 }
 
 /// Shifts a violation's timestamps by an offset.
-fn shifted(mut judged: Judgement, offset_us: i64) -> Judgement {
-    if let lin_check::Verdict::Violation(found) = &mut judged.verdict {
+fn shift_timestamps(mut checked: Judgement, offset_us: i64) -> Judgement {
+    if let lin_check::Verdict::Violation(found) = &mut checked.verdict {
         for (_, operation) in
             found.conflict.iter_mut().chain(&mut found.sources).chain(&mut found.failed)
         {
@@ -130,44 +130,44 @@ fn shifted(mut judged: Judgement, offset_us: i64) -> Judgement {
             }
         }
     }
-    judged
+    checked
 }
 
 /// The result as a sentence. For a pass, the name of the check is the verdict.
-fn words(judged: &Judgement) -> String {
-    if judged.verdict.is_pass() { judged.details() } else { judged.to_string() }
+fn describe(checked: &Judgement) -> String {
+    if checked.verdict.is_pass() { checked.details() } else { checked.to_string() }
 }
 
-fn violation(judged: &Judgement) -> Option<Violation> {
-    let lin_check::Verdict::Violation(violation) = &judged.verdict else { return None };
+fn violation(checked: &Judgement) -> Option<Violation> {
+    let lin_check::Verdict::Violation(violation) = &checked.verdict else { return None };
     let (operations, conclusion) = violation.in_parts();
     Some(Violation { operations, conclusion })
 }
 
-fn violation_us(judged: &Judgement) -> Option<u64> {
-    let lin_check::Verdict::Violation(violation) = &judged.verdict else { return None };
+fn violation_us(checked: &Judgement) -> Option<u64> {
+    let lin_check::Verdict::Violation(violation) = &checked.verdict else { return None };
     violation.conflict.iter().filter_map(|(_, operation)| Some(operation.returned_ns? / 1000)).max()
 }
 
-fn result_of(history: &History, judged: &Judgement) -> HistoryResult {
-    let counts = judged.counts;
+fn result_of(history: &History, checked: &Judgement) -> HistoryResult {
+    let counts = checked.counts;
     HistoryResult {
-        verdict: match &judged.verdict {
+        verdict: match &checked.verdict {
             lin_check::Verdict::Linearizable => HistoryVerdict::Linearizable,
             lin_check::Verdict::Violation(_) => HistoryVerdict::Violation,
             lin_check::Verdict::Undecided { .. } => HistoryVerdict::Undecided,
         },
-        method: judged.method.to_string(),
+        method: checked.method.to_string(),
         operations: history.operations().len() as u64,
         keys: counts.keys as u64,
         answered: counts.answered as u64,
         failed: counts.failed as u64,
         unknown_writes: counts.unknown_writes as u64,
         took_effect: counts.took_effect.map(|count| count as u64),
-        words: words(judged),
-        violation: violation(judged),
-        violation_us: violation_us(judged),
-        wrong_hint: judged.wrong_hint().map(ToString::to_string),
+        words: describe(checked),
+        violation: violation(checked),
+        violation_us: violation_us(checked),
+        wrong_hint: checked.wrong_hint().map(ToString::to_string),
         ..HistoryResult::default()
     }
 }
@@ -187,7 +187,7 @@ pub(crate) struct RecheckedHistory {
     pub(crate) words: String,
     pub(crate) violation: Option<Violation>,
     /// How the history differs from the history that the run checked. `None` if it does not.
-    pub(crate) damage: Option<String>,
+    pub(crate) corruption: Option<String>,
     /// The result of verifying the saved proof. `None` if there was nothing to verify.
     pub(crate) proof: Option<(ProgramExit, String)>,
     /// The client error that may explain a violation in a standalone history file.
@@ -203,11 +203,11 @@ pub(crate) fn recheck_history(path: &Path, proof: Option<&Path>) -> RecheckedHis
         return lists::recheck_file(path, proof);
     }
     let history = History::load(path).map_err(|error| error.to_string());
-    let judged = judge_history(history, proof, None, false, None);
-    let rechecked = RecheckedHistory::of(&judged);
-    let doubt = match judged {
+    let checked = check_history(history, proof, None, false, None);
+    let rechecked = RecheckedHistory::from_checked(&checked);
+    let doubt = match checked {
         CheckedHistory::Checked(first, history) if first.verdict == HistoryVerdict::Violation => {
-            judge_history(Ok(history), None, None, true, None).wrong_client()
+            check_history(Ok(history), None, None, true, None).client_failure()
         }
         _ => None,
     };
@@ -221,16 +221,19 @@ pub(crate) fn recheck_run_history(dir: &Path, recorded: &HistoryResult) -> Reche
     if ListHistory::is_in(&path) {
         return lists::recheck_run(dir, recorded);
     }
-    let judge = |history, missing| {
-        judge_history(history, None, missing, recorded.is_script, recorded.offset_us)
+    let evaluate = |history, missing| {
+        check_history(history, None, missing, recorded.is_script, recorded.offset_us)
     };
-    if let Some(why) = &recorded.incomplete {
-        return RecheckedHistory::of(&judge(partial_history::load(&path), Some(why.clone())));
+    if let Some(reason) = &recorded.incomplete {
+        return RecheckedHistory::from_checked(&evaluate(
+            partial_history::load(&path),
+            Some(reason.clone()),
+        ));
     }
-    let (history, damage) = match History::load(&path) {
+    let (history, corruption) = match History::load(&path) {
         Ok(history) if history.operations().len() as u64 == recorded.operations => {
-            let judged = judge(Ok(history), None);
-            let proof = match &judged {
+            let checked = evaluate(Ok(history), None);
+            let proof = match &checked {
                 // Only a history that passes has a proof.
                 CheckedHistory::Checked(judgement, history)
                     if judgement.result() == CheckResult::Pass =>
@@ -241,16 +244,17 @@ pub(crate) fn recheck_run_history(dir: &Path, recorded: &HistoryResult) -> Reche
                 }
                 _ => None,
             };
-            return RecheckedHistory { proof, ..RecheckedHistory::of(&judged) };
+            return RecheckedHistory { proof, ..RecheckedHistory::from_checked(&checked) };
         }
         Ok(history) => {
-            let damage = length_mismatch(history.operations().len() as u64, recorded);
-            (Ok(history), damage)
+            let corruption = length_mismatch(history.operations().len() as u64, recorded);
+            (Ok(history), corruption)
         }
         Err(error) => (partial_history::load(&path), error.to_string()),
     };
-    let judged = RecheckedHistory::of(&judge(history, Some(LINES_MISSING.to_owned())));
-    RecheckedHistory { damage: Some(damage), ..judged }
+    let checked =
+        RecheckedHistory::from_checked(&evaluate(history, Some(LINES_MISSING.to_owned())));
+    RecheckedHistory { corruption: Some(corruption), ..checked }
 }
 
 /// Describes a history whose operation count differs from the recorded one.
@@ -269,16 +273,16 @@ pub(super) fn check_proof(
         .and_then(|proof| verify(&proof))
     {
         Ok(()) => (ProgramExit::Done, "the proof file matches the history".to_owned()),
-        Err(why) => {
-            (ProgramExit::Damaged, format!("the proof file does not match the history: {why}"))
+        Err(reason) => {
+            (ProgramExit::Damaged, format!("the proof file does not match the history: {reason}"))
         }
     }
 }
 
 impl RecheckedHistory {
-    pub(super) fn of(judged: &CheckedHistory) -> Self {
-        let (history, words) = match judged {
-            CheckedHistory::Missing(words) => (ProgramExit::Inconclusive, words.clone()),
+    pub(super) fn from_checked(checked: &CheckedHistory) -> Self {
+        let (history, text) = match checked {
+            CheckedHistory::Missing(text) => (ProgramExit::Inconclusive, text.clone()),
             CheckedHistory::Checked(judgement, _) => {
                 let verdict = match judgement.result() {
                     CheckResult::Fail => ProgramExit::Unsafe,
@@ -288,8 +292,8 @@ impl RecheckedHistory {
                 (verdict, judgement.sentence())
             }
         };
-        let violation = judged.shown().and_then(|result| result.violation);
-        Self { history, words, violation, ..Self::default() }
+        let violation = checked.to_result().and_then(|result| result.violation);
+        Self { history, words: text, violation, ..Self::default() }
     }
 }
 
@@ -316,21 +320,21 @@ mod tests {
         (dir, HistoryResult { operations: 3, ..HistoryResult::default() })
     }
 
-    fn result(judged: &CheckedHistory) -> CheckResult {
-        judged.shown().map_or(CheckResult::NotExercised, |judgement| judgement.result())
+    fn result(checked: &CheckedHistory) -> CheckResult {
+        checked.to_result().map_or(CheckResult::NotExercised, |judgement| judgement.result())
     }
 
     /// Changes one file of a run, and checks the run again.
     fn changed(name: &str, change: impl Fn(&mut Vec<u8>)) -> [Option<ProgramExit>; 3] {
         let (dir, recorded) = run("b");
-        assert_eq!(result(&judge(dir.path(), None, false, None)), CheckResult::Pass);
+        assert_eq!(result(&evaluate(dir.path(), None, false, None)), CheckResult::Pass);
         let path = dir.path().join(name);
         let mut bytes = fs::read(&path).unwrap();
         change(&mut bytes);
         fs::write(&path, bytes).unwrap();
-        let judged = recheck_run_history(dir.path(), &recorded);
-        let damage = judged.damage.map(|_| ProgramExit::Damaged);
-        [Some(judged.history), damage, judged.proof.map(|(verdict, _)| verdict)]
+        let checked = recheck_run_history(dir.path(), &recorded);
+        let corruption = checked.corruption.map(|_| ProgramExit::Damaged);
+        [Some(checked.history), corruption, checked.proof.map(|(verdict, _)| verdict)]
     }
 
     #[test]
@@ -364,15 +368,15 @@ mod tests {
     #[test]
     fn partial_history_shows_violations_and_never_passes() {
         let missing = || Some("the client was killed".to_owned());
-        let judged = |read| {
+        let checked = |read| {
             let (dir, _) = run(read);
-            (judge(dir.path(), missing(), false, None), dir)
+            (evaluate(dir.path(), missing(), false, None), dir)
         };
-        let (fine, dir) = judged("b");
+        let (fine, dir) = checked("b");
         assert_eq!(result(&fine), CheckResult::Unknown);
         assert!(!dir.path().join("certificate.json").exists());
-        assert_eq!(result(&judged("c").0), CheckResult::Unknown, "the write of c may be missing");
-        assert_eq!(result(&judged("a").0), CheckResult::Fail);
+        assert_eq!(result(&checked("c").0), CheckResult::Unknown, "the write of c may be missing");
+        assert_eq!(result(&checked("a").0), CheckResult::Fail);
     }
 
     /// A run without indexes. The client reports a put of `x=a` as failed, but reads its value.
@@ -399,13 +403,13 @@ mod tests {
     #[test]
     fn false_fail_of_a_script_does_not_accuse_the_server() {
         let dir = run_with_false_fail("\"b\"");
-        let judged = judge(dir.path(), None, true, None);
-        assert_eq!(result(&judged), CheckResult::Unknown);
-        let wrong = judged.wrong_client().unwrap();
+        let checked = evaluate(dir.path(), None, true, None);
+        assert_eq!(result(&checked), CheckResult::Unknown);
+        let wrong = checked.client_failure().unwrap();
         let hint = "the client reported \"timed out\"; after a timeout, return `unknown`";
         assert_eq!((wrong.code, wrong.hint.as_deref()), (ProgramExit::Usage, Some(hint)));
         assert!(!dir.path().join("certificate.json").exists());
-        let rechecked = recheck_run_history(dir.path(), &judged.shown().unwrap());
+        let rechecked = recheck_run_history(dir.path(), &checked.to_result().unwrap());
         assert_eq!(
             (rechecked.history, &rechecked.words),
             (ProgramExit::Inconclusive, &wrong.error)
@@ -413,18 +417,18 @@ mod tests {
 
         let alone = recheck_history(&dir.path().join("history.jsonl"), None);
         assert_eq!((alone.history, alone.doubt.unwrap().error), (ProgramExit::Unsafe, wrong.error));
-        let builtin = judge(run_with_false_fail("\"b\"").path(), None, false, None);
+        let builtin = evaluate(run_with_false_fail("\"b\"").path(), None, false, None);
         assert_eq!(result(&builtin), CheckResult::Fail);
-        assert!(builtin.wrong_client().is_none());
+        assert!(builtin.client_failure().is_none());
     }
 
     #[test]
     fn violation_of_a_script_is_explained_without_failed_writes() {
         let dir = run_with_false_fail("null");
-        let judged = judge(dir.path(), None, true, None);
-        assert_eq!(result(&judged), CheckResult::Fail);
-        assert!(judged.wrong_client().is_none());
-        let recorded = judged.shown().unwrap();
+        let checked = evaluate(dir.path(), None, true, None);
+        assert_eq!(result(&checked), CheckResult::Fail);
+        assert!(checked.client_failure().is_none());
+        let recorded = checked.to_result().unwrap();
         assert!(recorded.words.starts_with("client 1 wrote y=b"), "{}", recorded.words);
         assert_eq!(recheck_run_history(dir.path(), &recorded).words, recorded.words);
         assert!(recheck_history(&dir.path().join("history.jsonl"), None).doubt.is_none());
@@ -435,9 +439,9 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let history = dir.path().join("history.jsonl");
         fs::write(&history, "\n").unwrap();
-        let judged = recheck_history(&history, None);
-        assert_eq!(judged.history, ProgramExit::Inconclusive);
-        assert_eq!(judged.words, "the history contains no operations");
+        let checked = recheck_history(&history, None);
+        assert_eq!(checked.history, ProgramExit::Inconclusive);
+        assert_eq!(checked.words, "the history contains no operations");
     }
 
     #[test]
@@ -448,11 +452,13 @@ mod tests {
             let path = dir.path().join("load/history.jsonl");
             let text = fs::read_to_string(&path).unwrap();
             fs::write(&path, text.replace("\"index\":1", index)).unwrap();
-            judge(dir.path(), None, false, None)
+            evaluate(dir.path(), None, false, None)
         };
         let fine = unwritable("\"index\":1");
         assert_eq!(result(&fine), CheckResult::Unknown);
-        assert!(fine.shown().unwrap().sentence().contains("the proof file could not be written"));
+        assert!(
+            fine.to_result().unwrap().sentence().contains("the proof file could not be written")
+        );
         assert_eq!(
             result(&unwritable("\"index\":3")),
             CheckResult::Fail,

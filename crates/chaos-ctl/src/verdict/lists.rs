@@ -19,7 +19,7 @@ use crate::exit::ProgramExit;
 #[derive(Debug)]
 pub(super) struct ListVerdict {
     /// The history, with the appends represented as puts.
-    pub(super) judged: CheckedHistory,
+    pub(super) checked: CheckedHistory,
     /// The checks of [`METHODS`], in this order.
     pub(super) checks: Vec<Check>,
     /// `None` if the count cannot be determined from the lists.
@@ -39,21 +39,21 @@ const METHODS: [(CheckId, &str); 4] = [
 
 /// Checks a run's history, and writes the proof file next to it. `missing` explains why the history
 /// may be incomplete.
-pub(super) fn judge(dir: &Path, missing: Option<String>) -> ListVerdict {
-    match history::keep(dir, missing.as_deref()) {
-        Ok(path) => ListVerdict::of_file(&path, Some(&dir.join("certificate.json")), missing),
-        Err(why) => ListVerdict::unknown(why),
+pub(super) fn evaluate(dir: &Path, missing: Option<String>) -> ListVerdict {
+    match history::move_to_run_dir(dir, missing.as_deref()) {
+        Ok(path) => ListVerdict::from_file(&path, Some(&dir.join("certificate.json")), missing),
+        Err(reason) => ListVerdict::unknown(reason),
     }
 }
 
 /// Checks a history file, trusting the client's `fail` responses.
 pub(super) fn recheck_file(path: &Path, proof: Option<&Path>) -> RecheckedHistory {
-    let verdict = ListVerdict::of_file(path, proof, None);
-    let Some(wrong) = verdict.judged.wrong_client() else { return verdict.rechecked() };
-    let words = "a list contains a value whose append failed".to_owned();
+    let verdict = ListVerdict::from_file(path, proof, None);
+    let Some(wrong) = verdict.checked.client_failure() else { return verdict.rechecked() };
+    let text = "a list contains a value whose append failed".to_owned();
     RecheckedHistory {
         history: ProgramExit::Unsafe,
-        words,
+        words: text,
         doubt: Some(wrong),
         ..verdict.rechecked()
     }
@@ -63,11 +63,11 @@ pub(super) fn recheck_file(path: &Path, proof: Option<&Path>) -> RecheckedHistor
 pub(super) fn recheck_run(dir: &Path, recorded: &HistoryResult) -> RecheckedHistory {
     let path = dir.join("history.jsonl");
     if recorded.incomplete.is_some() {
-        return ListVerdict::of_file(&path, None, recorded.incomplete.clone()).rechecked();
+        return ListVerdict::from_file(&path, None, recorded.incomplete.clone()).rechecked();
     }
-    let verdict = ListVerdict::of_file(&path, None, None);
-    let damage = match &verdict.judged {
-        CheckedHistory::Missing(why) => why.clone(),
+    let verdict = ListVerdict::from_file(&path, None, None);
+    let corruption = match &verdict.checked {
+        CheckedHistory::Missing(reason) => reason.clone(),
         CheckedHistory::Checked(now, _) if now.operations != recorded.operations => {
             history::length_mismatch(now.operations, recorded)
         }
@@ -84,18 +84,23 @@ pub(super) fn recheck_run(dir: &Path, recorded: &HistoryResult) -> RecheckedHist
             return RecheckedHistory { proof, ..verdict.rechecked() };
         }
     };
-    let rest = ListVerdict::of_file(&path, None, Some(history::LINES_MISSING.to_owned()));
-    RecheckedHistory { damage: Some(damage), ..rest.rechecked() }
+    let rest = ListVerdict::from_file(&path, None, Some(history::LINES_MISSING.to_owned()));
+    RecheckedHistory { corruption: Some(corruption), ..rest.rechecked() }
 }
 
 impl ListVerdict {
-    fn unknown(why: String) -> Self {
-        let check = |(id, how)| Check::new(id, CheckResult::Unknown, how, why.clone());
+    fn unknown(reason: String) -> Self {
+        let check = |(id, method)| Check::new(id, CheckResult::Unknown, method, reason.clone());
         let checks = METHODS.map(check).into();
-        Self { judged: CheckedHistory::Missing(why), checks, writes_lost: None, certificate: None }
+        Self {
+            checked: CheckedHistory::Missing(reason),
+            checks,
+            writes_lost: None,
+            certificate: None,
+        }
     }
 
-    fn of_file(path: &Path, proof: Option<&Path>, missing: Option<String>) -> Self {
+    fn from_file(path: &Path, proof: Option<&Path>, missing: Option<String>) -> Self {
         let history = match load(path, missing.is_some()) {
             Ok(history) => history,
             Err(error) => return Self::unknown(format!("{}: {error}", path.display())),
@@ -106,14 +111,14 @@ impl ListVerdict {
             // missing.
             found.invented = Anomaly::default();
         }
-        let doubt = missing.clone().or_else(|| doubt(&history, &found));
-        let certificate = found.certificate.take().filter(|_| doubt.is_none());
+        let caveat = missing.clone().or_else(|| why_inconclusive(&history, &found));
+        let certificate = found.certificate.take().filter(|_| caveat.is_none());
         let unsaved = history::save_proof(certificate.as_ref(), proof);
         let result = HistoryResult {
             incomplete: missing.or(unsaved),
-            ..history_result(&history, &found, doubt.as_deref())
+            ..history_result(&history, &found, caveat.as_deref())
         };
-        let checks = checks(&result, &found, doubt.as_deref());
+        let checks = checks(&result, &found, caveat.as_deref());
         let is_counted = checks
             .iter()
             .any(|check| check.id == CheckId::NoWriteLost && check.verdict != CheckResult::Unknown);
@@ -125,13 +130,13 @@ impl ListVerdict {
         let failed = count(Outcome::Fail) as u64;
         let unknown_writes = count(Outcome::Unknown) as u64;
         let result = Box::new(HistoryResult { failed, unknown_writes, ..result });
-        Self { judged: CheckedHistory::Checked(result, puts), checks, writes_lost, certificate }
+        Self { checked: CheckedHistory::Checked(result, puts), checks, writes_lost, certificate }
     }
 
     fn rechecked(self) -> RecheckedHistory {
         let checks =
             self.checks.into_iter().filter(|check| check.id != CheckId::Linearizable).collect();
-        RecheckedHistory { checks, ..RecheckedHistory::of(&self.judged) }
+        RecheckedHistory { checks, ..RecheckedHistory::from_checked(&self.checked) }
     }
 }
 
@@ -145,7 +150,7 @@ fn load(path: &Path, is_partial: bool) -> Result<ListHistory, String> {
 }
 
 /// Why the lists are inconclusive, if they are.
-fn doubt(history: &ListHistory, found: &ListFindings) -> Option<String> {
+fn why_inconclusive(history: &ListHistory, found: &ListFindings) -> Option<String> {
     if let Some(op) = found.unread.first() {
         let operation = &history.operations()[op.0];
         let node = operation.node.map_or_else(|| "a node".to_owned(), |id| format!("n{id}"));
@@ -155,7 +160,7 @@ fn doubt(history: &ListHistory, found: &ListFindings) -> Option<String> {
             error.unwrap_or("no response")
         ));
     }
-    let why = if found.lengths.is_empty() {
+    let reason = if found.lengths.is_empty() {
         "the lists were not read".to_owned()
     } else if !found.failed.is_empty() {
         "a list contains a value whose append the client reported as `fail`".to_owned()
@@ -172,25 +177,25 @@ fn doubt(history: &ListHistory, found: &ListFindings) -> Option<String> {
     } else {
         return None;
     };
-    Some(why)
+    Some(reason)
 }
 
 fn history_result(
     history: &ListHistory,
     found: &ListFindings,
-    doubt: Option<&str>,
+    caveat: Option<&str>,
 ) -> HistoryResult {
     let operations = history.operations();
     let is_safe = found.violation().is_none() && found.unequal.values.is_empty();
     let suspect = if is_safe { found.failed.first() } else { None };
-    let (verdict, words) = match (found.violation(), suspect, doubt) {
+    let (verdict, text) = match (found.violation(), suspect, caveat) {
         (Some(violation), ..) => (HistoryVerdict::Violation, violation.to_owned()),
         (None, Some(_), _) => (HistoryVerdict::Undecided, FAIL_TOOK_EFFECT.to_owned()),
-        (None, None, Some(doubt)) => (HistoryVerdict::Undecided, doubt.to_owned()),
+        (None, None, Some(caveat)) => (HistoryVerdict::Undecided, caveat.to_owned()),
         (None, None, None) => {
             let appends = counted(found.acknowledged, "acknowledged append");
-            let words = format!("{appends}, proven by the order of the lists");
-            (HistoryVerdict::Linearizable, words)
+            let text = format!("{appends}, proven by the order of the lists");
+            (HistoryVerdict::Linearizable, text)
         }
     };
     let answered =
@@ -202,20 +207,20 @@ fn history_result(
         keys: 1,
         answered: answered.count() as u64,
         took_effect: (verdict == HistoryVerdict::Linearizable).then_some(found.took_effect as u64),
-        words,
+        words: text,
         violation: found
             .violation()
-            .map(|why| Violation { operations: Vec::new(), conclusion: why.to_owned() }),
+            .map(|reason| Violation { operations: Vec::new(), conclusion: reason.to_owned() }),
         is_script: true,
         client_hint: suspect.map(|op| hint(operations[op.0].error.as_deref())),
         ..HistoryResult::default()
     }
 }
 
-fn checks(result: &HistoryResult, found: &ListFindings, doubt: Option<&str>) -> Vec<Check> {
-    let judged = |anomaly: &Anomaly, failure: String, success: String| match doubt {
+fn checks(result: &HistoryResult, found: &ListFindings, caveat: Option<&str>) -> Vec<Check> {
+    let checked = |anomaly: &Anomaly, failure: String, success: String| match caveat {
         _ if !anomaly.values.is_empty() => (CheckResult::Fail, failure),
-        Some(doubt) => (CheckResult::Unknown, doubt.to_owned()),
+        Some(caveat) => (CheckResult::Unknown, caveat.to_owned()),
         None => (CheckResult::Pass, success),
     };
     let ListFindings { lost, twice, unequal, lengths, .. } = found;
@@ -231,11 +236,11 @@ fn checks(result: &HistoryResult, found: &ListFindings, doubt: Option<&str>) -> 
         format!("no differences in {} of {longest} values{lag}", counted(lengths.len(), "list"));
     let results = [
         (result.result(), result.sentence()),
-        judged(lost, format!("{lost_count}: {}", lost.named()), lost_count),
-        judged(twice, format!("{twice_count}: {}", twice.named()), format!("0 of {all}")),
-        judged(unequal, unequal.example.clone().unwrap_or_default(), agree),
+        checked(lost, format!("{lost_count}: {}", lost.named()), lost_count),
+        checked(twice, format!("{twice_count}: {}", twice.named()), format!("0 of {all}")),
+        checked(unequal, unequal.example.clone().unwrap_or_default(), agree),
     ];
-    let check = |((id, how), (verdict, evidence))| Check::new(id, verdict, how, evidence);
+    let check = |((id, method), (verdict, evidence))| Check::new(id, verdict, method, evidence);
     METHODS.into_iter().zip(results).map(check).collect()
 }
 
@@ -299,31 +304,31 @@ mod tests {
                 [Unknown, Unknown, Unknown, Fail],
             ),
         ];
-        for (what, appends, lists, expected) in table {
+        for (message, appends, lists, expected) in table {
             let dir = run(appends, &lists);
-            let verdict = judge(dir.path(), None);
-            assert_eq!(results(&verdict.checks), expected, "{what}");
-            assert!(verdict.judged.wrong_client().is_none(), "{what}");
+            let verdict = evaluate(dir.path(), None);
+            assert_eq!(results(&verdict.checks), expected, "{message}");
+            assert!(verdict.checked.client_failure().is_none(), "{message}");
             assert_eq!(
                 dir.path().join("certificate.json").exists(),
                 expected == [Pass; 4],
-                "{what}"
+                "{message}"
             );
             let rechecked =
-                history::recheck_run_history(dir.path(), &verdict.judged.shown().unwrap());
+                history::recheck_run_history(dir.path(), &verdict.checked.to_result().unwrap());
             let linearizable = &verdict.checks[0];
             assert_eq!(
-                (rechecked.history, rechecked.damage),
+                (rechecked.history, rechecked.corruption),
                 (linearizable.exit(), None),
-                "{what}"
+                "{message}"
             );
-            assert_eq!(results(&rechecked.checks), expected[1..], "{what}");
+            assert_eq!(results(&rechecked.checks), expected[1..], "{message}");
         }
     }
 
     #[test]
     fn lost_values_are_named_and_counted() {
-        let verdict = judge(run(120, &[listed(|list| drop(list.drain(10..17)))]).path(), None);
+        let verdict = evaluate(run(120, &[listed(|list| drop(list.drain(10..17)))]).path(), None);
         let expected = "7 of 120 acknowledged writes lost: v10, v11, v12, v13, v14 and 2 more";
         let no_write_lost = &verdict.checks[1];
         assert_eq!((no_write_lost.evidence.as_str(), verdict.writes_lost), (expected, Some(7)));
@@ -332,22 +337,22 @@ mod tests {
     #[test]
     fn failed_value_in_a_list_is_the_error_of_the_client() {
         let dir = run(120, &[listed(|list| list.insert(3, "f".to_owned()))]);
-        let verdict = judge(dir.path(), None);
+        let verdict = evaluate(dir.path(), None);
         assert_eq!(results(&verdict.checks), [Unknown; 4]);
-        let wrong = verdict.judged.wrong_client().unwrap();
+        let wrong = verdict.checked.client_failure().unwrap();
         assert!(wrong.hint.unwrap().contains("\"timed out\""));
         let alone = history::recheck_history(&dir.path().join("history.jsonl"), None);
         assert_eq!((alone.history, alone.doubt.is_some()), (ProgramExit::Unsafe, true));
 
-        let also_lost = judge(run(120, &[listed(|list| list[3] = "f".to_owned())]).path(), None);
+        let also_lost = evaluate(run(120, &[listed(|list| list[3] = "f".to_owned())]).path(), None);
         assert_eq!(results(&also_lost.checks), [Fail, Fail, Unknown, Unknown]);
-        assert!(also_lost.judged.wrong_client().is_none());
+        assert!(also_lost.checked.client_failure().is_none());
     }
 
     #[test]
     fn corrupt_files_are_not_a_violation() {
         let dir = run(120, &[listed(|_| ())]);
-        let recorded = judge(dir.path(), None).judged.shown().unwrap();
+        let recorded = evaluate(dir.path(), None).checked.to_result().unwrap();
         let proof = || recheck_run(dir.path(), &recorded).proof.unwrap().0;
         assert_eq!(proof(), ProgramExit::Done);
         fs::write(dir.path().join("certificate.json"), r#"{"order":[1]}"#).unwrap();
@@ -358,7 +363,7 @@ mod tests {
             fs::write(&path, rest).unwrap();
             let rechecked = recheck_run(dir.path(), &recorded);
             assert_eq!(
-                (rechecked.history, rechecked.damage.is_some()),
+                (rechecked.history, rechecked.corruption.is_some()),
                 (ProgramExit::Inconclusive, true)
             );
         }

@@ -13,38 +13,38 @@ use crate::events::{HumanMicros, counted, micros};
 use crate::plan::Expect;
 
 /// The minimum number of successful operations before the first fault.
-const BEFORE_MIN: u64 = 100;
+const WARM_UP_OPERATIONS_MIN: u64 = 100;
 
 pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
     let id = CheckId::EnoughLoad;
-    let how = "requires successful operations of each type before the first fault, and acknowledged \
-         writes after the last one";
+    let method = "requires successful operations of each type before the first fault, and \
+         acknowledged writes after the last one";
     let findings = evidence.findings;
-    let open = |evidence: String| Check::new(id, CheckResult::Unknown, how, evidence);
+    let inconclusive = |evidence: String| Check::new(id, CheckResult::Unknown, method, evidence);
     let system = &findings.run.system;
-    let unfinished = || open("the clients did not finish".to_owned());
-    let CheckedHistory::Checked(_, history) = evidence.judged else { return unfinished() };
+    let unfinished = || inconclusive("the clients did not finish".to_owned());
+    let CheckedHistory::Checked(_, history) = evidence.checked else { return unfinished() };
     let Some(registers) = findings.clients.recorder(system) else { return unfinished() };
     let clock = |at_us: u64| at_us.saturating_sub(registers.started_mono_us) * 1000;
     let (first_ns, last_ns) = match (evidence.faults.first(), evidence.faults.last()) {
         (Some(first), Some(last)) => (clock(first.at_mono_us), clock(last.at_mono_us)),
         // In a fault-free run, each operation counts as both before the first and after the last
         // fault.
-        _ if evidence.is_calm() => (u64::MAX, 0),
-        _ => return open("no fault occurred".to_owned()),
+        _ if evidence.is_fault_free() => (u64::MAX, 0),
+        _ => return inconclusive("no fault occurred".to_owned()),
     };
-    let answered = SuccessCounts::of(history.operations(), first_ns, last_ns);
-    let asked = findings.run.scenario.load.mix.iter().filter(|(_, share)| **share > 0);
-    let asked = asked.filter(|_| !system.offers(crate::system::Operation::Append));
-    let mut unanswered = asked.filter(|(kind, _)| registers.answered(kind) == 0);
-    let missing_kind = unanswered.next().map(|(kind, _)| kind.as_str());
-    let (verdict, evidence) = match answered.verdict(missing_kind) {
-        (CheckResult::Pass, _) if evidence.is_calm() => {
+    let successes = SuccessCounts::new(history.operations(), first_ns, last_ns);
+    let requested = findings.run.scenario.load.mix.iter().filter(|(_, share)| **share > 0);
+    let requested = requested.filter(|_| !system.supports(crate::system::Operation::Append));
+    let mut unsuccessful = requested.filter(|(kind, _)| registers.answered(kind) == 0);
+    let missing_kind = unsuccessful.next().map(|(kind, _)| kind.as_str());
+    let (verdict, evidence) = match successes.verdict(missing_kind) {
+        (CheckResult::Pass, _) if evidence.is_fault_free() => {
             (CheckResult::NotExercised, NO_FAULTS.to_owned())
         }
         found => found,
     };
-    Check::new(id, verdict, how, evidence)
+    Check::new(id, verdict, method, evidence)
 }
 
 /// Counts of successful operations.
@@ -57,18 +57,18 @@ struct SuccessCounts {
 impl SuccessCounts {
     /// Counts the operations before the first fault, and the writes after the last one. The times
     /// are on the clients' clock.
-    fn of(operations: &[Operation], first_ns: u64, last_ns: u64) -> Self {
-        let mut answered = Self::default();
+    fn new(operations: &[Operation], first_ns: u64, last_ns: u64) -> Self {
+        let mut successes = Self::default();
         for operation in
             operations.iter().filter(|operation| matches!(operation.outcome, Ending::Ok(_)))
         {
             let returned_ns = operation.returned_ns.unwrap_or_default();
-            answered.before += u64::from(returned_ns < first_ns);
+            successes.before += u64::from(returned_ns < first_ns);
             // The final reads do not count as load.
             let write = !operation.input.is_read() && last_ns < returned_ns;
-            answered.writes_since += u64::from(write);
+            successes.writes_since += u64::from(write);
         }
-        answered
+        successes
     }
 
     /// `missing_kind` is an operation type in the scenario that never succeeded.
@@ -81,23 +81,26 @@ impl SuccessCounts {
             let description = format!("{before}, but no write after the last fault");
             return (CheckResult::Unknown, description);
         }
-        let enough =
-            if self.before < BEFORE_MIN { CheckResult::Unknown } else { CheckResult::Pass };
+        let enough = if self.before < WARM_UP_OPERATIONS_MIN {
+            CheckResult::Unknown
+        } else {
+            CheckResult::Pass
+        };
         (enough, before)
     }
 }
 
 /// Checks the outages against the scenario's limits. Does not apply to debug builds.
-pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Option<Check> {
+pub(super) fn short_outages(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Option<Check> {
     let findings = evidence.findings;
     let expect = evidence.findings.run.scenario.expect;
     if expect.median_gap.is_none() && expect.longest_gap.is_none() {
         return None;
     }
     let id = CheckId::ShortOutages;
-    let how = "the longest gaps between acknowledged writes, during each fault and between faults, and \
-         between successful reads since the first fault";
-    if let Some(why) = findings.run.system.adapter().cannot_check(id) {
+    let method = "the longest gaps between acknowledged writes, during each fault and between \
+         faults, and between successful reads since the first fault";
+    if let Some(reason) = findings.run.system.adapter().check_skip_reason(id) {
         let description = pauses.during_faults.map_or_else(String::new, |gaps| {
             format!(
                 "; median {}, longest {}",
@@ -105,12 +108,12 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Opti
                 HumanMicros(gaps.max_us)
             )
         });
-        return Some(not_exercised(id, &format!("{why}{description}")));
+        return Some(not_exercised(id, &format!("{reason}{description}")));
     }
 
     let unmeasured = || {
         let evidence = "there are no measurements".to_owned();
-        Some(Check::new(id, CheckResult::Unknown, how, evidence))
+        Some(Check::new(id, CheckResult::Unknown, method, evidence))
     };
     let Some(registers) = &findings.clients.registers else { return unmeasured() };
     let Some(lists) = &findings.clients.lists else { return unmeasured() };
@@ -124,7 +127,7 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Opti
                 all.max_us.max(longest_between),
             )
         }
-        _ if evidence.is_calm() => (0, None, lists.longest_gap_us),
+        _ if evidence.is_fault_free() => (0, None, lists.longest_gap_us),
         _ => return unmeasured(),
     };
     let stalls = |load: &LoadReport| {
@@ -135,7 +138,7 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Opti
     let stalled = stalls(registers).max(stalls(lists));
     let seen = MeasuredGaps { median, longest, reads, stalled };
     let (verdict, evidence) = seen.verdict(&expect, findings.run.debug_build);
-    Some(Check::new(id, verdict, how, evidence))
+    Some(Check::new(id, verdict, method, evidence))
 }
 
 /// The length of the longest interval that ends after this time, or 0.
@@ -216,7 +219,7 @@ mod tests {
         let read = history.invoke(Process(1), "x", Input::Get, 9_000);
         history.ok(read, Output::Value(Some("a".to_owned())), 9_001);
         let verdict = |first, last, never| {
-            SuccessCounts::of(history.operations(), first, last).verdict(never)
+            SuccessCounts::new(history.operations(), first, last).verdict(never)
         };
         assert_eq!(verdict(1_100, 1_150, None), (CheckResult::Pass, "110 operations".to_owned()));
         let (held, description) = verdict(1_100, 1_500, None);
@@ -252,9 +255,9 @@ mod tests {
         assert_eq!(verdict(MeasuredGaps { longest: 1_100_000, ..seen }), CheckResult::Fail);
         assert_eq!(verdict(MeasuredGaps { reads: 1_100_000, ..seen }), CheckResult::Fail);
         assert_eq!(seen.verdict(&expect("80ms", ""), false).0, CheckResult::Fail);
-        let calm = MeasuredGaps { median: None, ..seen };
-        assert_eq!(verdict(calm), CheckResult::Pass);
-        assert_eq!(verdict(MeasuredGaps { longest: 1_100_000, ..calm }), CheckResult::Fail);
+        let baseline = MeasuredGaps { median: None, ..seen };
+        assert_eq!(verdict(baseline), CheckResult::Pass);
+        assert_eq!(verdict(MeasuredGaps { longest: 1_100_000, ..baseline }), CheckResult::Fail);
         let description = |seen: MeasuredGaps| seen.verdict(&both, false).1;
         let text = description(MeasuredGaps { median: Some(246_000), ..seen });
         assert!(text.starts_with("the median is 246 ms, above the limit of 100 ms ("), "{text}");

@@ -14,7 +14,7 @@ use serde::Deserialize;
 use crate::NodeId;
 use crate::events::grouped;
 use crate::process::binaries;
-use crate::system::node_of;
+use crate::system::node_config;
 
 /// The result of reading the logs.
 #[derive(Clone, Debug, Default)]
@@ -27,9 +27,9 @@ pub(crate) struct Logs {
     /// The number of acknowledged writes that are in a log at the right index.
     pub(crate) found: u64,
     /// The first error that was found.
-    pub(crate) wrong: Option<String>,
+    pub(crate) violation: Option<String>,
     /// Why a log could not be read.
-    pub(crate) unread: Option<String>,
+    pub(crate) read_error: Option<String>,
 }
 
 impl Logs {
@@ -42,31 +42,31 @@ impl Logs {
 
 /// Rereads the logs in a run directory. The result is incomplete if they contain less than the run
 /// found.
-pub(crate) fn read_again(summary: &LogSummary, dir: &Path) -> Logs {
-    match try_again(summary, dir) {
+pub(crate) fn reread(summary: &LogSummary, dir: &Path) -> Logs {
+    match try_reread(summary, dir) {
         Ok(logs) => logs,
-        Err(why) => Logs { unread: Some(why), ..Logs::default() },
+        Err(reason) => Logs { read_error: Some(reason), ..Logs::default() },
     }
 }
 
-fn try_again(summary: &LogSummary, dir: &Path) -> Result<Logs, String> {
+fn try_reread(summary: &LogSummary, dir: &Path) -> Result<Logs, String> {
     let config = ClusterSpec::load(&dir.join("cluster.yaml")).map_err(|error| error.to_string())?;
     let history = History::load(dir.join("history.jsonl")).map_err(|error| error.to_string())?;
     // Ignore the binary path recorded in the run's files, which may come from an untrusted source.
-    let binary = binaries::find(Path::new("raft-server"), binaries::own_dir())
+    let binary = binaries::find(Path::new("raft-server"), binaries::exe_dir())
         .ok_or("reading the logs requires raft-server next to this binary")?;
     let ids = summary.nodes.iter().copied().map(NodeId);
     let dirs: Result<Vec<_>, _> =
-        ids.map(|id| node_of(&config, id).map(|node| (id, node.data_dir))).collect();
+        ids.map(|id| node_config(&config, id).map(|node| (id, node.data_dir))).collect();
     let dirs = dirs.map_err(|error| error.to_string())?;
     let (mut logs, entries) = read(&binary, &dirs, summary.until);
     entries.look_up(&history, &mut logs);
-    if (logs.agree < summary.agree || logs.found < summary.found) && logs.unread.is_none() {
+    if (logs.agree < summary.agree || logs.found < summary.found) && logs.read_error.is_none() {
         let agree = grouped(logs.agree);
         let found = grouped(logs.found);
         let before = grouped(summary.agree);
         let found_before = grouped(summary.found);
-        logs.unread = Some(format!(
+        logs.read_error = Some(format!(
             "{agree} matching entries with {found} writes; the run found {before} and \
                  {found_before}"
         ));
@@ -100,7 +100,7 @@ pub(crate) fn read(binary: &Path, dirs: &[(NodeId, PathBuf)], until: u64) -> (Lo
     let mut entries = BTreeMap::new();
     for (id, dir) in dirs {
         if let Err(error) = read_one(binary, *id, dir, until, &mut logs, &mut entries) {
-            logs.unread.get_or_insert(format!("{id}: {error}"));
+            logs.read_error.get_or_insert(format!("{id}: {error}"));
         }
     }
     logs.agree = entries.values().map(|logged| u64::from(logged.copies > 1)).sum();
@@ -139,7 +139,7 @@ fn read_one(
         }
         let first = bounds.map_or(entry.index, |(first, _)| first);
         bounds = Some((first, entry.index));
-        note(id, entry, logs, entries);
+        record_entry(id, entry, logs, entries);
     }
     let status = child.wait().map_err(|error| error.to_string())?;
     if !status.success() {
@@ -149,7 +149,12 @@ fn read_one(
     Ok(())
 }
 
-fn note(id: NodeId, entry: LogEntry, logs: &mut Logs, entries: &mut BTreeMap<u64, LoggedEntry>) {
+fn record_entry(
+    id: NodeId,
+    entry: LogEntry,
+    logs: &mut Logs,
+    entries: &mut BTreeMap<u64, LoggedEntry>,
+) {
     let LogEntry { index, term, hash, key } = entry;
     let logged = entries.entry(index).or_insert_with(|| LoggedEntry {
         term,
@@ -161,8 +166,8 @@ fn note(id: NodeId, entry: LogEntry, logs: &mut Logs, entries: &mut BTreeMap<u64
     logged.copies += 1;
     if (logged.term, &logged.hash) != (term, &hash) {
         let other = logged.by;
-        let what = format!("{other} and {id} have different entries at index {index}");
-        logs.wrong.get_or_insert(what);
+        let message = format!("{other} and {id} have different entries at index {index}");
+        logs.violation.get_or_insert(message);
     }
 }
 
@@ -187,7 +192,7 @@ impl LogEntries {
                 logs.found += 1;
             } else {
                 let found = key.unwrap_or("nothing");
-                logs.wrong.get_or_insert(format!(
+                logs.violation.get_or_insert(format!(
                     "the write of {} was acknowledged at index {index}, but the log has {found} \
                      there",
                     operation.key

@@ -12,7 +12,7 @@ use lin_check::{History, Input, Operation, Outcome, Output, Process};
 pub(super) fn load(path: &Path) -> Result<History, String> {
     let with_path = |error: &dyn std::fmt::Display| format!("{}: {error}", path.display());
     let bytes = std::fs::read(path).map_err(|error| with_path(&error))?;
-    let end = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |place| place + 1);
+    let end = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |index| index + 1);
     let last = &bytes[end..];
     // The last line counts if only its line break is missing.
     let end = if History::read(last).is_ok() { bytes.len() } else { end };

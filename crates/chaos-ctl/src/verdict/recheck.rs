@@ -22,11 +22,11 @@ pub(crate) fn recheck(dir: &Path, results: &Results, from_history: &[Check]) -> 
         repeated.extend(read_back(dir));
     }
     let logs = results.logs.as_ref();
-    repeated.extend(logs.map(|kept| checks::logs_agree_of(&logs::read_again(kept, dir))));
+    repeated.extend(logs.map(|kept| checks::check_log_matching(&logs::reread(kept, dir))));
     // For a third-party system, the built-in client takes the elections from the logs, not from the
     // states.
     if !results.is_foreign() || results.judgement.as_ref().is_some_and(|result| result.is_script) {
-        repeated.push(checks::one_leader_of(dir));
+        repeated.push(checks::check_sampled_leaders(dir));
     }
     repeated.push(match summary(dir) {
         Ok(summary) => checks::no_crash(&summary),
@@ -49,8 +49,11 @@ fn read_back(dir: &Path) -> [Check; 2] {
                 checks::check_duplicate_writes(verify, lists.retries),
             ]
         }
-        Err(why) => [checks::check_lost_writes(None), checks::check_duplicate_writes(None, 0)]
-            .map(|check| Check { verdict: CheckResult::Unknown, evidence: why.clone(), ..check }),
+        Err(reason) => {
+            [checks::check_lost_writes(None), checks::check_duplicate_writes(None, 0)].map(
+                |check| Check { verdict: CheckResult::Unknown, evidence: reason.clone(), ..check },
+            )
+        }
     }
 }
 
@@ -68,7 +71,7 @@ fn summary(dir: &Path) -> Result<Summary, String> {
     let path = dir.join("events.jsonl");
     let with_path = |error: &dyn std::fmt::Display| format!("{}: {error}", path.display());
     let file = File::open(&path).map_err(|error| with_path(&error))?;
-    let mut begun = false;
+    let mut started = false;
     let mut ended = false;
     let mut summary = Summary::default();
     for line in BufReader::new(file).lines() {
@@ -76,15 +79,15 @@ fn summary(dir: &Path) -> Result<Summary, String> {
         let line: EventLine = serde_json::from_str(&line).map_err(|error| with_path(&error))?;
         match line.event {
             Event::Begin { .. } => {
-                begun = true;
+                started = true;
                 ended = false;
                 summary = Summary::default();
             }
             Event::Stopped { .. } => ended = true,
-            event => summary.note(&event),
+            event => summary.record(&event),
         }
     }
-    if begun && ended {
+    if started && ended {
         Ok(summary)
     } else {
         Err(with_path(&"the start or end of the run is missing"))

@@ -12,20 +12,20 @@ use crate::store_load::deadline_clients::RequestLog;
 pub(super) fn every_request_served(evidence: &Evidence<'_>) -> Option<Check> {
     let run = &evidence.findings.run;
     run.scenario.expect.answers_within?;
-    let how = "clients send linearizable gets, small puts and large puts to every node, with a long \
-         deadline and no retries; each request must succeed";
+    let method = "clients send linearizable gets, small puts and large puts to every node, with a \
+         long deadline and no retries; each request must succeed";
     let (result, description) = match &evidence.findings.clients.requests {
-        Some(log) => judge(log, &tested_times(evidence), run.begun_us),
+        Some(log) => evaluate(log, &tested_times(evidence), run.start_us),
         None => (CheckResult::Unknown, "this check requires the etcd API".to_owned()),
     };
-    Some(Check::new(CheckId::Served, result, how, description))
+    Some(Check::new(CheckId::Served, result, method, description))
 }
 
 /// The time windows of the effective faults, or the whole run if it is fault-free.
 fn tested_times(evidence: &Evidence<'_>) -> Vec<Window> {
     let run = &evidence.findings.run;
-    if evidence.is_calm() {
-        return vec![Window { from_us: run.begun_us, to_us: run.ended_us }];
+    if evidence.is_fault_free() {
+        return vec![Window { from_us: run.start_us, to_us: run.ended_us }];
     }
     let effective = evidence.faults.iter().filter(|fault| fault.took_effect());
     let times = effective.map(|fault| Window {
@@ -36,11 +36,11 @@ fn tested_times(evidence: &Evidence<'_>) -> Vec<Window> {
 }
 
 /// To pass, every client must have had a request in flight during one of the `tested` windows.
-fn judge(log: &RequestLog, tested: &[Window], begun_us: u64) -> (CheckResult, String) {
-    let answered = || log.answered.values().flatten();
-    let count = answered().count() as u64;
+fn evaluate(log: &RequestLog, tested: &[Window], start_us: u64) -> (CheckResult, String) {
+    let succeeded = || log.succeeded.values().flatten();
+    let count = succeeded().count() as u64;
     if let Some(first) = &log.first_failed {
-        let sent = HumanMicros(first.sent_us.saturating_sub(begun_us));
+        let sent = HumanMicros(first.sent_us.saturating_sub(start_us));
         let description = format!(
             "{} failed a {} that was sent at {sent}: {}; {} of {} failed",
             first.node,
@@ -51,18 +51,18 @@ fn judge(log: &RequestLog, tested: &[Window], begun_us: u64) -> (CheckResult, St
         );
         return (CheckResult::Fail, description);
     }
-    if !log.is_complete || log.answered.is_empty() {
+    if !log.is_complete || log.succeeded.is_empty() {
         return (CheckResult::Unknown, "the clients did not finish".to_owned());
     }
     let is_tested = |request: &Window| {
         tested.iter().any(|time| request.from_us < time.to_us && time.from_us < request.to_us)
     };
-    let untested = log.answered.iter().find(|(_, requests)| !requests.iter().any(is_tested));
+    let untested = log.succeeded.iter().find(|(_, requests)| !requests.iter().any(is_tested));
     if let Some(((node, kind), _)) = untested {
         let description = format!("{node} received no {kind} during a fault that took effect");
         return (CheckResult::Unknown, description);
     }
-    let slowest = answered().map(|request| request.length_us()).max().unwrap_or(0);
+    let slowest = succeeded().map(|request| request.length_us()).max().unwrap_or(0);
     let description =
         format!("{}; the slowest took {}", counted(count, "request"), HumanMicros(slowest));
     (CheckResult::Pass, description)
@@ -81,8 +81,8 @@ mod tests {
 
     fn log_of_two_nodes() -> RequestLog {
         let clients = [1, 2].map(|id| RequestKind::ALL.map(|kind| (NodeId(id), kind)));
-        let answered = clients.into_iter().flatten().map(|client| (client, vec![BEFORE, WAITING]));
-        RequestLog { answered: answered.collect(), is_complete: true, ..RequestLog::default() }
+        let succeeded = clients.into_iter().flatten().map(|client| (client, vec![BEFORE, WAITING]));
+        RequestLog { succeeded: succeeded.collect(), is_complete: true, ..RequestLog::default() }
     }
 
     #[test]
@@ -96,19 +96,22 @@ mod tests {
         let log = RequestLog { failed: 1, first_failed, is_complete: false, ..log_of_two_nodes() };
         let description = "n2 failed a put of 384KiB that was sent at 2.50 s: too many requests; 1 of 13 \
                      requests failed";
-        assert_eq!(judge(&log, &[FAULT], 1_000_000), (CheckResult::Fail, description.to_owned()));
+        assert_eq!(
+            evaluate(&log, &[FAULT], 1_000_000),
+            (CheckResult::Fail, description.to_owned())
+        );
     }
 
     #[test]
     fn pass_needs_a_request_of_each_client_during_a_fault() {
         let mut log = log_of_two_nodes();
         let description = "12 requests; the slowest took 6.00 s".to_owned();
-        assert_eq!(judge(&log, &[FAULT], 0), (CheckResult::Pass, description));
-        assert_eq!(judge(&log, &[], 0).0, CheckResult::Unknown, "no fault took effect");
-        log.answered.insert((NodeId(2), RequestKind::Get), vec![BEFORE]);
+        assert_eq!(evaluate(&log, &[FAULT], 0), (CheckResult::Pass, description));
+        assert_eq!(evaluate(&log, &[], 0).0, CheckResult::Unknown, "no fault took effect");
+        log.succeeded.insert((NodeId(2), RequestKind::Get), vec![BEFORE]);
         let description =
             "n2 received no linearizable get during a fault that took effect".to_owned();
-        assert_eq!(judge(&log, &[FAULT], 0), (CheckResult::Unknown, description));
+        assert_eq!(evaluate(&log, &[FAULT], 0), (CheckResult::Unknown, description));
     }
 
     #[test]
@@ -116,7 +119,7 @@ mod tests {
         let aborted = RequestLog { is_complete: false, ..log_of_two_nodes() };
         let empty = RequestLog { is_complete: true, ..RequestLog::default() };
         for log in [aborted, empty] {
-            assert_eq!(judge(&log, &[FAULT], 0).0, CheckResult::Unknown);
+            assert_eq!(evaluate(&log, &[FAULT], 0).0, CheckResult::Unknown);
         }
     }
 }

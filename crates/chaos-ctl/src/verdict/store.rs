@@ -53,40 +53,41 @@ pub(crate) struct StoreVerdict {
 }
 
 impl StoreVerdict {
-    pub(super) fn of_run(history: Option<&StoreHistory>, dir: &Path) -> Self {
+    pub(super) fn from_run(history: Option<&StoreHistory>, dir: &Path) -> Self {
         let Some(history) = history else { return Self { checks: Vec::new(), result: None } };
         match history {
-            StoreHistory::NotOffered => Self::unchecked(
+            StoreHistory::Unsupported => Self::unchecked(
                 CheckResult::NotExercised,
                 "not exercised: the cluster does not support these operations",
             ),
-            StoreHistory::Saved => Self::of_file(&dir.join(FILE_NAME)),
-            StoreHistory::Lost(why) => Self::unknown(why),
+            StoreHistory::Saved => Self::from_file(&dir.join(FILE_NAME)),
+            StoreHistory::Lost(reason) => Self::unknown(reason),
         }
     }
 
-    pub(crate) fn of_file(path: &Path) -> Self {
-        match read(path).and_then(|records| Self::of(&records)) {
+    pub(crate) fn from_file(path: &Path) -> Self {
+        match read(path).and_then(|records| Self::from_records(&records)) {
             Ok(verdict) => verdict,
-            Err(why) => Self::unknown(&format!("{}: {why}", path.display())),
+            Err(reason) => Self::unknown(&format!("{}: {reason}", path.display())),
         }
     }
 
-    pub(crate) fn unknown(why: &str) -> Self {
-        Self::unchecked(CheckResult::Unknown, why)
+    pub(crate) fn unknown(reason: &str) -> Self {
+        Self::unchecked(CheckResult::Unknown, reason)
     }
 
-    fn unchecked(result: CheckResult, why: &str) -> Self {
-        let checks = CHECKS.map(|(_, id, how)| Check::new(id, result, how, why.to_owned()));
+    fn unchecked(result: CheckResult, reason: &str) -> Self {
+        let checks =
+            CHECKS.map(|(_, id, method)| Check::new(id, result, method, reason.to_owned()));
         Self { checks: checks.into(), result: None }
     }
 
-    fn of(records: &[Record]) -> Result<Self, String> {
+    fn from_records(records: &[Record]) -> Result<Self, String> {
         let audit = audit(records, TOLERANCE).map_err(|unfit| unfit.to_string())?;
         let is_finished = records.last().is_some_and(|last| last.action == Action::Stable);
-        let checks = CHECKS.map(|(subject, id, how)| {
-            let (result, evidence) = judge(subject, &audit, is_finished);
-            Check::new(id, result, how, evidence)
+        let checks = CHECKS.map(|(subject, id, method)| {
+            let (result, evidence) = evaluate(subject, &audit, is_finished);
+            Check::new(id, result, method, evidence)
         });
         let violations = audit.violations.into_iter().map(|violation| StoreViolation {
             rule: json!(violation.rule).as_str().unwrap_or_default().to_owned(),
@@ -115,7 +116,7 @@ fn read(path: &Path) -> Result<Vec<Record>, String> {
     records.collect()
 }
 
-fn judge(subject: Subject, audit: &Audit, is_finished: bool) -> (CheckResult, String) {
+fn evaluate(subject: Subject, audit: &Audit, is_finished: bool) -> (CheckResult, String) {
     if let Some(violation) = audit.violations.iter().find(|found| found.rule.subject() == subject) {
         return (CheckResult::Fail, violation.text.clone());
     }
@@ -153,7 +154,7 @@ fn judge(subject: Subject, audit: &Audit, is_finished: bool) -> (CheckResult, St
         ),
         Subject::Locks => (locks > 1, counted(locks, "acquisition")),
     };
-    let doubt = if !audit.violations.is_empty() {
+    let caveat = if !audit.violations.is_empty() {
         "the check stopped at another violation"
     } else if !is_finished {
         "the workload did not finish"
@@ -162,7 +163,7 @@ fn judge(subject: Subject, audit: &Audit, is_finished: bool) -> (CheckResult, St
     } else {
         return (CheckResult::Pass, description);
     };
-    description.extend(["; but ", doubt]);
+    description.extend(["; but ", caveat]);
     (CheckResult::Unknown, description)
 }
 
@@ -193,7 +194,7 @@ mod tests {
         is_finished: bool,
     ) -> [CheckResult; 4] {
         let audit = Audit { violations: violations.to_vec(), checked };
-        CHECKS.map(|(subject, ..)| judge(subject, &audit, is_finished).0)
+        CHECKS.map(|(subject, ..)| evaluate(subject, &audit, is_finished).0)
     }
 
     #[test]
@@ -221,8 +222,8 @@ mod tests {
     #[test]
     fn missing_history_is_unknown_and_missing_api_is_not_exercised() {
         let dir = tempfile::tempdir().unwrap();
-        let first = |history| StoreVerdict::of_run(Some(&history), dir.path()).checks[0].verdict;
+        let first = |history| StoreVerdict::from_run(Some(&history), dir.path()).checks[0].verdict;
         assert_eq!(first(StoreHistory::Saved), CheckResult::Unknown);
-        assert_eq!(first(StoreHistory::NotOffered), CheckResult::NotExercised);
+        assert_eq!(first(StoreHistory::Unsupported), CheckResult::NotExercised);
     }
 }

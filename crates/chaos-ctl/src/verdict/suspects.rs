@@ -11,7 +11,7 @@ use super::checks::SeenLeaders;
 use crate::events::{Summary, monotonic_us};
 
 /// A fault can cause a violation this long after it ends, because the nodes take time to notice.
-const EFFECT_US: u64 = 2_000_000;
+const EFFECT_WINDOW_US: u64 = 2_000_000;
 
 /// The maximum number of faults listed for a violation.
 const SUSPECTS_MAX: usize = 3;
@@ -33,7 +33,7 @@ pub(crate) fn rank(id: CheckId) -> u8 {
 pub(super) fn first_symptom(results: &Results, summary: &Summary, dir: &Path) -> Option<Symptom> {
     let failed = results.checks.iter().filter(|check| check.verdict == CheckResult::Fail);
     let timed =
-        failed.filter_map(|check| Some((time_of(check.id, results, summary, dir)?, check.id)));
+        failed.filter_map(|check| Some((failure_time(check.id, results, summary, dir)?, check.id)));
     let (mono_us, check) = timed.min_by_key(|(mono_us, id)| (*mono_us, rank(*id)))?;
     let ago = Duration::from_micros(monotonic_us().saturating_sub(mono_us));
     let wall = humantime::format_rfc3339_millis(SystemTime::now() - ago).to_string();
@@ -42,7 +42,7 @@ pub(super) fn first_symptom(results: &Results, summary: &Summary, dir: &Path) ->
 
 /// When a check first failed, on the monotonic clock. For lost writes, the time of their
 /// acknowledgement.
-fn time_of(check: CheckId, results: &Results, summary: &Summary, dir: &Path) -> Option<u64> {
+fn failure_time(check: CheckId, results: &Results, summary: &Summary, dir: &Path) -> Option<u64> {
     match check {
         CheckId::NoWriteLost => {
             let load = results.lists.as_ref()?;
@@ -64,11 +64,11 @@ fn time_of(check: CheckId, results: &Results, summary: &Summary, dir: &Path) -> 
 
 /// The numbers of the faults active at the first symptom. For a lost write, also includes the next
 /// fault that made nodes unavailable, because either may have caused the loss.
-pub(super) fn of(results: &Results) -> Vec<u32> {
+pub(super) fn compute(results: &Results) -> Vec<u32> {
     let Some(symptom) = &results.first_symptom else { return Vec::new() };
     let faults: Vec<&FaultResult> =
         results.faults.iter().filter(|fault| fault.outcome != FaultOutcome::Skipped).collect();
-    let mut numbers = around(&faults, symptom.mono_us);
+    let mut numbers = active_at(&faults, symptom.mono_us);
     if symptom.check == CheckId::NoWriteLost {
         let mut later = faults.iter().filter(|fault| symptom.mono_us < fault.at_mono_us);
         let next = later.find(|fault| !matches!(fault.kind, FaultKind::Link | FaultKind::SlowDisk));
@@ -79,10 +79,11 @@ pub(super) fn of(results: &Results) -> Vec<u32> {
 
 /// The faults that had started by this time and could still have an effect, or else the most recent
 /// one.
-fn around(faults: &[&FaultResult], at_us: u64) -> Vec<u32> {
-    let begun = faults.iter().rev().filter(|fault| fault.at_mono_us <= at_us).enumerate();
-    let near = begun.filter(|(index, fault)| {
-        *index == 0 || fault.until_mono_us.is_none_or(|until_us| at_us < until_us + EFFECT_US)
+fn active_at(faults: &[&FaultResult], at_us: u64) -> Vec<u32> {
+    let started = faults.iter().rev().filter(|fault| fault.at_mono_us <= at_us).enumerate();
+    let near = started.filter(|(index, fault)| {
+        *index == 0
+            || fault.until_mono_us.is_none_or(|until_us| at_us < until_us + EFFECT_WINDOW_US)
     });
     let mut numbers: Vec<u32> = near.map(|(_, fault)| fault.number).take(SUSPECTS_MAX).collect();
     numbers.reverse();

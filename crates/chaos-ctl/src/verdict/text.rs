@@ -12,7 +12,7 @@ use chaos_report::{
     CALM_NAMES, LAG_US_MIN, calm_figures, client_findings, client_groups, costs, run_name,
 };
 
-use super::check_text::{NOT_EXERCISED, NOT_PROMISED, ResultDetail, ShownCheck, check_lines};
+use super::check_text::{CheckRow, NOT_EXERCISED, NOT_PROMISED, ResultDetail, check_lines};
 use super::comparison_table::comparison_lines;
 use super::{fault_text, store};
 use crate::events::{HumanMicros, counted};
@@ -23,13 +23,13 @@ use crate::output::TextWidth;
 const LINES_MAX: usize = 40;
 
 /// The maximum number of torn files listed per fault. results.json has all of them.
-const TORN_MAX: usize = 3;
+const TORN_FILES_MAX: usize = 3;
 
 /// The maximum number of files that [`undone_names`] lists. results.json has all of them.
 const NAMES_MAX: usize = 6;
 
 /// The column where values start.
-const VALUES: usize = 15;
+const VALUE_COLUMN: usize = 15;
 
 /// The operations of a violation, one per line.
 pub(crate) fn violation_lines(violation: &Violation, width: TextWidth) -> String {
@@ -73,13 +73,13 @@ pub(crate) fn results_text(
         costs.iter().map(|line| width.fold(line, 2)).collect::<Vec<_>>().join("\n"),
         verdict_line(results, width),
     ];
-    joined(&blocks)
+    join_blocks(&blocks)
 }
 
 /// Only what went wrong in a run, and where its files are. The last line has the verdict.
 pub(crate) fn finding_text(results: &Results, dir: &Path, width: TextWidth) -> String {
     if results.exit == ProgramExit::Usage {
-        return joined(&[files(results, dir, width), usage_error(results, width)]);
+        return join_blocks(&[files(results, dir, width), usage_error(results, width)]);
     }
     let mut failed: Vec<&Check> =
         results.checks.iter().filter(|check| check.verdict == CheckResult::Fail).collect();
@@ -94,35 +94,35 @@ pub(crate) fn finding_text(results: &Results, dir: &Path, width: TextWidth) -> S
     let report = report.exists().then(|| format!("report     {}\n", report.display()));
     let busy =
         results.busy.map(|busy| format!("\n{}", width.fold(&format!("note       {busy}"), 11)));
-    let places =
+    let footer =
         format!("{}again      {command}{}", report.unwrap_or_default(), busy.unwrap_or_default());
     let others = list_block("also found", &others, width);
-    joined(&[
+    join_blocks(&[
         others,
         suspects(results, width),
         undone_names(results, width),
         details,
-        places,
+        footer,
         verdict_line(results, width),
     ])
 }
 
-fn joined(blocks: &[String]) -> String {
+fn join_blocks(blocks: &[String]) -> String {
     let blocks = blocks.iter().filter(|block| !block.is_empty());
     blocks.map(|block| format!("\n{block}")).collect::<Vec<_>>().join("\n")
 }
 
 fn verdict_line(results: &Results, width: TextWidth) -> String {
     let word = headline(results.exit);
-    let why = &results.why;
-    width.fold(&format!("{word}  {}  {why}", run_name(results)), 2)
+    let reason = &results.why;
+    width.fold(&format!("{word}  {}  {reason}", run_name(results)), 2)
 }
 
 /// The time of the first symptom, and the faults active then, each with its first few torn files.
 fn suspects(results: &Results, width: TextWidth) -> String {
     let faults = results.faults.iter().filter(|fault| results.suspects.contains(&fault.number));
     let lines = faults.flat_map(|fault| {
-        let torn = fault.torn.iter().take(TORN_MAX);
+        let torn = fault.torn.iter().take(TORN_FILES_MAX);
         let torn = torn.map(|file| width.fold(&format!("{:16}torn on {file}", ""), 18));
         let time = fault_text::number_and_time(fault, results.begun_mono_us);
         let line = width.fold(&format!("{time}  {}", fault_text::action(fault)), 16);
@@ -132,11 +132,11 @@ fn suspects(results: &Results, width: TextWidth) -> String {
     let faults = (!lines.is_empty()).then(|| format!("faults at that time\n{lines}"));
     let symptom = results.first_symptom.as_ref().map(|symptom| {
         let at = Duration::from_micros(symptom.mono_us.saturating_sub(results.begun_mono_us));
-        let what = match symptom.check {
+        let description = match symptom.check {
             CheckId::NoWriteLost => "the first lost write was acknowledged".to_owned(),
             check => format!("the check \"{}\" first failed", check.title()),
         };
-        width.fold(&format!("at {:.2} s ({}), {what}", at.as_secs_f64(), symptom.wall), 2)
+        width.fold(&format!("at {:.2} s ({}), {description}", at.as_secs_f64(), symptom.wall), 2)
     });
     symptom.into_iter().chain(faults).collect::<Vec<_>>().join("\n")
 }
@@ -222,8 +222,8 @@ fn numbers(results: &Results, detail: ResultDetail, width: TextWidth) -> String 
     let cluster = results.summary.lines().map(str::trim).collect::<Vec<_>>().join("; ");
     let lines =
         outages.chain(loads).chain((detail == ResultDetail::Full).then_some(("cluster", cluster)));
-    let lines =
-        lines.map(|(name, text)| width.fold(&format!("{name:<VALUES$} {text}"), VALUES + 1));
+    let lines = lines
+        .map(|(name, text)| width.fold(&format!("{name:<VALUE_COLUMN$} {text}"), VALUE_COLUMN + 1));
     lines.collect::<Vec<_>>().join("\n")
 }
 
@@ -253,8 +253,8 @@ fn outage_lines(results: &Results) -> Vec<String> {
 
 fn checks_text(results: &Results, detail: ResultDetail, width: TextWidth) -> String {
     let is_shown =
-        |check: &&Check| detail != ResultDetail::Answer || check.verdict != CheckResult::Pass;
-    let checks = results.checks.iter().filter(is_shown).map(|check| ShownCheck {
+        |check: &&Check| detail != ResultDetail::Minimal || check.verdict != CheckResult::Pass;
+    let checks = results.checks.iter().filter(is_shown).map(|check| CheckRow {
         mark: match check.verdict {
             CheckResult::Pass => "ok",
             CheckResult::Fail => "FAILED",
@@ -283,14 +283,16 @@ fn not_exercised(results: &Results, width: TextWidth) -> String {
     // The coverage lists only the fault types that never took effect.
     let kinds = results.coverage.kinds.iter();
     for (kind, counts) in kinds.filter(|(_, counts)| results.is_foreign() && counts.installed > 0) {
-        for (outcome, count, what) in [
+        for (outcome, count, description) in [
             (FaultOutcome::Skipped, counts.skipped, "not run"),
             (FaultOutcome::Indeterminate, counts.indeterminate, "not confirmed"),
         ] {
             let first =
                 results.faults.iter().find(|fault| fault.kind == *kind && fault.outcome == outcome);
             let faults = counted(count, "fault");
-            lines.extend(first.map(|fault| format!("{kind}: {faults} {what}: {}", fault.reason)));
+            lines.extend(
+                first.map(|fault| format!("{kind}: {faults} {description}: {}", fault.reason)),
+            );
         }
     }
     list_block("not exercised", &lines, width)
@@ -338,13 +340,14 @@ fn load_text(load: &LoadReport) -> String {
     let missing = [(load.failed, "failed"), (load.unknown, "with unknown outcome")];
     let missing = missing.iter().filter(|(count, _)| 0 < *count);
     let mut parts = vec![format!("{operations}, {:.0}/s, p50 {p50}, p99 {p99}", load.ops_per_s)];
-    parts.extend(missing.map(|(count, what)| format!("{count} {what}")));
+    parts.extend(missing.map(|(count, description)| format!("{count} {description}")));
     let text = parts.join(", ");
     let Some(lag) = load.schedule_lag_us.as_ref().filter(|lag| lag.p50 >= LAG_US_MIN) else {
         return text;
     };
-    let most = load.ops.iter().max_by_key(|kind| kind.ok).and_then(|kind| kind.service_us.as_ref());
-    let sent = most
+    let busiest =
+        load.ops.iter().max_by_key(|kind| kind.ok).and_then(|kind| kind.service_us.as_ref());
+    let sent = busiest
         .map(|latency| format!(", and then took about {}", HumanMicros(latency.p50)))
         .unwrap_or_default();
     format!(
@@ -496,8 +499,8 @@ pub(super) mod tests {
 
     #[test]
     fn baseline_comparison_fits_the_screen() {
-        let mut calm = Results { faults: Vec::new(), ..results() };
-        calm.lists.as_mut().unwrap().ops_per_s = 850.0;
+        let mut baseline = Results { faults: Vec::new(), ..results() };
+        baseline.lists.as_mut().unwrap().ops_per_s = 850.0;
         let mut both = Results { busy: BusyMachine::of(87, 2, 3), ..results() };
         let found = VerifyResult { checked: 4525, ..VerifyResult::default() };
         both.lists.as_mut().unwrap().verify = Some(Verification::Done(found));
@@ -510,9 +513,9 @@ pub(super) mod tests {
         both.checks[3] = check(CheckId::ShortOutages, CheckResult::Unknown, slow);
         both.coverage.not_exercised.clear();
         both.set_verdict(ProgramExit::Inconclusive, TIMING_UNCHECKED.to_owned());
-        add_baseline(&mut both, Ok(calm));
+        add_baseline(&mut both, Ok(baseline));
         expect_view("run-against-calm.txt", |width| {
-            let text = results_text(&both, Path::new("run"), ResultDetail::Answer, width);
+            let text = results_text(&both, Path::new("run"), ResultDetail::Minimal, width);
             assert!(text.lines().count() < 24, "{text}");
             text
         });
@@ -520,12 +523,12 @@ pub(super) mod tests {
 
     #[test]
     fn violation_lists_its_operations() {
-        let words = "client 4 wrote X=4:40 (acknowledged at 1.204 s, node 1, term 2, index 812); client 4 \
-                     read X=3:21 from 1.310 to 1.311 s, node 3, term 2, index 790: the read began after \
-                     the write of 4:40 was acknowledged, but does not show it";
+        let text = "client 4 wrote X=4:40 (acknowledged at 1.204 s, node 1, term 2, index 812); \
+             client 4 read X=3:21 from 1.310 to 1.311 s, node 3, term 2, index 790: the read \
+             began after the write of 4:40 was acknowledged, but does not show it";
         let judgement = HistoryResult {
-            words: words.to_owned(),
-            violation: Some(chaos_files::sentences::violation(words)),
+            words: text.to_owned(),
+            violation: Some(chaos_files::sentences::violation(text)),
             ..HistoryResult::default()
         };
         let evidence = judgement.sentence();

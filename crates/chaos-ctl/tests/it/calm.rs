@@ -93,7 +93,7 @@ fn same_workload_runs_with_and_without_faults() {
     let lists = std::fs::read_to_string(&path).unwrap();
     std::fs::write(&path, lists.replace("\"lost\":0", "\"lost\":7")).unwrap();
     let printed = expect(5, start(&cluster, &["verify", "run"]));
-    assert!(printed.contains("FAILED   the calm run passed"), "{printed}");
+    assert!(printed.contains("FAILED   the baseline run passed"), "{printed}");
     std::fs::remove_file(cluster.path("run/calm/results.json")).unwrap();
     expect(10, start(&cluster, &["verify", "run"]));
 

@@ -12,9 +12,9 @@ use raft_api::cluster::ClusterSpec;
 
 use super::UpArgs;
 use crate::NodeId;
-use crate::cli::ready_text::{ReadyText, near};
+use crate::cli::ready_text::{ReadyBanner, relative_path};
 use crate::exit::{Failure, ProgramExit};
-use crate::output::{Output, TextWidth, own_name};
+use crate::output::{Output, TextWidth, invoked_name};
 use crate::process::run_dir::RunDir;
 use crate::process::spawner::leave_session;
 
@@ -22,16 +22,16 @@ impl UpArgs {
     /// Runs the same command line in a new session. With `--wait`, returns once the cluster is
     /// ready.
     pub(super) async fn detach(&self, config: &ClusterSpec) -> Result<ProgramExit, Failure> {
-        let run_dir = RunDir::of(config);
+        let run_dir = RunDir::for_cluster(config);
         // If another process is running this cluster, report that here and not only in a log file.
         drop(run_dir.lock()?);
         let log_path = run_dir.supervisor_log();
         let log = OpenOptions::new().create(true).truncate(true).write(true).open(&log_path);
         let log = log.with_context(|| format!("could not open {}", log_path.display()))?;
-        let own = std::env::current_exe().context("could not find the current executable")?;
-        let mut command = Command::new(own);
+        let binary = std::env::current_exe().context("could not find the current executable")?;
+        let mut command = Command::new(binary);
         // Preserve `argv[0]`, which the background process uses in its messages.
-        command.arg0(own_name()).args(std::env::args_os().skip(1)).arg("--background");
+        command.arg0(invoked_name()).args(std::env::args_os().skip(1)).arg("--background");
         command.stdin(Stdio::null());
         command
             .stdout(log.try_clone().context("could not duplicate the log file descriptor")?)
@@ -42,33 +42,33 @@ impl UpArgs {
             .context("could not start in the background")?;
         let pid = child.id().and_then(|pid| i32::try_from(pid).ok()).unwrap_or_default();
         let mut output = Output::stdout();
-        if !self.place.wait {
+        if !self.daemon.wait {
             output.line(&format!("running in the background as process {pid}"));
-            output.line(&format!("  log     {}", near(&log_path)));
+            output.line(&format!("  log     {}", relative_path(&log_path)));
             return Ok(ProgramExit::Done);
         }
-        let begun = Instant::now();
-        let time_limit = config.runner.ready_timeout + config.runner.stop_grace;
-        let deadline = begun + time_limit + Duration::from_secs(5);
+        let started_at = Instant::now();
+        let timeout = config.runner.ready_timeout + config.runner.stop_grace;
+        let deadline = started_at + timeout + Duration::from_secs(5);
         loop {
             tokio::select! {
                 status = child.wait() => {
                     let status = status.context("could not wait for the background process")?;
-                    return Err(died_in_background(&log_path, status));
+                    return Err(background_exit_error(&log_path, status));
                 }
                 () = tokio::time::sleep(Duration::from_millis(20)) => (),
             }
             let state = run_dir.state().filter(|state| state.supervisor.pid == pid && state.ready);
             if let Some(state) = state {
                 let pids = state.nodes.iter().map(|node| (NodeId(node.id), node.process.pid));
-                let ready = ReadyText {
+                let ready = ReadyBanner {
                     config,
                     leader: state.first_leader,
-                    took: begun.elapsed(),
-                    more: format!("supervisor {pid} in the background"),
+                    took: started_at.elapsed(),
+                    details: format!("supervisor {pid} in the background"),
                     pids: pids.collect(),
-                    own: own_name(),
-                    trial: self.trial(),
+                    binary: invoked_name(),
+                    suggested_command: self.suggested_command(),
                 };
                 output.line(&ready.text(TextWidth::of_stdout()));
                 return Ok(print_problems(&state.problems, &mut output));
@@ -103,7 +103,7 @@ fn print_problems(problems: &[String], output: &mut Output) -> ProgramExit {
 
 /// The error for a supervisor in the background that exited before the cluster was ready. The
 /// supervisor has logged the reason, unless it was killed or its log could not be written.
-fn died_in_background(log: &Path, status: ExitStatus) -> Failure {
+fn background_exit_error(log: &Path, status: ExitStatus) -> Failure {
     let text = std::fs::read_to_string(log).unwrap_or_default();
     let code = match status.code() {
         Some(2) => ProgramExit::Usage,
@@ -116,8 +116,8 @@ fn died_in_background(log: &Path, status: ExitStatus) -> Failure {
     let log_end = OpenOptions::new().append(true).open(log);
     if let Err(error) = log_end.and_then(|mut file| file.write_all(b"\n")) {
         let log = log.display();
-        let what = format!("could not write to {log}: {error}");
-        return Failure::new(code, format!("the cluster did not start ({status}): {what}")).hint(
+        let message = format!("could not write to {log}: {error}");
+        return Failure::new(code, format!("the cluster did not start ({status}): {message}")).hint(
             "free some space, or choose another directory with runner.logs.dir in the cluster file",
         );
     }
@@ -127,19 +127,19 @@ fn died_in_background(log: &Path, status: ExitStatus) -> Failure {
             format!("the cluster did not start ({status}), and its log is empty"),
         )
         .hint("start it without --detach to see the reason"),
-        what => Failure::new(code, what),
+        message => Failure::new(code, message),
     }
 }
 
 /// The error at the end of a supervisor's log, without the earlier lines.
 fn last_error(log: &str) -> &str {
-    const MARK: &str = "error: ";
+    const MARKER: &str = "error: ";
     let text = log.trim();
     let later = text.match_indices("\nerror: ").map(|(at, _)| at + 1);
     // The error may quote node logs. Those lines are indented, so they are not mistaken for the
     // start of an error.
-    let begin = if text.starts_with(MARK) { Some(0) } else { later.last() };
-    begin.map_or(text, |begin| &text[begin + MARK.len()..])
+    let begin = if text.starts_with(MARKER) { Some(0) } else { later.last() };
+    begin.map_or(text, |begin| &text[begin + MARKER.len()..])
 }
 
 #[cfg(test)]

@@ -35,13 +35,13 @@ impl Findings {
     /// Counts a failed run for each of its failed checks. Returns whether one of them is new.
     pub(super) fn add(&mut self, results: &Results, dir: &Path) -> bool {
         let count_before = self.count();
-        for (check, exit, why) in violations(results) {
+        for (check, exit, reason) in violations(results) {
             match self.0.iter_mut().find(|known| known.exit == exit && known.check == check) {
                 Some(known) => known.runs += 1,
                 None => self.0.push(Finding {
                     scenario: results.scenario.clone(),
                     verdict: results.verdict.to_string(),
-                    why: why.to_owned(),
+                    why: reason.to_owned(),
                     dir: dir.to_owned(),
                     again: results.command.clone(),
                     runs: 1,
@@ -74,10 +74,11 @@ impl Findings {
 
     pub(super) fn text(&self, width: TextWidth) -> String {
         let mut lines = vec!["\nfindings".to_owned()];
-        for Finding { scenario, why, dir, runs, exit, .. } in &self.0 {
+        for Finding { scenario, why: reason, dir, runs, exit, .. } in &self.0 {
             let runs = counted(*runs, "run");
             lines.push(
-                width.fold(&format!("  {}  {runs}, first {scenario}: {why}", headline(*exit)), 4),
+                width
+                    .fold(&format!("  {}  {runs}, first {scenario}: {reason}", headline(*exit)), 4),
             );
             lines.push(format!("    {}", dir.display()));
         }

@@ -10,7 +10,7 @@ use rand::seq::{IndexedRandom as _, SliceRandom as _};
 use super::table::Table;
 use crate::faults::machine::MachineLimits;
 use crate::plan::{BUILTINS, Expect, Fault, MaxDown, Requirement, Scenario, Step, Target, builtin};
-use crate::system::{Promise, SystemFile, fit_load};
+use crate::system::{Promise, SystemFile, adapt_load};
 
 /// The scenarios that find the most common bugs. They run first, in this order. One of them has
 /// four nodes, and one has five.
@@ -47,7 +47,7 @@ const SKIPPED: &str = "excluded by --skip";
 
 /// Returns the scenarios that apply to a system and this machine, most promising first, and a table
 /// that lists the others. `skipped` contains scenario and fault names.
-pub(super) fn suitable(
+pub(super) fn applicable(
     system: &SystemFile,
     machine: &MachineLimits,
     skipped: &[String],
@@ -64,17 +64,21 @@ pub(super) fn suitable(
     let mut scenarios = Vec::new();
     let mut table = Table::new(system);
     for name in FIRST.into_iter().chain(next).chain(others) {
-        match short_form(builtin(name).expect("a test checks every name"), system, machine, skipped)
-        {
+        match adapt_scenario(
+            builtin(name).expect("a test checks every name"),
+            system,
+            machine,
+            skipped,
+        ) {
             Ok(scenario) => scenarios.push(scenario),
-            Err(why) => table.leave_out(name, why),
+            Err(reason) => table.exclude(name, reason),
         }
     }
     (scenarios, table)
 }
 
 /// Shortens a scenario, and adapts it to a system. The error explains why it cannot run.
-fn short_form<'a>(
+fn adapt_scenario<'a>(
     mut scenario: Scenario,
     system: &SystemFile,
     machine: &'a MachineLimits,
@@ -103,7 +107,7 @@ fn short_form<'a>(
         | Fault::Transfer(_)
         | Fault::Membership(_) => false,
     };
-    let cannot_take = |step: &Step| {
+    let step_skip_reason = |step: &Step| {
         let faults = || step.sequence().map(|step| &step.fault);
         if faults().any(|fault| skipped.iter().any(|name| name == fault.kind().name())) {
             return Some(SKIPPED);
@@ -111,7 +115,7 @@ fn short_form<'a>(
         if !is_durable && faults().any(loses_data) {
             return Some("the system does not promise `durable`");
         }
-        system.cannot_take(step).or(system.adapter().cannot_search(&step.fault, nodes))
+        system.step_skip_reason(step).or(system.adapter().search_skip_reason(&step.fault, nodes))
     };
 
     // Drop the random steps that cannot run, unless the scenario needs them or has no others.
@@ -120,35 +124,36 @@ fn short_form<'a>(
         let is_needed = |step: &Step| {
             needed.is_empty() || step.sequence().any(|step| needed.contains(&step.fault.kind()))
         };
-        let can_run = |step: &Step| cannot_take(step).or(machine.cannot_take(step)).is_none();
+        let can_run =
+            |step: &Step| step_skip_reason(step).or(machine.step_skip_reason(step)).is_none();
         if random.faults.iter().any(can_run) {
             random.faults.retain(|step| is_needed(step) || can_run(step));
         }
     }
-    if let Some(why) = scenario.steps().find_map(cannot_take) {
-        return Err(why);
+    if let Some(reason) = scenario.steps().find_map(step_skip_reason) {
+        return Err(reason);
     }
     let mut blind_spots = system.adapter().blind_spots(system).into_iter();
-    let is_needed = |what| scenario.needs.checks.iter().any(|check| check.title() == what);
-    if let Some((_, why)) = blind_spots.find(|(what, _)| is_needed(*what)) {
-        return Err(why);
+    let is_needed = |subject| scenario.needs.checks.iter().any(|check| check.title() == subject);
+    if let Some((_, reason)) = blind_spots.find(|(subject, _)| is_needed(*subject)) {
+        return Err(reason);
     }
     let hits_follower =
         scenario.faults().filter_map(Fault::target).any(|target| target.may_be(&Target::Follower));
     let needs_peers =
         scenario.requires(Requirement::Net) || has_sequence(&scenario) || hits_follower;
     let lacks_peers = scenario.nodes < 3 && needs_peers;
-    if lacks_peers || scenario.check_changed().is_err() {
+    if lacks_peers || scenario.revalidate().is_err() {
         return Err("the system has fewer than three nodes");
     }
-    if let Some(why) = scenario.steps().find_map(|step| machine.cannot_take(step)) {
-        return Err(why);
+    if let Some(reason) = scenario.steps().find_map(|step| machine.step_skip_reason(step)) {
+        return Err(reason);
     }
 
     shorten(&mut scenario);
     // Slowness is not a violation.
     scenario.expect = Expect::default();
-    fit_load(system, &mut scenario);
+    adapt_load(system, &mut scenario);
     Ok(scenario)
 }
 
@@ -160,8 +165,8 @@ fn shorten(scenario: &mut Scenario) {
 }
 
 fn shorten_step(step: &mut Step) {
-    if step.fault.lasts().is_some_and(|lasts| DURATION_MAX < lasts.max()) {
-        step.fault = step.fault.clone().lasting(DURATION_MAX);
+    if step.fault.duration().is_some_and(|duration| DURATION_MAX < duration.max()) {
+        step.fault = step.fault.clone().with_duration(DURATION_MAX);
     }
     step.then.iter_mut().for_each(shorten_step);
 }
@@ -211,7 +216,7 @@ mod tests {
     fn names_with(more: &str, skipped: &[&str], seed: u64) -> Vec<String> {
         let system = system_with(more);
         let skipped: Vec<String> = skipped.iter().map(ToString::to_string).collect();
-        let (scenarios, _) = suitable(&system, &MachineLimits::default(), &skipped, seed);
+        let (scenarios, _) = applicable(&system, &MachineLimits::default(), &skipped, seed);
         order(&scenarios).take(200).map(|scenario| scenario.name.clone()).collect()
     }
 
@@ -222,16 +227,16 @@ mod tests {
     #[test]
     fn every_scenario_suits_our_server() {
         assert_eq!(
-            suitable(&SystemFile::default(), &MachineLimits::default(), &[], 1).0.len(),
+            applicable(&SystemFile::default(), &MachineLimits::default(), &[], 1).0.len(),
             BUILTINS.len()
         );
     }
 
     #[test]
     fn each_run_with_random_faults_has_a_time_budget() {
-        let (scenarios, _) = suitable(&SystemFile::default(), &MachineLimits::default(), &[], 1);
+        let (scenarios, _) = applicable(&SystemFile::default(), &MachineLimits::default(), &[], 1);
         for scenario in scenarios.iter().filter(|scenario| scenario.random.is_some()) {
-            let lengths = scenario.faults().filter_map(Fault::lasts).map(DurationRange::max);
+            let lengths = scenario.faults().filter_map(Fault::duration).map(DurationRange::max);
             let longest = lengths.chain([scenario.duration.unwrap().0]).max();
             assert!(longest <= Some(DURATION_MAX), "{}", scenario.name);
         }
@@ -256,7 +261,7 @@ mod tests {
         let system = system_with(STATUS);
         let threshold = |name| {
             let mut scenario = builtin(name).unwrap();
-            system.adapter().vary(&mut scenario, &mut ChaCha8Rng::seed_from_u64(1));
+            system.adapter().randomise(&mut scenario, &mut ChaCha8Rng::seed_from_u64(1));
             scenario.snapshot.0
         };
         assert!(threshold("kill-leader") <= 200);
@@ -279,26 +284,26 @@ mod tests {
 
     #[test]
     fn only_scenarios_that_the_machine_cannot_run_are_left_out() {
-        let why = || Some("forbidden".to_owned());
+        let reason = || Some("forbidden".to_owned());
         let none = MachineLimits::default;
         for (machine, left_out, kept) in [
-            (MachineLimits { links: why(), ..none() }, "late-answers", "power-loss"),
-            (MachineLimits { power_losses: why(), ..none() }, "power-loss", "paused-disks"),
-            (MachineLimits { syncs: why(), ..none() }, "paused-disks", "isolate-leader"),
-            (MachineLimits { clocks: why(), ..none() }, "clock-jumps", "kill-leader"),
+            (MachineLimits { links: reason(), ..none() }, "late-answers", "power-loss"),
+            (MachineLimits { power_losses: reason(), ..none() }, "power-loss", "paused-disks"),
+            (MachineLimits { syncs: reason(), ..none() }, "paused-disks", "isolate-leader"),
+            (MachineLimits { clocks: reason(), ..none() }, "clock-jumps", "kill-leader"),
         ] {
-            let (scenarios, table) = suitable(&SystemFile::default(), &machine, &[], 1);
+            let (scenarios, table) = applicable(&SystemFile::default(), &machine, &[], 1);
             assert_eq!(table.json()["not_tested"][left_out], "forbidden", "{left_out}");
             assert!(scenarios.iter().any(|scenario| scenario.name == kept), "{kept}");
             let mut faults = scenarios.iter().flat_map(Scenario::faults);
-            assert!(faults.all(|fault| machine.cannot(fault).is_none()), "{machine:?}");
+            assert!(faults.all(|fault| machine.unsupported_reason(fault).is_none()), "{machine:?}");
         }
     }
 
     #[test]
     fn scenario_without_a_possible_random_step_has_the_true_reason() {
         let skipped = ["pause", "partition"].map(String::from);
-        let (_, table) = suitable(&SystemFile::default(), &MachineLimits::default(), &skipped, 1);
+        let (_, table) = applicable(&SystemFile::default(), &MachineLimits::default(), &skipped, 1);
         assert_eq!(table.json()["not_tested"]["late-answers"], SKIPPED);
     }
 

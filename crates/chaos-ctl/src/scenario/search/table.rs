@@ -48,7 +48,7 @@ impl Table {
             .adapter()
             .blind_spots(system)
             .into_iter()
-            .map(|(what, why)| (what, why.to_owned()));
+            .map(|(subject, reason)| (subject, reason.to_owned()));
         let waiting = BUILTINS.map(|(name, _)| name).into();
         Self {
             untested: untested.collect(),
@@ -59,9 +59,9 @@ impl Table {
     }
 
     /// Records why a scenario does not apply to the system.
-    pub(super) fn leave_out(&mut self, scenario: &str, why: &str) {
+    pub(super) fn exclude(&mut self, scenario: &str, reason: &str) {
         for name in self.waiting.extract_if(.., |name| *name == scenario) {
-            self.untested.insert(name, why.to_owned());
+            self.untested.insert(name, reason.to_owned());
         }
     }
 
@@ -73,7 +73,7 @@ impl Table {
         self.rows.iter().any(|row| row.scenario == scenario)
     }
 
-    pub(super) fn lacks_proof_of(&self, promise: Promise) -> bool {
+    pub(super) fn is_unproven(&self, promise: Promise) -> bool {
         self.unproven.contains(&promise)
     }
 
@@ -107,13 +107,13 @@ impl Table {
         let is_about_run = |id| matches!(id, CheckId::FaultsTookEffect | CheckId::EnoughLoad);
         for check in results.checks.iter().filter(|check| !is_about_run(check.id)) {
             let title = check.id.title();
-            let why = &check.evidence;
+            let reason = &check.evidence;
             match check.verdict {
                 CheckResult::Pass => {
                     self.passed.insert(title);
                 }
                 CheckResult::NotExercised => {
-                    self.untested.entry(title).or_insert(why.clone());
+                    self.untested.entry(title).or_insert(reason.clone());
                 }
                 CheckResult::NotPromised => {
                     self.untested
@@ -138,7 +138,7 @@ impl Table {
     fn not_tested(&self) -> impl Iterator<Item = (&str, &str)> {
         let waiting =
             self.waiting.iter().map(|name| (*name, "not reached before the search ended"));
-        self.untested.iter().map(|(what, why)| (*what, why.as_str())).chain(waiting)
+        self.untested.iter().map(|(subject, reason)| (*subject, reason.as_str())).chain(waiting)
     }
 
     fn checked(&self) -> Vec<&str> {
@@ -160,14 +160,16 @@ impl Table {
             lines.push(format!("\n{}", width.fold(&format!("checked  {checked}"), 9)));
         }
         let mut reasons: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-        for (what, why) in self.not_tested() {
-            reasons.entry(why).or_default().push(what);
+        for (subject, reason) in self.not_tested() {
+            reasons.entry(reason).or_default().push(subject);
         }
         if !reasons.is_empty() {
             lines.push("\nnot tested".to_owned());
         }
         lines.extend(
-            reasons.iter().map(|(why, all)| width.fold(&format!("  {}: {why}", all.join(", ")), 4)),
+            reasons
+                .iter()
+                .map(|(reason, all)| width.fold(&format!("  {}: {reason}", all.join(", ")), 4)),
         );
         lines.join("\n")
     }
@@ -224,13 +226,13 @@ pub(super) fn progress(
     width: TextWidth,
 ) -> String {
     let strict = if is_strict { " with strict_renames" } else { "" };
-    let why = match results.exit {
+    let reason = match results.exit {
         ProgramExit::Inconclusive => format!(": {}", results.why),
         _ => String::new(),
     };
     let scenario = &results.scenario;
     let verdict = headline(results.exit);
-    timed(at, &format!("{verdict}  {scenario}{strict}{why}"), width)
+    timed(at, &format!("{verdict}  {scenario}{strict}{reason}"), width)
 }
 
 /// A line prefixed with the elapsed search time.
@@ -266,7 +268,7 @@ mod tests {
             let checks = vec![Check::new(CheckId::NoWriteLost, verdict, "", String::new())];
             table.add(&Results { checks, ..run(FaultKind::Kill, exit) });
         }
-        assert!(table.checked().is_empty() && !table.lacks_proof_of(Promise::Durable));
+        assert!(table.checked().is_empty() && !table.is_unproven(Promise::Durable));
     }
 
     #[test]

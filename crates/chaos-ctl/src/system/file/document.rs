@@ -33,9 +33,9 @@ pub(crate) struct Document {
     /// The format version: 1.
     #[cfg_attr(test, schemars(range(min = 1, max = 1)))]
     version: u32,
-    /// Letters, digits, `-` and `_`.
+    /// A name consisting of letters, digits, `-` and `_`.
     pub(crate) name: String,
-    /// The number of nodes, from 1 to 9. Default: the scenario's, 3 or 5.
+    /// The number of nodes, from 1 to 9. Default: the scenario's node count.
     #[cfg_attr(test, schemars(range(min = 1, max = 9)))]
     pub(crate) nodes: Option<u16>,
     /// The loopback address that the nodes listen on, available as HOST. Default: `127.0.0.1`.
@@ -61,8 +61,9 @@ pub(crate) struct Document {
     /// Variables that expand a template once per node.
     #[serde(default)]
     pub(crate) lists: BTreeMap<String, List>,
-    /// A script that runs one node in the foreground. Default: only for a server built on this
-    /// project's library: it starts PROGRAM, or else the binary `name`.
+    /// A script that runs one node in the foreground. It is optional only for a server built on
+    /// this project's library. Default: runs PROGRAM or, if that is not set, the binary called
+    /// `name`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) start: String,
     /// A script that responds to requests with JSON lines. It receives one node's variables. A
@@ -92,7 +93,8 @@ pub(crate) struct Document {
 pub(crate) struct LoadLimits {
     /// The maximum number of operations per second. Default: 400, except with a built-in client.
     pub(crate) rate: Option<Count>,
-    /// The maximum value size, at least 16 bytes. Default: the scenario's, usually 128 bytes.
+    /// The maximum value size, at least 16 bytes. Default: the scenario's value size, usually 128
+    /// bytes.
     pub(crate) value: Option<ByteSize>,
 }
 

@@ -14,7 +14,7 @@ use tonic::transport::Channel;
 
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::system::{channel, node_of};
+use crate::system::{channel, node_config};
 
 /// A digest of a node's data: the key count, and a hash of all keys and values in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub(crate) struct Content {
 pub(crate) type Contents = BTreeMap<NodeId, Result<Content, String>>;
 
 /// The maximum number of keys per response.
-const PAGE: u32 = 1000;
+const PAGE_SIZE: u32 = 1000;
 /// How long a node may take to respond.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -62,13 +62,13 @@ pub(crate) async fn read(config: &ClusterSpec, members: &[NodeId]) -> Contents {
 /// Fails if the server has a custom state machine, which would reject the entire workload.
 pub(crate) async fn check_is_store(config: &ClusterSpec, node: NodeId) -> Result<(), Failure> {
     let certificate = channel::certificate(config)?;
-    let client = connect(&node_of(config, node)?.client, certificate.as_ref());
+    let client = connect(&node_config(config, node)?.client, certificate.as_ref());
     let request = RangeRequest { limit: 1, ..RangeRequest::default() };
     match timeout(RESPONSE_TIMEOUT, client.map_err(Failure::usage)?.range(request)).await {
         Ok(Err(status)) if status.code() == Code::Unimplemented => {
-            let what = "the server has a custom state machine, but the workload requires the key-value \
-                 store";
-            Err(Failure::usage(what).hint(TEMPLATES_HINT))
+            let message = "the server has a custom state machine, but the workload requires the \
+                 key-value store";
+            Err(Failure::usage(message).hint(TEMPLATES_HINT))
         }
         _ => Ok(()),
     }
@@ -86,10 +86,10 @@ async fn read_once(config: &ClusterSpec, members: &[NodeId]) -> Contents {
     let mut contents = Contents::new();
     let certificate = channel::certificate(config).map_err(|failure| failure.error);
     for &id in members {
-        let read = match (node_of(config, id), &certificate) {
+        let read = match (node_config(config, id), &certificate) {
             (Ok(node), Ok(certificate)) => read_one(&node.client, certificate.as_ref()).await,
             (Err(error), _) => Err(error.to_string()),
-            (_, Err(why)) => Err(why.clone()),
+            (_, Err(reason)) => Err(reason.clone()),
         };
         contents.insert(id, read);
     }
@@ -115,7 +115,7 @@ async fn read_one(
     loop {
         let request = RangeRequest {
             start: start.into(),
-            limit: PAGE,
+            limit: PAGE_SIZE,
             consistency: Consistency::Stale.into(),
             ..RangeRequest::default()
         };

@@ -11,11 +11,11 @@ use crate::NodeId;
 use crate::system::status::NodeReport;
 
 /// A response older than this is stale.
-const FRESH: Duration = Duration::from_secs(3);
+const RESPONSE_TTL: Duration = Duration::from_secs(3);
 
 /// If one node accepts writes and all others reject them for this long, the system is assumed to
 /// accept writes only on its leader.
-const REJECTING_MIN: Duration = Duration::from_secs(5);
+const REJECTION_PERIOD: Duration = Duration::from_secs(5);
 
 /// The probe responses of all nodes.
 #[derive(Debug)]
@@ -81,7 +81,7 @@ impl ProbeState {
     }
 
     /// Records the response to a `status` request sent at `sent_at`.
-    pub(super) fn note_status(&mut self, id: NodeId, sent_at: Instant, response: Answer) {
+    pub(super) fn record_status(&mut self, id: NodeId, sent_at: Instant, response: Answer) {
         let node = self.node(id);
         let status = match response {
             _ if sent_at < node.status_since => return,
@@ -116,7 +116,7 @@ impl ProbeState {
     }
 
     /// Records the response to a write sent at `sent_at`.
-    pub(super) fn note_write(&mut self, id: NodeId, sent_at: Instant, response: Answer) {
+    pub(super) fn record_write(&mut self, id: NodeId, sent_at: Instant, response: Answer) {
         let node = self.node(id);
         // Some clients cannot distinguish a follower's rejection from lost leadership.
         let is_follower = node.status(sent_at).is_some_and(|status| !status.leader);
@@ -163,12 +163,13 @@ impl ProbeState {
     /// Whether a node is participating in the cluster: a write through it has succeeded. If only
     /// the leader accepts writes, it is enough that the node responds, and that another node
     /// accepts writes.
-    pub(super) fn serves(&self, id: NodeId, now: Instant) -> bool {
+    pub(super) fn is_serving(&self, id: NodeId, now: Instant) -> bool {
         let node = &self.nodes[&id];
         if node.accepts_writes(now) {
             return true;
         }
-        let rejects = node.rejected.is_some_and(|(_, last)| now.duration_since(last) < FRESH);
+        let rejects =
+            node.rejected.is_some_and(|(_, last)| now.duration_since(last) < RESPONSE_TTL);
         let responds = rejects && (!self.has_status || node.status(now).is_some());
         let other_writes = || self.nodes.values().any(|other| other.accepts_writes(now));
         self.only_leader_writes && responds && other_writes()
@@ -179,12 +180,12 @@ impl ProbeState {
         let first_write = self.first_write.unwrap_or(now);
         let rejects = |node: &&NodeResponses| {
             let length = node.rejected.map(|(first, last)| last - first.max(first_write));
-            length.is_some_and(|length| REJECTING_MIN <= length)
+            length.is_some_and(|length| REJECTION_PERIOD <= length)
         };
         let rejecting = self.nodes.values().filter(rejects).count();
         self.only_leader_writes = rejecting > 0 && rejecting + 1 == self.nodes.len();
         let has_leader = !self.has_status || self.claimants(now).count() == 1;
-        has_leader && self.nodes.keys().all(|id| self.serves(*id, now))
+        has_leader && self.nodes.keys().all(|id| self.is_serving(*id, now))
     }
 
     /// The node that has acknowledged the latest write.
@@ -201,14 +202,15 @@ impl ProbeState {
     /// Describes the members that are not serving, and why the cluster does not have exactly one
     /// leader.
     pub(super) fn problems(&self, members: &[NodeId], now: Instant) -> Vec<String> {
-        let idle = members.iter().filter(|id| !self.serves(**id, now));
+        let idle = members.iter().filter(|id| !self.is_serving(**id, now));
         let mut lines: Vec<String> = idle
             .map(|id| format!("{id} is not accepting writes: {}", self.nodes[id].error))
             .collect();
         let leaders: Vec<String> = self.claimants(now).map(|id| id.to_string()).collect();
         if self.has_status && leaders.len() != 1 {
-            let who = if leaders.is_empty() { "no node".to_owned() } else { leaders.join(" and ") };
-            lines.push(format!("`status` reports `leader: true` for {who}"));
+            let names =
+                if leaders.is_empty() { "no node".to_owned() } else { leaders.join(" and ") };
+            lines.push(format!("`status` reports `leader: true` for {names}"));
             let failed = |id| {
                 Some(format!("`status` failed on {id}: {}", self.nodes[id].status_error.as_ref()?))
             };
@@ -233,8 +235,8 @@ impl ProbeState {
     /// without the other would cause a false comparison.
     pub(super) fn report(&self, id: NodeId, now: Instant) -> Result<NodeReport, String> {
         let node = &self.nodes[&id];
-        if !self.has_status && self.serves(id, now) {
-            return Ok(NodeReport::of(Role::Unknown));
+        if !self.has_status && self.is_serving(id, now) {
+            return Ok(NodeReport::with_role(Role::Unknown));
         }
         let status = node
             .status(now)
@@ -246,7 +248,7 @@ impl ProbeState {
             term: if self.has_terms() { status.term.unwrap_or(0) } else { node.claim },
             applied_index,
             state_hash,
-            ..NodeReport::of(role)
+            ..NodeReport::with_role(role)
         })
     }
 }
@@ -254,11 +256,11 @@ impl ProbeState {
 impl NodeResponses {
     fn status(&self, now: Instant) -> Option<&Status> {
         let (sent_at, status) = self.status.as_ref()?;
-        (now.duration_since(*sent_at) < FRESH).then_some(status)
+        (now.duration_since(*sent_at) < RESPONSE_TTL).then_some(status)
     }
 
     fn accepts_writes(&self, now: Instant) -> bool {
-        self.acknowledged.is_some_and(|sent_at| now.duration_since(sent_at) < FRESH)
+        self.acknowledged.is_some_and(|sent_at| now.duration_since(sent_at) < RESPONSE_TTL)
     }
 
     fn forget_writes(&mut self, now: Instant) {
@@ -291,7 +293,7 @@ mod tests {
         let now = Instant::now();
         let mut state = ProbeState::new(IDS.into_iter(), true, now);
         let mut terms = |id: usize, leader| {
-            state.note_status(IDS[id], now, status(leader));
+            state.record_status(IDS[id], now, status(leader));
             [0, 1].map(|id| state.report(IDS[id], now).map_or(0, |report| report.term))
         };
         assert_eq!(terms(0, true), [1, 0]);
@@ -307,13 +309,13 @@ mod tests {
         let exited = sent_at + Duration::from_millis(1);
         let mut state = ProbeState::new(IDS.into_iter(), true, sent_at);
         state.forget(IDS[0], exited);
-        state.note_status(IDS[0], sent_at, status(true));
-        state.note_write(IDS[0], sent_at, DONE);
+        state.record_status(IDS[0], sent_at, status(true));
+        state.record_write(IDS[0], sent_at, DONE);
         assert!(state.report(IDS[0], exited).is_err());
-        assert!(!state.serves(IDS[0], exited));
-        state.note_write(IDS[0], exited, DONE);
-        assert!(state.serves(IDS[0], exited));
-        assert!(!state.serves(IDS[0], exited + FRESH));
+        assert!(!state.is_serving(IDS[0], exited));
+        state.record_write(IDS[0], exited, DONE);
+        assert!(state.is_serving(IDS[0], exited));
+        assert!(!state.is_serving(IDS[0], exited + RESPONSE_TTL));
     }
 
     /// n1 is the leader for a second, and then n2. The other nodes reject writes.
@@ -327,8 +329,8 @@ mod tests {
                 let now = started + Duration::from_millis(100) * *tenths;
                 let leader = IDS[usize::from(*tenths >= 10)];
                 for id in IDS {
-                    state.note_status(id, now, status(id == leader));
-                    state.note_write(id, now, response(id == leader));
+                    state.record_status(id, now, status(id == leader));
+                    state.record_write(id, now, response(id == leader));
                 }
                 state.is_ready(now)
             });
@@ -353,7 +355,7 @@ mod tests {
             let ready = (0..100).find(|tenths| {
                 let now = started + Duration::from_millis(100) * *tenths;
                 for (id, response) in IDS.into_iter().zip(&responses) {
-                    state.note_write(id, now, response.clone());
+                    state.record_write(id, now, response.clone());
                 }
                 state.is_ready(now)
             });

@@ -50,7 +50,7 @@ pub(super) enum ProbePhase {
     Waiting,
     StatusAndWrites,
     /// The same, but without writes during the workload's idle periods.
-    WithRests,
+    WithIdlePeriods,
     /// No writes, so that the nodes quiesce.
     StatusOnly,
     /// Nothing. The client processes exit.
@@ -61,7 +61,7 @@ impl ProbePhase {
     fn writes_now(self) -> bool {
         match self {
             Self::StatusAndWrites => true,
-            Self::WithRests => !is_rest(monotonic_us()),
+            Self::WithIdlePeriods => !is_rest(monotonic_us()),
             Self::Waiting | Self::StatusOnly | Self::Ended => false,
         }
     }
@@ -69,9 +69,9 @@ impl ProbePhase {
 
 impl Probes {
     /// Prepares the probes.
-    pub(super) fn of(system: &System, config: &ClusterSpec) -> Result<Self, Failure> {
+    pub(super) fn new(system: &System, config: &ClusterSpec) -> Result<Self, Failure> {
         let writers = clients(system, config)?;
-        let has_status = system.offers(Operation::Status);
+        let has_status = system.supports(Operation::Status);
         let shared = Arc::new(SharedProbes {
             state: Mutex::new(ProbeState::new(writers.keys().copied(), has_status, Instant::now())),
             phase: watch::Sender::new(ProbePhase::Waiting),
@@ -79,7 +79,7 @@ impl Probes {
             error: Mutex::default(),
         });
         let write =
-            if system.offers(Operation::Append) { Operation::Append } else { Operation::Put };
+            if system.supports(Operation::Append) { Operation::Append } else { Operation::Put };
         let pollers = clients(system, config)?.into_iter().filter(|_| has_status);
         let pollers = pollers.map(|client| (client, Operation::Status));
         let mut tasks = JoinSet::new();
@@ -106,7 +106,7 @@ impl Probes {
 
     /// Returns a client's protocol violation, once.
     pub(super) fn take_error(&self) -> Option<Failure> {
-        self.shared.error.lock().take().map(wrong_client)
+        self.shared.error.lock().take().map(client_failure)
     }
 }
 
@@ -120,7 +120,7 @@ pub(super) fn clients(
     Ok(commands.map(|(id, command)| (NodeId(id), Client::new(&command, Some(&log)))).collect())
 }
 
-pub(super) fn wrong_client(error: ClientError) -> Failure {
+pub(super) fn client_failure(error: ClientError) -> Failure {
     Failure::usage(error.error).maybe_hint(error.hint)
 }
 
@@ -153,7 +153,7 @@ impl NodeProbe {
             let mut interval = INTERVAL;
             if self.operation == Operation::Status && phase != ProbePhase::Waiting {
                 let response = self.client.ask(&Request::Status).await?;
-                self.shared.state.lock().note_status(self.id, started, response);
+                self.shared.state.lock().record_status(self.id, started, response);
                 if self.shared.polls_fast.load(Ordering::Relaxed) {
                     interval = FAST_INTERVAL;
                 }
@@ -163,7 +163,7 @@ impl NodeProbe {
                     _ => Request::Put { key: "probe".to_owned(), value },
                 };
                 let response = self.client.ask(&write).await?;
-                self.shared.state.lock().note_write(self.id, started, response);
+                self.shared.state.lock().record_write(self.id, started, response);
             }
             sleep_until((started + interval).into()).await;
         }

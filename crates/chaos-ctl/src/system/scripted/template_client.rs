@@ -16,14 +16,14 @@ use serde_json::{Value, json};
 use tokio::time::timeout;
 use tonic::transport::Channel;
 
-use crate::system::{TRIAL_PREFIX, Templates, channel};
+use crate::system::{SMOKE_TEST_PREFIX, Templates, channel};
 
 /// The first argument, followed by the node's address and the two templates.
 pub(crate) const ARGUMENT: &str = "__client";
 
 /// The timeouts for a command or status request, and for a query.
-const CALL_MAX: Duration = Duration::from_secs(1);
-const QUERY_MAX: Duration = Duration::from_secs(10);
+const CALL_TIMEOUT: Duration = Duration::from_secs(1);
+const QUERY_TIMEOUT: Duration = Duration::from_secs(10);
 
 const RESPONSE_BYTES_MAX: usize = 128 << 20;
 
@@ -55,7 +55,7 @@ pub(crate) fn run_if_client() -> Option<ExitCode> {
     let templates = Templates { append, list };
     let served = TemplateClient { node, templates, channels: BTreeMap::new() }.serve();
     if let Err(error) = served {
-        crate::output::complain(&format!("error: {error}\n"));
+        crate::output::print_stderr(&format!("error: {error}\n"));
         return Some(ExitCode::FAILURE);
     }
     Some(ExitCode::SUCCESS)
@@ -90,7 +90,7 @@ impl TemplateClient {
 
     async fn execute(&mut self, request: &Value) -> Result<Value, NoResult> {
         match (request["op"].as_str(), request["value"].as_str()) {
-            (Some("append"), Some(value)) if value.starts_with(TRIAL_PREFIX) => {
+            (Some("append"), Some(value)) if value.starts_with(SMOKE_TEST_PREFIX) => {
                 let before = self.list(Consistency::Linearizable).await?;
                 let reply = self.append(value).await?;
                 let after = self.list(Consistency::Linearizable).await?;
@@ -104,7 +104,7 @@ impl TemplateClient {
             }
             (Some("status"), _) => {
                 let mut node = self.connect(None)?;
-                let status = call(CALL_MAX, node.status(pb::StatusRequest::default())).await?;
+                let status = call(CALL_TIMEOUT, node.status(pb::StatusRequest::default())).await?;
                 Ok(json!({
                     "result": "ok",
                     "leader": status.role() == Role::Leader,
@@ -123,13 +123,16 @@ impl TemplateClient {
     async fn append(&mut self, value: &str) -> Result<String, NoResult> {
         let command = self.templates.command(value).expect("the file was validated");
         let request = pb::ProposeRequest { data: command.clone().into(), session: None };
-        let mut response = call(CALL_MAX, self.connect(None)?.propose(request.clone())).await?;
+        let mut response = call(CALL_TIMEOUT, self.connect(None)?.propose(request.clone())).await?;
         if response.refusal() == Refusal::NotLeader && !response.leader_addr.is_empty() {
             let mut leader = self.connect(Some(&response.leader_addr))?;
-            response = call(CALL_MAX, leader.propose(request)).await?;
+            response = call(CALL_TIMEOUT, leader.propose(request)).await?;
         }
-        let mismatch = |what: String| {
-            NoResult::Mismatch(what, format!("{APPEND_HINT}; the command was {}", quote(&command)))
+        let mismatch = |message: String| {
+            NoResult::Mismatch(
+                message,
+                format!("{APPEND_HINT}; the command was {}", quote(&command)),
+            )
         };
         let reply = String::from_utf8_lossy(&response.result).into_owned();
         match response.refusal() {
@@ -148,12 +151,12 @@ impl TemplateClient {
 
     async fn list(&mut self, consistency: Consistency) -> Result<Vec<String>, NoResult> {
         let query = self.templates.query().expect("the file was validated");
-        let mismatch = |what: String| {
-            NoResult::Mismatch(what, format!("{LIST_HINT}; the query was {}", quote(&query)))
+        let mismatch = |message: String| {
+            NoResult::Mismatch(message, format!("{LIST_HINT}; the query was {}", quote(&query)))
         };
         let request =
             pb::QueryRequest { data: query.clone().into(), consistency: consistency.into() };
-        let response = call(QUERY_MAX, self.connect(None)?.query(request)).await?;
+        let response = call(QUERY_TIMEOUT, self.connect(None)?.query(request)).await?;
         let header = response.header.unwrap_or_default();
         let text = String::from_utf8_lossy(&response.result);
         match (header.refusal(), content(&text)) {
@@ -173,7 +176,7 @@ impl TemplateClient {
     fn connect(&mut self, address: Option<&str>) -> Result<ManagementRpcClient<Channel>, NoResult> {
         let address = address.unwrap_or(&self.node);
         let endpoint =
-            channel::endpoint(address).map_err(NoResult::Fail)?.connect_timeout(CALL_MAX);
+            channel::endpoint(address).map_err(NoResult::Fail)?.connect_timeout(CALL_TIMEOUT);
         let channel =
             self.channels.entry(address.to_owned()).or_insert_with(|| endpoint.connect_lazy());
         Ok(ManagementRpcClient::new(channel.clone()).max_decoding_message_size(RESPONSE_BYTES_MAX))
@@ -181,13 +184,13 @@ impl TemplateClient {
 }
 
 async fn call<T>(
-    within: Duration,
+    duration: Duration,
     call: impl Future<Output = Result<tonic::Response<T>, tonic::Status>>,
 ) -> Result<T, NoResult> {
-    match timeout(within, call).await {
+    match timeout(duration, call).await {
         Ok(Ok(response)) => Ok(response.into_inner()),
         Ok(Err(status)) => Err(NoResult::Unknown(status.message().to_owned())),
-        Err(_elapsed) => Err(NoResult::Unknown(format!("no response within {within:?}"))),
+        Err(_elapsed) => Err(NoResult::Unknown(format!("no response within {duration:?}"))),
     }
 }
 
@@ -228,13 +231,13 @@ fn check_recorded(
         return Ok(());
     }
     let end = json!(after[after.len().saturating_sub(3)..]).to_string();
-    let what = format!(
+    let message = format!(
         "`append` did not add just \"{value}\" to the end of the list: the reply was {}, and the \
          list ends with {}",
         quote(reply),
         quote(&end)
     );
-    Err(NoResult::Mismatch(what, format!("{APPEND_HINT}; {LIST_HINT}")))
+    Err(NoResult::Mismatch(message, format!("{APPEND_HINT}; {LIST_HINT}")))
 }
 
 fn quote(text: &str) -> String {
@@ -279,8 +282,8 @@ mod tests {
             "probe-v opening probe-1",
             "probe-1 probe-v",
         ] {
-            let Err(NoResult::Mismatch(what, _)) = check(after) else { panic!("{after}") };
-            assert!(what.contains("the reply was `false`"), "{what}");
+            let Err(NoResult::Mismatch(message, _)) = check(after) else { panic!("{after}") };
+            assert!(message.contains("the reply was `false`"), "{message}");
         }
     }
 }

@@ -16,18 +16,18 @@ const QUOTE_CHARS_MAX: usize = 200;
 
 /// The result of the second check.
 pub(super) struct SecondCheck {
-    pub(super) judged: Judgement,
+    pub(super) checked: Judgement,
     /// The finding and the hint, if no violation remains.
     pub(super) doubt: Option<(&'static str, String)>,
 }
 
 impl SecondCheck {
-    /// Checks the history with `judge`. `None` if the first check found no violation, or if no
+    /// Checks the history with `evaluate`. `None` if the first check found no violation, or if no
     /// write failed.
-    pub(super) fn of(
+    pub(super) fn run(
         history: &History,
         first: &Judgement,
-        judge: impl Fn(&History) -> Judgement,
+        evaluate: impl Fn(&History) -> Judgement,
     ) -> Option<Self> {
         let Verdict::Violation(violation) = &first.verdict else { return None };
         if !history.operations().iter().any(is_failed_write) {
@@ -40,14 +40,14 @@ impl SecondCheck {
             }
             relaxed.push(operation).expect("an unknown outcome is valid for every operation");
         }
-        let judged = judge(&relaxed);
-        let finding = match judged.verdict {
+        let checked = evaluate(&relaxed);
+        let finding = match checked.verdict {
             Verdict::Violation(_) => None,
             Verdict::Linearizable => Some(FAIL_TOOK_EFFECT),
             Verdict::Undecided { .. } => Some(FAIL_IN_DOUBT),
         };
-        let error = suspect(history, violation, &judged).and_then(|op| history.error(op));
-        Some(Self { doubt: finding.map(|finding| (finding, hint(error))), judged })
+        let error = suspect(history, violation, &checked).and_then(|op| history.error(op));
+        Some(Self { doubt: finding.map(|finding| (finding, hint(error))), checked })
     }
 }
 

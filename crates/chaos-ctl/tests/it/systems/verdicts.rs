@@ -167,7 +167,7 @@ fn search_without_a_violation_says_what_it_has_not_tested() {
     let Some(lab) = Lab::with_disk_faults(&[("ports:", "nodes: 1\nports:")]) else { return };
     let printed = lab.expect(0, &["search", "--system", "star.yaml", "--for", "1s"]);
     let untested = [
-        "applied twice, snapshot-storm: the client has no",
+        "applied twice, snapshot-storm: the client does not support",
         "fewer than three nodes",
         "not reached before the search ended",
     ];

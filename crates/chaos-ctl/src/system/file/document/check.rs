@@ -71,7 +71,7 @@ impl Document {
     }
 
     fn check_values(&self, source: &Source) -> Result<(), ConfigError> {
-        let error = |key, what: String| Err(source.error_at(&[Key(key)], what));
+        let error = |key, message: String| Err(source.error_at(&[Key(key)], message));
         let Self { version, name, host, .. } = self;
         if *version != 1 {
             return error(
@@ -86,8 +86,9 @@ impl Document {
             return error("nodes", format!("a system must have 1 to {NODES_MAX} nodes"));
         }
         if !host.is_loopback() {
-            let what = format!("{host} is not a loopback address: all nodes run on this machine");
-            return Err(source.error_at(&[Key("host")], what).with_hint("use 127.0.0.1 or ::1"));
+            let message =
+                format!("{host} is not a loopback address: all nodes run on this machine");
+            return Err(source.error_at(&[Key("host")], message).with_hint("use 127.0.0.1 or ::1"));
         }
         if self.timeout.0.is_zero() || self.timeout.0 > TIMEOUT_MAX {
             return error("timeout", "the timeout must be above 0s, and at most 1h".to_owned());
@@ -102,8 +103,8 @@ impl Document {
             );
         }
         if !(1..=PORTS_MAX).contains(&self.ports.names.len()) {
-            let what = format!("a node must have 1 to {PORTS_MAX} ports, as in [CLIENT, PEER]");
-            return error("ports", what);
+            let message = format!("a node must have 1 to {PORTS_MAX} ports, as in [CLIENT, PEER]");
+            return error("ports", message);
         }
         Ok(())
     }
@@ -113,8 +114,10 @@ impl Document {
         let fixed = FIXED.iter().chain(&["CLUSTER_FILE"]);
         let fixed = fixed.map(|name| (*name, "a variable that chaos-ctl sets"));
         let shell = SHELL_VARIABLES.map(|name| (name, "a shell variable"));
-        let mut taken: BTreeMap<String, String> =
-            fixed.chain(shell).map(|(name, what)| (name.to_owned(), what.to_owned())).collect();
+        let mut taken: BTreeMap<String, String> = fixed
+            .chain(shell)
+            .map(|(name, message)| (name.to_owned(), message.to_owned()))
+            .collect();
         let mut claim = |at: [Part<'_>; 2], name: &str, meaning: String| {
             if !variables::is_name(name) {
                 let error = source.error_at(&at, format!("invalid variable name `{name}`"));
@@ -146,22 +149,22 @@ impl Document {
 
     /// Checks that all ports are valid and distinct.
     fn check_port_formulas(&self, source: &Source) -> Result<(), ConfigError> {
-        let error = |name, what| source.error_at(&[Key("ports"), Key(name)], what);
+        let error = |name, message| source.error_at(&[Key("ports"), Key(name)], message);
         let mut owners = BTreeMap::new();
         for id in 1..=self.nodes.unwrap_or(SCENARIO_NODES_MAX) {
             // Space the free ports far apart, so that only the formulas can cause a collision.
             let free: Vec<u16> =
                 (0..).map(|index| 7001 + 300 * id + 47 * index).take(PORTS_MAX).collect();
-            let numbers = self.ports.numbers(id.into(), &free).map_err(|(name, what)| {
-                error(name, what)
+            let numbers = self.ports.numbers(id.into(), &free).map_err(|(name, message)| {
+                error(name, message)
                     .with_hint("write `any`, or a formula such as 9000 + 10 * ID or CLIENT + 1")
             })?;
             for (name, number) in self.ports.names.iter().zip(numbers) {
                 if let Some((other_id, other)) = owners.insert(number, (id, name)) {
-                    let what = format!(
+                    let message = format!(
                         "{name} of node {id} is the same port as {other} of node {other_id}"
                     );
-                    return Err(error(name, what)
+                    return Err(error(name, message)
                         .with_hint("all nodes run on this machine, so each needs its own ports"));
                 }
             }
@@ -199,17 +202,17 @@ impl Document {
             (Some(text), None) => ("all", text),
             (None, Some(text)) => ("others", text),
             _ => {
-                let what = format!("the list {name} needs either `all` or `others`");
-                return Err(source.error_at(&[Key("lists"), Key(name)], what));
+                let message = format!("the list {name} needs either `all` or `others`");
+                return Err(source.error_at(&[Key("lists"), Key(name)], message));
             }
         };
         let own = self.ports.names.iter().chain(self.settings.keys()).map(String::as_str);
         let known: Vec<&str> = FIXED.into_iter().chain(own).collect();
         let found = variables::expand(text, |name| known.contains(&name).then_some(""));
         found.map(drop).map_err(|unknown| {
-            let what = format!("unknown variable `{unknown}` in a list");
+            let message = format!("unknown variable `{unknown}` in a list");
             let hint = format!("a list can use {}; `$$` is a dollar sign", known.join(", "));
-            source.error_at(&[Key("lists"), Key(name), Key(key)], what).with_hint(hint)
+            source.error_at(&[Key("lists"), Key(name), Key(key)], message).with_hint(hint)
         })
     }
 
@@ -236,7 +239,7 @@ impl Document {
 
     fn check_builtin(&self, source: &Source) -> Result<(), ConfigError> {
         let is_raft = self.client == ClientKind::Builtin(Builtin::Raft);
-        let error = |key, what: &str| Err(source.error_at(&[Key(key)], what));
+        let error = |key, message: &str| Err(source.error_at(&[Key(key)], message));
         if self.operations.is_some() {
             return error("operations", "a built-in client has fixed operations: remove this key");
         }
@@ -249,8 +252,8 @@ impl Document {
         // Faults reach this server through its flags, and signals through its PID.
         let has_exec = self.start.split_whitespace().any(|word| word == "exec");
         if is_raft && !(has_exec && self.start.contains("\"$@\"")) {
-            let what = "with `builtin: raft`, the script must `exec` the server with \"$@\"";
-            return error("start", what);
+            let message = "with `builtin: raft`, the script must `exec` the server with \"$@\"";
+            return error("start", message);
         }
         Ok(())
     }

@@ -25,7 +25,9 @@ impl Ports {
         let mut numbers = Vec::new();
         for (name, free) in self.names.iter().zip(free) {
             let number = match self.formulas.get(name) {
-                Some(formula) => port(formula, &known).map_err(|what| (name.as_str(), what))?,
+                Some(formula) => {
+                    port(formula, &known).map_err(|message| (name.as_str(), message))?
+                }
                 None => *free,
             };
             known.insert(name, number.into());

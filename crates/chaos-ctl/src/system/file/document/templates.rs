@@ -43,7 +43,7 @@ impl Templates {
     }
 
     pub(super) fn check(&self, source: &Source) -> Result<(), ConfigError> {
-        let error = |key, what: String| source.error_at(&[Key("client"), Key(key)], what);
+        let error = |key, message: String| source.error_at(&[Key("client"), Key(key)], message);
         for (key, text) in [("append", self.command("")), ("list", self.query())] {
             text.map_err(|name| {
                 error(key, format!("unknown variable `{name}` in `{key}`"))
@@ -69,8 +69,8 @@ impl Document {
             return Ok(());
         }
         if self.ports.names != RAFT_PORTS {
-            let what = "without `start`, the ports must be [CLIENT, PEER, HTTP]";
-            return Err(source.error_at(&[Key("ports")], what));
+            let message = "without `start`, the ports must be [CLIENT, PEER, HTTP]";
+            return Err(source.error_at(&[Key("ports")], message));
         }
         let host = if self.host.is_ipv6() { "[$HOST]" } else { "$HOST" };
         let node = format!(

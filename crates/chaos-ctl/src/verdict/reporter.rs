@@ -9,17 +9,17 @@ use crate::faults::record::{FaultRecord, RecoveryTime};
 
 /// How many earlier faults a fault can share its outage with. Older faults and their gaps are
 /// dropped, which bounds the work per fault in a long run.
-const EARLIER_MAX: u32 = 8;
+const EARLIER_FAULTS_MAX: u32 = 8;
 
 /// Tracks which faults have been reported.
 #[derive(Debug)]
-pub(crate) struct Narrator {
+pub(crate) struct FaultReporter {
     costs: CostTracker,
     /// The number of faults reported so far, in injection order.
     reported: u32,
 }
 
-impl Narrator {
+impl FaultReporter {
     /// The preferred benchmark in `costs` must be the list client.
     pub(crate) fn new(costs: CostTracker) -> Self {
         Self { costs, reported: 0 }
@@ -27,7 +27,7 @@ impl Narrator {
 
     /// When the list client started its workload, on the monotonic clock. `None` if it has not
     /// reported that yet.
-    pub(crate) fn load_begun_us(&self) -> Option<u64> {
+    pub(crate) fn load_started_us(&self) -> Option<u64> {
         self.costs.with_preferred(|live| live.latest().started_us)?
     }
 
@@ -37,7 +37,7 @@ impl Narrator {
     }
 
     /// The faults whose cost has become known since the last call.
-    pub(crate) fn news(
+    pub(crate) fn take_unreported(
         &mut self,
         ended: &[FaultRecord],
         active: &[&FaultRecord],
@@ -45,14 +45,14 @@ impl Narrator {
         let complete_us = self.costs.with_preferred(|live| live.current().from_us).unwrap_or(0);
         let from = self.reported;
         let record = |number| ended.iter().rfind(|record| record.number == Some(number));
-        while record(self.reported).and_then(over_at).is_some_and(|us| us < complete_us) {
+        while record(self.reported).and_then(settled_at).is_some_and(|us| us < complete_us) {
             self.reported += 1;
         }
         if from == self.reported {
             return Vec::new();
         }
 
-        let oldest = from.saturating_sub(EARLIER_MAX);
+        let oldest = from.saturating_sub(EARLIER_FAULTS_MAX);
         let oldest_us = record(oldest).map_or(0, |record| record.at_us);
         let pauses = self.costs.with_preferred(|live| {
             live.keep_from(oldest_us);
@@ -64,18 +64,18 @@ impl Narrator {
             .iter()
             .map(|fault| FaultRecord { outcome: FaultOutcome::Installed, ..(*fault).clone() });
         let records: Vec<FaultRecord> = kept.cloned().chain(active).collect();
-        let mut results = fault_results::of(&records, pauses.as_ref());
+        let mut results = fault_results::compute(&records, pauses.as_ref());
         results.retain(|result| (from..self.reported).contains(&result.number));
         results
     }
 }
 
 /// When the effects of a completed fault ended. `None` while the cluster is still recovering.
-fn over_at(record: &FaultRecord) -> Option<u64> {
+fn settled_at(record: &FaultRecord) -> Option<u64> {
     match record.recovery {
         RecoveryTime::At(us) => Some(us),
         RecoveryTime::NotYet if record.outcome != FaultOutcome::Skipped => None,
-        RecoveryTime::NotYet | RecoveryTime::Overtaken => record.until_us.or(Some(record.at_us)),
+        RecoveryTime::NotYet | RecoveryTime::Preempted => record.until_us.or(Some(record.at_us)),
     }
 }
 
@@ -116,21 +116,21 @@ mod tests {
         }
     }
 
-    /// Returns a function that passes progress to a narrator, and returns the new sentences.
-    fn narrator(costs: &CostTracker) -> impl FnMut(BenchProgress, &[FaultRecord]) -> String {
+    /// Returns a function that passes progress to a reporter, and returns the new sentences.
+    fn reporter(costs: &CostTracker) -> impl FnMut(BenchProgress, &[FaultRecord]) -> String {
         costs.prefer_bench(Some(7));
         let bench = costs.add_source(SourceKind::Bench { pid: Some(7) });
-        let mut narrator = Narrator::new(costs.clone());
+        let mut reporter = FaultReporter::new(costs.clone());
         move |progress, ended| {
             bench.record(&progress);
-            narrator.news(ended, &[]).iter().map(sentence).collect()
+            reporter.take_unreported(ended, &[]).iter().map(sentence).collect()
         }
     }
 
     #[test]
     fn fault_is_reported_once_its_outage_is_known() {
         let costs = CostTracker::default();
-        let mut reported = narrator(&costs);
+        let mut reported = reporter(&costs);
         let mut ended = vec![kill(0)];
         let waiting = BenchProgress { waiting_us: 700 * MS, ..progress(1700, &[]) };
         assert_eq!(reported(waiting, &ended), "");
@@ -147,14 +147,14 @@ mod tests {
             assert_eq!(reported(progress(at + 900, &[]), &ended), expected);
         }
         let kept = costs.with_preferred(|live| live.since(0)).unwrap();
-        let old = &fault_results::of(&[kill(0)], Some(&kept))[0];
+        let old = &fault_results::compute(&[kill(0)], Some(&kept))[0];
         assert_eq!(old.outage, None, "old pauses are dropped");
     }
 
     #[test]
     fn outage_is_kept_until_a_long_fault_is_over() {
         let costs = CostTracker::default();
-        let mut reported = narrator(&costs);
+        let mut reported = reporter(&costs);
         assert_eq!(reported(progress(1100, &[(1000, 40)]), &[]), "");
         let long = FaultRecord { recovery: RecoveryTime::At(60_000 * MS), ..kill(0) };
         let expected = "n1 killed; writes stopped for 40 ms; n2 leads";

@@ -8,7 +8,7 @@ use crate::output::TextWidth;
 use crate::plan::Scenario;
 
 /// The contents of the banner.
-pub(super) struct Opening<'a> {
+pub(super) struct Banner<'a> {
     pub(super) scenario: &'a Scenario,
     pub(super) seed: u64,
     pub(super) nodes: usize,
@@ -21,7 +21,7 @@ pub(super) struct Opening<'a> {
     pub(super) load: String,
 }
 
-impl Opening<'_> {
+impl Banner<'_> {
     pub(super) fn text(&self, width: TextWidth) -> String {
         let Self { scenario, seed, nodes, program, took_us, leader, load } = self;
         let Scenario { name, shows, .. } = scenario;
@@ -54,7 +54,7 @@ mod tests {
     fn the_opening_fits_the_terminal() {
         let scenario = builtin("kill-leader").unwrap();
         let system = SystemFile::default();
-        let opening = Opening {
+        let banner = Banner {
             scenario: &scenario,
             seed: 7,
             nodes: 3,
@@ -63,6 +63,6 @@ mod tests {
             leader: Some((NodeId(1), 1)),
             load: system.adapter().benches(&system, &scenario.load, 3).text,
         };
-        expect_view("run-opening.txt", |width| opening.text(width));
+        expect_view("run-opening.txt", |width| banner.text(width));
     }
 }

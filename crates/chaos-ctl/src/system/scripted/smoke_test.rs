@@ -7,16 +7,16 @@ use chaos_protocol::{Answer, Client, Reply, Request};
 use raft_api::cluster::ClusterSpec;
 use tokio::time::{sleep, timeout};
 
-use super::probes::{self, Probes, wrong_client};
+use super::probes::{self, Probes, client_failure};
 use crate::exit::Failure;
 use crate::plan::LoadPlan;
-use crate::system::{Operation, System, TRIAL_PREFIX};
+use crate::system::{Operation, SMOKE_TEST_PREFIX, System};
 
 /// How long to retry until the responses are correct. A system's reads may be stale.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long a client is given to reach a server before the nodes start.
-const OTHER_SERVER_MAX: Duration = Duration::from_secs(2);
+const OTHER_SERVER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Checks that the client cannot reach anything while no node is running. Otherwise the run would
 /// write to another server, which its faults would never affect.
@@ -24,19 +24,19 @@ pub(super) async fn check_no_other_server(
     system: &System,
     config: &ClusterSpec,
 ) -> Result<(), Failure> {
-    let has_list = system.offers(Operation::Append);
+    let has_list = system.supports(Operation::Append);
     let read = if has_list { Request::List } else { Request::Get { key: "probe".to_owned() } };
     let (_, mut client) =
         probes::clients(system, config)?.pop_first().expect("a cluster has a node");
-    match timeout(OTHER_SERVER_MAX, client.ask(&read)).await {
+    match timeout(OTHER_SERVER_TIMEOUT, client.ask(&read)).await {
         Ok(Ok(Answer::Ok(_))) => {
-            let what = format!("the client responded to {} with `ok`", describe_request(&read));
-            Err(Failure::usage(format!("{what}, although no node is running")).hint(
+            let message = format!("the client responded to {} with `ok`", describe_request(&read));
+            Err(Failure::usage(format!("{message}, although no node is running")).hint(
                 "the client must use the ports from its variables, and return `fail` or `unknown` \
                  on error",
             ))
         }
-        Ok(Err(error)) => Err(wrong_client(error)),
+        Ok(Err(error)) => Err(client_failure(error)),
         Ok(Ok(_)) | Err(_) => Ok(()),
     }
 }
@@ -53,11 +53,11 @@ pub(super) async fn try_operations(
     for attempt in 1.. {
         let id = probes.state().latest_writer().expect("a ready cluster has acknowledged a write");
         let client = clients.get_mut(&id).expect("each node has a client");
-        match try_once(system, client, &format!("{TRIAL_PREFIX}{attempt}")).await? {
+        match try_once(system, client, &format!("{SMOKE_TEST_PREFIX}{attempt}")).await? {
             None => break,
-            Some(WrongResponse { what, hint }) if deadline < Instant::now() => {
-                let what = format!("with no fault injected, {id}'s client {what}");
-                return Err(Failure::usage(what).hint(hint));
+            Some(WrongResponse { message, hint }) if deadline < Instant::now() => {
+                let message = format!("with no fault injected, {id}'s client {message}");
+                return Err(Failure::usage(message).hint(hint));
             }
             Some(_) => sleep(Duration::from_millis(200)).await,
         }
@@ -67,7 +67,7 @@ pub(super) async fn try_operations(
 
 /// An incorrect client response, and the likely fix.
 struct WrongResponse {
-    what: String,
+    message: String,
     hint: &'static str,
 }
 
@@ -91,7 +91,7 @@ async fn try_once(
 
     // Each step is a request with its expected reply.
     let mut steps = Vec::new();
-    if system.offers(Operation::Append) {
+    if system.supports(Operation::Append) {
         let values = vec![first.clone(), second.clone()];
         steps.extend(
             values.iter().map(|item| (Request::Append { value: item.clone() }, Reply::Done)),
@@ -101,44 +101,44 @@ async fn try_once(
         steps.extend([(get(), Reply::Value(None)), (put(&first), Reply::Done)]);
         steps.extend([(put(&second), Reply::Done), holds(&second)]);
     }
-    if system.offers(Operation::Cas) {
+    if system.supports(Operation::Cas) {
         steps.extend([(cas(&first), Reply::Swapped(false)), holds(&second)]);
         steps.extend([(cas(&second), Reply::Swapped(true)), holds(&first)]);
     }
-    if system.offers(Operation::Delete) {
+    if system.supports(Operation::Delete) {
         let delete = Request::Delete { key: name.to_owned() };
         steps.extend([(delete, Reply::Done), (get(), Reply::Value(None))]);
     }
     let short_steps = steps.len();
-    if system.offers(Operation::Put) {
+    if system.supports(Operation::Put) {
         let bytes = system.file.value_bytes(LoadPlan::default().value.0);
-        let as_in_load = format!(
-            "{first:x<width$.width$}",
-            width = usize::try_from(bytes).expect("a small size")
-        );
-        steps.extend([(put(&as_in_load), Reply::Done), holds(&as_in_load)]);
+        let width = usize::try_from(bytes).expect("the value size fits in usize");
+        let full_size = format!("{first:x<width$.width$}");
+        steps.extend([(put(&full_size), Reply::Done), holds(&full_size)]);
     }
 
     for (index, (request, expected)) in steps.iter().enumerate() {
-        let mut response = ask(client, request, name).await?;
+        let mut response = send(client, request, name).await?;
         // A read may lag behind the write before it.
         for _ in 0..10 {
             if response != Answer::Ok(expected.clone()) && [get(), Request::List].contains(request)
             {
                 sleep(Duration::from_millis(200)).await;
-                response = ask(client, request, name).await?;
+                response = send(client, request, name).await?;
             }
         }
         let given = match response {
             Answer::Ok(reply) if reply == *expected => continue,
-            Answer::Ok(reply) => format!("{} instead of {}", shown(&reply), shown(expected)),
+            Answer::Ok(reply) => {
+                format!("{} instead of {}", describe_reply(&reply), describe_reply(expected))
+            }
             Answer::Fail(error) => format!("`fail`: {error}"),
             Answer::Unknown(error) => format!("`unknown`: {error}"),
         };
         let previous = steps[..index]
             .last()
             .map(|(request, _)| format!(", after {}", describe_request(request)));
-        let what = format!(
+        let message = format!(
             "responded to {} with {given}{}",
             describe_request(request),
             previous.unwrap_or_default()
@@ -148,14 +148,14 @@ async fn try_once(
         } else {
             "shorter values worked; a system file can limit their size, as in `load: {value: 64}`"
         };
-        return Ok(Some(WrongResponse { what, hint }));
+        return Ok(Some(WrongResponse { message, hint }));
     }
     Ok(None)
 }
 
 /// Sends a request. A returned list is filtered to the values that start with `name`.
-async fn ask(client: &mut Client, request: &Request, name: &str) -> Result<Answer, Failure> {
-    let mut response = client.ask(request).await.map_err(wrong_client)?;
+async fn send(client: &mut Client, request: &Request, name: &str) -> Result<Answer, Failure> {
+    let mut response = client.ask(request).await.map_err(client_failure)?;
     if let Answer::Ok(Reply::Values(values)) = &mut response {
         values.retain(|value| value.starts_with(&format!("{name}-")));
     }
@@ -174,7 +174,7 @@ fn describe_request(request: &Request) -> String {
     }
 }
 
-fn shown(reply: &Reply) -> String {
+fn describe_reply(reply: &Reply) -> String {
     match reply {
         Reply::Value(None) => "null".to_owned(),
         Reply::Value(Some(value)) => format!("{value:?}"),
