@@ -73,12 +73,12 @@ named_enum! {
 /// A check of a run, and its result.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Check {
-    /// The property.
+    /// The property that was checked.
     #[serde(rename = "claim")]
     pub id: CheckId,
     /// The result.
     pub verdict: CheckResult,
-    /// The method.
+    /// A description of how the property was checked.
     #[serde(default)]
     pub how: String,
     /// The observations that the result is based on.
@@ -90,7 +90,7 @@ pub struct Check {
 }
 
 impl Check {
-    /// A check whose failure has the usual severity for its property.
+    /// Creates a check. `id` determines the run's verdict if the check fails.
     pub fn new(id: CheckId, verdict: CheckResult, how: &str, evidence: String) -> Self {
         let code = match id {
             CheckId::NoCrash => ProgramExit::Crashed,
@@ -140,11 +140,11 @@ pub fn passed_text(checks: &[Check]) -> String {
     format!("the system kept its promises; failed, but not promised: {}", failed.join(", "))
 }
 
-/// A machine counts as busy only if other processes use at least this share of its CPU time.
+/// A machine is considered busy only if other processes use at least this share of its CPU time.
 const BUSY_PERCENT_MIN: u32 = 15;
 
 /// Whether other processes, which used `others` percent of the CPU time, left too few cores for the
-/// run. Each node and each of the two clients can use one core.
+/// run. The run needs one core per node, plus one for each of its two load generators.
 pub fn is_busy(others: u32, cores: usize, nodes: usize) -> bool {
     let free = cores.saturating_mul(100_usize.saturating_sub(others as usize));
     others >= BUSY_PERCENT_MIN && free < (nodes + 2) * 100

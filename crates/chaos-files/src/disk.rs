@@ -1,6 +1,8 @@
-//! The two files of a simulated disk. `chaos-ctl` writes the faults to `control.json`. The server,
-//! or the launcher of another system, counts their effects in `ledger.json`.
-//! docs/dev/server-fault-injection.md describes both.
+//! The control and counter files for disk fault injection.
+//!
+//! `chaos-ctl` writes the faults to `control.json`, and the server counts their effects in
+//! `ledger.json`. For a third-party server, the launcher, which intercepts its system calls, does
+//! the counting. docs/dev/server-fault-injection.md describes both files.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -24,8 +26,8 @@ pub struct Control {
     pub slow_sync_ms: Option<[u64; 2]>,
     /// Whether fsync hangs.
     pub sync_hangs: bool,
-    /// Limits `sync_hangs` to an fsync that covers more blocks than each of the last few. Only the
-    /// launcher supports this key.
+    /// Limits `sync_hangs` to an unusually large fsync: one that covers more blocks than any of the
+    /// last few fsyncs. Only the launcher supports this key.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub only_large: bool,
     /// Whether fsync fails.
@@ -65,7 +67,7 @@ pub struct Ledger {
     pub pid: i32,
     /// The generation of the active control file.
     pub generation: u64,
-    /// Invalid control files.
+    /// Control files that were rejected as invalid.
     pub rejected: u64,
     /// Completed fsyncs.
     pub syncs: u64,

@@ -226,9 +226,9 @@ events! {
         Healthy {
             /// The node ID.
             node: u64,
-            /// The number of entries that the node applied in this time.
+            /// The number of entries that the node applied to catch up.
             entries: u64,
-            /// The time since the start.
+            /// The time since the node was restarted.
             took_us: u64,
             /// The time until the next fault, if the whole cluster is healthy now.
             next_us: Option<u64>,
@@ -274,7 +274,7 @@ events! {
         Note {
             /// The text.
             text: String,
-            /// Whether the text reports the cost of a fault.
+            /// Whether the text reports a fault's cost, that is, its impact on clients.
             #[serde(skip_serializing_if = "std::ops::Not::not")]
             is_cost: bool,
         },

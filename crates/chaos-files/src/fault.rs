@@ -36,7 +36,7 @@ impl FaultKind {
         self.name().replace('_', " ")
     }
 
-    /// The name after a number: `partition`, `slow disk fault`.
+    /// A countable noun for this fault type: `partition`, `slow disk fault`.
     pub fn noun(self) -> String {
         match self {
             Self::Kill | Self::Pause | Self::Partition | Self::Transfer => self.title(),
@@ -104,9 +104,10 @@ pub struct FaultResult {
     /// The outage that began with the fault. A later one may be longer.
     pub first_gap_us: Option<u64>,
     /// The longest time without an acknowledged write during the fault, even if it was not an
-    /// outage. Times below 2 ms count as 2 ms. `None` if it was not measured.
+    /// outage. Times below 2 ms are rounded up to 2 ms. `None` if it was not measured.
     pub pause_us: Option<u64>,
-    /// The number of an earlier fault, if `gap_us` is the same outage as for that fault.
+    /// The sequence number of an earlier fault, if the outage in `gap_us` is already attributed to
+    /// it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub same_outage_as: Option<u32>,
     /// The interval whose length is `gap_us`.
@@ -115,9 +116,10 @@ pub struct FaultResult {
     /// The interval whose length is `pause_us`. `None` if it was too short to be measured.
     #[serde(skip)]
     pub pause: Option<Window>,
-    /// The longest other outage until the next fault. `None` if there was none.
+    /// The longest separate outage between the end of this fault and the next fault. `None` if
+    /// there was none.
     pub later_gap_us: Option<u64>,
-    /// The longest other time without an acknowledged write until the next fault. `None` if the
+    /// Like `later_gap_us`, but includes pauses that are too short to be outages. `None` if the
     /// next fault followed immediately.
     #[serde(skip)]
     pub later_pause_us: Option<u64>,

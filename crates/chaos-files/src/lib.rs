@@ -1,7 +1,8 @@
 //! Run file formats, outage attribution, and statistics for comparing runs.
 //!
-//! The load generator, `chaos-ctl` and the report share these definitions. This crate is internal
-//! to the project.
+//! The load generator, `chaos-ctl` and the report share these definitions. The *supervisor* is the
+//! part of `chaos-ctl` that runs the cluster and injects faults. This crate is internal to the
+//! project.
 
 #![doc(hidden)]
 

@@ -26,7 +26,7 @@ impl LineCounts {
         self.damaged == 0 && self.missing == 0
     }
 
-    /// Compares the file with the number of lines that the run recorded.
+    /// Sets `missing`, given the number of lines that the run reports having written.
     pub fn expect(&mut self, recorded: u64) {
         self.missing = recorded.saturating_sub(self.read);
     }

@@ -26,8 +26,8 @@ pub const SCHEMA: &str = "raft-bench/1";
 /// The directory for the benchmark results of clusters that have no run directory on this machine.
 pub const FALLBACK_HOME: &str = ".raft/other-clusters";
 
-/// If the median schedule lag reaches this value, the clients could not sustain their rate. Outages
-/// alone can cause a shorter lag.
+/// Schedule lag is how late an operation is sent. If its median reaches this value, the clients
+/// could not sustain their target rate. A smaller lag may be due to outages alone.
 pub const LAG_US_MIN: u64 = 100_000;
 
 /// A fault that `chaos-ctl` injected during a benchmark.
@@ -154,7 +154,7 @@ impl LoadReport {
         }
     }
 
-    /// An interval of the run, on the monotonic clock.
+    /// Converts an interval that starts `at` into the run to the monotonic clock.
     pub fn window(&self, at: Duration, length: Duration) -> Window {
         let from_us = self.started_mono_us.saturating_add(micros(at));
         Window { from_us, to_us: from_us.saturating_add(micros(length)) }

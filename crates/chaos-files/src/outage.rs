@@ -1,8 +1,8 @@
 //! Attributes outages to faults. See `docs/dev/benchmark-statistics.md`.
 //!
-//! A *pause* is a period in which writes were pending and none was acknowledged. It is an *outage*
-//! if it is unusually long for its workload. A *failover* is a pause that ends with a new leader or
-//! term.
+//! A *pause* is a period in which writes were pending and none was acknowledged; it is not the
+//! `pause` fault (SIGSTOP). It is an *outage* if it is unusually long for its workload. A
+//! *failover* is a pause that ends with a new leader or term.
 
 mod live;
 #[cfg(test)]
@@ -74,14 +74,15 @@ pub struct FaultSpan {
     pub until_us: Option<u64>,
     /// Whether the fault took down the leader.
     pub hit_leader: bool,
-    /// Whether the fault took effect. Only then can it take an outage away from another fault.
+    /// Whether the fault took effect. If not, it is ignored when pauses are attributed to other
+    /// faults.
     pub took_effect: bool,
 }
 
 /// The pauses attributed to a fault. A fault is considered finished when the next one starts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct FaultCost {
-    /// The outage that began with the fault. Every view shows it as the cost of the fault.
+    /// The outage that began with the fault. This is what users see as the fault's cost.
     pub first: Option<Window>,
     /// The longest outage during the fault.
     pub outage: Option<Window>,
@@ -146,13 +147,15 @@ impl Pauses {
         };
         let own_pauses: Vec<Window> = self.all.iter().copied().filter(is_own).collect();
 
-        // The outage of an earlier fault is an outage for this fault too, however short it is.
+        // A pause that is already an earlier fault's outage remains an outage here, even below the
+        // threshold.
         let earlier = costs.iter().enumerate().filter(|(index, _)| faults[*index].took_effect);
         let shared = |pause| earlier.clone().find(|(_, cost)| cost.outage == Some(pause));
         let is_outage = |pause: &Window| min_us <= pause.length_us() || shared(*pause).is_some();
 
-        // A failover counts however short it is. If the fault hit the leader and no pause is marked
-        // as a failover, the longest pause directly after the fault counts as the failover.
+        // A failover is an outage however short it is. If the fault hit the leader and no pause is
+        // marked as a failover, assume that the longest pause directly after the fault was the
+        // failover.
         let effects = own_pauses.iter().copied().filter(|pause| pause.is_effect_of(fault.at_us));
         let first = longest(effects.clone().filter(|pause| self.failovers.contains(pause)))
             .or_else(|| longest(effects.filter(|pause| fault.hit_leader || is_outage(pause))));
@@ -180,8 +183,9 @@ impl Pauses {
     }
 }
 
-/// Pauses below this length are normal, because similar ones recurred before the first fault. A
-/// virtual machine with a CPU quota is throttled several times a second.
+/// The noise floor: twice the third-longest pause before the first fault. Shorter pauses are
+/// normal, because similar ones recur without faults. For example, a virtual machine with a CPU
+/// quota is throttled several times a second.
 fn recurring_threshold_us(pauses: &[Window], first_fault_us: u64) -> u64 {
     let before = pauses.iter().filter(|pause| pause.to_us <= first_fault_us);
     let mut lengths: Vec<u64> = before.map(|pause| pause.length_us()).collect();

@@ -10,20 +10,23 @@ use crate::outage::Window;
 /// The name of the socket, which is next to the event log.
 pub const SOCKET: &str = "load.sock";
 
-/// The progress file of the second workload, which records no history. Relative to the run
-/// directory.
+/// The progress file of a scenario's second workload, relative to the run directory. That
+/// workload's operations are not in `history.jsonl`, so the report takes its throughput from this
+/// file.
 pub const PROGRESS_FILE: &str = "load/lists-progress.jsonl";
 
 /// The environment variable that locates the event log for a benchmark without a cluster file.
 pub const EVENTS_VARIABLE: &str = "RAFT_BENCH_EVENTS";
 
-/// The maximum number of pauses in a line. Only a supervisor that has stopped reading loses any.
+/// The maximum number of write pauses per progress update. The limit is only reached if the
+/// supervisor stops reading.
 pub const PAUSES_MAX: usize = 1024;
 
 /// The maximum length of a line.
 pub const LINE_BYTES_MAX: usize = 64 << 10;
 
-/// A workload with rests sends no writes for [`REST_US`] of each period.
+/// A *rest* is a periodic break in a workload's writes. If rests are enabled, the first [`REST_US`]
+/// of each period is one.
 const REST_PERIOD_US: u64 = 4_000_000;
 const REST_US: u64 = 1_200_000;
 

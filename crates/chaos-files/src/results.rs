@@ -31,7 +31,8 @@ named_enum! {
 }
 
 named_enum! {
-    /// The system under test. Every system except our server is `Other`, with the name in its file.
+    /// The system under test. A third-party system is `Other`, with the name from its definition
+    /// file.
     pub enum SystemKind {
         Raft = "raft",
     }
@@ -51,10 +52,10 @@ pub struct Results {
     pub shows: String,
     /// The system under test.
     pub system: SystemKind,
-    /// The path of its system file. `None` for a built-in system.
+    /// The path of the file that defines the system under test. `None` for a built-in system.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub system_file: Option<String>,
-    /// The system file's settings.
+    /// The settings from that definition.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub settings: BTreeMap<String, String>,
     /// The seed for the faults and the workload.
@@ -77,7 +78,7 @@ pub struct Results {
     pub verdict: VerdictWord,
     /// The reason for the verdict.
     pub why: String,
-    /// How to fix a faulty system file or client.
+    /// How to fix a faulty system definition or client program.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hint: Option<String>,
     /// The exit code of the run.
@@ -92,16 +93,16 @@ pub struct Results {
     /// The earliest sign of a failed check.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first_symptom: Option<Symptom>,
-    /// The numbers of the faults at the time of the first symptom.
+    /// The sequence numbers of the faults that coincided with `first_symptom`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub suspects: Vec<u32>,
     /// The number of manual commands. If there were any, the seed alone does not reproduce the run.
     pub orders_by_hand: u64,
     /// The distribution of the write outages during the faults.
     pub gaps: Option<Spread>,
-    /// The same for the faults that hit the leader.
+    /// Like `gaps`, but only for faults that hit the leader.
     pub leader_gaps: Option<Spread>,
-    /// The same for the outages after the faults, for example when a node rejoined.
+    /// The distribution of outages after a fault had ended, for example when a node rejoined.
     pub later_gaps: Option<Spread>,
     /// The result of the linearizability checker.
     pub judgement: Option<HistoryResult>,
@@ -112,7 +113,7 @@ pub struct Results {
     pub logs: Option<LogSummary>,
     /// The report of the register (shared-key) client.
     pub registers: Option<LoadReport>,
-    /// The report of the list client.
+    /// The report of the workload that detects lost writes, using list appends or write-once keys.
     pub lists: Option<LoadReport>,
     /// The number of acknowledged writes that are missing. `None` if they were not read back.
     pub writes_lost: Option<u64>,
@@ -177,10 +178,11 @@ pub struct HistoryResult {
     pub violation: Option<Violation>,
     /// An error in the log indexes that the servers reported, although all responses were correct.
     pub wrong_hint: Option<String>,
-    /// Why the history or its proof is incomplete. If set, the check cannot pass.
+    /// Why the history or its witness linearization is incomplete. If set, the check cannot pass.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub incomplete: Option<String>,
-    /// Whether the client was a script. If so, no violation may depend on its `fail` responses.
+    /// Whether the client was an external script. A script may report `fail` for a write that took
+    /// effect, so such responses cannot prove a violation.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_script: bool,
     /// How to fix the client, if a `fail` response left the verdict undecided.
@@ -190,7 +192,8 @@ pub struct HistoryResult {
     /// of the run. `None` if they are relative to the start of the history.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub offset_us: Option<i64>,
-    /// When the last operation of a violation ended, on the clock of `words`.
+    /// When the last operation involved in a violation completed, relative to the same origin as
+    /// the timestamps in `words`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub violation_us: Option<u64>,
 }
@@ -200,7 +203,7 @@ pub struct HistoryResult {
 pub struct Violation {
     /// Each operation with its response and time.
     pub operations: Vec<String>,
-    /// Why no order explains them.
+    /// Why they have no valid linearization.
     pub conclusion: String,
 }
 
@@ -366,8 +369,8 @@ impl Results {
         self.not_recovered = Some(exit == ProgramExit::NotRecovered);
     }
 
-    /// Records that the results could not be written. This fails a passing run, because it cannot
-    /// be rechecked. Other verdicts are unchanged.
+    /// Records that the results could not be written. A pass becomes an internal error, because the
+    /// run cannot be rechecked. Other verdicts are unchanged.
     pub fn not_written(&mut self, error: &str) {
         if self.exit == ProgramExit::Done {
             self.set_verdict(ProgramExit::Internal, error.to_owned());
@@ -411,7 +414,7 @@ impl Results {
             .collect()
     }
 
-    /// The reports of both clients, where available.
+    /// The reports of both workloads, `registers` and `lists`, where available.
     pub fn clients(&self) -> Vec<&LoadReport> {
         [&self.registers, &self.lists].into_iter().flatten().collect()
     }

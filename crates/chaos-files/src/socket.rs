@@ -16,7 +16,7 @@ use nix::unistd::{Uid, geteuid};
 /// The addresses of a socket. They are valid while this value exists.
 #[derive(Debug)]
 pub struct SocketAddresses {
-    /// A path through the open directory, because the kernel allows only about 100 bytes.
+    /// A short path via `/proc/self/fd`, because the kernel limits socket paths to about 100 bytes.
     pub file: PathBuf,
     /// The name in the abstract namespace, with the leading null byte that tokio expects.
     pub abstract_name: PathBuf,
@@ -51,7 +51,7 @@ pub fn check_supervisor(uid: u32) -> io::Result<()> {
     Err(io::Error::new(io::ErrorKind::PermissionDenied, format!("it belongs to user {uid}")))
 }
 
-/// The same rule as for a file with mode 600.
+/// Only the owner and root may connect, as for a file with mode 600.
 fn may_connect(client: Uid, owner: Uid) -> bool {
     client == owner || client.is_root()
 }

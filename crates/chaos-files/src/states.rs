@@ -18,7 +18,7 @@ named_enum! {
 named_enum! {
     /// The role of a node.
     pub enum Role {
-        /// The node did not respond. Used only in states.
+        /// The node did not respond. Used only in `states.jsonl`.
         Unknown = "",
         Leader = "leader",
         Follower = "follower",
@@ -32,7 +32,7 @@ named_enum! {
     }
 }
 
-/// A sample of a node's state. The role and the numbers are empty unless the node is up.
+/// A sample of a node's state. The role, term and indexes are only set if the node is up.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub struct StateLine {
     /// The time on the monotonic clock.

@@ -15,8 +15,8 @@ use serde::Serialize;
 /// Identical runs on a shared machine have differed by 38 %.
 pub const NOISE: f64 = 0.5;
 
-/// The number of batches per run, and the minimum number of outages. The range of six samples
-/// contains the true median with 97 % probability.
+/// The number of batches per run, and the minimum number of outages needed to compare their
+/// lengths. The range of six samples contains the true median with 97 % probability.
 pub const SAMPLES: usize = 6;
 
 /// The key for throughput in a [`Variation`]. Latencies have keys like `p99` and `put p99`.
@@ -30,14 +30,16 @@ const OPERATIONS_MIN: u64 = 1_000;
 const TAIL_MIN: f64 = 100.0;
 
 /// The uncertainty factor assumed for throughput if a run has no measured variation. It is just
-/// small enough that halved throughput has a disjoint range, and so counts as worse.
+/// small enough that the ranges do not overlap when throughput halves, so that such a drop is
+/// reported as worse.
 const RATE_FACTOR: f64 = 1.4;
 
 /// Like [`RATE_FACTOR`], for latencies.
 const LATENCY_FACTOR: f64 = 2.0;
 
-/// The uncertainty factor for a metric based on individual events. It also caps a run's variation,
-/// so that outages cannot hide their own effect.
+/// The uncertainty factor for a metric based on individual events. It also caps the measured
+/// variation. Otherwise an outage could widen a run's range so far that its own impact would look
+/// like noise.
 const EVENT_FACTOR: f64 = 3.0;
 
 /// Each metric's minimum and maximum across a run's batches, as multiples of its overall value.
@@ -118,7 +120,8 @@ impl Estimate {
         Some(Self { value, range: range.map(|range| range.map(as_float)) })
     }
 
-    /// The maximum of a sorted list. It exceeds another maximum only if [`SAMPLES`] values do.
+    /// The maximum of a sorted list. It is significantly higher than another run's maximum only if
+    /// at least [`SAMPLES`] values exceed that maximum.
     pub fn maximum(sorted: &[u64]) -> Option<Self> {
         let value = as_float(*sorted.last()?);
         let range = sorted.last_chunk::<SAMPLES>().map(|highest| [as_float(highest[0]), value]);
@@ -158,7 +161,8 @@ pub fn apparent_trend([before, after]: [f64; 2], prefer: Prefer, noise: f64) -> 
     }
 }
 
-/// The lowest and the highest of the `parts`, as an entry of a [`Variation`].
+/// Computes a [`Variation`] entry: the range of the per-batch values `parts`, as multiples of the
+/// overall value `whole`.
 pub fn variation(whole: f64, parts: impl Iterator<Item = f64>) -> [f64; 2] {
     let range = parts.fold([whole; 2], |[low, high], part| [low.min(part), high.max(part)]);
     range.map(|value| (value / whole * 1000.0).round() / 1000.0)

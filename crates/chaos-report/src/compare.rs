@@ -76,7 +76,7 @@ pub struct Figure {
     /// The change from the first run to the second: 0.1 is 10 % more. For a count, it is the change
     /// per fault or per write, because runs differ in length.
     pub change: Option<f64>,
-    /// What the change means.
+    /// Whether the change is an improvement, a regression or noise.
     pub verdict: Trend,
 }
 
@@ -288,7 +288,8 @@ pub(crate) fn writes_checked(results: &Results) -> u64 {
 }
 
 impl Figure {
-    /// A count, whose change is normalised by `totals`.
+    /// A count metric. Each run's value is divided by its entry in `totals` (faults or writes)
+    /// before the change is computed.
     fn count(
         name: &'static str,
         title: &'static str,
@@ -344,7 +345,7 @@ impl Figure {
 
     /// The human-readable difference: `+70 %, worse`, `25 times worse`, `no change`,
     /// `+20 %, within noise`, `2.7 times as high, may be noise`, or `+10 % per fault` for a count.
-    /// The text is empty without a ratio.
+    /// Empty if `change` is `None`.
     pub fn difference(&self) -> String {
         let Some(change) = self.change else { return String::new() };
         let factor = match 1.0 + change {

@@ -30,7 +30,7 @@ use crate::{ReportError, text};
 /// Maximum number of close-ups. The page shows the faults with the longest outages.
 const CLOSE_UPS_MAX: usize = 24;
 
-/// A part of the page, or the reason why it is missing.
+/// Data loaded from a run file, or the message to show if it is unavailable.
 pub(crate) type Loaded<T> = Result<T, String>;
 
 /// Everything that the page shows.
@@ -123,7 +123,8 @@ impl Run {
         notes
     }
 
-    /// The node states, unless the system never reported a leader.
+    /// The node states. `None` if they could not be loaded, or if a third-party system never
+    /// reported a leader.
     pub(crate) fn states_with_leaders(&self) -> Option<&States> {
         let states = self.states.as_ref().ok();
         states.filter(|states| !self.results.is_foreign() || !states.leader_terms.is_empty())

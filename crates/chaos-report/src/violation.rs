@@ -10,7 +10,7 @@ pub fn account(description: &str) -> Vec<String> {
     sentences::violation(description).lines()
 }
 
-/// Reduces a long list of operations to its conclusion, which says why no order explains them.
+/// Reduces a long list of operations to its conclusion, which says why they are not linearizable.
 /// Returns any other text unchanged.
 pub fn in_short(description: &str) -> &str {
     sentences::in_short(description)

@@ -247,7 +247,8 @@ impl Plan {
         self.concurrency.saturating_mul(self.pipeline.max(1)).min(needed)
     }
 
-    /// The client to which a worker belongs. The workers of a pipeline are one client.
+    /// The index of the client that a worker belongs to. With pipelining, each client has several
+    /// workers.
     fn client_of(&self, worker: usize) -> usize {
         worker / self.pipeline.max(1)
     }
@@ -390,9 +391,9 @@ impl RunState {
         self.stop.run_until_cancelled(sleep(RETRY_BACKOFF)).await;
     }
 
-    /// The timeout for an operation sent now, capped so that it cannot delay the end of the run. An
-    /// operation sent late still has the full timeout. Otherwise, every operation would time out
-    /// immediately once all workers fell behind.
+    /// The timeout for an operation sent now, capped at the end of the run plus a grace period. It
+    /// is measured from the actual send time, not the scheduled one. Otherwise, every operation
+    /// would time out immediately once all workers fell behind.
     fn operation_timeout(&self, stage: &Stage, now: Instant) -> Duration {
         let timeout = self.plan.operation_timeout;
         let Some(duration) = stage.duration else { return timeout };

@@ -59,7 +59,7 @@ pub(crate) enum Target {
     Raft(Raft),
     /// An etcd cluster, for comparison.
     Etcd(Etcd),
-    /// Any system, through client programs.
+    /// Any system, driven through external client programs (`--client`).
     Scripts(Arc<Scripts>),
 }
 
@@ -250,8 +250,8 @@ impl Raft {
     }
 }
 
-/// Returns the result of `work`, or `None` if `cancelled` completes first. Already abandoned work
-/// is never started.
+/// Returns the result of `work`, or `None` if `cancelled` completes first. If `cancelled` is
+/// already complete, `work` is never polled.
 async fn run_until_cancelled<T>(
     cancelled: impl Future<Output = ()>,
     work: impl Future<Output = T>,

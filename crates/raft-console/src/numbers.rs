@@ -132,7 +132,7 @@ pub fn micros(duration: Duration) -> u64 {
     u64::try_from(duration.as_micros()).unwrap_or(u64::MAX)
 }
 
-/// Converts a number that is shown with only a few digits.
+/// Converts to `f64`, for uses in which a loss of precision does not matter.
 #[expect(clippy::cast_precision_loss, reason = "only a few digits are shown")]
 pub fn as_float(number: u64) -> f64 {
     number as f64

@@ -70,7 +70,8 @@ fn make_strict(schema: &mut Schema) {
     }
 }
 
-/// In input files, only sections and lists may be empty.
+/// Removes `null` from scalar types, because only sections and lists may be left empty in input
+/// files.
 fn remove_null(schema: &mut Schema) {
     let Some(kind) = schema.get_mut("type") else { return };
     if let Value::Array(types) = kind

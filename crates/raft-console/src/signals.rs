@@ -2,14 +2,14 @@
 
 use std::time::{Duration, Instant};
 
-/// The same signal twice within this time counts as one request to stop: `timeout` signals its
-/// child, and then the child's process group.
+/// A signal that repeats within this interval is treated as a duplicate. For example, `timeout(1)`
+/// signals its child, and then the child's process group.
 const DEBOUNCE_INTERVAL: Duration = Duration::from_millis(300);
 
 /// Debounces shutdown requests. `T` identifies the signal or other source.
 #[derive(Clone, Copy, Debug)]
 pub struct StopRequests<T> {
-    /// The last request that counted, and when it arrived.
+    /// The last request that was not a duplicate, and when it arrived.
     last: Option<(T, Instant)>,
 }
 

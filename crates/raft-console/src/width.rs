@@ -29,7 +29,7 @@ impl TextWidth {
         Self::from_fd(io::stdout())
     }
 
-    /// The same for standard error.
+    /// Like [`Self::of_stdout`], but for standard error.
     pub fn of_stderr() -> Self {
         Self::from_fd(io::stderr())
     }
@@ -60,8 +60,8 @@ impl TextWidth {
         fold(line, columns, indent)
     }
 
-    /// Lays out a claim and its evidence. The evidence starts at `column` if it fits, and is
-    /// otherwise indented below the claim.
+    /// Lays out a label (`claim`) and its details (`evidence`) in two columns. The details start at
+    /// `column` if they fit, and are otherwise indented on the next line.
     pub fn pair(self, claim: &str, evidence: &str, column: usize, indent: usize) -> String {
         if evidence.is_empty() {
             return self.fold(claim.trim_end(), indent);

@@ -106,7 +106,7 @@ impl Source {
                 &message,
             ));
         }
-        // This check comes first, because the actual parser reports a duplicate key at the wrong
+        // Lint first, because deserializing into `T` would report a duplicate key at the wrong
         // position.
         let lint = RefCell::new(None);
         let linter = Linter(&lint);
@@ -121,8 +121,8 @@ impl Source {
         serde_yaml::from_str(&self.text).map_err(|error| self.explain_value(&error))
     }
 
-    /// Returns an error at a value. If there is no such value, the error has the position of its
-    /// closest existing parent.
+    /// Creates an error that points to the value at path `at`, or to its closest existing ancestor
+    /// if the value is missing.
     pub fn error(&self, at: &[Step], message: impl Into<String>) -> ConfigError {
         self.error_at(&parts(at), message)
     }

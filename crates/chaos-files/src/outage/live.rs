@@ -11,7 +11,8 @@ use crate::progress::BenchProgress;
 /// Retention limits for finished pauses, by age and by count.
 const RETENTION_US: u64 = 5_000_000;
 const RETAINED_MAX: usize = 50_000;
-/// The default of `bench --outages-from`. It applies if the progress has no `outage_min_us`.
+/// The default value of `bench --outages-from`. Used if the benchmark's progress updates do not
+/// include `outage_min_us`.
 const FLOOR_US: u64 = 100_000;
 
 /// A fault's effect on writes. Displays as a sentence fragment.
@@ -112,13 +113,13 @@ impl LivePauses {
         self.retain_from_us = Some(mono_us);
     }
 
-    /// The ongoing pause. All earlier pauses are known.
+    /// The ongoing pause. All earlier pauses have already been reported.
     pub fn current(&self) -> Window {
         Window::ending_at(self.latest.mono_us, self.latest.waiting_us)
     }
 
-    /// The pauses that have ended since a fault. The first call determines the usual length of a
-    /// pause, from the pauses before its fault.
+    /// The pauses that have ended since `fault_us`. The first call derives an outage threshold from
+    /// the pauses before that time, and later calls reuse it.
     pub fn since(&mut self, fault_us: u64) -> Pauses {
         let threshold_us = self.threshold_us.unwrap_or_else(|| self.threshold_before(fault_us));
         self.threshold_us = Some(threshold_us);

@@ -27,7 +27,8 @@ pub(crate) fn draw(run: &Run) -> Option<String> {
     let mut out = String::new();
     for (nth, (position, window)) in run.close_up_faults.iter().zip(&history.windows).enumerate() {
         draw_figure(&mut out, run, &run.results.faults[*position], window);
-        // A wide page has three figures in its first row.
+        // Expand the election steps for the first three figures, which form the first row on a wide
+        // screen.
         write_election_steps(&mut out, run, &run.results.faults[*position], nth < 3);
         out.push_str("</figure>\n");
     }

@@ -76,7 +76,7 @@ pub(crate) fn terms(frame: &mut Frame, states: &States) {
     frame.y += TERMS_HEIGHT + 4.0;
 }
 
-/// The prefixed term. Empty if the system does not report terms.
+/// Formats the term after `prefix`. Empty if the system does not report terms.
 fn term_text(prefix: &str, term: u64) -> String {
     if term == 0 { String::new() } else { format!("{prefix}{term}") }
 }

@@ -51,7 +51,7 @@ pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
     rows.retain(|row| !row.faults.is_empty());
     let all = || rows.iter().flat_map(|row| &row.faults).filter_map(|fault| fault.outage_us());
     let (floor, decade_count) = decades(as_float(all().min()?), as_float(all().max()?));
-    // The number of outages follows each name.
+    // Reserve four characters for the outage count after each label.
     let longest = rows.iter().map(|row| row.name.chars().count() as u64 + 4).max()?;
     let left = LABEL_WIDTH_MIN.max(as_float(longest) * CHAR_WIDTH);
     let x = |us: u64| {

@@ -40,7 +40,7 @@ pub(crate) fn rows(run: &Run, layout: Layout) -> Rows {
     frame.y = 4.0;
     if let Ok(history) = &run.history {
         load::draw(&mut frame, history, &run.results, layout.scales);
-        // The bottom axis is below the fold.
+        // Repeat the time axis here, because the bottom one is only visible after scrolling.
         frame.axis();
     }
     frame.title("Faults", if run.results.faults.is_empty() { "none" } else { "from start to end" });

@@ -30,7 +30,7 @@ const MESSAGES_MAX: usize = 200;
 const FRAMES_MAX: usize = 100;
 const NODES_MAX: usize = 9;
 
-/// A message has arrived if its recipient reports it within this time after the failover.
+/// A message is shown as delivered if its recipient reports it within this time after the failover.
 const ARRIVAL_US_MAX: u64 = 1_000_000;
 
 /// The first frame precedes the fault by this long.
@@ -103,7 +103,8 @@ pub(super) fn write(out: &mut String, run: &Run) {
 }
 
 impl<'a> Failover<'a> {
-    /// `steps` follow the commit of the previous leader at `since_us`.
+    /// Builds a failover from the steps since the previous leader's first commit, which was at
+    /// `since_us`. `None` unless they end with a new leader's first commit.
     fn from_steps(
         steps: &'a [ElectionStep],
         since_us: u64,
@@ -141,7 +142,7 @@ impl<'a> Failover<'a> {
         &self.steps[self.steps.len().saturating_sub(STEPS_MAX)..]
     }
 
-    /// The lines of the messages that were sent during the last steps.
+    /// The send and receive records of the messages sent during [`Self::last_steps`].
     fn messages<'m>(&self, all: &'m [MessageLine]) -> Vec<&'m MessageLine> {
         let is_complete = self.steps.len() <= STEPS_MAX;
         let from_us = if is_complete { self.from_us } else { self.last_steps()[0].mono_us };

@@ -60,8 +60,8 @@ pub fn client_findings(results: &Results) -> Vec<&str> {
     findings.flatten().map(String::as_str).collect()
 }
 
-/// The clients of a third-party system start late. The page mentions a delay of at least this
-/// length.
+/// A third-party system's clients start some time after the run does. The page mentions the delay
+/// if it is at least this long.
 const START_DELAY_US_MIN: u64 = 100_000;
 
 /// A note if the timestamps in the clients' findings are relative to client startup, unlike those

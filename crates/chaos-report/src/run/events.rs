@@ -16,7 +16,7 @@ use super::span::Span;
 /// Maximum number of events on the page.
 const EVENTS_MAX: usize = 300;
 
-/// Maximum number of steps, and of state changes.
+/// Maximum number of election steps kept. State changes have the same limit.
 const STEPS_MAX: usize = 100_000;
 
 /// Maximum length of an event on the page, in characters.
@@ -29,7 +29,8 @@ pub(crate) struct Event {
     pub(crate) description: String,
 }
 
-/// The first events of a run, and the total count. Steps do not count as events.
+/// The first events of a run, and the total count. Election steps are kept separately, and are not
+/// counted.
 #[derive(Default)]
 pub(crate) struct Events {
     pub(crate) shown: Vec<Event>,

@@ -1,8 +1,7 @@
 //! Streams the operations in `history.jsonl` into time bins.
 //!
-//! An operation counts in the bin in which the client learned the outcome. If the client never
-//! learned it, the operation counts when the client gave up, or, without that time, when the client
-//! sent the call.
+//! Each operation is binned by its completion time: when the client received the response or gave
+//! up. If the history has no completion time, the invocation time is used.
 
 use std::ops::AddAssign;
 use std::path::Path;
@@ -18,8 +17,8 @@ use super::span::Span;
 /// Width of a bin in a close-up of a fault.
 pub(crate) const FINE_BIN_US: u64 = 10_000;
 
-/// Maximum number of fine bins that record responses: one day. [`History::longest_gap`] does not
-/// see later silences.
+/// Maximum length of `has_response`: one day of 10 ms bins. [`History::longest_gap`] ignores gaps
+/// after that.
 const FINE_BINS_MAX: u64 = 24 * 3600 * 100;
 
 /// Operation counts by outcome.
@@ -71,7 +70,7 @@ impl Window {
     }
 }
 
-/// A bin of the whole run.
+/// A time bin of the main timeline.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Bin {
     /// Includes the second workload, which [`super::throughput`] adds.
@@ -120,7 +119,7 @@ impl History {
     ) -> Result<Self, String> {
         let fine = span.length_us.div_ceil(FINE_BIN_US).min(FINE_BINS_MAX);
         let mut history = Self {
-            has_response: vec![false; usize::try_from(fine).expect("at most FINE_MAX")],
+            has_response: vec![false; usize::try_from(fine).expect("at most FINE_BINS_MAX")],
             bins: vec![Bin::default(); span.bins()],
             is_partial: false,
             windows,

@@ -43,7 +43,7 @@ impl Span {
         let length_us = length_us.clamp(1_000, longest_us);
         let fits = |bin_ms: &u64| length_us.div_ceil(bin_ms * 1_000) <= POINTS_MAX;
         let bin_ms = BINS_MS.into_iter().find(fits).unwrap_or(3_600_000);
-        // Callers may add to `from_us` without an overflow.
+        // Leave headroom, so that callers can add offsets to `from_us` without overflow.
         let from_us = from_us.min(u64::MAX / 2);
         Self { from_us, length_us, bin_us: bin_ms * 1_000 }
     }

@@ -133,7 +133,8 @@ impl States {
                 }
             }
             states.logs.add(&line, span);
-            // The node may have responded to the poll before the change.
+            // Skip the first sample after a change, because the node may have responded to that
+            // poll before the change.
             if !stale.remove(&line.node) {
                 states.add(&line, span);
             }

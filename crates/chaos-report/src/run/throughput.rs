@@ -16,8 +16,8 @@ use super::history::{History, OutcomeCounts};
 use super::span::Span;
 use crate::text::{as_float, count};
 
-/// A workload reports ten times a second. If its file stops earlier than this before the workload
-/// does, the file is incomplete.
+/// The maximum time between the last progress line and the end of the workload. Lines are written
+/// ten times a second, so a longer gap means that the file is incomplete.
 const UNREPORTED_US_MAX: u64 = 1_000_000;
 
 struct Interval {

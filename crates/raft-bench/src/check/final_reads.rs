@@ -1,4 +1,4 @@
-//! Reads keys after the workload, through any responsive node.
+//! Reads keys back after the workload, failing over to any responsive node.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;

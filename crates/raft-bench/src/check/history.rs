@@ -71,7 +71,7 @@ impl HistoryWriter {
         Ok(Self { file: Mutex::new(HistoryFile { writer: BufWriter::new(file), error: None }) })
     }
 
-    /// Adds an operation. After an error, nothing more is written, and [`Journal::finish`] returns
+    /// Adds an operation. After an I/O error, nothing more is written, and [`Self::finish`] returns
     /// the error.
     pub(crate) fn add(
         &self,

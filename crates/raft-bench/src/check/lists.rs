@@ -1,4 +1,5 @@
-//! Checks the appends made by client programs against the final lists in the history.
+//! List-append checking for external client programs (`--client`): compares their appends with each
+//! node's final list in the history.
 
 use std::path::Path;
 use std::time::Duration;
@@ -51,7 +52,7 @@ pub(crate) fn verify(path: &Path) -> (Verification, LostWriteTimes) {
     (Verification::Done(result), losses)
 }
 
-/// Why anomaly-free lists are still inconclusive, if they are.
+/// The reason, if any, why the check is inconclusive even though it found no anomaly.
 fn inconclusive_reason(history: &ListHistory, findings: &ListFindings) -> Option<String> {
     if findings.lengths.is_empty() {
         let error =

@@ -13,9 +13,9 @@ use crate::load::workload::Workload;
 /// The expected content of a key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Register {
-    /// Number of the last acknowledged write, if there was any.
+    /// Sequence number of the last acknowledged write, if any.
     last: Option<u64>,
-    /// Numbers of the writes with unknown outcome.
+    /// Sequence numbers of the writes with unknown outcome.
     unknown_writes: Vec<u64>,
 }
 
@@ -30,7 +30,8 @@ pub(crate) struct Registers {
 pub(crate) enum ReadCheck {
     /// The key holds the expected value.
     Expected,
-    /// The key holds a write with unknown outcome. From now on, this write counts as acknowledged.
+    /// The key holds a write with unknown outcome. From now on, this write is treated as
+    /// acknowledged.
     UnknownApplied,
     /// The key holds a wrong value, which the text describes.
     Wrong(String),

@@ -24,10 +24,11 @@ pub(crate) struct Worker {
     pub(crate) record: AppendRecord,
     /// The expected content of the worker's own keys.
     pub(crate) registers: Registers,
-    /// The last known content of shared keys, for the next swap.
+    /// The last known values of shared keys, which the next compare-and-swap will expect.
     last_seen: BTreeMap<u64, LastSeen>,
-    /// With client programs: the key of the last operation and its value, if that is known. A
-    /// failed swap does not return the value, so a swap of any other key would rarely succeed.
+    /// Only for external client programs: the most recently used key and its value, if known. The
+    /// next compare-and-swap targets this key. These clients do not return the actual value on a
+    /// mismatch, so a compare-and-swap on any other key would rarely succeed.
     latest: Option<(u64, Bytes)>,
     /// For write-once keys, the number and time of each acknowledged write.
     pub(crate) acknowledged: Vec<(u64, Instant)>,
@@ -162,7 +163,8 @@ impl Worker {
         let key = workload.key(worker, key_number);
         let value = || workload.payload(worker, number);
         let operation = match kind {
-            // A client program swaps only an existing value.
+            // External client programs cannot compare against a missing key, so fall back to a put
+            // if no value is known.
             Kind::Cas if latest.is_some() || !workload.is_text => {
                 let expected = latest.map(|(_, value)| value);
                 let expected = expected.or_else(|| self.expected(workload, key_number));

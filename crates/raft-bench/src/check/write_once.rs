@@ -1,10 +1,11 @@
 //! Reads back keys that were written only once. No later write can hide the loss of such a key.
 //!
-//! A node may serve stale reads, so a key counts as lost only if three reads miss it, a second
-//! apart, and through different nodes if they respond. An unreadable key is neither present nor
-//! lost. With final reads, each miss of an existing key is a wrong read.
+//! A node may serve stale reads, so a key is reported as lost only if three reads miss it. The
+//! reads are a second apart, and go to different nodes where possible. A key that cannot be read is
+//! reported as neither present nor lost. If the plan sets `final_reads`, stale reads are errors
+//! too: missing a key that another read finds is a wrong read.
 //!
-//! A deletion is also a write. A read that still finds the key has missed it.
+//! Deletions are checked in the same way: a read that still finds the key has missed the deletion.
 
 use std::time::Duration;
 
@@ -23,7 +24,7 @@ use crate::load::workload::Workload;
 use crate::target::scripts::Scripts;
 use crate::target::{OpResponse, Target};
 
-/// Number of reads that must miss a lost key, and the pause between them.
+/// How many reads must miss a key before it is reported as lost, and the delay between them.
 const ROUNDS: usize = 3;
 const ROUND_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -83,7 +84,7 @@ struct Findings {
     result: VerifyResult,
     /// The reason why a key could not be read.
     read_error: String,
-    /// The keys that a read has found, if there are final reads.
+    /// The writes that were read back successfully. Only collected if `has_final_reads` is set.
     present: Vec<AcknowledgedWrite>,
 }
 

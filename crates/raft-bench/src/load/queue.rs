@@ -14,8 +14,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::arrivals::{ArrivalRate, Schedule, Timer};
 
-/// The backlog that is drained at the end of a run even if the cluster never paused. The OS
-/// scheduler alone can delay operations by this much.
+/// Operations due within this time before the end of a run are still sent in the grace period, even
+/// if the cluster never stalled. The OS scheduler alone can delay them by this much.
 const BACKLOG_MIN: Duration = Duration::from_millis(100);
 
 /// The settings that determine the operations of an open loop.

@@ -81,17 +81,17 @@ pub(crate) enum Sharing {
     Workers,
     /// Only a single worker. It can check the content of its keys.
     Exclusive,
-    /// Each key is written only once, and is numbered after its write.
+    /// Each key is written only once. Its name contains the write's sequence number.
     WriteOnce,
 }
 
 /// In a workload with deletions, one in this many operations is a deletion.
 const DELETE_ONE_IN: u64 = 5;
 
-/// Size of the number and the length in a frame.
+/// Size of a frame's header: sequence number and payload length.
 const FRAME_HEADER_BYTES: usize = 12;
 
-/// Size of the worker, the number and the check in a payload.
+/// Size of a payload's header: worker ID, sequence number and checksum.
 const PAYLOAD_HEADER_BYTES: usize = 16;
 
 /// The alphabet for text payloads.
@@ -104,7 +104,7 @@ const LIST_BYTES_MAX: usize = 8 << 10;
 
 impl Workload {
     pub(crate) fn new(shape: Shape, workers: usize, sharing: Sharing, run: u32) -> Self {
-        // The workers share the configured number of keys equally.
+        // With exclusive keys, the configured key count is divided equally among the workers.
         let keys = match sharing {
             Sharing::Exclusive => (shape.keys / workers.max(1) as u64).max(1),
             Sharing::Runs | Sharing::Workers | Sharing::WriteOnce => shape.keys,
@@ -129,8 +129,8 @@ impl Workload {
         self.sharing == Sharing::WriteOnce
     }
 
-    /// The position of the key that a worker deletes in this turn, if any. `key_count` is the
-    /// number of keys that the worker can delete.
+    /// If operation `op_number` is a deletion, the index of the key to delete among the worker's
+    /// `key_count` existing keys.
     pub(crate) fn key_to_delete(
         &self,
         worker: usize,

@@ -21,7 +21,7 @@ const DETAILED_BYTES_MAX: usize = 32 << 20;
 /// Smaller histograms are charged this size, because they take just as long to merge and save.
 const HISTOGRAM_BYTES_MIN: usize = 4 << 10;
 
-/// The number of intervals that each later histogram covers.
+/// The number of intervals per histogram once [`DETAILED_BYTES_MAX`] is used up.
 const MERGED_INTERVALS: u32 = 60;
 
 /// Creates an empty nanosecond histogram with three significant digits.
@@ -47,7 +47,7 @@ pub(crate) struct IntervalRow {
 /// An interval of the run.
 #[derive(Clone, Debug)]
 pub(crate) struct Interval {
-    /// Start of the interval, since the start of the run.
+    /// Start of the interval, relative to the start of the run.
     pub(crate) at: Duration,
     pub(crate) length: Duration,
     /// One row per operation type, in mix order.
@@ -61,7 +61,7 @@ pub(crate) struct Interval {
 /// The latencies of the successful operations in one or more consecutive intervals.
 #[derive(Clone, Debug)]
 pub(crate) struct PackedLatencies {
-    /// Start of the first interval, since the start of the run.
+    /// Start of the first interval, relative to the start of the run.
     pub(crate) at: Duration,
     pub(crate) length: Duration,
     /// One serialized histogram per operation type, in mix order. Empty if there are no samples.

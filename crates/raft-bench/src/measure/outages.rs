@@ -1,8 +1,8 @@
-//! Detects periods in which operations were pending and none succeeded, and leader changes during
-//! them. Writes and reads are tracked separately.
+//! Client-side outage detection: finds periods in which operations were pending and none succeeded,
+//! and leader changes during them. Writes and reads are tracked separately.
 //!
-//! * A *wait* lasts from the sending of an operation, or from a success while other operations are
-//!   pending, until the next success.
+//! * A *wait* starts when an idle client sends an operation, or when one succeeds while others are
+//!   pending. It ends with the next success.
 //! * A *gap* is a wait of at least the configured minimum length.
 //! * An *outage* is a gap that is unusually long for this workload: see
 //!   [`OutageTracker::outage_min`].
@@ -16,7 +16,7 @@ use hdrhistogram::Histogram;
 use raft_console::numbers::micros;
 use tokio::time::Instant;
 
-/// Maximum number of recorded gaps. The longest gap is always known.
+/// Maximum number of recorded gaps. The longest gap is tracked regardless.
 const GAPS_MAX: usize = 50_000;
 
 /// Nanoseconds in an hour.
@@ -25,16 +25,16 @@ const NANOS_PER_HOUR: u64 = 3_600_000_000_000;
 /// A period in which operations were pending and none succeeded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Gap {
-    /// Start of the gap, since the start of the run.
+    /// Start of the gap, relative to the start of the run.
     pub(crate) at: Duration,
     pub(crate) length: Duration,
     /// The leader before the gap.
     pub(crate) before: Option<LeaderTerm>,
     /// The leader that served the operation at the end of the gap. `None` if the run ended first.
     pub(crate) after: Option<LeaderTerm>,
-    /// Time of the first failed attempt in the gap, since the start of the run.
+    /// Time of the first failed attempt in the gap, relative to the start of the run.
     pub(crate) first_failure: Option<Duration>,
-    /// Time of the first response with a later term, since the start of the run.
+    /// Time of the first response with a later term, relative to the start of the run.
     pub(crate) first_new_term: Option<Duration>,
     /// Number of failed attempts in the gap.
     pub(crate) failed_attempts: u64,
@@ -74,7 +74,7 @@ impl LeaderTerm {
 
 /// The results since the last successful operation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum SinceOk {
+enum OutcomesSinceSuccess {
     /// No operation has completed.
     #[default]
     Nothing,
@@ -95,12 +95,12 @@ pub(crate) struct OutageTracker {
     in_flight: u64,
     /// Start of the current wait. Since then, operations have been sent and none has succeeded.
     /// `None` while idle.
-    since: Option<Instant>,
-    since_ok: SinceOk,
+    wait_start: Option<Instant>,
+    outcomes_since_success: OutcomesSinceSuccess,
     first_failure: Option<Instant>,
     first_new_term: Option<Instant>,
     failed_attempts: u64,
-    /// Times between two successful operations while operations were pending, in nanoseconds.
+    /// Intervals between consecutive successes, excluding idle time, in nanoseconds.
     success_intervals: Histogram<u64>,
     /// Whether any operation was ever sent.
     has_sent: bool,
@@ -135,8 +135,8 @@ impl OutageTracker {
             gap_min,
             ok: 0,
             in_flight: 0,
-            since: None,
-            since_ok: SinceOk::default(),
+            wait_start: None,
+            outcomes_since_success: OutcomesSinceSuccess::default(),
             first_failure: None,
             first_new_term: None,
             failed_attempts: 0,
@@ -161,7 +161,7 @@ impl OutageTracker {
     pub(crate) fn record_start(&mut self, now: Instant) {
         self.in_flight += 1;
         self.has_sent = true;
-        self.since.get_or_insert(now);
+        self.wait_start.get_or_insert(now);
         self.end_idle(now);
     }
 
@@ -175,10 +175,9 @@ impl OutageTracker {
         }
     }
 
-    /// Excludes a stall of this process, which has just ended, from the current wait and idle
-    /// period.
+    /// Excludes a client-side stall that just ended from the current wait or idle period.
     pub(crate) fn exclude_stall(&mut self, stall: Duration) {
-        self.since = self.since.map(|since| since + stall);
+        self.wait_start = self.wait_start.map(|since| since + stall);
         self.idle_since = self.idle_since.map(|since| since + stall);
     }
 
@@ -210,13 +209,13 @@ impl OutageTracker {
         self.ok += 1;
         self.in_flight = self.in_flight.saturating_sub(1);
         if self.in_flight > 0 {
-            self.since = Some(now);
+            self.wait_start = Some(now);
             self.idle_since = None;
         } else {
-            self.since = None;
+            self.wait_start = None;
             self.idle_since = Some(now);
         }
-        self.since_ok = SinceOk::Nothing;
+        self.outcomes_since_success = OutcomesSinceSuccess::Nothing;
         self.first_failure = None;
         self.first_new_term = None;
         self.failed_attempts = 0;
@@ -244,15 +243,15 @@ impl OutageTracker {
 
     /// Records that the cluster rejected an operation.
     pub(crate) fn record_rejection(&mut self) {
-        if self.since_ok == SinceOk::Nothing {
-            self.since_ok = SinceOk::OnlyRejections;
+        if self.outcomes_since_success == OutcomesSinceSuccess::Nothing {
+            self.outcomes_since_success = OutcomesSinceSuccess::OnlyRejections;
         }
         self.in_flight = self.in_flight.saturating_sub(1);
     }
 
     /// Records an operation that failed or has an unknown outcome.
     pub(crate) fn record_error(&mut self) {
-        self.since_ok = SinceOk::Errors;
+        self.outcomes_since_success = OutcomesSinceSuccess::Errors;
         self.in_flight = self.in_flight.saturating_sub(1);
     }
 
@@ -271,14 +270,14 @@ impl OutageTracker {
         after: Option<LeaderTerm>,
         is_success: bool,
     ) {
-        let Some(since) = self.since else { return };
+        let Some(since) = self.wait_start else { return };
         let length = now.saturating_duration_since(since);
         self.longest = self.longest.max(length);
         let is_between_successes = self.ok > 0 && is_success;
         if is_between_successes {
             self.success_intervals
                 .saturating_record(u64::try_from(length.as_nanos()).unwrap_or(u64::MAX));
-        } else if self.since_ok == SinceOk::OnlyRejections {
+        } else if self.outcomes_since_success == OutcomesSinceSuccess::OnlyRejections {
             return; // The cluster was available throughout.
         }
 
@@ -310,8 +309,9 @@ impl OutageTracker {
     pub(crate) fn leader_changes(&self) -> u64 {
         let leader =
             |leader_term: Option<LeaderTerm>| leader_term.map(|leader_term| leader_term.leader);
-        let others = self.changes.iter().filter(|gap| leader(gap.before) != leader(gap.after));
-        others.count() as u64
+        let leader_changes =
+            self.changes.iter().filter(|gap| leader(gap.before) != leader(gap.after));
+        leader_changes.count() as u64
     }
 
     /// The outage threshold. It exceeds both this workload's normal gap between operations and the
@@ -333,7 +333,7 @@ impl OutageTracker {
 
     /// Whether no operation has been sent since the last pending one succeeded.
     pub(crate) fn is_idle(&self) -> bool {
-        self.since.is_none()
+        self.wait_start.is_none()
     }
 
     /// The gaps that are outages.
@@ -342,8 +342,9 @@ impl OutageTracker {
         self.gaps.iter().filter(move |gap| min <= gap.length)
     }
 
-    /// The availability. `duration` is the run's duration, excluding stalls of this process.
-    pub(crate) fn service(&self, duration: Duration) -> Service {
+    /// Computes the availability statistics. `duration` is the run's duration, excluding
+    /// client-side stalls.
+    pub(crate) fn availability(&self, duration: Duration) -> Service {
         let lengths: Vec<Duration> = self.outages().map(|gap| gap.length).collect();
         let total: Duration = lengths.iter().sum();
         let mut total_idle = Duration::ZERO;
@@ -376,7 +377,7 @@ impl OutageTracker {
 
     /// Length of the current wait.
     pub(crate) fn current_wait(&self, now: Instant) -> Duration {
-        self.since.map_or(Duration::ZERO, |since| now.saturating_duration_since(since))
+        self.wait_start.map_or(Duration::ZERO, |since| now.saturating_duration_since(since))
     }
 }
 
@@ -424,7 +425,7 @@ mod tests {
         tracker.record_rejection();
         tracker.record_start(start + ms(20));
         tracker.record_success(start + ms(210), Some(FIRST));
-        assert_eq!(tracker.longest, ms(200), "it counts between two successes");
+        assert_eq!(tracker.longest, ms(200), "rejections between two successes are a gap");
     }
 
     #[test]

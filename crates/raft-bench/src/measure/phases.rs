@@ -1,9 +1,12 @@
-//! Divides a run into phases, so that it shows what a fault cost without a second run.
+//! Breaks a run's results down by cluster state (phase), which shows a fault's impact without a
+//! separate baseline run.
 //!
-//! The client itself observes failovers and outages. The supervisor reports the health of the
-//! cluster between them. A wait turns out to be a failover only when it ends, so time and results
-//! stay pending until the next success. The threshold for outages depends on the whole run, so long
-//! waits are tallied by their length, and classified at the end.
+//! The client detects failovers and outages itself. For the remaining time, the phase comes from
+//! the cluster health that the supervisor (`chaos-ctl`) reports.
+//!
+//! Classification is deferred in two ways. Only the next success shows whether a wait was a
+//! failover, so elapsed time and results are buffered until then. The outage threshold depends on
+//! the whole run, so long waits are grouped by length, and classified at the end.
 
 #[cfg(test)]
 mod tests;
@@ -116,7 +119,7 @@ pub(crate) struct PhaseReport {
 struct PhaseStats {
     duration: Duration,
     ok: u64,
-    /// Those of `ok` that succeeded after their phase.
+    /// The requests in `ok` that were held up by this phase, and only succeeded once it had ended.
     delayed: u64,
     errors: u64,
     latency_sum: Duration,
@@ -154,7 +157,8 @@ impl PhaseStats {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Wait {
     Short,
-    /// A possible outage. Whole milliseconds limit the number of tallies.
+    /// A possible outage. The length is truncated to milliseconds to limit the number of entries in
+    /// `PhaseTracker::totals`.
     Long {
         millis: u128,
     },
@@ -165,28 +169,30 @@ enum Wait {
 #[derive(Debug, Default)]
 pub(crate) struct PhaseTracker {
     totals: BTreeMap<(Phase, Wait), PhaseStats>,
-    /// The phase while requests succeed.
+    /// The current phase, apart from any failover or outage in progress.
     current: Phase,
     /// Results not yet assigned to a phase.
     pending: PhaseStats,
-    /// The time until which the run has been tallied.
+    /// All time up to this point has been assigned to a phase.
     assigned: Duration,
-    /// The ends of earlier waits. Each wait is less severe than the one before it, so the first
-    /// that a request overlaps is also the most severe.
+    /// A monotonic stack of earlier waits with their end times. Each wait is less severe than the
+    /// one before it, so the first that a request overlaps is also the most severe.
     waits: Vec<(Duration, Wait)>,
     degraded_since: Option<Duration>,
     recoveries: Vec<Recovery>,
 }
 
 impl PhaseTracker {
-    /// Records the health from this time on. `None` if the supervisor has gone.
+    /// Records the cluster's health as of `since`. `health` is `None` if the supervisor is
+    /// disconnected or unresponsive.
     pub(crate) fn set_health(&mut self, health: Option<Health>, since: Duration) {
         let phase = Phase::from_health(health);
         if self.current == Phase::Before {
             if health.is_none() {
                 return;
             }
-            // The first update arrives a moment after the start, and also describes that moment.
+            // The first update arrives shortly after the run starts. If the health has not changed
+            // since the start, apply it retroactively.
             if since.is_zero() {
                 let totals = std::mem::take(&mut self.totals).into_iter();
                 self.totals = totals.map(|((_, wait), stats)| ((phase, wait), stats)).collect();
@@ -265,8 +271,8 @@ impl PhaseTracker {
         self.advance(end);
     }
 
-    /// The phases of the finished run. A machine can stall even without a fault, so an outage
-    /// counts as a fault only if attempts also failed.
+    /// The phases of the finished run. Empty if there was no fault. An outage alone is only
+    /// evidence of a fault if attempts also failed, because a machine can stall without one.
     pub(crate) fn report(&self, outage_min: Duration, has_failed_attempts: bool) -> PhaseReport {
         let mut totals: BTreeMap<Phase, PhaseStats> = BTreeMap::new();
         for (&(phase, wait), &stats) in &self.totals {

@@ -1,4 +1,4 @@
-//! The results that the supervisor of the cluster has not received yet.
+//! Accumulates results between progress updates to the supervisor (`chaos-ctl`).
 
 use std::time::Duration;
 

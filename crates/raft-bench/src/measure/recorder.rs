@@ -20,7 +20,7 @@ use crate::load::operation::{Kind, Mix, OpError};
 /// Maximum number of different error messages that are kept.
 const MESSAGES_MAX: usize = 3;
 
-/// Time resolution of the availability map.
+/// Time resolution of the report's availability and throughput charts.
 pub(crate) const SLOT: Duration = Duration::from_millis(100);
 
 /// The measurements of a successful operation.
@@ -52,7 +52,8 @@ pub(crate) struct OpStats {
     /// loop, where latency is measured from the due time.
     pub(crate) service: Option<Histogram<u64>>,
     /// How long operations without a response waited, in nanoseconds. Recorded only in a closed
-    /// loop. Each represents all the operations that its worker could have sent meanwhile.
+    /// loop, to correct for coordinated omission: the worker could send nothing else during that
+    /// time.
     pub(crate) no_response: Option<Histogram<u64>>,
 }
 
@@ -185,7 +186,8 @@ impl Recorder {
         self.phases.set_health(health, since);
     }
 
-    /// Idle time is not part of a failover or an outage.
+    /// If the client is idle, assigns the elapsed time to the current phase, so that it is not
+    /// charged to a later failover or outage.
     fn advance_idle_phase(&mut self, now: Instant) {
         if self.primary().is_idle() {
             self.phases.advance(now - self.started);
@@ -204,8 +206,8 @@ impl Recorder {
     }
 
     /// Records the log index of a linearizable response. `before` is the highest index known when
-    /// the request was sent. A lower index proves that the cluster has started a new log. `index`
-    /// is 0 if the response has none.
+    /// the request was sent. A lower index proves that the cluster has lost committed entries.
+    /// `index` is 0 if the response has none.
     pub(crate) fn record_index(&mut self, now: Instant, before: u64, index: u64) {
         if index > 0 && index < before && self.forgotten.len() < MESSAGES_MAX {
             let at = now.saturating_duration_since(self.started).as_secs_f64();

@@ -1,4 +1,5 @@
-//! How much throughput and latency vary within a run.
+//! Estimates how much throughput and latency vary within a run, in the style of the batch means
+//! method.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

@@ -6,7 +6,8 @@ use std::fmt;
 use super::summary::Summary;
 use super::{COLUMNS, chart, heading, phases, write_footer, write_problems, write_wrapped};
 
-/// A terminal has 24 rows. The command, two rows of warnings and the next prompt take the others.
+/// The report's row budget on a 24-row terminal. The other four rows are for the command line, two
+/// rows of warnings and the next prompt.
 const ROWS_MAX: usize = 20;
 
 /// Internal to `raft-client`. Formats the report without details. `notes` are lines to show

@@ -1,4 +1,7 @@
-//! Text charts of latency, throughput and availability.
+//! Text charts: a latency histogram, a throughput sparkline and an availability map.
+//!
+//! The *map* is a timeline in which each character, or *cell*, shows whether requests were
+//! succeeding. A cell aggregates one or more 100 ms *slots*.
 
 use std::fmt::{self, Write as _};
 use std::time::Duration;
@@ -299,7 +302,7 @@ fn fault_labels<'a>(
     lines
 }
 
-/// Start and length of the outages of a class.
+/// The start and length of each gap that reaches the outage threshold.
 fn outages(gaps: &[GapSummary], service: Option<Service>) -> Vec<(Duration, Duration)> {
     let min = service.map_or(Duration::MAX, |service| service.outage_min);
     let outages = gaps.iter().filter(|gap| min <= gap.length);

@@ -324,7 +324,8 @@ fn outages(runs: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     let mut rows = Vec::new();
     for (class, services) in classes {
         let [Some(before), Some(after)] = services else { continue };
-        // A run without outages may have had a pause of almost this length.
+        // Pauses below the outage threshold are not reported, so shorter times cannot be
+        // distinguished from zero.
         let floor_us = micros(before.outage_min.max(after.outage_min));
 
         let totals = Totals {

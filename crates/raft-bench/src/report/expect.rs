@@ -220,8 +220,9 @@ impl Expectation {
     }
 }
 
-/// The latency at this point, in microseconds. Unsuccessful operations count as slower than all
-/// successful ones. If the run has no such latency, the error is the verdict on the expectation.
+/// The requested latency statistic, in microseconds. Unsuccessful operations are ranked as slower
+/// than all successful ones. If the statistic cannot be computed, returns the expectation's verdict
+/// as the error.
 fn latency(summary: &Summary, kind: Option<Kind>, statistic: Statistic) -> Result<u64, Kept> {
     let (latency, unsuccessful) = match kind {
         None => (summary.latency_us, summary.unsuccessful()),

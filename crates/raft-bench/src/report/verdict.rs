@@ -9,11 +9,11 @@ use super::summary::Summary;
 /// the cluster may have evicted the session. Saved reports are matched against this exact text.
 pub(crate) const SESSION_LOST: &str = "the cluster did not know the session of this run any more";
 
-/// The same sign in the reports of older versions.
+/// The wording of [`SESSION_LOST`] in reports from older versions.
 const SESSION_LOST_LEGACY: &str = "it did not know the session any more that this run was using";
 
 impl Summary {
-    /// The most serious result of the run, without its expectations.
+    /// The run's most severe verdict, ignoring user-defined expectations.
     pub fn verdict(&self) -> ProgramExit {
         let has_violation =
             matches!(&self.verify, Some(Verification::Done(result)) if !result.is_clean());

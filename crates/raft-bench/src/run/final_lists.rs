@@ -1,7 +1,8 @@
 //! Reads each node's list after an append workload, for the history.
 //!
-//! A list may lag, so a missing value is lost only if the list contains a later one. The run
-//! therefore appends a final sentinel value, and waits until every list contains it.
+//! A node may return a stale list, so a missing value is only proven lost if the list contains a
+//! later value. The run therefore appends a final sentinel value, and waits until every list
+//! contains it.
 
 use chaos_protocol::Request;
 use futures_util::future::join_all;
@@ -15,8 +16,8 @@ use crate::load::operation::Operation;
 use crate::target::scripts::{RETRY_BACKOFF, Scripts, values};
 
 impl RunState {
-    /// Records the last append, and one list for each node. They belong to new processes in the
-    /// history, which are numbered from `first_process`.
+    /// Appends the sentinel, and reads each node's list. The history records these operations under
+    /// fresh logical process IDs, starting at `first_process`.
     pub(super) async fn read_lists(&self, scripts: &Scripts, first_process: usize) {
         let sentinel = self.append_sentinel(scripts, first_process).await;
         scripts.abandon_requests().await;

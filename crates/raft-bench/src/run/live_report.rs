@@ -1,4 +1,4 @@
-//! The connection to the cluster's supervisor.
+//! The connection to the supervisor: the `chaos-ctl` process that runs the cluster.
 //!
 //! The benchmark reports its progress, which feeds the dashboard and the cost of each fault. The
 //! supervisor reports the cluster's health, which determines the benchmark's phases.

@@ -90,8 +90,9 @@ impl RunState {
     }
 
     /// Reads every key, and adds these reads to the history. With a built-in client they are
-    /// linearizable, whatever the plan says about reads. They belong to new processes in the
-    /// history, because the last operation of a worker may have an unknown outcome.
+    /// linearizable, regardless of the configured consistency. They use fresh logical process IDs,
+    /// because a worker's last operation may have an unknown outcome, and so may still be in
+    /// flight.
     async fn read_all(&self, workers: usize) {
         let keys = self.workload.keys();
         let owners = if self.workload.is_owned() { workers } else { 1 };

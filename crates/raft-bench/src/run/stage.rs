@@ -14,9 +14,9 @@ use crate::load::arrivals::ArrivalRate;
 use crate::load::queue::{Queue, QueueSettings};
 use crate::target::plan::GRACE;
 
-/// With clients or readers, an operation is dropped once it is overdue by this much. Such a
-/// workload tests a system, and a long burst after an outage would starve the readers and the final
-/// reads.
+/// With external client programs or read-only workers, an operation is dropped once it is overdue
+/// by this much. Such workloads test correctness, and draining a large backlog after an outage
+/// would starve the readers and the final reads.
 const BACKLOG_MAX: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]

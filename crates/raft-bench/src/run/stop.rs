@@ -31,7 +31,8 @@ impl StopHandle {
         self.stop_read_back.cancel();
     }
 
-    /// Also cancels the operations in flight. The outcome of pending writes is then unknown.
+    /// Like [`Self::stop`], but also cancels the operations in flight. The outcome of pending
+    /// writes is then unknown.
     pub fn abort(&self) {
         self.stop.cancel();
         self.abort.cancel();

@@ -139,7 +139,8 @@ impl Etcd {
                     "the write may or may not have been applied ({message})"
                 )));
             }
-            // If a write starts too late, its outcome can only be unknown.
+            // Do not retry just before the deadline: the attempt would time out, and turn a
+            // definite failure into an unknown outcome.
             if deadline <= Instant::now() + 2 * RETRY_BACKOFF {
                 return Err(OpError::Failed(format!(
                     "no node served the request in time ({message})"

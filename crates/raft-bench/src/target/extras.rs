@@ -14,8 +14,8 @@ pub struct Extras {
     pub clients: Vec<String>,
     /// The file that receives these clients' stderr.
     pub client_log: Option<PathBuf>,
-    /// Number of workers that are needed from the start, in a run whose rate decides how many
-    /// workers are busy. The client programs of the other workers start on demand.
+    /// In a fixed-rate run, the number of workers whose client programs start up front. The others
+    /// start on demand.
     pub workers_min: Option<usize>,
     /// Number of read-only workers. They are the last workers.
     pub readers: usize,
@@ -23,8 +23,8 @@ pub struct Extras {
     pub write_once: bool,
     /// Whether some of these puts delete an earlier key instead, which must then stay absent.
     pub has_deletions: bool,
-    /// Whether only the readers work during [rests](chaos_files::progress::is_rest). This needs a
-    /// rate.
+    /// Whether writes are suspended periodically while reads continue; see
+    /// [`is_rest`](chaos_files::progress::is_rest). Requires a fixed rate.
     pub has_rests: bool,
     /// Tracks the keys that the warm-up and the run write.
     pub written: Option<WrittenKeys>,
@@ -72,7 +72,7 @@ impl Extras {
         plan.check().map_err(|error| error.to_string())
     }
 
-    /// Whether the run compares the lists of its clients with its history.
+    /// Whether the run checks each node's final list against the appends in its history.
     pub fn checks_lists(&self, plan: &Plan) -> bool {
         !self.clients.is_empty() && plan.shape.mix.has(Kind::Append) && plan.history.is_some()
     }

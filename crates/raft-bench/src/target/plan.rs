@@ -92,7 +92,7 @@ pub enum InvalidPlan {
     /// Appends and other writes would use the same keys.
     #[error("--verify supports either append, or put and cas, but not both in one run")]
     ListsAndKeys,
-    /// Short values do not identify their writes.
+    /// The values are too short to encode which write produced them.
     #[error("--verify and --history need values of at least 16 bytes, to distinguish them")]
     ValuesTooShort,
     /// etcd does not support this operation or option.

@@ -45,11 +45,12 @@ pub(crate) struct Scripts {
     initial: usize,
     /// Notified when every running client is busy.
     all_busy: Notify,
-    /// The first request to each client.
+    /// The readiness probe, which is the first request to each client.
     probe: Request,
-    /// Number of commands.
+    /// Number of nodes, each of which has one client command.
     pub(crate) nodes: usize,
-    /// The values that the lists contained before the run, except the probes of a supervisor.
+    /// The values that the lists contained before the run, except those that `chaos-ctl` appended
+    /// as probes.
     pub(crate) earlier_values: BTreeSet<String>,
     /// The first protocol violation. No request is sent after it.
     pub(crate) violation: OnceLock<ClientError>,
@@ -149,17 +150,17 @@ impl Scripts {
         self.violation.get().is_some()
     }
 
-    /// The number of the command that this client runs, from 1.
+    /// The one-based number of the node that this client talks to.
     pub(crate) fn node_of(&self, client: usize) -> u64 {
         (client % self.nodes) as u64 + 1
     }
 
-    /// A client for the command at this position, preferably an idle one.
+    /// A client for the node at this zero-based index, preferably an idle one.
     pub(crate) fn client_of(&self, position: usize) -> usize {
         self.idle_client(position).unwrap_or(position)
     }
 
-    /// An idle client for the command at this position.
+    /// An idle client for the node at this zero-based index.
     pub(crate) fn idle_client(&self, position: usize) -> Option<usize> {
         let mut all = (position..self.running()).step_by(self.nodes);
         all.find(|client| self.clients[*client].try_lock().is_ok())

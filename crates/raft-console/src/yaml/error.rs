@@ -20,7 +20,7 @@ pub struct ConfigError {
     source: Option<io::Error>,
 }
 
-/// Shows the message, because Rust prints an error that `main` returns with `Debug`.
+/// Shows the readable message, because Rust uses `Debug` to print an error returned from `main`.
 impl fmt::Debug for ConfigError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{self}")?;

@@ -27,7 +27,8 @@ struct UniqueKey<'a> {
     seen: &'a mut BTreeSet<String>,
 }
 
-/// Follows a path and returns an error at its end.
+/// Locates the value at `path` by deliberately failing there, so that the parser's error carries
+/// its position.
 pub(super) struct PositionFinder<'a> {
     pub(super) path: &'a [Part<'a>],
     pub(super) found: &'a Cell<bool>,

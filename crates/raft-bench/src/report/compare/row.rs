@@ -19,7 +19,7 @@ pub(super) struct Totals {
     pub(super) numerators: [u64; 2],
     /// The duration or the number of operations of each run.
     pub(super) denominators: [u64; 2],
-    /// The smallest part that a run can measure.
+    /// The smallest numerator that a run can distinguish from zero.
     pub(super) resolution: u64,
 }
 
@@ -60,7 +60,7 @@ impl ComparisonRow {
         let denominators = totals.denominators.map(|denominator| as_float(denominator.max(1)));
         let [before, after] = totals.numerators.map(as_float);
         let shares = [before / denominators[0], after / denominators[1]];
-        // A run cannot tell shares below its resolution apart.
+        // Round shares up to the smallest one that a run of this size could have measured.
         let as_resolved_by = |denominator: f64| {
             let floor = as_float(totals.resolution) / denominator;
             Self::new(name, unit, shares.map(|share| Estimate::single(share.max(floor))), noise)

@@ -38,7 +38,8 @@ pub(super) struct Endpoint {
     pub(super) addr: Arc<str>,
     credentials: Arc<Credentials>,
     connect_timeout: Duration,
-    /// The protocol of the last server at this address.
+    /// The protocol that the server at this address last responded with. Used to explain connection
+    /// errors.
     greeting: Arc<Greeting>,
     slots: Vec<Slot>,
 }
