@@ -37,7 +37,8 @@ pub enum Event {
     Start(NodeId),
     /// A response from a node in this party reaches its client.
     Answer(Party, Token, Outcome),
-    /// The client at this index acts, if it is still in the given step.
+    /// The timer of the client at this index fires. It is ignored if the client's step counter no
+    /// longer has the given value.
     Client(usize, u64),
     /// The operator removes members whose disks are lost.
     Operator,
@@ -63,7 +64,8 @@ pub struct Sender {
     pub life: Life,
 }
 
-/// The group that a process belongs to. Invariants are checked separately for each party.
+/// The group that a process belongs to: the current cluster, a former cluster, or the processes on
+/// copied disks. Each party has a separate invariant checker ([`Witness`]).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Party {
     /// The cluster that the clients use.
@@ -105,7 +107,7 @@ pub struct Env {
     sabotage_rng: Rng,
     /// Whether faults are still being injected.
     pub faulty: bool,
-    /// The witnesses of the other parties.
+    /// The invariant checkers for the other parties.
     others: BTreeMap<Party, Witness>,
     queue: BTreeMap<(u64, u64), Event>,
     /// The number of events scheduled so far. `queue` is sorted by time, and then by this number.
@@ -128,8 +130,7 @@ impl Env {
         }
     }
 
-    /// Runs `action` for a process of this party, while the party's own witness checks the
-    /// invariants.
+    /// Runs `action` with this party's invariant checker temporarily installed as `self.witness`.
     pub fn among<T>(&mut self, party: Party, action: impl FnOnce(&mut Self) -> T) -> T {
         self.swap_witness(party);
         let result = action(self);

@@ -42,7 +42,8 @@ use upkeep::{Compactor, Filler};
 use watcher::Watcher;
 use writer::Writer;
 
-/// How late an abandoned lease may expire. Allows for an election extension and a retried expiry.
+/// How late an abandoned lease may expire. This allows for the lease being extended after an
+/// election, and for the expiry being retried.
 const EXPIRY_DELAY_MS: u64 = 5_000;
 
 /// The time within which a stable cluster must expire all abandoned leases, by any clock.
@@ -113,7 +114,7 @@ enum Timer {
 /// The sender of a request.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Origin {
-    /// A caller in one of its steps.
+    /// A caller's index, and its step counter when it sent the request.
     Caller(usize, u64),
     /// A node expiring a lease.
     Expiry,
@@ -359,8 +360,8 @@ impl Applications {
         for watcher in &mut self.watchers {
             watcher.stop(env, &mut self.shared);
         }
-        // Given every change, the checker can decide everything. Some runs give it only what
-        // clients saw, as a test with real processes would.
+        // With a record of every change, the checker leaves nothing undecided. Some runs give it
+        // only what clients saw, as a test with real processes would.
         if self.delay_rng.chance(750) {
             self.shared.records.extend(self.revisions.into_records(env.now_us));
         }

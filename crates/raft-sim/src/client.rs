@@ -65,7 +65,8 @@ pub struct Client {
     restart_us: u64,
     target: NodeId,
     task: Task,
-    /// The current step. Timers and responses from earlier steps are ignored.
+    /// A generation counter, incremented on every timer and response. Timers and responses tagged
+    /// with an earlier value are ignored.
     pub step: u64,
     writes: u64,
     /// The last observed value of each key.

@@ -1,7 +1,8 @@
 //! A simulated machine, with its disk and process.
 //!
-//! Like a server, the process has a replica that runs in turns, a WAL writer, and a worker for
-//! snapshot files and segments. Each takes simulated time, and a crash can interrupt any of them.
+//! Like a server, the process has a replica that runs in *turns* (event loop iterations), a WAL
+//! writer, and a worker for snapshot files and segments. Each takes simulated time, and a crash can
+//! interrupt any of them.
 
 mod disk_copies;
 mod log_length;
@@ -43,7 +44,7 @@ pub struct Host {
     pub id: NodeId,
     /// The machine's address. Peers expect each member at the machine with the same ID.
     pub at: NodeId,
-    /// The party of the machine's process.
+    /// The group whose invariants apply to this machine's process.
     pub party: Party,
     /// The cluster to which the disk belongs.
     cluster: ClusterId,

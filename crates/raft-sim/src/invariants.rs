@@ -1,5 +1,5 @@
-//! The safety invariants, one per file, and the [`Witness`] that checks them. Every turn, outgoing
-//! message, node start and response passes through the witness.
+//! The safety invariants, one per file, and the [`Witness`], the test oracle that checks them. It
+//! observes every turn (event loop iteration), outgoing message, node start and response.
 
 mod acknowledged;
 mod commit_on_quorum;
@@ -104,11 +104,11 @@ pub trait Invariant {
     }
 }
 
-/// Observes a party of nodes and checks its invariants.
+/// The invariant checker for one group of nodes, such as the current cluster.
 pub struct Witness {
     /// The observed events.
     pub trace: Trace,
-    /// How often each mark was hit.
+    /// How often each coverage mark was hit.
     pub sometimes: Sometimes,
     /// The ground truth about all nodes.
     pub ledger: Ledger,

@@ -31,7 +31,8 @@ pub struct SimImage(VersionState, KvImage, Option<KvImage>);
 #[derive(Clone, Copy, Debug, Default)]
 struct VersionState {
     commands: u32,
-    /// Whether the store follows the version. Otherwise it keeps version 1, and has no history.
+    /// Whether state machine upgrades also apply to the key-value store. Otherwise it stays at
+    /// version 1, and has no MVCC history.
     has_revisions: bool,
     hash: u64,
 }
@@ -39,10 +40,10 @@ struct VersionState {
 /// The number of commands after which [`SimStore`] supports one more version.
 const COMMANDS_PER_VERSION: u32 = 20;
 
-/// The first byte of a command for the second store.
+/// The first byte of a command for `auth_store`.
 const AUTH_STORE_TAG: u8 = 0xff;
 
-/// Tags a command for the second store.
+/// Tags a command so that it is routed to `auth_store`.
 pub(crate) fn for_auth_store(command: &[u8]) -> Bytes {
     [&[AUTH_STORE_TAG], command].concat().into()
 }
@@ -65,7 +66,7 @@ impl SimStore {
         self.store.store()
     }
 
-    /// The users and roles of the second store.
+    /// The users and roles in `auth_store`.
     pub(crate) fn auth(&self) -> Option<&Arc<Auth>> {
         self.auth_store.as_ref().map(|auth_store| auth_store.store().auth())
     }
@@ -84,8 +85,8 @@ impl SimStore {
 impl StateMachine for SimStore {
     type Image = SimImage;
 
-    /// Half of the long commands run in one step. The others run in chunks that are costly enough
-    /// to take several turns.
+    /// Of the commands that can be applied incrementally, half run in one step. The others run in
+    /// chunks whose cost is inflated, so that they span several event loop iterations.
     fn prepare(&mut self, command: &Bytes) -> u64 {
         // This method must not create the second store, because the replica may still skip the
         // command.

@@ -30,7 +30,7 @@ pub struct Report {
     pub events: u64,
     /// The duration of the run in simulated microseconds.
     pub simulated_us: u64,
-    /// How often each mark was hit.
+    /// How often each coverage mark was hit.
     pub sometimes: Sometimes,
     /// The violation, if any.
     pub violation: Option<Violation>,
@@ -157,9 +157,10 @@ fn place_unknown_writes(world: &mut World) {
     world.env.witness.sometimes.add(Mark::UnknownWithoutEffect, not_in_log as u64);
 }
 
-/// Explains why the first placed write of a key has replaced a value. One of the `unseen` writes,
-/// whose values no client has seen, must have created the key. It does not matter which of them, so
-/// the function places the last one before that first write.
+/// Handles keys whose earliest write with a known log index reports that it replaced a value.
+///
+/// One of the `unseen` writes, whose values no client observed, must have created such a key. Any
+/// of them will do, so this records the log index of the last one before that write.
 fn place_unseen_creators(history: &mut History, unseen: &[(u64, OpId)]) {
     // For each key: the index of its first placed write, and whether that write replaced a value.
     let mut first: BTreeMap<&str, (u64, bool)> = BTreeMap::new();

@@ -192,7 +192,7 @@ pub struct Scenario {
     pub sabotage: Option<Sabotage>,
     /// The cluster's initial format version.
     pub level: u32,
-    /// Whether clients have names, and an intruder tries to hijack their sessions.
+    /// Whether clients have identities, and an intruder tries to hijack their sessions.
     pub has_names: bool,
     /// The applications that use transactions, watches and leases.
     pub(crate) workload: Workload,

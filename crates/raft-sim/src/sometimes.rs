@@ -251,7 +251,7 @@ sometimes! {
     Certified = "histories proven by certificate",
 }
 
-/// How often each mark was hit.
+/// How often each coverage mark was hit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sometimes {
     marks: BTreeMap<Mark, u64>,

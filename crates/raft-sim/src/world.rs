@@ -33,14 +33,14 @@ use streams::Streams;
 /// The sender of a request.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Requester {
-    /// A client in one of its steps.
+    /// A client's index, and its step counter when it sent the request.
     Client(usize, u64),
     Operator,
     /// The operator, requesting an upgrade.
     Upgrader,
     /// An application, or a node acting on its behalf.
     Application(Origin),
-    /// The availability check under lasting conditions.
+    /// The availability check under sustained WAN latency or slow disks.
     Probe,
 }
 
@@ -292,7 +292,7 @@ impl World {
         });
     }
 
-    /// Runs `action` for a machine, while the witness of the machine's party checks the invariants.
+    /// Runs `action` on a machine, using the invariant checker for that machine's [`Party`].
     fn on_host<T>(
         &mut self,
         at: NodeId,

@@ -163,7 +163,8 @@ impl Caller {
                 Reply::Done(response)
             }
             Outcome::Refused(Refused::OutcomeUnknown) => Reply::Unknown,
-            // Before the upgrade, the commands are invalid.
+            // These commands are rejected as invalid until the store is upgraded to state machine
+            // version 2.
             Outcome::Refused(Refused::DiskFull | Refused::Invalid(_)) => Reply::Failed,
             Outcome::Refused(Refused::NotLeader { leader }) => {
                 self.leader = leader;

@@ -14,7 +14,8 @@ use crate::invariants::Violation;
 use crate::rng::{FNV_START, fnv};
 use crate::sometimes::StoreMark;
 
-/// Values differ within this many bytes. The rest is padding.
+/// The number of leading bytes to hash in each value. They are enough to tell values apart; the
+/// rest is padding.
 const HASHED_BYTES: usize = 16;
 
 /// The revisions of a cluster.
@@ -38,7 +39,7 @@ pub(super) struct Revisions {
 struct CheckedStore {
     /// The process, and the number of snapshots that it had received.
     origin: (Life, u64),
-    /// 0 under state machine version 1.
+    /// The store's revision, or 0 under state machine version 1, which has no revisions.
     revision: i64,
     oldest: i64,
 }
@@ -55,7 +56,7 @@ impl Revisions {
         }
     }
 
-    /// The highest revision of any node, or 0 before the upgrade.
+    /// The highest revision on any node, or 0 before the upgrade to state machine version 2.
     pub(super) fn newest(&self) -> i64 {
         self.newest
     }

@@ -89,7 +89,7 @@ impl Revoker {
     }
 
     /// The command that a node appends for a write, given its possibly stale `auth` state. Half of
-    /// the writes delete a range, which the store treats as a long command.
+    /// the writes delete a range, which the store can apply incrementally.
     fn write(&mut self, identity: &Identity, auth: &Auth) -> Bytes {
         let request = if self.rng.chance(500) {
             Request::Put(PutRequest { key: KEY, ..PutRequest::default() })

@@ -1,4 +1,4 @@
-//! Applications that grow and compact the history.
+//! Applications that grow and compact the store's MVCC history.
 
 use bytes::Bytes;
 use lin_check::store::Reply;

@@ -74,7 +74,8 @@ impl Writer {
         } else {
             Keys::One(key(&shared.prefix, self.rng.draw()))
         };
-        // The oldest revisions fall outside the window that all nodes share.
+        // The largest distance reaches beyond the window of MVCC history that every node must
+        // retain.
         let distance = self.rng.pick(&[3, 30, 500]);
         let old = shared.revision - self.rng.between(0, distance).cast_signed();
         Step::Range { keys, revision: if self.rng.chance(500) { old.max(0) } else { 0 } }
@@ -137,8 +138,9 @@ impl Role for Writer {
             (Intent::Txn(txn), Reply::Done(Err(StoreError::Compacted))) => {
                 let writes = txn.success.iter().any(|step| !matches!(step, Step::Range { .. }));
                 let mut revisions = old_revisions(&txn.success).chain(old_revisions(&txn.failure));
-                // The upgrade and a new cluster also compact, but before the first compaction by a
-                // client.
+                // Upgrades and disaster recovery also compact the history, but only before the
+                // first client compaction. After that, `shared.compacted` accounts for every
+                // compaction.
                 if writes
                     && shared.compacted > 0
                     && revisions.all(|revision| shared.compacted <= revision)

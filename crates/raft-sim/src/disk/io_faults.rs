@@ -8,7 +8,7 @@ use crate::rng::Rng;
 /// Pending and past faults.
 #[derive(Default)]
 pub(super) struct IoFaults {
-    /// The number of changes left before the power starts to fail, and all later changes with it.
+    /// The number of changes that may still succeed before the power fails. All later changes fail.
     changes_until_power_loss: Option<u64>,
     /// Set if the next file fsync will fail. The value is whether the unwritten data stays
     /// readable.

@@ -51,8 +51,8 @@ fn audit_dead(
     Ok(tested)
 }
 
-/// Tests that a doomed node sends nothing, unless it leads, starts an election, or responds to a
-/// PreVote.
+/// Tests that a doomed node (one whose writes will be lost in a crash) sends nothing, unless it
+/// leads, starts an election, or responds to a PreVote.
 fn audit_doomed(tables: &mut Tables, machine: Number) -> Result<u64, Violation> {
     let cannot_send = |tables: &Tables, machine| {
         let view = tables.view(machine);
@@ -109,7 +109,7 @@ fn audit_step(
             tested += 1;
         }
     }
-    // Tests the same for the messages that are dead only until their recipient crashes.
+    // Messages that are dead only until their recipient crashes must likewise stay dead until then.
     if action.kind != ActionKind::Crash && !tables.view(after).is_doomed {
         for message in tables.dead_until_crash(before).clone().iter() {
             let (_, known) = deliver(tables, before, message)?;

@@ -40,7 +40,8 @@ pub(super) fn is_dead(
         message.body,
         Body::PreVote(_) | Body::Vote(_) | Body::Append(_) | Body::Heartbeat(_)
     );
-    // If a doomed node has not responded to a request yet, it can do so only after its crash.
+    // A doomed node's writes never become durable. If it has not responded to a request yet, it can
+    // do so only after it crashes and restarts.
     !(is_request && view.is_doomed) && is_dead_after_response(message, view, campaigns, terms)
 }
 

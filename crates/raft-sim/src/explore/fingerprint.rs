@@ -15,8 +15,9 @@
 //! * write sequence numbers: the fingerprint records only the rank among the in-flight writes.
 //!
 //! Items in braces are unordered: fields are identified by name, and sets and maps must not depend
-//! on node IDs, which are interchangeable. A fingerprint has a *lane* for each permutation of the
-//! IDs, and states that differ only by a permutation have the same smallest lane.
+//! on node IDs, which are interchangeable. A fingerprint consists of one hash per permutation of
+//! the IDs, called a *lane*. States that differ only by a permutation have the same minimum hash
+//! across their lanes.
 
 use std::fmt::{Debug, Write as _};
 
@@ -130,7 +131,7 @@ enum Meaning {
     Start,
     /// A write sequence number.
     Sequence,
-    /// Writes. Consecutive duplicates count as one.
+    /// A list of writes, in which consecutive duplicates are collapsed into one.
     Runs,
     /// An unordered list.
     Unordered,

@@ -112,7 +112,8 @@ pub(super) fn check_single_node(
     for sent in &output.sent {
         let SentMessage { message, term, vote, held } = sent;
         let is_durable = match &message.body {
-            // No promise depends on these requests.
+            // These requests do not commit the sender to anything, so nothing has to be durable
+            // first.
             Body::PreVote(_) | Body::ReadIndex(_) => true,
             // A candidate campaigns with its log and its term, so both must be durable.
             Body::Vote(request) => {

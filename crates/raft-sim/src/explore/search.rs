@@ -99,7 +99,8 @@ pub(super) struct Search {
     /// Scratch space for set operations.
     scratch: (BitSet, BitSet),
     views: HashSet<u64, BuildMixHasher>,
-    /// The keys that [`VisitedStates`] would have without reductions.
+    /// The distinct combinations of node states and history, ignoring in-flight messages. With all
+    /// reductions enabled, [`VisitedStates`] provides this count instead.
     scenes: HashSet<u64, BuildMixHasher>,
     /// For each state, in the order of discovery: the step by which it was first reached.
     edges: Vec<Edge>,
@@ -161,7 +162,7 @@ impl Search {
         if self.is_reduced() { self.visited.keys() } else { self.scenes.len() }
     }
 
-    /// The number of views.
+    /// The number of distinct cluster views: see [`super::Exploration::views`].
     pub(super) fn views(&self) -> usize {
         self.views.len()
     }
@@ -413,7 +414,8 @@ impl Search {
         Ok(touched)
     }
 
-    /// Finds a doomed node that may as well crash immediately.
+    /// Finds a doomed node (one whose writes will be lost in a crash) that can crash immediately
+    /// without hiding any behaviour.
     ///
     /// Only leaders and nodes that time out send messages without waiting for the disk. Everything
     /// else that a doomed node does is lost without a trace. It still responds to PreVote requests,

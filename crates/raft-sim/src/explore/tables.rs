@@ -17,7 +17,7 @@ use super::machine::{Machine, TIMEOUT_US};
 use super::rules::{self, History, NodeView};
 use super::{Bounds, Violation};
 
-/// The number of an item in a table.
+/// The ID of an interned item.
 pub(super) type Number = u32;
 
 /// A stored item and its fingerprints.
@@ -30,7 +30,8 @@ pub(super) struct TableItem<T> {
 pub(super) struct MachineInfo {
     pub(super) machine: Machine,
     pub(super) view: NodeView,
-    /// The tested messages that do not change the node.
+    /// Of the messages whose delivery has been tested in this state, those that do not change the
+    /// node.
     without_change: BitSet,
     /// The tested messages that change the node, or get no response.
     silent: BitSet,
@@ -74,8 +75,8 @@ pub(super) struct Tables {
     to: Vec<BitSet>,
     /// Each node's PreVote requests, by node index.
     pre_votes: Vec<BitSet>,
-    /// The name of each message in each lane. Messages that differ only in node IDs share their
-    /// names.
+    /// For each message, its interned ID (its *name*) under each permutation of the node IDs.
+    /// Messages that differ only in node IDs have the same set of names.
     names: Vec<Box<[Number]>>,
     names_by_fingerprint: HashMap<u64, Number, BuildMixHasher>,
     histories: Table<History>,
@@ -170,7 +171,7 @@ impl Tables {
         self.histories.add(history, lanes)
     }
 
-    /// The name of a message in a lane.
+    /// The interned ID of a message after applying the node ID permutation `lane`.
     pub(super) fn name(&self, message: Number, lane: usize) -> Number {
         self.names[position(message)][lane]
     }

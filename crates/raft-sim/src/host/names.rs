@@ -15,8 +15,9 @@ const INTRUDER: Owner = Owner::named(Bytes::from_static(b"intruder"));
 /// This bit marks the intruder's tokens.
 const FORGED: u64 = 1 << 62;
 
-/// Attaches a name to two thirds of the requests, as in a cluster with optional TLS. Right after
-/// some of these writes, the intruder uses the session's next sequence number.
+/// Attaches a client identity to two thirds of the requests, as in a cluster with optional TLS.
+/// Right after some of these writes, the intruder tries to hijack the session by using its next
+/// sequence number.
 pub(super) fn with_names(requests: Vec<Request>, format_version: u32) -> Vec<(Owner, Request)> {
     let mut named = Vec::new();
     for request in requests {

@@ -126,7 +126,7 @@ impl Host {
         Ok(())
     }
 
-    /// Counts the marks hit by a client response.
+    /// Counts the coverage marks hit by a client response.
     pub(super) fn record_response(&mut self, env: &mut Env, token: Token, outcome: &Outcome) {
         let Some(process) = &mut self.process else { return };
         let read_term = process.reads.remove(&token);

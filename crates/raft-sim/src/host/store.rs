@@ -24,8 +24,9 @@ impl Host {
         Duration::from_micros(self.clock.local(env.now_us).0)
     }
 
-    /// Gives each process different history limits, so that replicas diverge if a command depends
-    /// on more than the window that they all retain.
+    /// Gives each process different MVCC history limits. If a command wrongly depends on history
+    /// older than the window that every node must retain, the replicas then diverge, which exposes
+    /// the bug.
     pub(super) fn limit_history(&self, scenario: &Scenario, replica: &mut Replica<SimStore>) {
         let mut rng = Rng::stream(scenario.seed, &format!("history {} {}", self.at, self.life));
         let bytes = rng.pick(&[0, WINDOW_BYTES * 3 / 2, WINDOW_BYTES * 4]);

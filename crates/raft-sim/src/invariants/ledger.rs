@@ -48,8 +48,8 @@ pub struct Ledger {
 pub struct RecoveredState {
     /// The node.
     pub node: NodeId,
-    /// The node's complete log in the old cluster, from the first entry. All of it counts as
-    /// committed now.
+    /// The node's complete log in the old cluster, from the first entry. The new cluster treats all
+    /// of it as committed.
     pub entries: Vec<Entry>,
     /// The contents of the node's new disk.
     pub disk: DiskModel,

@@ -57,7 +57,8 @@ pub(super) fn count(ledger: &Ledger, seen_count: usize, view: &View<'_>, marks: 
     }
 }
 
-/// Finds joint configurations that only one half has accepted.
+/// Detects joint configurations that have reached a majority of the old voters or of the new
+/// voters, but not both.
 #[derive(Default)]
 pub(super) struct Halves {
     /// The configuration that has a majority in one half, but not in the other.

@@ -48,8 +48,8 @@ impl Invariant for Permissions {
     }
 }
 
-/// The second store's auth state. A missing store counts as auth revision 1, because any write
-/// creates such a store, even without an auth change.
+/// The auth state of the store that the RBAC application uses. A missing store is treated as being
+/// at auth revision 1, because any write creates such a store, even without an auth change.
 fn auth_state(view: &View<'_>) -> AuthState {
     view.replica.machine().auth().map_or((1, false), |auth| (auth.revision(), auth.is_enabled()))
 }

@@ -1,4 +1,5 @@
-//! Benign conditions that start after the fault phase, and persist until the end of a run.
+//! WAN latency and slow disks. These *conditions* are not faults: they start after the fault phase,
+//! and persist until the end of a run.
 
 use raft_core::Config;
 

@@ -18,7 +18,7 @@ pub(crate) struct Workload {
     pub(crate) has_revisions: bool,
     /// Whether the first leader's binary supports this version, so that no upgrade is needed.
     pub(crate) starts_with_revisions: bool,
-    /// Whether the history grows beyond the window that all nodes share.
+    /// Whether the MVCC history grows beyond the window that every node must retain.
     pub(crate) has_long_history: bool,
     /// The number of applications that run transactions.
     pub(crate) writers: u64,

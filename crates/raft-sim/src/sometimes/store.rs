@@ -10,7 +10,8 @@ sometimes! {
     HistoryDropped = "turns in which a node dropped history",
     /// A snapshot omitted uncompacted history.
     HistoryCut = "snapshots loaded with partial history",
-    /// A command was rejected because it read a revision older than the shared window.
+    /// A command was rejected because it read a revision older than the history window that every
+    /// node must retain.
     BeyondWindow = "commands that read beyond the shared window",
     /// A new cluster continued with higher revisions than its former cluster.
     RevisionsSkipped = "new clusters that skipped revisions",

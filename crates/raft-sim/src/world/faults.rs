@@ -154,7 +154,7 @@ impl World {
     }
 
     /// Flips a bit on a member's disk while it is powered off. If the node detects the corruption,
-    /// the disk counts as lost.
+    /// the disk is treated as lost.
     fn rot(&mut self, id: NodeId, salt: u64) -> Result<(), Violation> {
         if !self.can_be_lost(id) {
             return Ok(());

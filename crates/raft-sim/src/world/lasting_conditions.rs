@@ -1,5 +1,5 @@
-//! Liveness under sustained WAN latency or slow disks. These conditions may cost a request round
-//! trips and fsyncs, but nothing else.
+//! Checks liveness under sustained WAN latency or slow disks. Under these conditions, a request may
+//! be delayed only by the round trips and fsyncs that it needs.
 //!
 //! All nodes restart under the conditions, and must elect a leader. The cluster must then serve
 //! each request on the first attempt. Finally, it must fail over, and send a snapshot to the former

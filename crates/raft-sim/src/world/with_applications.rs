@@ -39,8 +39,8 @@ impl World {
         Ok(())
     }
 
-    /// Checks that the closed applications lose their leases and see all changes, and audits their
-    /// calls.
+    /// Once the applications have stopped making calls, checks that their leases expire and their
+    /// watchers see all changes. Then audits the recorded calls.
     pub(super) fn finish_applications(&mut self) -> Result<(), Violation> {
         if self.applications.is_none() {
             return Ok(());
