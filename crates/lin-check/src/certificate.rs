@@ -1,4 +1,5 @@
-//! Proves that a history is linearizable by verifying a given linearization, without a search.
+//! Proves that a history is linearizable by verifying a witness linearization (a *certificate*),
+//! without a search.
 //!
 //! The servers know the order, because every response carries the log index at which the operation
 //! took effect. Sorting by index gives the order that the servers claim. Two passes verify it:

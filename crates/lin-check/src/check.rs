@@ -1,10 +1,10 @@
-//! Checks a history by search, key by key, and describes a violation.
+//! Searches for a linearization of each key's operations, and reports any violation.
 //!
 //! Keys are checked independently: a history is linearizable if and only if each key's history is
 //! (Herlihy and Wing, 1990; Horn and Kroening use this to avoid exponential blow-up in "Faster
-//! linearizability checking via P-compositionality", 2015). A range counts as a read of each of its
-//! keys. The search cannot decide whether a range read was atomic, so a history with ranges passes
-//! only by certificate.
+//! linearizability checking via P-compositionality", 2015). A range read is split into one read per
+//! key. The search therefore cannot decide whether it was atomic. A history with range reads can
+//! pass only by verifying a witness linearization that covers all keys: see [`Certificate`].
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -22,15 +22,16 @@ use crate::search::{Answer, Budget, Call, Found};
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub enum Verdict {
-    /// An order of the operations explains all responses.
+    /// A valid linearization exists.
     Linearizable,
-    /// No order explains all responses. Contains a counterexample.
+    /// No valid linearization exists. Contains a counterexample.
     Violation(Violation),
     /// No key shows a violation, but the search could not check everything. This is not a pass.
     Undecided {
         /// The keys whose search ran out of budget.
         keys: Vec<String>,
-        /// Number of multi-key operations. Only a certificate can check them.
+        /// Number of multi-key operations (range reads). The per-key search cannot check that they
+        /// are atomic; that requires a [`Certificate`].
         across: usize,
     },
 }
@@ -66,18 +67,18 @@ impl fmt::Display for Verdict {
 pub struct Violation {
     /// The key.
     pub key: String,
-    /// The operations whose responses no order explains, whatever the other operations on this key
-    /// did. Sorted by call time.
+    /// The operations that cannot be linearized, regardless of what the other operations on this
+    /// key did. Sorted by call time.
     pub conflict: Vec<(OpId, Operation)>,
-    /// Other operations that could have written the values in these responses. They show that the
-    /// values did not come from nowhere. Sorted by call time.
+    /// Other operations that could have written the values observed in `conflict`. They show that
+    /// the values did not appear out of thin air. Sorted by call time.
     pub sources: Vec<(OpId, Operation)>,
-    /// Failed operations that would have written the values in these responses. Sorted by call
+    /// Failed operations that tried to write the values observed in `conflict`. Sorted by call
     /// time.
     pub failed: Vec<(OpId, Operation)>,
 }
 
-/// Maximum number of sources in a message.
+/// Maximum number of candidate writes ([`Violation::sources`]) shown in an error message.
 const SOURCES_SHOWN_MAX: usize = 8;
 
 impl fmt::Display for Violation {
@@ -99,8 +100,8 @@ impl fmt::Display for Violation {
     }
 }
 
-/// Checks a history without using the log indexes of the servers. The budget applies to each key,
-/// and again to the search for an explanation of a violation.
+/// Checks a history without using server-reported log indexes. The budget applies to each key, and
+/// again to shrinking the counterexample if there is a violation.
 pub fn check(history: &History, budget: Budget) -> Verdict {
     let (verdict, _) = check_with_certificate(history, budget);
     verdict
@@ -158,12 +159,15 @@ pub(crate) fn check_with_certificate(
     (Verdict::Linearizable, Some(certificate))
 }
 
-/// The steps per call that suffice for a typical linearizable history.
+/// The per-call step budget for the first, short search. It is enough for a typical linearizable
+/// history.
 const TYPICAL_STEPS: u64 = 64;
 
-/// Searches for an order of the calls on one key. Proving that none exists requires an exhaustive
-/// search, which is much faster with less precise responses. If a short search is inconclusive,
-/// those are therefore tried before the whole budget is spent.
+/// Searches for a linearization of the calls on one key.
+///
+/// Proving that none exists requires an exhaustive search, which is much faster on a relaxed
+/// history, whose responses carry less detail. If a short search is inconclusive, the relaxed
+/// history is therefore tried before the whole budget is spent on the original.
 fn search_in_stages(calls: &[KeyCall<'_>], mut budget: Budget) -> Found {
     let mut short_budget = budget.at_most(TYPICAL_STEPS * calls.len() as u64);
     match search_key(calls, &mut short_budget) {
@@ -175,7 +179,7 @@ fn search_in_stages(calls: &[KeyCall<'_>], mut budget: Budget) -> Found {
     }
 }
 
-/// Whether the operation is a range with a response.
+/// Whether the operation is a completed range read.
 fn is_range(operation: &Operation) -> bool {
     matches!(&operation.outcome, Outcome::Ok(Output::Pairs { .. }))
 }
@@ -183,8 +187,8 @@ fn is_range(operation: &Operation) -> bool {
 /// Maximum number of reads that are derived from ranges.
 const PROJECTED_MAX: usize = 1_000_000;
 
-/// Turns each range into a read of each of its keys at the same time. An order that explains the
-/// ranges also explains these reads, but not the other way round.
+/// Splits each range read into per-key reads with the same call and return times. If the range
+/// reads are linearizable, so are the per-key reads, but the converse does not hold.
 fn project_ranges(history: &History) -> Vec<(OpId, Operation)> {
     let mut reads = Vec::new();
     let operations = history.operations();

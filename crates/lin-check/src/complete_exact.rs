@@ -1,4 +1,5 @@
-//! Places pending writes by exhaustive search, as a fallback for [`crate::complete_greedy`].
+//! Inserts pending writes (those with an unknown outcome) into the log order by exhaustive search.
+//! This is the fallback for [`crate::complete_greedy`].
 //!
 //! Completed operations keep their log order, so only the pending writes need placing. The search
 //! uses a completed operation's position as its timestamp. A pending write may take any position
@@ -17,18 +18,18 @@ use crate::search::{Answer, Budget, Call, Found, search};
 /// The search budget per key, in addition to one step per already placed operation.
 pub(crate) const STEPS_MAX: u64 = 500_000;
 
-/// Whether the pending writes fit into the servers' order so that it explains all responses.
+/// Whether inserting pending writes can turn the server-reported order into a valid linearization.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Completion {
-    /// The writes fit, and this order explains all responses.
+    /// The resulting linearization.
     Found(Vec<OpId>),
-    /// The writes do not fit, so the servers' order is wrong.
+    /// No placement of the pending writes works, so the server-reported order is wrong.
     Impossible,
     /// The budget ran out, or the history has ranges.
     Undecided,
 }
 
-/// Places the pending writes in the order of `log_order`.
+/// Searches for the positions at which to insert the pending writes into `log_order`.
 pub(crate) fn complete_exactly(
     history: &History,
     keys: &KeyNumbers<'_>,

@@ -1,4 +1,5 @@
-//! Places pending writes with a fast greedy algorithm.
+//! Inserts pending writes (those with an unknown outcome) into the log order with a fast greedy
+//! algorithm.
 //!
 //! After a timeout, a write has no log index, and its client does not know whether it took effect.
 //! But the responses of other operations can show it. The algorithm replays the completed
@@ -75,18 +76,17 @@ pub(crate) fn deadlines(operations: &[Operation], log_order: &[OpId]) -> Vec<u64
 /// Maximum number of equally good candidates that the algorithm considers.
 const SCAN_MAX: usize = 64;
 
-/// Maximum number of writes tried per response. This keeps the total time within that of sorting.
+/// Maximum number of writes tried per response. This keeps the total running time at O(n log n).
 const CHAIN_ATTEMPTS_MAX: usize = 256;
 
 /// The pending writes that are not placed yet.
 struct Pool<'h> {
     operations: &'h [Operation],
-    /// The writes by key and by the value they leave. Each list ends with the write that was called
-    /// first.
+    /// The pending writes, indexed by key and written value. Each list is in reverse call order.
     writers: HashMap<(usize, Option<&'h str>), Vec<OpId>>,
-    /// By key, the writes whose value no response shows. They can explain responses that only say
-    /// that there was a value, or a different value. Each list ends with the write that was called
-    /// first.
+    /// For each key, the writes whose value no client observed. They can still account for a
+    /// response that reveals only that the key existed, or that a compare-and-swap did not match.
+    /// Each list is in reverse call order.
     unobserved: HashMap<usize, Vec<OpId>>,
     /// Whether each operation is already placed.
     used: Vec<bool>,
@@ -166,8 +166,9 @@ impl<'h> Pool<'h> {
         chain
     }
 
-    /// Extends the chain by a write that leaves `target`. Works backwards: a swap takes effect only
-    /// if the key has the expected value, so it may need another write before it.
+    /// Extends the chain with a write that sets the key to `target`. The chain is built backwards:
+    /// a compare-and-swap takes effect only if the key has the expected value, so it may need
+    /// another write before it.
     fn extend(
         &mut self,
         goal: &Goal<'h>,
@@ -209,7 +210,7 @@ impl<'h> Pool<'h> {
         false
     }
 
-    /// Takes a write that changes the current value, and whose own value no response shows.
+    /// Takes a pending write that changes the current value to one that no client observed.
     fn take_unobserved(
         &mut self,
         key: usize,
@@ -261,8 +262,9 @@ fn prune(list: &mut Vec<OpId>, used: &[bool]) {
     }
 }
 
-/// By key, the values that pending writes may have to provide: values that a response shows, and
-/// values that a pending swap to such a value expects.
+/// For each key, the values that may have to come from pending writes. These are the values that
+/// clients observed, plus the expected value of any pending compare-and-swap that writes a needed
+/// value.
 fn needed_values<'h>(
     operations: &'h [Operation],
     keys: &KeyNumbers<'h>,

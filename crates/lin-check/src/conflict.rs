@@ -1,27 +1,26 @@
 //! Shrinks a non-linearizable history to a minimal counterexample (delta debugging).
 //!
-//! Simply removing operations would explain nothing, because any read is impossible without its
-//! write. Instead, an operation is only weakened: its response is dropped, and with it the time by
-//! which it took effect. Every order that explains the original history also explains the weakened
-//! one. Hence, if no order explains the weakened history, none explains the original. (A read
-//! without a response carries no information, so it is removed.)
+//! Simply removing operations would yield bogus counterexamples, because any read is impossible
+//! without the write that it observed. Instead, an operation is only *weakened*: its response and
+//! return time are dropped, so that it becomes pending. Every linearization of the original history
+//! is also valid for the weakened one. Hence, if the weakened history is not linearizable, neither
+//! is the original. (A read without a response carries no information, so it is removed.)
 
 use crate::model::{Model, Output, Register};
 use crate::reduction::{KeyCall, search_key};
 use crate::search::{Budget, Call, Found};
 
-/// On keys with more calls than this, the search first uses less precise responses, if they already
-/// contradict each other.
+/// If a key has more calls than this, shrinking starts from the relaxed history (see
+/// [`relax_responses`]), provided that it is still not linearizable.
 const PRECISE_CALLS_MAX: usize = 100;
 
-/// Returns the calls whose responses no order explains, even if every other call could take effect
-/// at any time after it was called, or never. The set is as small as the budget allows: with enough
-/// budget, an order would exist for every smaller subset.
+/// Returns a set of calls that cannot be linearized even if all other calls are treated as pending.
+/// Given enough budget, the set is minimal: every proper subset can be linearized.
 ///
-/// `blocked` is the result of searching `calls`.
+/// `blocked` is the position of the call at which the search of `calls` got stuck.
 pub(crate) fn conflict(calls: &[KeyCall<'_>], blocked: usize, mut budget: Budget) -> Vec<usize> {
-    // With many calls, less precise responses make the search fast, because only a few of the
-    // pending calls matter then.
+    // A long history is much faster to search once it is relaxed, because only a few of the pending
+    // calls remain relevant.
     let relaxed_blocked =
         if calls.len() > PRECISE_CALLS_MAX { search_weakened(calls, budget) } else { None };
     let relaxed = if relaxed_blocked.is_some() { relax_responses(calls) } else { Vec::new() };
@@ -55,8 +54,8 @@ pub(crate) fn conflict(calls: &[KeyCall<'_>], blocked: usize, mut budget: Budget
     kept
 }
 
-/// Searches a weaker problem, with less precise responses. Returns the call that blocked this
-/// search, or `None` if an order exists or if the search takes too long.
+/// Searches the relaxed history (see [`relax_responses`]). Returns the call at which the search got
+/// stuck, or `None` if a linearization exists or the budget runs out.
 pub(crate) fn search_weakened(calls: &[KeyCall<'_>], mut budget: Budget) -> Option<usize> {
     match search_key(&relax_responses(calls), &mut budget) {
         Found::Nothing { blocked } => Some(blocked),
@@ -64,8 +63,9 @@ pub(crate) fn search_weakened(calls: &[KeyCall<'_>], mut budget: Budget) -> Opti
     }
 }
 
-/// Makes responses less precise: drops "not swapped", and whether a put or a delete found a value.
-/// Afterwards, no response merely excludes a value.
+/// Relaxes a history by removing detail from its responses: that a compare-and-swap did not match,
+/// and whether a put or a delete found a value. Each remaining response either implies one exact
+/// prior value or allows any.
 fn relax_responses<'h>(calls: &[KeyCall<'h>]) -> Vec<KeyCall<'h>> {
     let mut relaxed = calls.to_vec();
     for call in &mut relaxed {

@@ -62,13 +62,14 @@ pub struct Judgement {
     pub refusal: Option<Refusal>,
 }
 
-/// Checks a history by its certificate, and by search if the certificate proves nothing. The budget
-/// applies to each key.
+/// Checks a history by verifying the server-reported log order, and falls back to a search if that
+/// fails. The budget applies to each key.
 pub fn judge(history: &History, budget: Budget) -> Judgement {
     judge_within(history, budget, STEPS_MAX)
 }
 
-/// Like [`judge`], with a budget for the certificate. Internal.
+/// Like [`judge`], but `steps_max` limits the search that inserts pending writes into the log
+/// order. Internal.
 #[doc(hidden)]
 pub fn judge_within(history: &History, budget: Budget, steps_max: u64) -> Judgement {
     match certify_with_budget(history, steps_max) {
@@ -88,8 +89,8 @@ pub fn judge_within(history: &History, budget: Budget, steps_max: u64) -> Judgem
     }
 }
 
-/// Checks a history by certificate and by search, even if the certificate already proves it
-/// linearizable. If the budget of the search runs out, the method stays [`Method::Certificate`].
+/// Cross-checks the two methods: runs the search even if the log order already proves the history
+/// linearizable. If the search runs out of budget, the method stays [`Method::Certificate`].
 ///
 /// Panics if the two results contradict each other, because one of them must be wrong.
 pub fn judge_twice(history: &History, budget: Budget) -> Judgement {

@@ -15,7 +15,8 @@
 //!   exponential time, so it has a [`Budget`]. If the budget runs out, the result is
 //!   [`Verdict::Undecided`], never a pass.
 //!
-//! [`judge()`] tries the certificate first and searches only if the certificate fails.
+//! [`judge()`] tries [`certify`] first, and searches only if that fails. Either way, the proof of
+//! linearizability is a witness linearization, which this crate calls a [`Certificate`].
 //!
 //! ```
 //! use lin_check::{Budget, History, Input, Output, Process, Verdict, check};

@@ -88,7 +88,7 @@ pub enum ListError {
     /// The operation is invalid on its own.
     #[error(transparent)]
     Malformed(#[from] Malformed),
-    /// A list would not show which append wrote this value.
+    /// The value was appended more than once, so a list would not show which append wrote it.
     #[error("the value {0:?} is not unique, or starts with `{PROBE_PREFIX}`")]
     Ambiguous(String),
 }
@@ -97,7 +97,7 @@ pub enum ListError {
 #[derive(Clone, Debug, Default)]
 pub struct ListHistory {
     operations: Vec<ListOperation>,
-    /// The append of each value.
+    /// Maps each value to the operation that appended it.
     appends: HashMap<String, OpId>,
 }
 

@@ -39,8 +39,8 @@ pub trait Model {
     /// cannot influence other responses.
     fn is_read(input: &Self::Input) -> bool;
 
-    /// A weaker response: every order that explains `output` also explains it. Returns `None` if
-    /// there is none.
+    /// Returns a less detailed response that is valid wherever `output` is, or `None` if there is
+    /// no such response.
     fn vaguer(output: &Self::Output) -> Option<Self::Output> {
         let _ = output;
         None
@@ -271,9 +271,9 @@ impl<'a> Model for Register<'a> {
         matches!(output, Output::Put { .. } | Output::Deleted { .. }).then_some(&Output::Done)
     }
 
-    /// A write helps if a response shows its value, or if a helpful swap expects its value. Any
-    /// other write can be removed from an order, because no operation depends on its value before
-    /// the next write.
+    /// A pending write is helpful if a client observed its value, or if a helpful compare-and-swap
+    /// expects that value. Any other write can be removed from a linearization, because nothing
+    /// depends on its value before it is overwritten.
     fn helpful(responses: &[(Self::Input, Self::Output)], pending: &[Self::Input]) -> Vec<bool> {
         let mut seen = HashSet::new();
         for (input, output) in responses {

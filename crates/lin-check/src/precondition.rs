@@ -1,5 +1,5 @@
-//! The precondition of a response: the values of a key for which an operation could get this
-//! response.
+//! Derives a response's precondition: the values that the key could have held for the operation to
+//! return that response.
 
 use crate::history::Operation;
 use crate::model::{Input, Output};

@@ -73,7 +73,9 @@ fn writers<'h>(calls: &[KeyCall<'h>]) -> HashMap<Content<'h>, Writers> {
     writers
 }
 
-/// Applies rule 1. Returns for each call the call whose response shows that it took effect.
+/// Applies rule 1 from the module documentation. For each call, returns the position of its
+/// witness: the call whose response proves that it took effect. By default, that is the call
+/// itself.
 fn complete_observed_writes<'h>(
     calls: &mut [KeyCall<'h>],
     writers: &HashMap<Content<'h>, Writers>,
@@ -85,7 +87,7 @@ fn complete_observed_writes<'h>(
     let mut returns: Vec<(u64, usize)> = returns.collect();
     returns.sort_unstable();
     for (returned_ns, witness) in returns {
-        // A swap that took effect shows its expected value, too.
+        // A successful compare-and-swap also proves that its expected value was written.
         let mut reader = witness;
         while let Precondition::Exactly(seen @ Some(_)) = precondition_of(&calls[reader])
             && let Some(&Writers { count: 1, last: writer }) = writers.get(&seen)
@@ -129,8 +131,8 @@ fn select_calls<'h>(
     let mut pool = Vec::new();
     let mut swaps: HashMap<Content<'h>, usize> = HashMap::new();
     for ((position, input), is_helpful) in pending.into_iter().zip(inputs).zip(helpful) {
-        // No response and no remaining swap distinguishes the values that are neither helpful nor
-        // excluded.
+        // Values that no response requires or rules out are interchangeable: neither a response nor
+        // a remaining compare-and-swap can tell them apart.
         let is_distinct = input.written_value().is_some_and(|written| excluded.contains(&written));
         match input {
             _ if is_helpful => kept.push(position),

@@ -43,7 +43,8 @@ pub struct Answer<O> {
     pub returned_ns: u64,
 }
 
-/// The number of placements that a search may try before it gives up.
+/// The number of steps that a search may take before it gives up. A step is one placement: an
+/// attempt to append a call to the linearization.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Budget {
     steps: u64,
@@ -84,12 +85,12 @@ impl Default for Budget {
 /// The result of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Found {
-    /// An order that explains all responses, as positions in the slice of calls. It may omit calls
-    /// without a response.
+    /// A valid linearization, as positions in the slice of calls. It may omit pending calls.
     Linearization(Vec<usize>),
-    /// No order exists. Even the operations that returned up to the return of this call have none.
+    /// No linearization exists, even for the prefix of the history that ends when the `blocked`
+    /// call returns.
     Nothing {
-        /// Position of this call in the slice of calls.
+        /// The position, in the slice of calls, of the call at which the search got stuck.
         blocked: usize,
     },
     /// The budget ran out, so the result is undecided.
@@ -270,9 +271,9 @@ impl<'c, M: Model> Search<'c, M> {
         }
     }
 
-    /// Stores the current configuration in the cache. Returns `false` if the cache has a
-    /// configuration that is at least as good: with the same completed calls, the same state, and
-    /// only pending calls that are placed here, too.
+    /// Stores the current configuration in the cache. Returns `false` if a cached configuration
+    /// dominates it, by having the same state, the same completed calls, and a subset of its
+    /// pending calls.
     fn insert_if_new(&mut self) -> bool {
         let mut hasher = DefaultHasher::new();
         self.state.hash(&mut hasher);

@@ -66,7 +66,7 @@ pub struct Checked {
     pub lease_times: u64,
     /// Confirmed renewals.
     pub renewals: u64,
-    /// Leases that expired, and not prematurely.
+    /// Lease expiries that were verified not to be premature.
     pub expiries: u64,
     /// Lock acquisitions.
     pub locks: u64,

@@ -50,7 +50,8 @@ pub struct ListFindings {
     pub invented: Anomaly,
     /// Values that follow a value whose append started after they were acknowledged.
     pub misplaced: Anomaly,
-    /// Values at which a list stops being a prefix of the longest list, without the probes.
+    /// The values at which a node's list diverges from the longest list. Probe values, which are
+    /// appended only to compare the nodes, are ignored.
     pub diverged: Anomaly,
     /// Like `diverged`, but including the probes.
     pub unequal: Anomaly,
@@ -79,7 +80,7 @@ impl ListFindings {
     }
 }
 
-/// The response of a node.
+/// The final list returned by one node.
 struct NodeList<'h> {
     op: OpId,
     operation: &'h ListOperation,

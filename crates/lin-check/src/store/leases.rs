@@ -51,7 +51,8 @@ pub(super) fn check<'a>(
         records.iter().filter(|record| record.action == Action::Stable).collect();
     let terms = terms(records);
     for (lease, mut lifecycle) in lifecycles {
-        // Before its grant, a lease is missing without having ended.
+        // "Lease not found" does not prove that the lease has ended if it may not have been granted
+        // yet.
         let granted_ns = lifecycle.confirmed.iter().map(|(call, _)| call.returned_ns).min();
         let missing = lifecycle
             .missing
@@ -77,7 +78,8 @@ pub(super) fn last_alive(records: &[Record]) -> BTreeMap<i64, &Record> {
         .collect()
 }
 
-/// For each term, a time at which it had not yet ended: the last call served in it.
+/// For each term, the latest time at which it is known to have been current: the start of the last
+/// TTL query served in that term.
 fn terms(records: &[Record]) -> BTreeMap<u64, u64> {
     let mut terms = BTreeMap::new();
     for call in records {
@@ -193,7 +195,8 @@ impl Lifecycle<'_> {
         Ok(())
     }
 
-    /// Checks that no call found the lease when it was overdue in a stable period.
+    /// Checks that the lease expired on time: while the cluster was stable, no call may find it
+    /// alive past its TTL plus the tolerance.
     fn check_expiry(
         &self,
         lease: i64,

@@ -1,7 +1,9 @@
-//! Finds the call that wrote each revision, and the revisions at which a write may be hidden.
+//! Attributes each revision to the call that wrote it, and finds the revisions at which a write may
+//! have gone unobserved.
 //!
-//! A completed write reports its revision. A write with an unknown outcome is placed if any client
-//! saw one of its values, because each value is unique and carries its revision.
+//! A completed write reports its revision. A write with an unknown outcome can be *placed*, that
+//! is, assigned to a revision, if any client saw one of its values: each value is unique and is
+//! returned with its revision. Otherwise the write remains *unplaced*.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -66,7 +68,8 @@ impl Record {
         completed.flat_map(|(txn, result)| txn.branch(result.succeeded).iter().zip(&result.found))
     }
 
-    /// The versions that existed at some time after the call started.
+    /// The key versions in the response, excluding reads at past revisions. Each of them was
+    /// current at some time after the call started.
     pub(super) fn found_alive(&self) -> impl Iterator<Item = &KeyValue> {
         let present = |step: &Step| !matches!(step, Step::Range { revision: 1.., .. });
         self.steps().filter(move |(step, _)| present(step)).flat_map(|(_, found)| found)
@@ -338,7 +341,8 @@ impl<'a> Ledger<'a> {
         calls.filter(|call| !matches!(call.action, Action::Lock { reply: Reply::Done(1..), .. }))
     }
 
-    /// Whether a revision above `after`, up to `last`, has no known writer and no watch of `key`.
+    /// Whether some revision in `after + 1..=last` has no known writer and is not covered by any
+    /// watch on `key`.
     pub(super) fn has_unwatched(&self, key: &str, mut after: i64, last: i64) -> bool {
         let has_unknown_author = |after: i64, last: i64| {
             after < last
@@ -355,8 +359,8 @@ impl<'a> Ledger<'a> {
         has_unknown_author(after, last)
     }
 
-    /// Whether a call that started by `by_ns` may have changed `key` unnoticed, at a revision above
-    /// `after`, up to `last`.
+    /// Whether a call that started by `by_ns` may have made an unobserved change to `key` at a
+    /// revision in `after + 1..=last`.
     pub(super) fn may_hide_write(&self, key: &str, after: i64, last: i64, by_ns: u64) -> bool {
         let writes =
             |txn: &Txn| txn.success.iter().chain(&txn.failure).any(|step| step.writes(key));

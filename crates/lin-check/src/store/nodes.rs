@@ -1,7 +1,8 @@
 //! Checks monotonic reads: a node never serves older state than before, even after a restart.
 //!
-//! Linearizable calls have a stricter rule, so this one is for serializable reads and new watches.
-//! Events do not count as served: a node may send an event just before its reads see the change.
+//! Linearizable calls are subject to a stricter check, so this one targets serializable reads and
+//! new watches. Watch events are ignored, because a node may send an event just before the change
+//! becomes visible to its reads.
 
 use std::collections::BTreeMap;
 

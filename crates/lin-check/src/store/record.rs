@@ -207,7 +207,7 @@ pub struct Watch {
 pub enum Notice {
     /// The node has created the watch, and was at this revision.
     Created(i64),
-    /// The events of one response. Fragments count as one response.
+    /// The events in one response. A fragmented response is recorded as a single response.
     Events(Vec<Event>),
     /// The watch has received all events up to this revision.
     Progress(i64),

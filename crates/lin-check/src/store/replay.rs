@@ -1,8 +1,9 @@
 //! Replays the writes in revision order, and compares each response and each event with the model.
 //!
-//! The model is missing the changes that no client saw: unplaced writes and lease terminations.
-//! Such a change can only occur at a revision that no watch of its key has covered. If one could
-//! explain a difference, the model adopts what the client saw. Any other difference is a violation.
+//! The model is missing the changes that no client saw: writes whose outcome and revision are
+//! unknown (*unplaced* writes), and lease terminations. Such a change can only occur at a revision
+//! that no watch on its key has covered. If one could explain a difference, the model adopts what
+//! the client saw. Any other difference is a violation.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -65,7 +66,7 @@ pub(super) struct Replay<'a, 'b> {
     ledger: &'b mut Ledger<'a>,
     checked: &'b mut Checked,
     keys: BTreeMap<String, KeyState<'a>>,
-    /// The keys of `keys` that exist. A range need not visit the others.
+    /// The subset of `keys` that currently exist, so that range reads can skip the rest.
     present: BTreeSet<String>,
     changes: Changes<'a>,
     ends: BTreeMap<i64, LeaseEnd<'a>>,
@@ -449,7 +450,8 @@ impl<'a, 'b> Replay<'a, 'b> {
                         .iter()
                         .any(|step| matches!(step, Step::Delete(keys) if keys.contains(key)))
                 };
-                // A watch of the key would have shown the put, which would have placed the write.
+                // If a watch had covered the key, it would have reported the put, and the
+                // transaction's revision would be known.
                 let is_unseen = |step: &Step| match step {
                     Step::Put { key, .. } => self.ledger.has_unwatched(key, revision - 1, revision),
                     Step::Delete(_) | Step::Range { .. } => true,
@@ -465,8 +467,8 @@ impl<'a, 'b> Replay<'a, 'b> {
         authors
     }
 
-    /// Finds the cause of the events at a revision without a known writer. They are all deletions,
-    /// because a put places its write.
+    /// Finds the cause of the events at a revision without a known writer. They must all be
+    /// deletions, because a put's unique value would have identified the writer.
     fn explain_deletions(
         &mut self,
         revision: i64,
@@ -478,8 +480,9 @@ impl<'a, 'b> Replay<'a, 'b> {
         let by_ns = witness.at_ns;
         let keys: BTreeSet<&str> = seen.events.iter().map(|seen| &*seen.event.kv.key).collect();
 
-        // The end of a lease can be the cause if all keys with a certain state have that lease.
-        // In `leases`, `None` stands for a missing key, and 0 for a key without a lease.
+        // Lease expiry or revocation can be the cause if all keys whose state is known are attached
+        // to the same lease. In `leases`, `None` stands for a missing key, and 0 for a key without
+        // a lease.
         let may_differ = |key: &str| {
             self.ledger.may_hide_write(key, self.state(key).confirmed_at, before, by_ns)
         };
@@ -489,7 +492,8 @@ impl<'a, 'b> Replay<'a, 'b> {
         let may_be_lease = leases.len() <= 1 && !leases.contains(&Some(0));
         let lease = if may_be_lease { leases.first().copied().flatten() } else { None };
 
-        // The other causes are a lock call that gave up, and an unplaced transaction.
+        // The other possible causes are an abandoned lock call, and a transaction whose revision is
+        // unknown.
         let gave_up =
             |key: &&str| self.ledger.unfinished_locks(key).any(|call| call.called_ns <= by_ns);
         let may_be_lock = keys.len() == 1 && keys.iter().all(gave_up);
