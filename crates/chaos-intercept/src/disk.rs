@@ -41,7 +41,7 @@ pub(crate) use running::RunningDisk;
 /// The maximum number of passes that a full sync makes to catch concurrently renamed files.
 const PASSES_MAX: usize = 5;
 
-/// A file modified within this time counts as actively written by a node under load.
+/// A file modified within this time is assumed to be in active use by a node under load.
 const RECENT_WRITE_WINDOW: Duration = Duration::from_secs(2);
 
 /// The simulated disk of a node.
@@ -71,7 +71,8 @@ pub struct Lost {
     pub torn: Vec<String>,
     /// Whether the node recently wrote to an `O_SYNC` file, which has no unsynced data to lose.
     pub has_synchronous_data: bool,
-    /// Why a file kept changes that may be unsynced.
+    /// Set if a file may have kept unsynced changes because its durable content is unknown.
+    /// Contains the explanation.
     pub doubt: Option<String>,
 }
 
@@ -277,11 +278,12 @@ impl Disk {
         Ok(started_at)
     }
 
-    /// Persists the file's length, and the blocks that `is_synced` selects by content and offset.
+    /// Updates the file's durable copy with the current length, and with the blocks for which
+    /// `is_synced(content, offset)` returns true.
     fn copy(&self, file: &Handle, is_synced: impl FnMut(&[u8], u64) -> bool) -> io::Result<()> {
         let original = file.read()?;
         let copy = read_write_options().create(true).open(self.copy_path(file.id()))?;
-        // Otherwise one sync could overwrite the newer data of another.
+        // Without the lock, a sync could overwrite newer data copied by a concurrent sync.
         copy.lock()?;
         // A block skipped by the sync must not expose data from before a truncation.
         copy.set_len(copy.metadata()?.len().min(self.shortest_length(file.id())?))?;

@@ -43,8 +43,8 @@ pub(super) fn difference(source: &File, target: &File) -> io::Result<u64> {
     compare(source, source.metadata()?.len(), target, |_, _| Ok(()))
 }
 
-/// Calls `on_change` with each differing block of `source` and its offset. A block past the end of
-/// a file counts as zeros.
+/// Calls `on_change` with each differing block of `source` and its offset. Blocks past the end of a
+/// file are treated as zero-filled.
 pub(super) fn compare(
     source: &File,
     source_length: u64,

@@ -1,4 +1,5 @@
-//! Injects slow, hanging and failing syncs. Reads `control.json` and writes `ledger.json`.
+//! Injects slow, hanging and failing syncs. The launcher reads the requested faults from
+//! `control.json`, and reports its sync counters in `ledger.json` (the *ledger*).
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fs;
@@ -111,8 +112,8 @@ impl SyncFaults {
         }
     }
 
-    /// Applies any injected delay, then calls `sync` with whether it must fail. `unsynced` measures
-    /// the data that the sync would make durable.
+    /// Applies any injected delay, then calls `sync`, passing `true` if the sync must fail.
+    /// `unsynced` measures the data that the sync would make durable.
     pub(super) fn run(
         &self,
         caller: &Caller<'_>,

@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 pub(super) struct FileId {
     device: u64,
     pub(super) inode: u64,
-    /// 0 if the file system does not record it.
+    /// The file's birth time in nanoseconds, or 0 if the file system does not record it.
     born_ns: u64,
 }
 
@@ -130,7 +130,7 @@ pub(super) struct Tree {
 }
 
 impl Tree {
-    /// May miss a file that is renamed concurrently.
+    /// Walks the tree under `root`. May miss a file that is renamed concurrently.
     pub(super) fn read(root: &Path) -> io::Result<Self> {
         let mut tree = Self::default();
         let Some(top) = if_found(Handle::open(root))? else { return Ok(tree) };

@@ -1,4 +1,5 @@
-//! Strict names: a regular file's directory entry is durable only after a directory fsync.
+//! Simulates the loss of unsynced directory entries. In this mode, called *strict names*, a regular
+//! file's directory entry is durable only after a directory fsync.
 //!
 //! Directories and other file types are durable immediately. A rename is atomic, even across
 //! directories.
@@ -42,7 +43,8 @@ impl Disk {
         replace(&self.names_file(), &serde_json::to_vec(&Vec::from_iter(names))?)
     }
 
-    /// The names that survive a power loss. Old files keep their names.
+    /// Returns the directory entries that survive a power loss. Files for which `is_old` returns
+    /// true keep their current names.
     pub(super) fn names_after_loss(
         &self,
         tree: &Tree,
@@ -139,8 +141,8 @@ fn missing_in<'a>(
     missing.map(|(name, file)| (name.clone(), file.id))
 }
 
-/// Copies the entries of the synced directories from the tree. A removed directory counts as
-/// synced, and so does the other directory involved in a rename.
+/// Copies the entries of the synced directories from `tree` into `durable`. A removed directory is
+/// treated as synced. If a file moved between two directories, syncing either one syncs both.
 fn sync_directories(durable: &mut Names, tree: &Tree, is_synced: impl Fn(FileId) -> bool) {
     let changes = missing_in(durable, &tree.files).chain(missing_in(&tree.files, durable));
     let changes: Vec<_> = changes.map(|((dir, _), file)| (dir, file)).collect();

@@ -59,7 +59,7 @@ struct OpenRequest {
 }
 
 impl OpenRequest {
-    /// `None` if the kernel will reject the arguments.
+    /// Reads the call's arguments. Returns `None` if the kernel will reject them.
     fn read(call: DiskCall, caller: &Caller<'_>) -> io::Result<Option<Self>> {
         let from_args = |dir, first: usize| Self {
             dir,
@@ -93,7 +93,7 @@ impl OpenRequest {
         })
     }
 
-    /// `None` if the kernel will reject the path.
+    /// Reads the path from the caller's memory. Returns `None` if the kernel will reject it.
     fn path(&self, caller: &Caller<'_>) -> io::Result<Option<PathBuf>> {
         let bytes = caller.read_memory(self.path_address, libc::PATH_MAX as usize)?;
         let path = CStr::from_bytes_until_nul(&bytes).ok();
@@ -120,7 +120,8 @@ pub(super) fn truncated_file(call: DiskCall, caller: &Caller<'_>) -> io::Result<
     Ok(Handle::open(&path).ok())
 }
 
-/// Fails if the launcher cannot emulate the call exactly.
+/// Opens a file on the caller's behalf if the call requests synchronous writes. Fails if the
+/// launcher cannot emulate the call exactly.
 pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<OpenOutcome> {
     const UNCHANGED: OpenOutcome = OpenOutcome::NotOpened(Reply::Continue);
     let request = OpenRequest::read(call, caller)?;
@@ -183,8 +184,8 @@ pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<OpenOutcom
     }
 }
 
-/// The result of an interrupted attempt to open this file. With `O_EXCL`, a second attempt would
-/// fail.
+/// Takes the descriptor left by an interrupted attempt to open this file, if any. It must be
+/// reused, because opening the file again would fail with `O_EXCL`.
 fn take_opened_file(caller: &Caller<'_>, wanted: &Handle, wanted_flags: i32) -> Option<OpenedFile> {
     let (file, _flags) = caller.progress.borrow_mut().opened.take_if(|(file, flags)| {
         let link = match file {

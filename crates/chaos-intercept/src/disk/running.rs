@@ -134,8 +134,8 @@ impl RunningDisk {
         })
     }
 
-    /// Faults affect only the data directory. Other files are copied too, because the node may move
-    /// them there.
+    /// Handles a sync call. Faults are injected only for files in the data directory. Other files
+    /// still get a durable copy, because the node may later move them into that directory.
     fn on_sync(
         &self,
         caller: &Caller<'_>,
@@ -302,8 +302,8 @@ impl RunningDisk {
         }
     }
 
-    /// Replies to a sync with EIO. Its blocks count as failed only if the caller receives the
-    /// error.
+    /// Fails a sync with EIO. Its blocks are added to `failed_blocks` only if the caller receives
+    /// the error.
     fn fail(&self, caller: &Caller<'_>, files: &[(Arc<Handle>, Range<u64>)]) -> Reply {
         let reply = Reply::Fail(Errno::IO);
         let mut blocks = BlockHashes::new();
