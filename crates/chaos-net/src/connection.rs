@@ -41,7 +41,8 @@ pub(crate) async fn proxy_connection(
         Ok(target) => target,
         Err(cause) => return reset_both(&client, None, cause, &shared).await,
     };
-    // So far, only one of the flows has applied configuration changes.
+    // Only the client-to-target flow has applied the configuration changes so far. Mark them as
+    // unseen, so that the reverse flow applies them too.
     configs.mark_changed();
     let cause = {
         let (from_client, to_client) = client.split();
@@ -118,8 +119,9 @@ async fn connect_target(
     }
 }
 
-/// Buffers the client's bytes until the shape changes or the client gives up. In the latter case,
-/// the connection is discarded: with real packet loss, it would never have been established.
+/// Buffers the client's bytes until the link's shape (its set of faults) changes or the client
+/// gives up. In the latter case, the connection is discarded: with real packet loss, it would never
+/// have been established.
 async fn hang(
     reader: &ReadHalf<'_>,
     towards: &mut Flow,

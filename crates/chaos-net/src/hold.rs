@@ -11,7 +11,8 @@ use tokio::time::Instant;
 const HOLD_INTERVAL: Duration = Duration::from_secs(3);
 
 /// After an idle period of at least `IDLE_THRESHOLD`, bytes are held back with probability
-/// `IDLE_HOLD_PROBABILITY`. Votes follow such a period, while heartbeats usually do not.
+/// `IDLE_HOLD_PROBABILITY`. This targets vote messages, which are sent on otherwise idle
+/// connections, and usually spares heartbeats.
 const IDLE_THRESHOLD: Duration = Duration::from_millis(150);
 const IDLE_HOLD_PROBABILITY: f64 = 0.5;
 

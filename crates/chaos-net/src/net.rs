@@ -126,8 +126,8 @@ const APPLY_TIMEOUT: Duration = Duration::from_secs(10);
 const QUEUED_CONNECTIONS_MAX: usize = 64;
 
 impl Net {
-    /// Creates an empty network. A link's random decisions are determined by the seed and the
-    /// link's name. The size and timing of the affected chunks are not.
+    /// Creates an empty network. Each link's random decisions depend only on the seed and its two
+    /// node IDs. The size and timing of the affected chunks still vary between runs.
     pub fn new(seed: u64) -> Self {
         Self {
             seed,

@@ -1,9 +1,9 @@
 //! A TCP health check that tracks whether a link's target is accepting connections.
 //!
-//! The task keeps an idle connection open to the target. It breaks as soon as the target process
-//! exits, so no polling is needed. The task then redials until the target accepts connections
-//! again. A suspended process keeps its connections and counts as accepting. That is correct,
-//! because its kernel does accept connections.
+//! The task keeps an idle connection open to the target. That connection breaks as soon as the
+//! target process exits, so no polling is needed. The task then redials until the target accepts
+//! connections again. A suspended process keeps its connections and is still reported as accepting.
+//! That is correct, because its kernel does accept connections.
 
 use std::convert::Infallible;
 use std::io::{self, ErrorKind};
