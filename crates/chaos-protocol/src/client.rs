@@ -9,7 +9,7 @@ use tokio::time::Instant;
 use crate::process::{Process, ReceiveError};
 use crate::protocol::{Answer, Call, ClientError, Request};
 
-/// A client counts as hung if it does not respond within this time.
+/// A client is considered hung if it does not respond within this time.
 pub const ANSWER_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// A client that exits this many times in a row without responding violates the protocol.
@@ -118,8 +118,8 @@ impl Client {
         result
     }
 
-    /// A client that has never responded may not be flushing its output, which is an error. One
-    /// that has responded before is probably waiting for its node.
+    /// Handles a response timeout. A client that has never responded may not be flushing its
+    /// output, which is an error. One that has responded before is probably waiting for its node.
     fn on_timeout(&self) -> Result<Answer, ClientError> {
         let error = format!("the client did not respond within {} s", self.timeout.as_secs_f64());
         if self.has_answered {

@@ -80,7 +80,7 @@ impl Process {
         })
     }
 
-    /// Sets the line that [`Process::receive`] sends.
+    /// Queues a line for the client. [`Process::receive`] writes it while waiting for the response.
     pub(crate) fn send(&mut self, line: Vec<u8>) {
         self.unsent = line;
     }

@@ -161,7 +161,8 @@ impl Call {
                 hint.to_owned(),
             ));
         }
-        // The built-in client uses this internal result to report an error in a system file.
+        // The built-in client uses this internal result to report an error in the file that defines
+        // the system under test.
         if fields.get("result").is_some_and(|result| result == "abort")
             && let Some(error) = fields.remove("error").and_then(text)
         {
