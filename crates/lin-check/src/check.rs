@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use crate::certificate::Certificate;
-use crate::conflict::{conflict, search_weakened};
+use crate::conflict::{find_conflict, search_weakened};
 use crate::history::{History, OpId, Operation, Outcome};
 use crate::model::{Input, Output};
 use crate::precondition::Precondition;
@@ -126,7 +126,7 @@ pub(crate) fn check_with_certificate(
             .copied()
             .filter(|(_, operation)| operation.outcome != Outcome::Fail)
             .collect();
-        let calls: Vec<_> = operations.iter().map(|(_, operation)| call(operation)).collect();
+        let calls: Vec<_> = operations.iter().map(|(_, operation)| to_call(operation)).collect();
         let op_at = |position: usize| {
             let (op, _) = operations[position];
             op
@@ -142,15 +142,15 @@ pub(crate) fn check_with_certificate(
                 continue;
             }
         };
-        let conflicting = conflict(&calls, blocked, budget);
+        let conflicting = find_conflict(&calls, blocked, budget);
         let conflicting = conflicting.into_iter().map(op_at).collect();
-        return (Verdict::Violation(violation(key, &all, &conflicting)), None);
+        return (Verdict::Violation(build_violation(key, &all, &conflicting)), None);
     }
 
     // Even if each key is linearizable, a range may have seen its keys at different instants.
-    let across = history.operations().iter().filter(|operation| is_range(operation)).count();
-    if !undecided.is_empty() || across > 0 {
-        return (Verdict::Undecided { keys: undecided, across }, None);
+    let range_reads = history.operations().iter().filter(|operation| is_range(operation)).count();
+    if !undecided.is_empty() || range_reads > 0 {
+        return (Verdict::Undecided { keys: undecided, across: range_reads }, None);
     }
     let certificate = Certificate::merged(history, &orders);
     if let Err(refusal) = certificate.verify(history) {
@@ -214,14 +214,14 @@ fn project_ranges(history: &History) -> Vec<(OpId, Operation)> {
     reads
 }
 
-fn call(operation: &Operation) -> KeyCall<'_> {
+fn to_call(operation: &Operation) -> KeyCall<'_> {
     let answer = operation.response().map(|(output, returned_ns)| Answer { output, returned_ns });
     Call { input: &operation.input, called_ns: operation.called_ns, answer }
 }
 
 /// Describes the violation: the `conflicting` operations, and the possible origins of the values
 /// that they saw.
-fn violation(
+fn build_violation(
     key: &str,
     operations: &[(OpId, &Operation)],
     conflicting: &BTreeSet<OpId>,

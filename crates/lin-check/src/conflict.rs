@@ -18,7 +18,11 @@ const PRECISE_CALLS_MAX: usize = 100;
 /// Given enough budget, the set is minimal: every proper subset can be linearized.
 ///
 /// `blocked` is the position of the call at which the search of `calls` got stuck.
-pub(crate) fn conflict(calls: &[KeyCall<'_>], blocked: usize, mut budget: Budget) -> Vec<usize> {
+pub(crate) fn find_conflict(
+    calls: &[KeyCall<'_>],
+    blocked: usize,
+    mut budget: Budget,
+) -> Vec<usize> {
     // A long history is much faster to search once it is relaxed, because only a few of the pending
     // calls remain relevant.
     let relaxed_blocked =
