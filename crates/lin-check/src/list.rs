@@ -88,7 +88,7 @@ pub enum ListError {
     /// The operation is invalid on its own.
     #[error(transparent)]
     Malformed(#[from] Malformed),
-    /// The value was appended more than once, so a list would not show which append wrote it.
+    /// The value is a duplicate or looks like a probe, so it does not identify a single append.
     #[error("the value {0:?} is not unique, or starts with `{PROBE_PREFIX}`")]
     Ambiguous(String),
 }
