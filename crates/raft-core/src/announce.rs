@@ -21,7 +21,7 @@ pub struct CommitAnnouncer {
 }
 
 impl CommitAnnouncer {
-    /// Records the commit indexes in a turn's outgoing messages.
+    /// Records the commit indexes carried by these outgoing messages.
     pub fn note_sent(&mut self, messages: &[Message]) {
         for message in messages {
             let commit = if let Body::Append(append) = &message.body {
@@ -70,7 +70,7 @@ impl CommitAnnouncer {
 }
 
 impl Node {
-    /// Advances the commit index, because a node in `term` reports that `index` is committed.
+    /// Advances the commit index when a node in `term` reports that `index` is committed.
     ///
     /// The leaders of that term and of all later terms have these entries (Leader Completeness,
     /// §5.4.3). A log that ends with an entry from such a leader is a prefix of that leader's log

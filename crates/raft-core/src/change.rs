@@ -43,7 +43,7 @@ struct Round {
     number: u32,
     since: Instant,
     goal: Index,
-    /// Whether a round was short enough.
+    /// Whether the member has completed a round within an election timeout.
     caught_up: bool,
 }
 
@@ -180,8 +180,8 @@ impl Node {
     }
 
     /// Whether a new member can be promoted. The leader must know its incarnation (see
-    /// [`Node::is_incarnation_known`]), and if `must_wait` is set, a round must have been short
-    /// enough.
+    /// [`Node::is_incarnation_known`]). If `must_wait` is set, the member must also have completed
+    /// a catch-up round within an election timeout.
     fn has_caught_up(
         &self,
         id: NodeId,
@@ -198,7 +198,7 @@ impl Node {
         if round.caught_up {
             return Ok(true);
         }
-        // Silence before the request does not count.
+        // Ignore any time for which the member was unresponsive before the change was requested.
         if peer.heard.max(round.since).after(timeout.saturating_mul(SILENT_TIMEOUTS_MAX)) <= now {
             return Err(MembershipRefusal::Behind { id });
         }
@@ -246,7 +246,7 @@ impl Node {
         // New members need to know the leader and the incarnations of the other members.
         leader.heartbeat_due = now;
         leader.quorum_until = now;
-        // The entries may already have reached a smaller quorum (raft-rs #363).
+        // The new quorum may be smaller, and may already have the pending entries (raft-rs #363).
         self.advance_commit();
         self.release_reads();
     }

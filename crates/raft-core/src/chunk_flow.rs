@@ -15,8 +15,8 @@ use core::time::Duration;
 use crate::config::Config;
 use crate::types::Instant;
 
-/// After a loss, the window grows only by the acknowledged bytes divided by this number. The peer
-/// may have less memory than the leader, or run an older version that accepts one chunk at a time.
+/// Slows window growth after a loss to 1/8 of the acknowledged bytes. The peer may have less memory
+/// than the leader, or run an older version that accepts one chunk at a time.
 const GROWTH_AFTER_LOSS_DIVISOR: u64 = 8;
 
 /// When a message was sent.

@@ -329,8 +329,8 @@ pub enum Event {
         /// The reason.
         reason: DropReason,
     },
-    /// A peer reported that this node has lost its disk. The node must not act under its former
-    /// identity.
+    /// A peer has recorded a different incarnation for this node, which means that the node's
+    /// original data directory was lost. The node must not act under its former identity.
     Stranger {
         /// The peer.
         by: NodeId,

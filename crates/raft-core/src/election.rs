@@ -44,9 +44,9 @@ pub(crate) const SYNCS_PER_ELECTION: u32 = 3;
 /// without a winner.
 const BACKOFF_EXPONENT_MAX: u32 = 4;
 
-/// The maximum extra time for a first election, in election timeouts. A single disk stall must not
-/// delay elections for long. But every fsync may be that slow, so this limit also doubles after
-/// each election without a winner.
+/// The maximum extra time that the first election attempt allows for slow disk writes, in election
+/// timeouts. The cap keeps a single disk stall from delaying elections for long. But the disk may
+/// be consistently slow, so the cap doubles after each election without a winner.
 const SLACK_TIMEOUTS_MAX: u32 = 20;
 
 impl Node {
@@ -146,11 +146,13 @@ impl Node {
         }
     }
 
-    /// Temporarily allows this node to campaign although its own log does not list it as a voter.
-    /// Another candidate needs its vote, but has a less up-to-date log. Without this rule, it is
-    /// possible that no node ever wins. Any server may campaign (dissertation §4.2.2). This node
-    /// then does not count its own vote, and if it wins, it transfers leadership as soon as its
-    /// configuration is committed.
+    /// Temporarily allows this node to campaign even though its own log does not list it as a
+    /// voter.
+    ///
+    /// This is needed when a candidate depends on this node's vote, but cannot get it because the
+    /// candidate's log is less up to date. Otherwise, no node might ever win. Any server may
+    /// campaign (dissertation §4.2.2). This node then does not count its own vote, and if it wins,
+    /// it transfers leadership as soon as its configuration is committed.
     fn allow_campaign(&mut self) {
         if self.is_promotable() {
             return;

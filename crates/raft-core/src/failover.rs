@@ -1,10 +1,11 @@
 //! Fast failover: crash detection and staggered elections.
 //!
 //! When a process exits, the operating system immediately closes its sockets and refuses new
-//! connections. A follower that observes both forgets the leader without changing its term. Shortly
-//! afterwards, in its time slot, it sends PreVote. The other nodes grant it only if they have lost
-//! the leader as well, or if their election timeout has expired, so a broken link is harmless.
-//! Safety never depends on when an election starts, so a false hint costs at most an election.
+//! connections. A follower that observes both forgets the leader without changing its term. To
+//! avoid a split vote, each voter has a time *slot*, assigned in ID order, in which it then sends
+//! PreVote. The other nodes grant it only if they have lost the leader as well, or if their
+//! election timeout has expired, so a broken link is harmless. Safety never depends on when an
+//! election starts, so a false crash hint costs at most an election.
 //!
 //! A paused or partitioned leader gives no such hint. Its followers wait for an election timeout,
 //! and then also stagger their campaigns.
@@ -40,9 +41,9 @@ impl Node {
         self.follow(None);
         self.failed_leader = Some((leader, self.now));
         let mut deadline = self.staggered_deadline(self.now, leader);
-        // The jitter gives the other followers time to notice the exit, because their rejections
-        // would defeat the campaign. A single rejection does not, so the first of two remaining
-        // voters need not wait.
+        // The jitter gives the other followers time to notice the exit. Until they do, they reject
+        // PreVote, which could defeat the campaign. With three voters, only one other follower is
+        // left, and one rejection is not a majority, so the node in the first slot need not wait.
         if self.members.active().voters.len() <= 3 && self.slot(leader) == 0 {
             let delay = deadline.since(self.now).checked_div(NO_WAIT_DIVISOR).unwrap_or_default();
             deadline = self.now.after(delay);
@@ -91,9 +92,9 @@ impl Node {
         }
     }
 
-    /// The time that a candidate allows for the RequestVote round trip during a failover. PreVote
-    /// has made the same round trip since the leader's exit was detected. Giving up earlier would
-    /// discard votes still in flight over WAN links.
+    /// The time that a candidate allows for the RequestVote round trip during a failover. The
+    /// estimate is based on the time since the leader's exit was detected, which includes a PreVote
+    /// round trip. Giving up earlier would discard votes still in flight over WAN links.
     pub(crate) fn vote_round_trip_allowance(&self) -> Duration {
         match self.failed_leader {
             Some((_, at)) if self.is_leader_lost() => self.now.since(at).saturating_mul(2),
@@ -135,19 +136,20 @@ impl Node {
 /// The number of slots after which a campaign is abandoned.
 const STAGGERS_MAX: u32 = 2;
 
-/// A slot lasts at least the write latency divided by this number.
+/// A slot lasts at least 1/4 of the disk write latency.
 const LATENCY_DIVISOR: u32 = 4;
 
-/// The maximum jitter is a slot divided by this number.
+/// The maximum jitter is 1/4 of a slot.
 const JITTER_DIVISOR: u32 = 4;
 
-/// After an election timeout, a voter campaigns one to two margins into its slot. A margin is
-/// `election_jitter` divided by this number, but at most half a slot.
+/// Sets the margin that lets the other followers' election timeouts expire first: 1/32 of
+/// `election_jitter`, but at most half a slot. A voter campaigns between one and two margins after
+/// the start of its slot.
 const MARGIN_DIVISOR: u32 = 32;
 
-/// A node that need not wait divides its delay by this number, which yields zero with typical
-/// settings. The simulator's exploration uses very long slots, so that other events can still
-/// interleave.
+/// Scales down the delay of a node that can campaign immediately. With typical settings, the result
+/// is zero. The model checker uses very long slots, which leaves a short delay in which other
+/// events can interleave.
 const NO_WAIT_DIVISOR: u32 = 10_000;
 
 fn micros(duration: Duration) -> u64 {

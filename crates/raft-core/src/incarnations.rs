@@ -1,11 +1,12 @@
 //! Member identity: incarnations fence off members that have lost their disks. See
 //! `docs/dev/protocol.md` for the rules.
 //!
-//! A member is identified by its node ID and its membership entry, which is the log entry that
-//! added it. Every node records the incarnation of each member's disk. A disk with a different
-//! incarnation has lost the member's votes and acknowledged entries, so other nodes reject its
-//! messages. If an ID is removed and re-added, it has a new membership entry. All nodes, including
-//! the new member, treat it as unrelated to the earlier member.
+//! A member is identified by its node ID and its *membership entry*, which is the log entry that
+//! added it. An *incarnation* is the random ID of a data directory, called a disk below. Every node
+//! records each member's incarnation. A disk with a different incarnation has lost the member's
+//! promises (its votes and acknowledged entries), so other nodes reject its messages. If an ID is
+//! removed and re-added, it has a new membership entry. All nodes, including the new member, treat
+//! it as unrelated to the earlier member.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -21,8 +22,8 @@ use crate::role::Role;
 use crate::types::{Incarnation, LogId, NodeId};
 
 /// A cache of verified members and their incarnations, derived from the rest of the node's state.
-/// Its `Debug` output is constant, because the order of the list would change if an exploration
-/// renamed the nodes.
+/// Its `Debug` output is constant, because the order of the list would change when the model
+/// checker permutes node IDs.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct VerifiedSenders(Vec<(NodeId, Incarnation)>);
 
@@ -114,11 +115,12 @@ impl Node {
         }
     }
 
-    /// Verifies a member whose incarnation is not known yet (trust on first use). The first
-    /// accepted incarnation is recorded permanently, so a delayed message from an earlier disk with
-    /// the same ID must not count. Append rejections promise nothing, and pass without being
-    /// recorded. So do an initial member's vote rejections, removal notices and incarnation
-    /// mismatch reports.
+    /// Verifies a member whose incarnation is not known yet (trust on first use).
+    ///
+    /// The first accepted incarnation is recorded permanently, so it must not come from a delayed
+    /// message sent by an earlier disk with the same ID. Some messages make no promise, and are
+    /// accepted without recording the sender's incarnation: append rejections, and an initial
+    /// member's vote rejections, removal notices and incarnation mismatch reports.
     fn verify_new_member(&mut self, message: &Message, member: MemberId) -> Result<(), DropReason> {
         let is_member = match member.since {
             LogId::ZERO => is_from_bootstrap_member(member, message),
@@ -233,12 +235,13 @@ impl Node {
         }
     }
 
-    /// Handles a report that this node's ID belongs to another incarnation. If this node's log is
-    /// empty, the cluster was bootstrapped with that disk, and this one is a replacement. The node
-    /// then stops acting as an initial member: it neither campaigns nor votes until the cluster
-    /// adds it. Otherwise, a majority of wiped nodes could bootstrap an empty cluster while another
-    /// member still has the data (split brain). The other incarnation is persisted, so this
-    /// survives restarts: see [`is_bootstrap_member`].
+    /// Handles a report that this node's ID belongs to another incarnation.
+    ///
+    /// If this node's log is empty, the cluster was bootstrapped with the other incarnation, and
+    /// this node is running on a replacement disk. It then stops acting as an initial member: it
+    /// neither campaigns nor votes until the cluster adds it. Otherwise, a majority of wiped nodes
+    /// could bootstrap an empty cluster while another member still has the data (split brain). The
+    /// other incarnation is persisted, so this survives restarts: see [`is_bootstrap_member`].
     pub(crate) fn on_stranger(&mut self, from: NodeId, known: Incarnation) {
         if known == self.config.incarnation {
             return;
@@ -284,8 +287,9 @@ impl Node {
 
     /// Whether a node may have relied on this member's recorded incarnation. This holds for initial
     /// members and for voters in the committed configuration. It does not hold for learners: two
-    /// leaders may record different incarnations for one, if the first fails before propagating it.
-    /// If that leader also promoted the learner, the change was never committed.
+    /// leaders may record different incarnations for the same learner, if the first leader fails
+    /// before propagating its record. If that leader also promoted the learner, the change was
+    /// never committed.
     fn relies_on_incarnation(&self, member: &MemberId) -> bool {
         let committed = self.members.at(self.commit);
         if member.is_initial() {

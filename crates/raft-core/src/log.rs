@@ -218,8 +218,9 @@ impl Log {
         Index(low)
     }
 
-    /// The last entry at or before `index` whose term is at most `term`; `base` counts as an entry.
-    /// Returns `None` if all entries in memory have a later term.
+    /// The last entry at or before `index` whose term is at most `term`, like etcd's
+    /// `findConflictByTerm`. The result may be `base`. Returns `None` if all entries in memory have
+    /// a later term.
     pub(crate) fn last_at_most(&self, term: Term, index: Index) -> Option<LogId> {
         let end = index.min(self.last.index);
         let candidates = self.position(end).map_or(0, |position| position.saturating_add(1));
@@ -330,9 +331,9 @@ impl Log {
     /// The position of the batch with the entry at `index`, if the entry is in memory.
     fn batch_position(&self, index: Index) -> Option<usize> {
         let before = self.position(index)?;
-        // No batch is empty, so from either end of the log, there are at most as many batches as
-        // entries before the target. This usually finds the batch without a search, because the
-        // entry is near the tail.
+        // Every batch has at least one entry, so the entry's distance from each end of the log
+        // bounds its batch's distance from that end. These bounds usually identify the batch
+        // without a search, because the entry is near the tail.
         let behind = self.marks.len().saturating_sub(before);
         let mut low = self.batches.len().saturating_sub(behind);
         let mut high = self.batches.len().min(before.saturating_add(1));

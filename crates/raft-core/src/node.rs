@@ -379,8 +379,8 @@ impl Node {
                 let reply = self.heartbeat_reply(NO_ROUND, none, none);
                 self.send_after_persist(message.from, Body::HeartbeatReply(reply));
             }
-            // The response refers to the next term. Its sender need not have reached this node's
-            // term.
+            // A PreVote response is about this node's prospective term, so it is valid even if the
+            // sender's own term is stale.
             Body::PreVoteReply(reply) => self.on_pre_vote_reply(message.from, reply),
             // A committed entry stays committed, whatever the term of the message.
             Body::Removed { as_of } => self.on_removed(message.from, *as_of),
@@ -473,8 +473,8 @@ impl Node {
         self.become_follower(self.hard_state.term, None);
         self.fail_pending_transfer();
         self.failed = true;
-        // Nothing that depends on the lost write may be sent. The rejections are still valid, so
-        // they are kept.
+        // Nothing that depends on the lost write may be sent. Rejections of client requests are
+        // still valid, so they are kept.
         self.effects.send.clear();
         self.effects.persist = None;
         self.entries_to_persist.clear();

@@ -1,10 +1,10 @@
 //! Fencing: ensures that only one process acts as each member.
 //!
-//! A member is one data directory and one process. A process running on a copy of the directory has
-//! the same ID and incarnation, so its messages are indistinguishable from the member's. It would
-//! vote and acknowledge on the member's behalf, and those promises would be lost when it exits.
-//! Every node therefore accepts only one process per incarnation at a time, and decides when a
-//! stream opens:
+//! Each member is bound to one data directory and one process. A process running on a copy of the
+//! directory has the same ID and incarnation, so its messages are indistinguishable from the
+//! member's. It would vote and acknowledge on the member's behalf, and those promises would be lost
+//! when it exits. Every node therefore accepts only one process per incarnation at a time, and
+//! checks this whenever a peer stream opens:
 //!
 //! 1. [`ProcessFence::begin`] accepts a process at the member's expected address, if no other
 //!    process is active for the member.
@@ -18,8 +18,7 @@ use alloc::collections::BTreeMap;
 
 use crate::types::{Incarnation, NodeId};
 
-/// A random ID that a process chooses at startup. 0 represents any process whose version does not
-/// report one.
+/// A random ID that a process chooses at startup. 0 for older binaries, which do not report one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ProcessId(pub u64);
 
@@ -60,8 +59,8 @@ pub enum Verdict {
     Heard,
     /// Another process is active for the member. The driver must reject the stream.
     InUse,
-    /// The member is not at its expected address: either it has moved, or this process is running
-    /// on a copy. The driver must reject the stream.
+    /// The member is not at its expected address: either it has moved, or this process is using a
+    /// cloned data directory. The driver must reject the stream.
     Misplaced,
 }
 

@@ -18,7 +18,8 @@ pub(crate) enum VoteResult {
     Pending,
 }
 
-/// The greatest value that a quorum has reached. Each voter has reached `value(voter)`.
+/// The highest value that a quorum of voters has reached or exceeded, where `value` returns each
+/// voter's value. For match indexes, this is the highest index replicated on a quorum.
 pub(crate) fn reached<T: Ord + Copy + Default>(
     membership: &Membership,
     value: impl Fn(NodeId) -> T,

@@ -23,8 +23,8 @@ use crate::quorum;
 use crate::role::{Asked, Reader, Role};
 use crate::types::{Index, NodeId, Token};
 
-/// While a heartbeat round is in flight, new reads are batched for the next. They wait at most a
-/// heartbeat interval divided by this number.
+/// While a heartbeat round is in flight, new reads are batched for the next round. This caps their
+/// wait at 1/50 of the heartbeat interval.
 const BATCH_DELAY_DIVISOR: u32 = 50;
 
 /// The leader side.
@@ -117,8 +117,9 @@ impl Node {
 
 /// The follower side.
 impl Node {
-    /// Sends one ReadIndex request for all reads in this turn. Each request has a unique number, so
-    /// that a read never joins a request sent before it started.
+    /// Sends one ReadIndex request for all reads that arrived since the effects were last taken.
+    /// Each request has a unique number, so that a read never joins a request sent before it
+    /// started.
     pub(crate) fn request_read_index(&mut self) {
         let number = self.questions.saturating_add(1);
         let Role::Follower(follower) = &mut self.role else { return };

@@ -47,7 +47,8 @@ use crate::types::{Index, Instant, Term};
 /// frame, and format 3 the `commit` frame.
 const FORMAT: u32 = 3;
 
-/// The number of turns between full state digests, which exclude the log entries.
+/// The number of turns between full state digests, which exclude the log entries. A turn ends each
+/// time the driver takes the node's effects.
 const TURNS_BETWEEN_STATES: u64 = 1024;
 
 /// The destination of a recording. It is called on every step, so it should buffer the bytes, and

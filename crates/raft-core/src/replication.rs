@@ -184,8 +184,8 @@ impl Node {
     ///
     /// Such a reply does not count towards CheckQuorum, because the leader cannot commit anything
     /// more with this peer. If it kept the leader from stepping down, entries might stay
-    /// uncommitted indefinitely. The next leader finds out how much the peer has. A stale,
-    /// reordered reply looks the same, but then the newer reply has already been counted.
+    /// uncommitted indefinitely. The next leader will probe for the peer's actual match index. A
+    /// stale, reordered reply looks the same, but then the newer reply has already been counted.
     fn reports_lost_entries(&self, from: NodeId, reply: &AppendReply) -> bool {
         let AppendReply::Conflict { hint, .. } = reply else { return false };
         let Role::Leader(leader) = &self.role else { return false };
@@ -210,10 +210,12 @@ impl Node {
         self.advance_commit();
     }
 
-    /// Handles a rejected append with fast log backtracking: the peer does not have `rejected`, and
-    /// both sides skip entries that cannot match. The peer's hint is its last entry with at most
-    /// the rejected term. The leader resumes after its own last entry with at most the hint's term
-    /// (§5.3, last paragraph; etcd's refinement on both sides).
+    /// Handles a rejected append with fast log backtracking (§5.3, last paragraph).
+    ///
+    /// The peer does not have the entry `rejected`. As with etcd's `findConflictByTerm`, both sides
+    /// skip entries that cannot match. The peer's `hint` is its last entry before that index whose
+    /// term is at most `rejected.term`. The leader searches its own log backwards from the hint for
+    /// an entry whose term is at most `hint.term`, and resumes after it.
     fn on_conflict(&mut self, from: NodeId, rejected: LogId, hint: LogId) {
         let last_match = self.log.last_at_most(hint.term, hint.index);
         let base = self.log.base().index;
@@ -256,10 +258,10 @@ impl Node {
         true
     }
 
-    /// Moves the commit index to the last entry that a quorum holds durably, but only if this entry
-    /// belongs to the leader's own term. An entry of an earlier term may still be overwritten
-    /// (§5.4.2, Figure 8). The leader counts itself by its durable index, even when it is alone
-    /// (etcd #14370).
+    /// Advances the commit index to the last entry that is durable on a quorum, but only if that
+    /// entry is from the leader's own term. An entry from an earlier term may still be overwritten
+    /// (§5.4.2, Figure 8). The leader uses its durable index as its match index, even in a
+    /// single-node cluster (etcd #14370).
     pub(crate) fn advance_commit(&mut self) {
         let Role::Leader(leader) = &self.role else { return };
         if self.commit == self.log.last().index {
@@ -328,12 +330,14 @@ impl Node {
         self.release_reads();
     }
 
-    /// Whether no quorum has responded for an election timeout. Another leader may have been
-    /// elected by now, and clients should retry elsewhere (CheckQuorum, dissertation §6.2).
+    /// Whether an election timeout has passed without hearing from a quorum. Another leader may
+    /// have been elected by now, and clients should retry elsewhere (CheckQuorum, dissertation
+    /// §6.2).
     pub(crate) fn has_lost_quorum(&mut self) -> bool {
         let Role::Leader(leader) = &mut self.role else { return false };
         if self.now < leader.quorum_until {
-            // Last-contact times never decrease, so the quorum cannot be lost earlier.
+            // Last-contact times never decrease, so the quorum cannot be lost before the deadline
+            // that the previous check computed.
             return false;
         }
         let heard = quorum::reached(self.members.active(), |id| {

@@ -18,7 +18,8 @@ pub(crate) enum Role {
     Follower(Follower),
     /// The node is checking whether it could win an election (PreVote).
     PreCandidate(Campaign),
-    /// The node is requesting votes. The number identifies the persist that contains its own vote.
+    /// The node is requesting votes. The second field is the sequence number of the disk write that
+    /// contains its own vote.
     Candidate(Campaign, u64),
     /// The node is the leader.
     Leader(Leader),
@@ -78,8 +79,8 @@ pub(crate) struct Leader {
     pub(crate) term_start_index: Index,
     /// The latest heartbeat round.
     pub(crate) round: u64,
-    /// The time until which the leader need not check its quorum again, as long as the members stay
-    /// the same.
+    /// The CheckQuorum deadline. The leader need not check its quorum before then, unless the
+    /// membership changes.
     pub(crate) quorum_until: Instant,
     /// The time at which the next heartbeat round is due.
     pub(crate) heartbeat_due: Instant,

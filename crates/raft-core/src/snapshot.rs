@@ -15,7 +15,7 @@ use crate::progress::Progress;
 use crate::role::{Incoming, Role};
 use crate::types::{Index, LogId, NodeId, SnapshotMeta};
 
-/// No log reaches this index by appending entries.
+/// The highest index accepted in a snapshot. A real log never grows this long.
 const INDEX_MAX: Index = Index(1 << 62);
 
 /// The maximum size of the entries pinned for a peer during and after a snapshot transfer, as a

@@ -207,8 +207,8 @@ impl Node {
         if let Some(TransferRequest { token, .. }) = request {
             self.reject(token, Refusal::Transfer(reason));
         } else {
-            // No client requested this transfer: this node should not lead. Being briefly
-            // leaderless is preferable.
+            // This node started the transfer itself because it should not lead, so it steps down
+            // anyway, even though that leaves the cluster briefly leaderless.
             self.become_follower(self.hard_state.term, None);
         }
     }

@@ -35,8 +35,8 @@ pub const USER_ROLES_MAX: usize = 128;
 /// Maximum number of permissions per role.
 pub const PERMISSIONS_MAX: usize = 4096;
 
-/// A restored cluster continues at a random auth revision in this range. All of these revisions are
-/// exactly representable as JSON numbers.
+/// A restored cluster jumps to a random auth revision in this range, which invalidates the old
+/// cluster's tokens. All of these revisions are exactly representable as JSON numbers.
 const RESTORED_REVISION_MIN: u64 = 1 << 32;
 const RESTORED_REVISIONS: u64 = 1 << 48;
 
@@ -48,7 +48,7 @@ pub struct Auth {
     pub(crate) revision: u64,
     users: OrdMap<String, Arc<User>>,
     roles: OrdMap<String, Arc<Grants>>,
-    /// The oldest key comes first.
+    /// The public keys for verifying tokens, oldest first.
     pub(crate) token_keys: Vec<TokenKey>,
     /// The total length of all names, hashes and permission keys.
     bytes: u64,
@@ -73,7 +73,7 @@ pub struct User {
     pub serial: u64,
 }
 
-/// The public half of a member's token signing key.
+/// The public key that verifies a member's tokens.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct TokenKey {
     /// The member ID.
@@ -85,7 +85,7 @@ pub struct TokenKey {
 }
 
 impl Auth {
-    /// The table of a store that has no users yet.
+    /// Creates an auth table without any users or roles.
     pub fn at_revision(revision: u64, is_enabled: bool) -> Self {
         Self { is_enabled, revision: revision.max(1), ..Self::default() }
     }

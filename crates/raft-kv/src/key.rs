@@ -7,8 +7,8 @@ use std::sync::Arc;
 /// The longest key stored inline in a tree node.
 const INLINE_BYTES_MAX: usize = 30;
 
-/// A key that can be cloned without allocating. While an image exists, each write copies a tree
-/// node with all its keys, and that cost must not grow with key length.
+/// A key that can be cloned without allocating. While a snapshot shares the tree, each write copies
+/// a tree node with all its keys, and that cost must not grow with key length.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Key {
     /// The length and the zero-padded bytes.

@@ -1,9 +1,10 @@
 //! Lease expiry. Time is passed in, so that the simulator can run this code. Internal.
 //!
-//! Every node has a clock, and starts a timer when it sees a new serial number for a lease. The
-//! client sent its grant or renewal before that, so no timer fires early. The leader proposes
-//! revoking an overdue lease, conditional on its serial number. This makes an expiry harmless even
-//! if it is late, duplicated, or proposed by a node that has not applied all entries.
+//! Each grant or renewal gives the lease a new *serial number*. Every node has its own
+//! [`LeaseClock`], which starts a timer when it sees a new serial number. The client sent its
+//! request before that, so no timer fires early. The leader proposes revoking an overdue lease, on
+//! condition that its serial number is unchanged. This makes an expiry harmless even if it is late,
+//! duplicated, or proposed by a node that has not applied all entries.
 //!
 //! A client cannot renew its lease while there is no leader, so a node extends its timers when it
 //! sees a new leader. Each timer is extended only once, or frequent elections could keep a lease
@@ -67,7 +68,7 @@ struct Timer {
     leaderless_time: Nanos,
 }
 
-/// An `Option` would make each timer larger.
+/// Sentinel for a timer that has not been extended. An `Option` would make each timer larger.
 const NOT_EXTENDED: Nanos = Nanos::MAX;
 
 /// A timestamp half the size of a `Duration`. The longest TTL uses half of its range.
@@ -105,7 +106,7 @@ impl LeaseClock {
         self.expire(nanos(now), store, capacity)
     }
 
-    /// Whether the last tick left a backlog of serial numbers, so that the next one should run
+    /// Whether some grants or renewals still have no timer, so that the next tick should run
     /// immediately.
     pub fn is_behind(&self) -> bool {
         self.is_behind
@@ -178,7 +179,7 @@ impl LeaseClock {
                     ..timer
                 };
             } else if capacity == 0 {
-                // The node may be the leader at the next tick, if only briefly.
+                // Check again at the next tick, when this node may have become leader.
                 timer.due = now + 1;
             } else if expiries.len() < capacity {
                 expiries.push(Revoke::expiry(id, timer.serial));

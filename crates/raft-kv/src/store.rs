@@ -18,7 +18,8 @@
 //! * Since version 2, a command that changes any number of keys increments the revision by
 //!   exactly 1.
 //! * Commands are atomic to readers, even long ones that execute incrementally.
-//! * A command reads only the newest 1 MiB of the history, which every node has.
+//! * Replicated commands may depend only on the most recent 1 MiB of MVCC history, because that is
+//!   all that every node is guaranteed to retain.
 
 mod authorization;
 mod execution;
@@ -69,7 +70,7 @@ pub struct Store {
     rules: u32,
     /// Incremented by each command that changes a key.
     revision: i64,
-    /// The revision before the running command.
+    /// The store revision before the current command started.
     base_revision: i64,
     /// The revision of the last compaction. -1 before the first compaction.
     compacted: i64,
@@ -379,7 +380,7 @@ impl Store {
         let mut size = 0;
         let range = match end {
             [] => KeyRange::new(start, KeyRange::ALL.range_end),
-            // No key sorts before this end, but a `KeyRange` would treat it as unbounded.
+            // No valid key sorts before `[0]`, but `KeyRange` would treat this end as unbounded.
             [0] => return Answer::Pairs { pairs, more: false },
             end => KeyRange::new(start, end),
         };

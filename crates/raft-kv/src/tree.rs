@@ -351,7 +351,8 @@ fn split<K: Clone, T, N>(
     (first_key.clone(), node(right))
 }
 
-/// Frees spare capacity. With `shrink_to_fit`, the allocator would keep up to half of it.
+/// Frees all spare capacity. With `shrink_to_fit`, the allocator could leave up to half of the
+/// allocation unused.
 fn shrink_exact<T>(items: &mut Vec<T>) {
     let mut fitting = Vec::with_capacity(items.len());
     fitting.append(items);

@@ -4,11 +4,11 @@
 //! [`Watchers`] is sans-I/O and has no clock. Its driver passes in requests, the time and the
 //! store, and drains the responses.
 //!
-//! Up-to-date watchers share one cursor into the history, so each change is read once. A watcher
-//! whose stream is full is *behind* (*unsynced* in etcd): it remembers only the next revision that
-//! it needs, and later catches up from the history. The node retains history for watchers that are
-//! keeping up: see [`Watchers::unread_from`]. Any other watcher is cancelled once its history has
-//! been dropped.
+//! Up-to-date watchers share one cursor into the history, the *shared position*, so each change is
+//! read once. A watcher whose stream is full is *behind* (*unsynced* in etcd): it remembers only
+//! the next revision that it needs, and later catches up from the history. The node retains history
+//! for watchers that are keeping up: see [`Watchers::unread_from`]. Any other watcher is cancelled
+//! once its history has been dropped.
 //!
 //! Work is done in rounds. A round sends new changes, handles requests, and lets one stream catch
 //! up. It can yield after each change and each event.
@@ -112,7 +112,7 @@ pub struct Watchers {
     /// progress. `i64::MAX` if there are none.
     oldest_behind: i64,
     round: Round,
-    /// Requests never create or cancel a watcher while a pass is in progress.
+    /// The history scan in progress. Requests never create or cancel a watcher until it completes.
     pass: Option<Pass>,
     jobs: VecDeque<(StreamId, Job)>,
     /// Streams with lagging watchers and enough capacity for their events.
@@ -156,7 +156,7 @@ struct Stream {
     /// The key and the range end of each cancelled watcher whose last response is still in
     /// `responses`.
     cancelled: VecDeque<(Bytes, Bytes)>,
-    /// The cost of pending requests, batches and unsent responses.
+    /// The memory charged for pending requests, event batches and unsent responses.
     unsent: usize,
     /// The part of `unsent` that the driver has taken.
     taken_bytes: usize,
@@ -439,8 +439,8 @@ impl Watchers {
     /// create requests, and cancelled watchers with responses that the driver has not taken.
     pub fn ranges(&self, id: StreamId) -> impl Iterator<Item = KeyRange<'_>> {
         self.streams.get(&id).into_iter().flat_map(move |stream| {
-            // A queued request counts as unsent, so a stream without unsent bytes skips the search
-            // through the jobs of all streams.
+            // Queued requests are charged to `unsent`. If that is 0, the stream has none, and there
+            // is no need to search the shared job queue.
             let jobs = self.jobs.iter().take_while(|_| stream.unsent != 0);
             let requested = jobs
                 .filter(move |(stream_id, _)| *stream_id == id)
@@ -451,8 +451,8 @@ impl Watchers {
         })
     }
 
-    /// Takes the next response of a stream. It counts as unsent until [`Watchers::sent`] reports
-    /// it.
+    /// Takes a stream's next response. Its memory stays charged to the stream until the driver
+    /// calls [`Watchers::sent`].
     pub fn pop(&mut self, id: StreamId) -> Option<EncodedResponse> {
         let stream = self.streams.get_mut(&id)?;
         let (first, allows_fragments) = stream.responses.front_mut()?;

@@ -79,7 +79,8 @@ pub(crate) struct CheckPolicy {
 #[derive(Debug, Default)]
 pub(crate) struct Checks {
     policy: CheckPolicy,
-    /// Hashes at the most recent checkpoints, oldest first.
+    /// This replica's hashes at the most recent checkpoints, oldest first. A checkpoint is an index
+    /// at which the replicas compare their states.
     own: VecDeque<(Index, StateFingerprint)>,
     /// The latest checkpoint for which this replica must append a check if it is the leader.
     due: Option<(Index, StateFingerprint)>,

@@ -240,7 +240,8 @@ impl ReadOnlyDisk {
 
     /// The process that is using a directory, if any.
     pub fn user(dir: &Path) -> Result<Option<DirUser>, DiskError> {
-        // This shared lock is released immediately, and readers do not block each other.
+        // Test for a holder by briefly taking a shared lock, which does not conflict with other
+        // processes doing the same test.
         match File::open(dir).during("open", dir)?.try_lock_shared() {
             Ok(()) => Ok(None),
             Err(TryLockError::WouldBlock) => {

@@ -50,8 +50,8 @@ impl<S: StateMachine> SnapshotJob<S> {
 }
 
 pub(crate) enum Job<S: StateMachine> {
-    /// Writes a frozen state to a new snapshot. With `retained`, the job may overwrite any other
-    /// snapshot.
+    /// Writes a frozen state to a new snapshot. If `retained` is set, the job may recycle the file
+    /// of any snapshot that it does not list.
     Build {
         membership: Membership,
         image: Box<StateImage<S::Image>>,
@@ -63,7 +63,7 @@ pub(crate) enum Job<S: StateMachine> {
     Open { meta: SnapshotMeta, token: Token, request: BackupRequest },
     /// Reads or stores a chunk of a snapshot for a transfer.
     Core(SnapshotCommand),
-    /// Removes all other snapshots.
+    /// Removes all snapshots except these.
     Prune(RetainedSnapshots),
     /// Frees the memory of an old state.
     Discard(Box<S>),

@@ -15,7 +15,8 @@ use crate::{Image, Invalid, MachineLimits, StateMachine};
 pub struct KvStore {
     store: Store,
     long_commands: LongCommands,
-    /// The size of the history in an image, if it is larger than the window that all nodes share.
+    /// How many bytes of MVCC history to include in a snapshot. The most recent 1 MiB, which all
+    /// nodes must have, is included regardless.
     history_saved: u64,
     /// Under memory pressure, a long command runs in one step, because running it incrementally
     /// keeps the old tree in memory until it completes.

@@ -4,8 +4,8 @@
 //! directory and returns a [`Replica`], its [`Wal`] and its [`SnapshotStore`]. A driver calls all
 //! three, passes results between them, and supplies the time and peer messages:
 //!
-//! * [`Replica::take`] returns a [`Turn`]. The driver sends its messages immediately and hands its
-//!   persist to the WAL.
+//! * [`Replica::take`] returns a [`Turn`], the output of one event-loop iteration. The driver sends
+//!   its messages immediately and hands its *persist* (the data to make durable) to the WAL.
 //! * [`Wal::run`] makes any number of persists durable with one write and one fsync (group commit).
 //!   It returns the messages that were waiting for the fsync. The driver then calls
 //!   [`Replica::persisted`].

@@ -1,10 +1,11 @@
 //! The replica: a sans-I/O Raft node with its state machine.
 //!
-//! A replica does not use threads or files. In each turn, its driver passes in new messages and
-//! requests, takes a [`Turn`], and handles its fields from top to bottom. Messages that do not
-//! depend on unsynced data are sent immediately. The persist goes to the [`crate::Wal`], which
-//! returns the messages that were waiting for it. Only this module and the core decide what must be
-//! durable before a message is sent, and the simulator runs the same code.
+//! A replica does not use threads or files. Its *driver* runs the event loop and does the I/O. In
+//! each iteration, called a *turn*, the driver passes in new messages and requests, takes a
+//! [`Turn`], and handles its fields from top to bottom. Messages that do not depend on unsynced
+//! data are sent immediately. The [`Persist`] goes to the [`crate::Wal`], which returns the
+//! messages that were waiting for it. Only this module and the core decide what must be durable
+//! before a message is sent, and the simulator runs the same code.
 
 mod backups;
 mod bootstrap;
@@ -101,7 +102,8 @@ pub struct Replica<S: StateMachine> {
     /// The state machine version with which this node is bootstrapping a cluster; 1 if the cluster
     /// already has data.
     bootstrap_rules: u32,
-    /// `Some` while the first election of a cluster may have to wait.
+    /// Split-brain protection. `Some` while this node is checking that the other initial members'
+    /// logs are empty too.
     bootstrap_guard: Option<BootstrapGuard>,
     random: Random,
     log_time: LogTime,
@@ -193,8 +195,8 @@ impl<S: StateMachine> Replica<S> {
         self.read(now, token, ReadKind::Query(query), consistency);
     }
 
-    /// Like [`Replica::query`], for a driver that reads [`Replica::machine`] directly. It must do
-    /// so when it takes the response, whose result is empty. Internal.
+    /// Like [`Replica::query`], for a driver that reads [`Replica::machine`] directly. The response
+    /// has an empty result, and signals that the driver must perform its read now. Internal.
     #[doc(hidden)]
     pub fn await_machine(&mut self, now: Instant, token: Token, consistency: Consistency) {
         self.read(now, token, ReadKind::Machine, consistency);
@@ -238,7 +240,7 @@ impl<S: StateMachine> Replica<S> {
         self.node.step(now, Input::PeerDown { peer });
     }
 
-    /// Reports that all persists up to `seq` are durable.
+    /// Reports that all WAL writes up to sequence number `seq` are durable.
     pub fn persisted(&mut self, now: Instant, seq: u64) {
         let previous = self.markers.durable().map(|meta| meta.last);
         if let Some(newest) = self.markers.record_persisted(seq).cloned() {
@@ -330,9 +332,9 @@ impl<S: StateMachine> Replica<S> {
             self.report_applied();
         }
         self.limit_history();
-        // A reload drops the state, which the driver reads when it takes a response. The reload
-        // must therefore start before this turn serves any read. Reads then wait for it to
-        // complete.
+        // A reload (which defragments memory) drops the state machine, but the driver may read the
+        // state machine directly when it receives a read response. The reload must therefore start
+        // before this turn serves any read. Reads then wait for it to complete.
         self.reload_if_due();
 
         // Respond to reads, and to requests that the core has completed or rejected.

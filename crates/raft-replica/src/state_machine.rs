@@ -104,7 +104,7 @@ pub trait StateMachine: Sized + Send + 'static {
         self.len() == 0
     }
 
-    /// The size of the data in bytes, for memory accounting. By default, the state counts as empty.
+    /// The size of the data in bytes, for memory accounting. Defaults to 0.
     fn bytes(&self) -> u64 {
         0
     }
@@ -130,7 +130,7 @@ pub trait StateMachine: Sized + Send + 'static {
         self.apply(command)
     }
 
-    /// The same for [`StateMachine::validate`]. Internal.
+    /// Like [`StateMachine::validate`], with the state machine version. Internal.
     #[doc(hidden)]
     fn validate_by_rules(&self, command: &Bytes, version: u32) -> Result<(), Invalid> {
         let _ = version;
@@ -176,8 +176,8 @@ pub trait StateMachine: Sized + Send + 'static {
         1
     }
 
-    /// The memory used by earlier states. It counts towards the budget, but not the quota.
-    /// Internal.
+    /// The memory used by the MVCC history. It counts towards the memory budget, but not the
+    /// storage quota. Internal.
     #[doc(hidden)]
     fn history_bytes(&self) -> u64 {
         0

@@ -158,8 +158,9 @@ impl<T: Typed> StateMachine for T {
         })
     }
 
-    /// A node must skip unknown fields, because a newer binary may send it a snapshot. Only a test
-    /// can therefore detect a renamed or removed field.
+    /// Deserialisation must ignore unknown fields, because a node may receive a snapshot from a
+    /// newer binary. A renamed or removed field is therefore dropped silently, and only a test can
+    /// detect it.
     fn check_older_image(image: &[u8]) -> io::Result<()> {
         let mut rewritten = Vec::new();
         TypedImage(Self::restore(&mut &image[..])?).write_to(&mut rewritten)?;

@@ -7,6 +7,10 @@
 //! segments can be removed once their entries are no longer needed. `docs/dev/storage-formats.md`
 //! describes the format and recovery.
 //!
+//! A segment file starts as a preallocated *spare*, becomes the *active* segment, and is *sealed*
+//! when the WAL rolls over to the next one. Once its entries are compacted, it is *retired*, and
+//! then removed or recycled as a spare.
+//!
 //! A failed write or fsync poisons the WAL, because the disk's contents are then unknown. Only a
 //! new process that rereads the WAL can determine what is durable.
 
@@ -69,7 +73,7 @@ pub struct WalOptions {
 /// The result of [`Wal::run`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Durable {
-    /// The last persist that is durable. All earlier persists are durable too.
+    /// The sequence number of the last durable [`Persist`]. All earlier ones are durable too.
     pub seq: u64,
     /// The messages that the node may send now.
     pub then_send: Vec<Message>,
@@ -151,13 +155,13 @@ pub struct Wal {
     preparing: bool,
     /// Whether the disk had no space for a spare. The WAL does not retry until [`Wal::try_again`].
     full: bool,
-    /// Whether the next [`Wal::prepare`] tries to create a spare although the disk was full.
+    /// Whether the next [`Wal::prepare`] tries to create a spare even though the disk was full.
     should_retry: bool,
     /// The number in the file name of the newest spare.
     last_spare_number: u64,
-    /// The last durable persist.
+    /// The sequence number of the last durable [`Persist`].
     seq: u64,
-    /// The error of a failed write or sync. Every later write returns it.
+    /// The error from a failed write or sync. Every later write returns it.
     poisoned: Option<DiskError>,
     /// The frame that is being built. The buffer is reused.
     frame: Vec<u8>,
@@ -169,7 +173,7 @@ struct SegmentInfo {
     number: u64,
     path: PathBuf,
     len: u64,
-    /// The highest index of an entry in this segment that is still valid. 0 if there is none.
+    /// The index of the last entry in this segment that has not been truncated. 0 if there is none.
     last: Index,
 }
 
@@ -244,13 +248,13 @@ impl Wal {
         Ok((wal, found.recovered, found.report))
     }
 
-    /// Makes these persists durable, in this order, with a single write and a single sync. Writes
-    /// nothing if they contain no data.
+    /// Makes a batch of [`Persist`] jobs durable, in order, with a single write and a single fsync.
+    /// Writes nothing if they contain no data.
     ///
     /// # Panics
     ///
-    /// If the persists are inconsistent with the log: their sequence numbers must increase, and
-    /// their entries must not leave a gap.
+    /// If the jobs are inconsistent with the log: their sequence numbers must increase, and their
+    /// entries must not leave a gap.
     pub fn run(&mut self, jobs: Vec<Persist>) -> Result<Durable, DiskError> {
         self.run_watched(jobs, &mut || ())
     }
@@ -282,8 +286,8 @@ impl Wal {
         Ok(Durable { seq: self.seq, then_send })
     }
 
-    /// Returns work for another thread, if there is any. Call this method after every [`Wal::run`].
-    /// There is never more than one job at a time.
+    /// Returns a background job that preallocates a spare or removes retired segments, if either is
+    /// needed. Call this after every [`Wal::run`]. At most one job is outstanding at a time.
     pub fn prepare(&mut self) -> Option<PrepareJob> {
         // Recycling a retired segment takes no extra space, and removing one frees space.
         let is_out_of_space = self.full && self.retired.is_empty() && !self.should_retry;
@@ -319,8 +323,9 @@ impl Wal {
     }
 
     /// Whether to prepare a spare now. Recycling is free, but zero-filling a new file costs as much
-    /// disk and CPU time as writing the WAL itself. The WAL therefore waits for a retired segment
-    /// while the active one has enough space. A short segment fills up too quickly for that.
+    /// disk and CPU time as writing the WAL itself. The WAL therefore waits for a segment to
+    /// recycle until the active one is half full. It does not wait if the active segment is
+    /// undersized, because that would fill up too soon.
     fn is_spare_due(&self) -> bool {
         let SegmentInfo { len, .. } = self.active.segment_info;
         let is_urgent = self.full || len < self.segment_bytes || len / 2 <= self.active.end;
@@ -441,7 +446,8 @@ impl Wal {
     }
 
     /// Retires the oldest segments whose entries are no longer needed. Only call this once the
-    /// record that releases them is durable. A later segment contains or repeats that record.
+    /// compact or install record that made them obsolete is durable. That record's effect survives
+    /// in a later segment, which holds either the record itself or a log summary that reflects it.
     fn retire(&mut self) {
         while let Some(old) = self
             .sealed

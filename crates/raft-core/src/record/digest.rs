@@ -14,8 +14,8 @@ use crate::message::Message;
 use crate::node::Node;
 use crate::types::{Entry, SnapshotMeta};
 
-/// Each step is invertible for a given word, so two inputs that differ in a single word never
-/// collide.
+/// Hashes `bytes` one word at a time. Each mixing step is invertible, so two inputs that differ in
+/// a single word never collide.
 pub(super) fn hash(seed: u64, bytes: &[u8]) -> u64 {
     let len = u64::try_from(bytes.len()).unwrap_or(u64::MAX);
     let (words, rest) = bytes.as_chunks::<8>();

@@ -132,8 +132,8 @@ struct InvalidFrame {
     claimed: Option<u64>,
     /// The number of bytes from this position on.
     bytes: u64,
-    /// The same, excluding trailing zeros. A file that was extended but not written ends with
-    /// zeros.
+    /// Like `bytes`, but excluding trailing zeros. A file that was extended but not written ends
+    /// with zeros.
     used: u64,
 }
 

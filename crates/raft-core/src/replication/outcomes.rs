@@ -8,9 +8,9 @@ use crate::role::{Reader, Role};
 use crate::types::{Index, Token};
 
 impl Node {
-    /// Delivers committed entries and their requests to the state machine, up to the per-turn
-    /// budget. Applying a long backlog in one go, for example after a restart, would delay
-    /// heartbeats, and the leader would lose its quorum.
+    /// Delivers committed entries and their requests to the state machine, up to a byte budget.
+    /// Applying a long backlog in one go, for example after a restart, would delay heartbeats, and
+    /// the leader would lose its quorum.
     pub(crate) fn deliver_committed(&mut self) {
         if self.applying < self.commit && self.may_deliver() {
             self.deliver_at_most(self.config.apply_bytes_max);

@@ -8,7 +8,9 @@
 //! 23 · 3 · name bytes · serial u64 · command      a user; serial is 0 for a certificate
 //! ```
 //!
-//! A command without this prefix is anonymous.
+//! A command without this prefix is anonymous. A *listed* client gets its permissions from `access`
+//! in the cluster file rather than from RBAC. A *serial* is the auth revision at which the user's
+//! password was set.
 
 use std::sync::Arc;
 
@@ -71,7 +73,8 @@ impl Identity {
         matches!(self, Self::Listed(_) | Self::Node)
     }
 
-    /// The client's user name, or potential user name.
+    /// The client's user name, or its certificate name, which is treated as a user name while
+    /// authentication is enabled.
     pub fn name(&self) -> Option<&str> {
         match self {
             Self::Certificate(name) | Self::User { name, .. } => Some(name),
@@ -113,7 +116,7 @@ impl Identity {
     }
 }
 
-/// A client must not choose its own identity, or send a change that no node has prepared.
+/// Rejects commands that only a node may create: those with an identity prefix, and auth changes.
 fn reject_internal(command: &[u8]) -> Result<(), StoreError> {
     let is_internal = command.first() == Some(&IDENTIFIED) || AuthChange::has_tag(command);
     if is_internal { Err(StoreError::PermissionDenied) } else { Ok(()) }
@@ -164,7 +167,8 @@ impl Auth {
         {
             return Ok(match request {
                 _ if self.is_supported() => identity.prefix(command),
-                // State machine version 2 checks only the keys of a revocation.
+                // At state machine version 2, the store's only permission check is on the keys that
+                // a lease revocation deletes.
                 Request::Revoke(revoke) => {
                     let writable =
                         rights.permissions().filter(|grant| grant.perm_type() != Type::Read);

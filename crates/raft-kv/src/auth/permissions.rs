@@ -25,7 +25,7 @@ pub enum Rights {
 #[derive(Debug, PartialEq, Eq)]
 pub struct Grants {
     permissions: Vec<Permission>,
-    /// The same keys as sorted ranges that neither overlap nor touch.
+    /// The permitted keys, as sorted ranges that neither overlap nor touch.
     read: Vec<(Bytes, End)>,
     write: Vec<(Bytes, End)>,
 }
@@ -224,7 +224,8 @@ impl Rights {
             Query::Get { key } => KeyRange::new(key, &[]),
             Query::Range { start, end, .. } => match &**end {
                 [] => KeyRange::new(start, KeyRange::ALL.range_end),
-                // No key sorts before this end, but a `KeyRange` would treat it as unbounded.
+                // An end key of `[0]` is meant literally here, but `KeyRange` would treat it as
+                // unbounded.
                 [0] => KeyRange::new(start, &[]),
                 end => KeyRange::new(start, end),
             },

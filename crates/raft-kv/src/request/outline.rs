@@ -31,7 +31,7 @@ pub struct Outline {
 }
 
 impl Outline {
-    /// Reads the outline of any command without an identity.
+    /// Estimates the cost of a command whose identity prefix has been stripped.
     pub fn of(command: &[u8]) -> Self {
         let simple = Self { items_written_max: 1, may_take_long: false };
         let outline = match command.split_first() {

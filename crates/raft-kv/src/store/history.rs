@@ -1,7 +1,8 @@
 //! The MVCC history: recent changes, for watches and for reads at past revisions.
 //!
-//! Only the newest [`WINDOW_BYTES`] are replicated state: every node has them, so a command may
-//! depend on them. Older changes are a cache, which each node bounds independently.
+//! Only the newest [`WINDOW_BYTES`], the *shared window*, are replicated state: every node has
+//! them, so a command may depend on them. Older changes are a cache, which each node bounds
+//! independently.
 //!
 //! Changes are copied into byte blocks, so memory is written sequentially and a put can overwrite
 //! the old value in the map in place. Large values are referenced instead of copied. A deletion can
@@ -43,7 +44,7 @@ const DELETED_INLINE_BYTES_MAX: usize = 64;
 /// Set in the length of a referenced key or value.
 const SHARED: u32 = 1 << 31;
 
-/// The length of a version that does not exist.
+/// The sentinel length that marks an absent version.
 const ABSENT: u32 = u32::MAX;
 
 /// Changes in revision order. A clone copies only the open block.
@@ -67,8 +68,8 @@ pub struct HistoryLimits {
     /// The first revision that watchers have yet to read. Changes from there onwards are retained
     /// despite `bytes` and compactions, up to `unread_bytes`.
     pub unread_from: i64,
-    /// Unread changes are dropped if the history would exceed this size after a deletion of all
-    /// keys. The deletion is counted in advance, so a real deletion never causes the drop.
+    /// The size limit for retaining unread changes. It includes headroom for the changes that
+    /// deleting every key would add, so a large deletion never forces unread changes out.
     pub unread_bytes: u64,
 }
 
@@ -148,7 +149,8 @@ impl History {
         open.end += change.size();
         open.count += 1;
         if open.end - open.start >= BLOCK_BYTES {
-            // The copy has no spare capacity, and the open block stays in the CPU cache.
+            // Close a copy of the block rather than moving it. The copy has no spare capacity, and
+            // the open block's buffer stays in the CPU cache.
             self.closed.push_back(Arc::new(Block {
                 data: open.data.clone(),
                 shared_keys: open.shared_keys.drain(..).collect(),
@@ -238,7 +240,8 @@ impl History {
         Self { closed, open, sections, start, complete_from: revision, ..*self }
     }
 
-    /// The blocks that are not too old. The open block always comes last.
+    /// Iterates over the blocks, skipping the leading ones for which `is_too_old` holds. The open
+    /// block always comes last.
     fn blocks(&self, is_too_old: impl Fn(&Block) -> bool) -> impl Iterator<Item = &Block> {
         let closed = self.partition_point(is_too_old)..self.closed.len();
         closed.map(|index| &*self.closed[index]).chain([&self.open])

@@ -1,4 +1,5 @@
-//! Snapshot serialization. An image's version is the state machine version.
+//! Snapshot serialization. An *image* is the store's part of a snapshot. Its format version equals
+//! the state machine version.
 //!
 //! ```text
 //! version 1  "raftkv1\n" · proposals u64 · their hash u64 · pairs u64 · (key bytes · value bytes)…

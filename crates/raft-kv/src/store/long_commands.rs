@@ -39,9 +39,9 @@ struct LongCommand {
     command: Bytes,
     store: Store,
     progress: Progress,
-    /// The maps between the batches of a deletion. Each shares all data with the next, except for
-    /// one batch of keys. Dropping them in order therefore frees the deleted keys incrementally
-    /// too.
+    /// The intermediate versions of the maps, one per batch of a deletion. Each shares all data
+    /// with the next, except for one batch of keys. Dropping them in order therefore frees the
+    /// deleted keys incrementally too.
     maps: Vec<Maps>,
 }
 

@@ -21,7 +21,8 @@ pub struct ReadBudget {
     pub steps: u64,
     /// The response size, including a per-key overhead.
     pub bytes: u64,
-    /// A command must take the same steps on all nodes, so it never skips changes or keys.
+    /// Whether the read is part of a replicated command. It must then use the same number of steps
+    /// on all nodes, so it never skips changes or keys.
     is_command: bool,
 }
 
@@ -35,17 +36,19 @@ const SEARCH_STEPS: u64 = 256;
 /// The approximate limit on how many changes to a key a read walks back through.
 const WALK_BACK_CHANGES_MAX: i64 = 8;
 
-/// A selection with a low limit sorts its keys only when it has twice this number.
+/// Keeps a [`Selection`] with a low limit from sorting too often: it collects at least twice this
+/// many keys before it sorts and truncates them.
 const UNSORTED_MIN: usize = 64;
 
 impl ReadBudget {
     /// No limit.
     pub const UNLIMITED: Self = Self::new(u64::MAX, u64::MAX);
 
-    /// For a read on the thread that also sends heartbeats.
+    /// The budget for a read on the thread that also sends heartbeats.
     pub const SHORT: Self = Self::new(1000, 256 << 10);
 
-    /// For a command's reads and response. State machine behaviour depends on these values.
+    /// The budget for a command's reads and response. State machine behaviour depends on these
+    /// values.
     pub(super) const COMMAND: Self = Self { is_command: true, ..Self::new(250_000, 15 << 20) };
 
     /// Creates a budget for a read that bypasses the log.
@@ -155,8 +158,8 @@ impl Store {
                 // A response that will be too large fails before its keys are collected.
                 response_budget.take_bytes(key, &[])?;
             }
-            // The same holds for a high limit: the selection has at most twice as many keys as the
-            // response.
+            // Also fail early if the request's limit is too high for the budget. The selection
+            // holds at most twice as many keys as the response will.
             if selection.found.len() as u64 / 2 > keys_max {
                 return Err(StoreError::ReadsTooMuch);
             }
@@ -308,7 +311,8 @@ impl Store {
 struct PastVersions<'a> {
     /// The old versions of the keys that have changed since.
     versions: BTreeMap<&'a [u8], Option<Version<'a>>>,
-    /// The number of keys that the range has gained since. It may be wrong for a single key.
+    /// The net number of keys added to the range since that revision. Not reliable for a single-key
+    /// read, which may stop at the first change.
     added: i64,
 }
 
@@ -318,8 +322,9 @@ struct Selection<'a, 'r> {
     found: Vec<KeyVersion<'a>>,
     /// One more than the limit, to see whether there are more keys.
     keys_max: usize,
-    /// Whether only the first keys can be in the result. Like etcd, the store sorts only these keys
-    /// if the request has a sort target, but neither an order nor a filter.
+    /// Whether the result comes from the first `keys_max` matches in key order. As in etcd, if the
+    /// request has a sort target but neither an order nor a filter, the limit is applied before
+    /// sorting.
     takes_first: bool,
 }
 

@@ -188,8 +188,8 @@ impl Store {
         self.history.start_of_newest(WINDOW_BYTES).max(self.compacted)
     }
 
-    /// Whether the command is a request. State machine version 1 must behave as if requests did not
-    /// exist.
+    /// Whether the command is a [`Request`]. Always false at state machine version 1, which must
+    /// treat those tags as unknown.
     pub(super) fn is_request(&self, command: &[u8]) -> bool {
         self.rules >= RULES_WITH_REVISIONS && Request::has_tag(command)
     }

@@ -223,8 +223,8 @@ fn expected_value(compare: &Compare) -> &[u8] {
     }
 }
 
-/// As in etcd, an operand of the wrong type counts as 0, an unknown target compares equal, and an
-/// unknown operator succeeds.
+/// As in etcd, an operand of the wrong type is treated as 0, an unknown target compares equal, and
+/// an unknown operator succeeds.
 fn evaluate_for_key(compare: &Compare, info: KeyInfo, value: &[u8]) -> bool {
     let operand = match (CompareTarget::try_from(compare.target), &compare.target_union) {
         (Ok(CompareTarget::Version), Some(TargetUnion::Version(number)))

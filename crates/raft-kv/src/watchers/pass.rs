@@ -52,7 +52,7 @@ pub(super) struct Pass {
     changes: usize,
     /// The watchers still waiting for the current change.
     targets: Vec<WatcherId>,
-    /// The event of the current change, without and with the old version.
+    /// The encoded event for the current change, without and with `prev_kv`.
     events: [Option<Bytes>; 2],
     /// The watchers with a batch.
     batched: VecDeque<WatcherId>,
@@ -126,8 +126,8 @@ impl Watchers {
                 has_work
             };
             let next = store.skip_changes(first, &ranges, try_spend).min(self.position);
-            // If skipping has used up the work, read nothing, because a later pass may skip
-            // further.
+            // If skipping has exhausted the work budget, do not start scanning, because a later
+            // pass may be able to skip further.
             let is_reading_done = remaining == 0 && first < next;
             self.work = remaining;
             return Some(Pass {
@@ -289,7 +289,7 @@ impl Watchers {
         let watcher = stream.watchers.get_mut(&watch_id).expect("no request interrupts a pass");
         let mut batch = std::mem::take(&mut watcher.batch);
         if batch.revision >= pass.revision {
-            // The store has lost the rest of this revision.
+            // The rest of this revision is no longer in the store's history.
             let dropped = batch.drop_revision();
             stream.unsent -= dropped;
             self.memory.unsent -= dropped;

@@ -234,7 +234,8 @@ impl WatchResponse {
         Self { header: ResponseHeader::at(revision), ..Self::default() }
     }
 
-    /// The final response for a watcher that could be recreated at `compact_revision`.
+    /// The final response for a watcher whose history is gone. The client can watch again from
+    /// `compact_revision`.
     pub(super) fn compacted(compact_revision: i64) -> Self {
         Self { compact_revision, ..Self::at(0) }
     }

@@ -89,7 +89,7 @@ struct DiskState {
     /// Paths outside this directory go straight to the underlying disk.
     root: PathBuf,
     injector: Arc<dyn FaultInjector>,
-    /// Lock order: take this before any file's `bytes` lock.
+    /// The directory entries. Lock order: take this before any file's `bytes` lock.
     names: Mutex<Names>,
     unsynced: Gauge,
 }

@@ -1,11 +1,12 @@
 //! Split-brain protection at bootstrap: prevents nodes with empty logs from electing a first leader
 //! if the cluster already exists.
 //!
-//! A quorum that has lost its disks cannot tell itself from a new cluster. An initial member with
+//! To a quorum of nodes that have lost their disks, the cluster looks new. An initial member with
 //! an empty log therefore first probes the other initial members to see whether their logs are
-//! empty too. Until each has confirmed this or is absent, the node neither campaigns nor votes for
-//! a candidate with an empty log. It does so only by delaying messages, as any network may. It
-//! still votes for a candidate with a non-empty log, and follows a leader.
+//! empty too. Until each has confirmed this or appears not to be running (is *absent*), the node
+//! neither campaigns nor votes for a candidate with an empty log. This is enforced only by delaying
+//! messages, which Raft already tolerates. The node still votes for a candidate with a non-empty
+//! log, and follows a leader.
 //!
 //! The probe is a PreVote request addressed to every incarnation, for a term that no cluster
 //! reaches. Every version of the core grants it only if its log is empty, so older binaries respond
@@ -29,7 +30,8 @@ const MISSED_PROBES_MAX: u32 = 50;
 /// The lowest term of a probe. The core accepts terms up to twice this.
 const PROBE_TERM_MIN: u64 = 1 << 61;
 
-/// A membership entry later than that of any data directory.
+/// A wildcard for the recipient's membership entry. It is later than any real entry, so every
+/// incarnation accepts the probe.
 const ANY_INCARNATION: LogId = LogId { term: Term(PROBE_TERM_MIN), index: Index(PROBE_TERM_MIN) };
 
 /// The result of a driver's last attempt to connect to a peer. Internal: for the server and the

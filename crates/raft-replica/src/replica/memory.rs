@@ -4,8 +4,8 @@
 //!
 //! 1. The state. A leader rejects a command that would grow the state beyond the *quota*.
 //! 2. The history. It may use a quarter of what remains after the state.
-//! 3. The rest, called the *log budget*. It holds the log, and the old data pinned by an
-//!    in-progress snapshot.
+//! 3. The rest, called the *log budget*. It holds the log, and the old data pinned by the *frozen*
+//!    state: the copy-on-write view from which a snapshot is being written.
 //!
 //! These rules keep the log within the log budget:
 //!
@@ -106,14 +106,14 @@ const ENTRY_OVERHEAD: u64 = 64;
 /// about the overhead of this many items.
 const COPIED_ITEMS: u64 = 16;
 
-/// The log budget is at least the budget divided by this number, however large the state is.
-/// Otherwise no client could delete anything.
+/// The log always gets at least 1/4 of the memory budget, however large the state is. Otherwise the
+/// log could not accept even the deletions that would shrink the state.
 const MIN_LOG_BUDGET_DIVISOR: u64 = 4;
 
-/// At [`Relief::ShortenLog`] and above, the log budget is the budget divided by this number.
+/// At [`Relief::ShortenLog`] and above, the log gets 1/16 of the memory budget.
 const SHORTENED_LOG_BUDGET_DIVISOR: u64 = 16;
 
-/// The history may use the memory that remains after the state, divided by this number.
+/// The history may use 1/4 of the memory that the state leaves unused.
 const HISTORY_DIVISOR: u64 = 4;
 
 /// The default limit for the in-memory history.
@@ -212,8 +212,9 @@ impl<S: StateMachine> Replica<S> {
         // While the leader is waiting for a snapshot transfer, the log only grows in step with it.
         let limit = self.catch_up.log_limit().unwrap_or_else(|| self.log_budget());
         match limit.saturating_sub(log + snapshot) {
-            // If no snapshot can compact the log, it may be full of entries that only another entry
-            // can commit or replace. Leave one byte of capacity for that.
+            // If a snapshot cannot free anything, the log may be full of uncommitted entries, which
+            // only a new entry can commit or replace. Report one free byte, so that the driver
+            // admits it.
             0 if !self.can_compact_log() => 1,
             available => available,
         }
@@ -327,7 +328,8 @@ impl<S: StateMachine> Replica<S> {
         self.discard(old);
     }
 
-    /// Freeing a state may take as long as building it, so a snapshot job does it.
+    /// Drops a state machine in a background job, because freeing it may take as long as building
+    /// it.
     pub(super) fn discard(&mut self, machine: S) {
         self.turn.snapshots.push(SnapshotJob(Job::Discard(Box::new(machine))));
     }
@@ -341,7 +343,8 @@ impl<S: StateMachine> Replica<S> {
         self.memory.frozen = Some(frozen);
     }
 
-    /// Records what an applied entry has copied from a frozen state.
+    /// Counts the items that an entry may write while a snapshot is in progress, to estimate the
+    /// copy-on-write overhead.
     pub(super) fn record_copies(&mut self, entry: &Entry) {
         if let Some(frozen) = &mut self.memory.frozen
             && let Some(command) = decode_command(entry)

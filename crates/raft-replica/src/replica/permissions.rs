@@ -1,4 +1,4 @@
-//! Prevents a restart from rolling back client permissions.
+//! Prevents a restarted node from authorising clients with stale permissions.
 //!
 //! A replica starts from its snapshot, and does not know which later entries are committed. It may
 //! also have applied entries that were only durable on other nodes. It therefore applies a

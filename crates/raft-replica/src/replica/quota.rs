@@ -22,8 +22,8 @@ use raft_core::Index;
 #[derive(Debug)]
 pub(super) struct Quota {
     state_bytes_max: u64,
-    /// The sum of the bounds of all batches ever recorded. The bound of the newest batches is the
-    /// difference between this total and an earlier total.
+    /// A running total of the growth bounds of all batches ever recorded (a prefix sum).
+    /// Subtracting a batch's `total_before` gives the bound for that batch and all later ones.
     total: u64,
     /// The batches in log order. The oldest may already be applied.
     batches: VecDeque<Batch>,

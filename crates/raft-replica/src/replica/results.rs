@@ -33,8 +33,8 @@ impl<S: StateMachine> Replica<S> {
         false
     }
 
-    /// Applies committed entries until the turn is full, a snapshot must be loaded, or an entry
-    /// waits for the disk.
+    /// Applies committed entries until the turn's budget is exhausted, a snapshot must be loaded,
+    /// or an entry must become durable first.
     pub(super) fn apply_backlog(&mut self) {
         while self.loading.is_none()
             && self.turn_limits.may_apply()
@@ -54,8 +54,8 @@ impl<S: StateMachine> Replica<S> {
         self.backlog.push_front(Apply::Entries(Committed { entries, tokens }));
     }
 
-    /// Serves reads whose index is applied, until the turn is full. Reads wait while a snapshot is
-    /// loading.
+    /// Serves reads whose index is applied, until the turn's budget is exhausted. Reads wait while
+    /// a snapshot is loading.
     pub(super) fn serve_ready_reads(&mut self) {
         let applied = self.state.applied.index;
         self.reads.record_applied(applied);

@@ -24,7 +24,7 @@ const AWAITED_BACKOFF_MAX: Duration = Duration::from_secs(2);
 const ITEM_LOAD_NS: u64 = 500;
 const ENTRY_REPLAY_NS: u64 = 2000;
 
-/// A shorter replay is not worth extra snapshots.
+/// A replay time below this does not justify extra snapshots.
 const REPLAY_NS_MIN: u64 = 500_000_000;
 
 /// The steps before the replica writes a snapshot. Each waits for a fixed index, so it completes
@@ -122,7 +122,7 @@ impl<S: StateMachine> Replica<S> {
     /// so that snapshots cost half as much as the log itself, unless restart time or the memory
     /// budget requires more frequent ones.
     fn log_bytes_between_snapshots(&self, last_size: u64) -> u64 {
-        // Each byte counts as a nanosecond.
+        // Loading takes about a nanosecond per byte.
         let load_ns = last_size + ITEM_LOAD_NS * self.state.machine.items_in_memory();
         let replayable_bytes = self.entry_bytes_within(load_ns.max(REPLAY_NS_MIN), ENTRY_REPLAY_NS);
         let target_bytes = replayable_bytes.min(2 * last_size).max(self.policy.snapshot_bytes);

@@ -1,4 +1,5 @@
-//! Per-turn work budgets, for cooperative scheduling.
+//! Work budgets for each turn (one iteration of the driver's event loop), for cooperative
+//! scheduling.
 //!
 //! * **Result size.** A small request can have a large result, such as a read of a large value or a
 //!   failed compare-and-swap. All of a turn's results are in memory together, so the turn ends with

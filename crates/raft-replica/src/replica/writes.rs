@@ -61,12 +61,12 @@ impl<S: StateMachine> Replica<S> {
         self.reject_new_writes(now, clock_ms, rejected);
     }
 
-    /// Why this leader must reject every request, if it must.
+    /// The reason to reject all requests right now, if there is one.
     fn reason_to_reject_all(&self) -> Option<Refused> {
         if self.rejects_for_disk_full() {
             Some(Refused::DiskFull)
         } else if self.is_loading() && self.is_leader() {
-            // Without its state, a leader can check neither the commands nor the quota.
+            // While a snapshot is loading, the leader can check neither the commands nor the quota.
             Some(Refused::Overloaded)
         } else {
             None
@@ -200,7 +200,7 @@ impl<S: StateMachine> Replica<S> {
     fn exceeds_quota(&self, command: &[u8], growth: &mut u64) -> bool {
         let command_growth = self.state.machine.growth(command);
         // Against a stale state, a command may appear to overwrite a key without growth, even
-        // though the log deletes that key and gives its space to others.
+        // though unapplied entries delete that key and use the freed space for other keys.
         let may_grow = command_growth != 0 || self.has_old_state();
         let exceeds = may_grow && !self.quota.allows(self.state_bytes() + *growth + command_growth);
         if !exceeds {

@@ -22,8 +22,9 @@ const SCALE: usize = if cfg!(test) { 1 } else { 1 << 10 };
 /// The per-session limit on large results before format version 4. A single result may exceed it.
 const SESSION_BYTES_MAX: usize = SCALE << 10;
 
-/// The same limit since format version 4. A node multiplexes many clients over one session, and
-/// each of their transactions can return a large value.
+/// The per-session limit on large results since format version 4. It is higher because a node
+/// multiplexes many clients over one session, and each of their transactions can return a large
+/// value.
 const RAISED_SESSION_BYTES_MAX: usize = 8 * SESSION_BYTES_MAX;
 
 /// The global limit on large results.

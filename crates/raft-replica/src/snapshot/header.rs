@@ -15,7 +15,7 @@ const VERSION: u32 = 2;
 /// Size of the magic, the version, the length and the hash of the cluster's name.
 const FIXED_BYTES: usize = 24;
 
-/// The positions of the last two of these fields.
+/// The byte ranges of the header length and the cluster name hash.
 const LEN_FIELD: Range<usize> = 12..16;
 const CLUSTER_FIELD: Range<usize> = 16..FIXED_BYTES;
 

@@ -23,7 +23,7 @@ pub(super) struct ActiveSegment {
 }
 
 impl ActiveSegment {
-    /// Completes the frame and counts it as written.
+    /// Fills in the frame's header, and advances the segment's write position past the frame.
     pub(super) fn seal(&mut self, frame: &mut Vec<u8>, records: u32) {
         self.checksum =
             FrameHeader::seal(frame, self.seed, self.next_frame, self.checksum, records);

@@ -1,4 +1,4 @@
-//! A frame's payload: the records of its persists, in order.
+//! A frame's payload: the records that encode each [`Persist`] in the batch, in order.
 //!
 //! ```text
 //! record      kind u8 · body

@@ -140,7 +140,7 @@ pub(super) fn numbers(disk: &dyn Disk, dir: &Path) -> Result<Vec<u64>, StorageEr
     Ok(numbers)
 }
 
-/// Whether a segment contains only its `head` record. A corrupt segment counts as used.
+/// Whether a segment contains only its `head` record. Returns false for a corrupt segment.
 pub(super) fn is_untouched(disk: &dyn Disk, path: &Path) -> Result<bool, DiskError> {
     let file = disk.open(path).during("open", path)?;
     let len = file.len().during("read", path)?;

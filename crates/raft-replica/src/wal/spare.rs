@@ -1,9 +1,10 @@
 //! Segment preallocation and recycling.
 //!
-//! Spares are zero-filled, because an fsync on such a file writes no metadata and takes half as
-//! long. With large frames this saves little, and the zeros would cost as much disk time as the
-//! frames, so the space is only reserved. A spare has no header or number. Both are written with
-//! its first frame, when the WAL starts using it.
+//! A *spare* is a preallocated file that will become the next segment. Spares are zero-filled,
+//! because an fsync on such a file writes no metadata and takes half as long. With large frames
+//! this saves little, and the zeros would cost as much disk time as the frames, so the space is
+//! only reserved. A spare has no header or number. Both are written with its first frame, when the
+//! WAL starts using it.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -43,8 +44,8 @@ pub struct PrepareJob {
     pub(super) len: u64,
     /// Maximum length of an old segment that may become the spare.
     pub(super) len_max: u64,
-    /// Whether a new spare is for large frames. It then has the maximum length, if there is enough
-    /// space.
+    /// Whether to reserve a new spare's space without zero-filling it, because the WAL is writing
+    /// large frames. The spare then has the maximum length, if there is enough space.
     pub(super) is_for_large_frames: bool,
 }
 
@@ -133,9 +134,10 @@ impl Wal {
         Ok(())
     }
 
-    /// Whether a spare from an earlier process can be reused. The file must have been an earlier
-    /// segment, for two reasons. Its length is then durable, while the sync of a new spare may have
-    /// failed. And its frames are then invalid in all later segments.
+    /// Whether a spare left by an earlier process can be reused. Only a recycled segment qualifies.
+    /// Its length is known to be durable, whereas a newly created spare's fsync may have failed.
+    /// Its old frames also belong to an earlier segment number, so they are invalid in all later
+    /// segments.
     fn can_reuse(&self, path: &Path) -> io::Result<bool> {
         let file = self.disk.open(path)?;
         let mut sector = [0; SECTOR];
