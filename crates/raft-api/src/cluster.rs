@@ -89,7 +89,8 @@ pub struct NodeConfig {
     pub id: NodeId,
     /// The peer address, as `host:port`.
     pub peer: String,
-    /// The client address, as `host:port`. Empty if the node announces it.
+    /// The client address, as `host:port`. Empty for `client: announced`, which means that the
+    /// address is only configured in that node's own file.
     pub client: String,
     /// The address for health checks and monitoring, as `host:port`. It is empty if the node has
     /// none.
@@ -186,15 +187,15 @@ impl ClusterSpec {
         validate::load(path)
     }
 
-    /// Validates `text` as the contents of `path`, whose directory must exist. Internal to this
-    /// workspace.
+    /// Validates `text` as if it had been read from `path`, whose directory must exist. Internal to
+    /// this workspace.
     #[doc(hidden)]
     pub fn of_text(path: &Path, text: &str) -> Result<Self, ConfigError> {
         validate::from_source(Source::of_bytes(path, text.as_bytes())?, path, true)
     }
 
     /// Describes a cluster without a file. `nodes` lists IDs and peer addresses. All other settings
-    /// take the defaults of a file in `dir`.
+    /// use their defaults, with relative paths resolved against `dir`.
     pub fn new(name: &str, nodes: &[(NodeId, &str)], dir: &Path) -> Result<Self, ConfigError> {
         validate::without_file(name, nodes, dir)
     }
@@ -249,7 +250,7 @@ impl ClusterSpec {
     /// The first node in the file, which bootstraps a restored or recovered cluster. Internal.
     #[doc(hidden)]
     pub fn first_node(&self) -> Option<&NodeConfig> {
-        // The application may have changed the list.
+        // The application may have removed that node from `nodes` after loading the file.
         self.node(self.origin.first_node).or(self.nodes.first())
     }
 
@@ -330,8 +331,8 @@ impl ClusterSpec {
         paths::check_data_dirs(self)
     }
 
-    /// Fails if the node's directory has no data, but the one that older versions used does.
-    /// Internal to this workspace.
+    /// Fails if the node's data directory is empty, but there is data where an older version would
+    /// have stored it. Internal to this workspace.
     #[doc(hidden)]
     pub fn check_former_data_dir(&self, node: &NodeConfig) -> Result<(), ConfigError> {
         paths::check_former_data_dir(self, node)

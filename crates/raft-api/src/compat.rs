@@ -43,7 +43,7 @@ fn loaded() -> MutexGuard<'static, LoadedFiles> {
     LOADED.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The device and the inode of a pipe, which can have several paths.
+/// Identifies a pipe by device and inode, because several paths can refer to the same pipe.
 fn pipe_id(path: &Path) -> Option<(u64, u64)> {
     path.metadata().ok().filter(|meta| !meta.is_file()).map(|meta| (meta.dev(), meta.ino()))
 }
@@ -118,9 +118,11 @@ impl ClusterConfig {
         self.with_file().unwrap_or_else(|_| self.with_defaults()).warnings()
     }
 
-    /// Adds the other settings from the file. A file that has disappeared since
-    /// [`ClusterConfig::load`] is an error. A configuration that never had a file gets the
-    /// defaults.
+    /// Converts to a [`ClusterSpec`], reading the settings that this type does not hold from the
+    /// file.
+    ///
+    /// Fails if the file has disappeared since [`ClusterConfig::load`]. A configuration that never
+    /// had a file uses the defaults.
     pub fn to_spec(&self) -> Result<ClusterSpec, ConfigError> {
         let was_loaded = loaded().paths.contains(&self.path);
         if !was_loaded && matches!(self.path.try_exists(), Ok(false)) {
@@ -129,7 +131,8 @@ impl ClusterConfig {
         self.with_file()
     }
 
-    /// Adds the defaults of the other settings, such as no TLS. Internal to this workspace.
+    /// Converts to a [`ClusterSpec`] without reading the file. Settings that this type does not
+    /// hold use their defaults, such as no TLS. Internal to this workspace.
     #[doc(hidden)]
     pub fn with_defaults(&self) -> ClusterSpec {
         let spec = ClusterSpec::new("default", &[(NodeId(1), "127.0.0.1:7001")], Path::new("/"));

@@ -62,8 +62,10 @@ impl MemberRecord {
     }
 }
 
-/// Copies details from `current` to the members for which `target` has only addresses. Changing an
-/// address clears its URLs. Internal to this workspace.
+/// Preserves names, URLs and `wants_vote` across a membership change. Internal to this workspace.
+///
+/// They are copied from `current` to each member for which `target` has only addresses. Changing an
+/// address clears the corresponding URLs.
 #[doc(hidden)]
 pub fn keep_details(target: &mut Membership, current: &Membership) {
     for (&id, member) in target.seats.iter_mut().filter(|(_, member)| !member.contact.is_empty()) {
@@ -76,7 +78,8 @@ pub fn keep_details(target: &mut Membership, current: &Membership) {
             record.peer = new.peer;
             record.peer_urls.clear();
         }
-        // A cluster file omits announced addresses.
+        // The client address is empty if the cluster file says `client: announced`. In that case,
+        // keep the addresses that the member has published.
         if !new.client.is_empty() {
             if new.client != record.client {
                 record.client = new.client;

@@ -1,8 +1,8 @@
 //! Finds the cluster that a command targets by default.
 //!
 //! `chaos-ctl up` and `raft-server --dev` can generate a cluster, with its file in `.raft/NAME/`.
-//! While it is running, all commands in the same working directory target it, unless `chaos-ctl` is
-//! also running the default file's cluster.
+//! While that cluster is running, all commands in the same working directory target it. The cluster
+//! defined by the default `cluster.yaml` takes precedence if `chaos-ctl` is running it too.
 
 #[doc(hidden)]
 pub mod ports;
@@ -128,7 +128,7 @@ pub fn will_kill_leader(home: &Path) -> Option<bool> {
     live_run_state(home)?.will_kill_leader
 }
 
-/// The state file, if its supervisor is alive.
+/// Reads `state.json`. Returns `None` if the process that wrote it is no longer running.
 fn live_run_state(home: &Path) -> Option<RunState> {
     let state = fs::read_to_string(home.join("state.json")).ok();
     // The YAML parser also accepts JSON.

@@ -13,8 +13,8 @@ impl VoterCount {
         self.all / 2 + 1
     }
 
-    /// `no leader for 3.1 s: 1 of 3 nodes up, 2 needed`. `elapsed` is the time without a leader, if
-    /// known.
+    /// Formats a message such as `no leader for 3.1 s: 1 of 3 nodes up, 2 needed`. `elapsed` is the
+    /// time without a leader, if known.
     pub fn why_leaderless(self, elapsed: Option<&str>) -> String {
         let Self { up, all } = self;
         let needed = self.needed();

@@ -14,7 +14,7 @@ const FILE_BYTES_MAX: u64 = 1 << 10;
 pub fn read(path: &Path) -> Result<String, String> {
     let error =
         |reason: &dyn std::fmt::Display| format!("the password file {} {reason}", path.display());
-    // A missing file in the working directory may be the password itself.
+    // The user may have passed the password itself instead of a file name, so do not echo it.
     if path.components().count() == 1 && !path.exists() {
         return Err("password file not found in the working directory".to_owned());
     }

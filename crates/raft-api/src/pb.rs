@@ -30,7 +30,7 @@ pub const FORWARD: &str = "raft-forward";
 #[doc(hidden)]
 pub const QUERY_STREAM: &str = "/raft.v1.Reads/QueryStream";
 
-/// No server can be configured to accept a larger command. Internal to this workspace.
+/// The upper bound for the `raft.command_max` setting, in bytes. Internal to this workspace.
 #[doc(hidden)]
 pub const COMMAND_BYTES_MAX: usize = 16 << 20;
 

@@ -31,7 +31,7 @@ pub struct JwtConfig {
     pub public_key: Option<PathBuf>,
 }
 
-/// Relative paths are resolved against `base`.
+/// Validates the `auth` section. Relative paths are resolved against `base`.
 pub(super) fn check(
     source: &Source,
     auth: raw::Auth,
@@ -40,7 +40,7 @@ pub(super) fn check(
     let cost = settings::BCRYPT_COST.value(source, auth.bcrypt_cost.map(Count))?;
     let ttl = settings::TOKEN_TTL.value(source, auth.token_ttl)?;
 
-    // Reject a key without a value: treating it as absent would leave the cluster open.
+    // Reject a key without a value: treating it as absent would leave authentication disabled.
     let location = [Key("auth"), Key("root_password_file")];
     let file = auth.root_password_file.filter(|path| !path.trim().is_empty());
     if file.is_none() && source.line(&location).is_some() {

@@ -31,7 +31,8 @@ pub(super) fn default_name(id: NodeId) -> String {
     format!("n{}", id.0)
 }
 
-/// `nodes` is in file order.
+/// Validates each node's `name` and `listen`. `nodes` must be in file order, so that errors point
+/// to the right line.
 pub(super) fn check(
     source: &Source,
     nodes: &[raw::Node],

@@ -22,7 +22,8 @@ pub(super) fn set_data_dirs(
     let location = [Key("storage"), Key("dir")];
     if !template.contains("{id}") {
         let mut hosts = BTreeMap::new();
-        // A node with an announced address uses a separate file.
+        // Skip nodes with `client: announced`. They run from their own cluster file, so this
+        // template does not apply to them.
         for node in nodes.iter().filter(|node| !node.client.is_empty()) {
             let Some(other) = hosts.insert(normalized_host(&node.peer), node.id) else { continue };
             let message = format!(

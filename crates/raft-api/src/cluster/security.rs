@@ -52,7 +52,7 @@ pub struct TlsFiles {
 pub enum ClientRights {
     /// Full access, including membership changes.
     All,
-    /// The client may only read and write.
+    /// The client may only read and write keys with the listed prefixes.
     Limited {
         /// The key prefixes that the client may read. An empty prefix matches every key.
         read: Vec<String>,

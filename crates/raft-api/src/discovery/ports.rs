@@ -5,7 +5,7 @@ use std::sync::{Mutex, PoisonError};
 
 use crate::cluster::settings::BASE_PORT;
 
-/// The maximum number of nodes of a temporary cluster.
+/// The maximum number of nodes in a temporary cluster.
 pub const IDS_MAX: u16 = RANGE_OFFSET - 5;
 
 /// The offset between adjacent port ranges, such as peer and client ports.
@@ -16,8 +16,8 @@ pub const NONE_FREE: &str = "no free ports from 7400 to 9800";
 
 static RESERVED: Mutex<Vec<UdpSocket>> = Mutex::new(Vec::new());
 
-/// The default base port, if there are free ports for this many nodes above it. Clients find these
-/// ports from any directory.
+/// Reserves ports for `ids` nodes above the default base port, and returns that base if they are
+/// free. Clients can find the default ports from any directory.
 pub fn usual_base(ids: u16) -> Option<u16> {
     Some(BASE_PORT).filter(|base| reserve(*base, ids))
 }
@@ -48,7 +48,7 @@ pub fn release_all() {
     RESERVED.lock().unwrap_or_else(PoisonError::into_inner).clear();
 }
 
-/// Reserves the ports of this many nodes above this base, if they are free.
+/// Reserves ports for `ids` nodes above `base`. Returns `false` if any of them is taken.
 ///
 /// The port of a node that is down or joins later looks free, so this process binds the peer port
 /// numbers over UDP. That keeps other processes from reserving them, and does not affect the nodes,
