@@ -84,7 +84,8 @@ impl AdminService {
             let budget = if is_long_read { ReadBudget::UNLIMITED } else { budget };
             Ok(HashKvResponse {
                 header: ResponseHeader::at(store.revision()),
-                // An empty store hashes to 0, which clients would treat as unset.
+                // An empty store hashes to 0, which clients would treat as unset, so report 1
+                // instead.
                 hash: store.hash(revision, budget)?.max(1),
                 compact_revision: store.compacted(),
                 hash_revision: if revision > 0 { revision } else { store.revision() },

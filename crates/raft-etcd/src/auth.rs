@@ -38,7 +38,7 @@ use crate::kv::CALL_BYTES;
 use crate::lease::UNEXPECTED_RESPONSE;
 use crate::{Backend, Freshness, NodeError};
 
-/// The token of a call, if it has one.
+/// Returns the auth token from a call's headers, if there is one.
 pub fn token_of(headers: &HeaderMap) -> Option<&HeaderValue> {
     let has_token = |name: &str| name == "token" || name == "authorization";
     headers
@@ -88,8 +88,8 @@ impl Backend {
     /// Like [`Backend::catch_up`], for a caller that must not act on stale auth state.
     ///
     /// etcd clients do not retry most errors, so their calls wait for a leader until the deadline.
-    /// Calls from native clients (`is_native`) fail fast: these clients try other nodes, and report
-    /// the reasons if all nodes fail.
+    /// Calls from this project's own clients (`is_native`) fail fast: these clients try other
+    /// nodes, and report the reasons if all nodes fail.
     pub async fn require_users(&self, deadline: Instant, is_native: bool) -> Result<(), NodeError> {
         if is_native {
             self.catch_up(deadline).await

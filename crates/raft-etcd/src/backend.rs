@@ -29,15 +29,17 @@ use crate::snapshot::SnapshotSender;
 use crate::worker::Worker;
 use crate::{Freshness, Node, NodeError, Settings, View};
 
-/// Calls with `hasleader` fail once the node has been leaderless for this many election timeouts,
-/// so they survive a short election.
+/// Calls with etcd's `hasleader` (require-leader) metadata fail once the node has been leaderless
+/// for this many election timeouts. The delay lets them survive a short election.
 const LEADERLESS_TIMEOUTS: u32 = 3;
 
-/// The budget of a medium read, which takes a few milliseconds at most. Medium reads have their own
-/// threads, so they never wait for a long read.
+/// The budget for a medium read, the second of the three tiers in [`Backend::read`]. It takes a few
+/// milliseconds at most. Medium reads have their own threads, so they never wait behind a more
+/// expensive read.
 const MEDIUM_READ_BUDGET: ReadBudget = ReadBudget::new(10_000, 4 << 20);
 
-/// The step budget of a long read, which is bounded only in bytes.
+/// The step budget for a long read, the last tier in [`Backend::read`]. Only the response size
+/// limits such a read.
 pub(crate) const LONG_READ_STEPS: u64 = u64::MAX;
 
 /// Medium reads use one thread per two cores, up to this limit.
@@ -69,7 +71,8 @@ struct BackendState {
     /// The memory budget for streams served by tonic.
     streams: LimitedSemaphore,
     large_responses: ResponseBudget,
-    /// Whether the store is known to have reached state machine version 2.
+    /// Whether the store is known to have reached state machine version 2, which the etcd API
+    /// requires.
     is_upgraded: AtomicBool,
     watchers: AtomicU64,
     counters: CallCounters,
@@ -90,7 +93,8 @@ impl Backend {
             None => RootState::Settled,
         });
 
-        // A single call must always fit.
+        // However low the memory limit is, the budget must be able to admit one call of the maximum
+        // size.
         let message_max = settings.request_bytes_max + MESSAGE_SLACK;
         let call_max = CALL_BYTES + message_max + OPERATIONS_MAX * OPERATION_BYTES;
         let calls =
@@ -338,7 +342,8 @@ impl Backend {
         Ok(result.inspect_err(|_| self.counters().count_failed_write())?)
     }
 
-    /// Runs a short function on the store for a client. Fails at state machine version 1.
+    /// Runs a short function on the store on behalf of a client. Fails at state machine version 1,
+    /// which does not support the etcd API.
     pub(crate) async fn inspect<R: Send + 'static>(
         &self,
         freshness: Freshness,
@@ -351,9 +356,9 @@ impl Backend {
 
     /// Runs a read of any size in up to three attempts, escalating on [`StoreError::ReadsTooMuch`]:
     ///
-    /// 1. with a short budget, on the node's own store;
-    /// 2. with a medium budget, on a medium-read thread;
-    /// 3. with the maximum response size as its budget, on the long-read thread.
+    /// 1. a *short* read, with a small budget, directly on the node's live store;
+    /// 2. a *medium* read, with a larger budget, on a clone of the store in a thread pool;
+    /// 3. a *long* read, limited only by the response size, on a clone in one dedicated thread.
     pub(crate) async fn read<R: Send + 'static>(
         &self,
         freshness: Freshness,
@@ -403,7 +408,8 @@ impl Backend {
         F: Fn(&Store, ReadBudget) -> Result<R, StoreError> + Send + 'static,
     {
         let permit = worker.permit(deadline).await?;
-        // This state is at least as recent as the one the short read saw.
+        // `Applied` is sufficient: the first attempt already waited for the requested consistency
+        // level, and this state is at least as recent.
         let store = self.run(Freshness::Applied, deadline, Store::clone).await?;
         // A response takes twice its size while it is being encoded.
         let budget = budget(self.node().free_memory() / 2);
@@ -437,7 +443,7 @@ impl Backend {
     /// Waits until the store has reached state machine version 2.
     pub(crate) async fn require_upgrade(&self, deadline: Instant) -> Result<(), NodeError> {
         if !self.0.is_upgraded.load(Ordering::Relaxed) {
-            // Boxing keeps the futures of all later calls small.
+            // Box this rarely taken path, so that it does not enlarge every call's future.
             Box::pin(self.await_upgrade(deadline)).await?;
             self.0.is_upgraded.store(true, Ordering::Relaxed);
         }

@@ -45,7 +45,8 @@ pub(crate) struct Caller {
     pub(crate) client: Client,
     /// The deadline of a unary call. Requests on a stream need separate deadlines.
     pub(crate) deadline: Instant,
-    /// Whether the call carries `hasleader` metadata.
+    /// Whether the call carries etcd's `hasleader` metadata, which asks the node to fail the call
+    /// if it has no leader.
     pub(crate) requires_leader: bool,
 }
 

@@ -47,7 +47,8 @@ impl Election for LockService {
         let caller = self.backend.admit(&request).await?;
         let ProclaimRequest { leader, value } = request.into_inner();
         let (claim, lease) = parse_leader_key(leader)?;
-        // A comparison with revision 0 would succeed for a missing key.
+        // Use a revision of at least 1. A missing key has create revision 0, so comparing with 0
+        // would succeed for a client that is not the leader.
         let txn = Claim { revision: claim.revision.max(1), ..claim }.proclaim(lease, value);
         let response =
             write_txn(&self.backend, &caller.client.identity, txn, caller.deadline).await?;
@@ -218,7 +219,7 @@ impl HolderQuery {
     }
 }
 
-/// The claim and the lease of a leader.
+/// Converts etcd's `LeaderKey` to a lock claim (the key and its create revision) and a lease ID.
 fn parse_leader_key(leader: Option<LeaderKey>) -> Result<(Claim, i64), Status> {
     let leader = leader.ok_or_else(|| Status::unknown("\"leader\" field must be provided"))?;
     Ok((Claim { key: leader.key, revision: leader.rev }, leader.lease))

@@ -47,7 +47,8 @@ pub enum Invocation {
 /// The settings of a member.
 #[derive(Debug, Default)]
 pub struct Flags {
-    /// The effective flag values, by name without the leading dashes. A disabled switch is absent.
+    /// The effective flag values, by name without the leading dashes. A boolean flag that is set to
+    /// false is omitted.
     values: BTreeMap<String, String>,
     /// Ignored flags and variables.
     ignored: Vec<String>,

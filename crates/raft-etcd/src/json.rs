@@ -94,7 +94,8 @@ impl Backend {
         let deadline = timeout.and_then(|timeout| received_at.checked_add(timeout));
         let serving = async {
             let message_max = self.settings().request_bytes_max + MESSAGE_SLACK;
-            // Base64 adds a third, and the rest allows for field names.
+            // Allow twice the message size: Base64 adds a third, and the remainder covers JSON
+            // field names.
             let body_max = if method.streams_requests { STREAM_BODY_MAX } else { 2 * message_max };
             let json = body.read(body_max, body_deadline).await?;
             let body = convert(json.len(), move || request::to_grpc(method, &json)).await;
@@ -212,7 +213,7 @@ fn metadata(headers: &HeaderMap) -> HeaderMap {
     metadata
 }
 
-/// Fails at the caller's deadline.
+/// Runs `work`, and fails if the caller's deadline passes first.
 async fn with_deadline<T>(
     deadline: Option<Instant>,
     work: impl Future<Output = Result<T, Status>>,

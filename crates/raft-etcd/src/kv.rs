@@ -117,7 +117,8 @@ impl Backend {
         identity: &Identity,
     ) -> StartedCall {
         let started_at = Instant::now();
-        // Native clients use `serializable` for stale reads, which do not require a leader.
+        // This project's own clients use `serializable` for stale reads, which do not require a
+        // leader.
         let serializable_freshness =
             if is_ours(headers) { Freshness::Stale } else { Freshness::Serializable };
         StartedCall {
@@ -161,7 +162,8 @@ impl KvCall {
     async fn serve(&self, method: KvMethod, message: Bytes) -> Result<Bytes, CallError> {
         let backend = &self.encoder.backend;
         let mut memory = backend.try_reserve_memory(CALL_BYTES + message.len())?;
-        // Boxing keeps a write's future small.
+        // Box the leader wait and the read paths, so that they do not enlarge the future of every
+        // write.
         if self.requires_leader && backend.view().leader.is_err() {
             Box::pin(backend.require_leader(self.deadline)).await?;
         }
@@ -232,7 +234,7 @@ impl KvCall {
             };
             encoder = match self.encoder.backend.read(freshness, self.deadline, attempt).await? {
                 Ok(message) => return Ok(message),
-                // The response may grow before the next attempt.
+                // Reserve an eighth extra, because the response may grow before the next attempt.
                 Err(bytes) => self.reserve(bytes, bytes / 8).await?,
             };
         }
@@ -251,7 +253,8 @@ impl KvCall {
             encoding::message::encode(HEADER_TAG, &header, out);
             out.extend_from_slice(&other_fields);
         };
-        // The write has been applied, so the only correct error is an unknown outcome.
+        // If memory is too low for the response, report a timeout, which means that the outcome is
+        // unknown. The write has been applied, so the error must not suggest that it was rejected.
         if CONNECTION_RESPONSE_MAX < bytes
             && self.encoder.backend.node().free_memory() < bytes as u64
         {

@@ -245,8 +245,8 @@ impl Lease for LeaseService {
     }
 }
 
-/// The keys attached to a lease. A client listed in the cluster file sees those that it may read.
-/// As in etcd, a user needs read permission on all of them.
+/// The keys attached to a lease. A client listed in the cluster file's `access` section sees only
+/// the keys that it may read. An RBAC user needs read permission on all of them, as in etcd.
 fn readable_keys(
     store: &Store,
     id: i64,
@@ -262,7 +262,8 @@ fn readable_keys(
         .lease_keys(id)
         .filter(|key| permissions.allows(KeyRange::new(key, &[]), KeyUse::Read));
     let readable: Vec<&[u8]> = readable.collect();
-    // The allocator returns one large block to the OS immediately, unlike many small ones.
+    // Copy all keys into one buffer. When it is freed, the allocator returns a large block to the
+    // OS immediately, whereas it would retain many small ones.
     let mut buffer = Bytes::from(readable.concat());
     Ok(readable.iter().map(|key| buffer.split_to(key.len())).collect())
 }

@@ -101,7 +101,8 @@ impl LockService {
         request: LockRequest,
         shared_value: Bytes,
     ) -> Result<HeldLock, Status> {
-        // A single call must always fit.
+        // Cap the charge at the budget's size, so that even the largest call can be admitted on its
+        // own.
         let bytes = self.memory.max().min(WAITER_BYTES + shared_value.len());
         let bytes = u32::try_from(bytes).or(Err(NodeError::TooLarge))?;
         let memory = Arc::clone(self.memory.current()).try_acquire_many_owned(bytes);
@@ -141,7 +142,8 @@ impl LockService {
 
     /// Grants the implicit lease for a call that specifies none.
     async fn new_lease(&self, identity: &Identity, name: &[u8]) -> Result<i64, CallError> {
-        // A rejected call must not leave a lease behind.
+        // Validate and authorize the lock request first, so that a rejected call does not leave a
+        // lease behind.
         let enqueue_request = request::Request::Txn(locks::enqueue(name, 1, None));
         enqueue_request.check(request::OPERATIONS_MAX)?;
         let auth =

@@ -49,21 +49,22 @@ pub trait Node: Debug + Send + Sync + 'static {
     /// Whether the store has all writes that were committed before the node started.
     fn has_caught_up(&self) -> bool;
 
-    /// Whether the node started with the latest auth state that it had ever applied. If not, it
-    /// must catch up before checking any client against that state.
+    /// Whether the auth state loaded at startup includes every change that the node applied before
+    /// it restarted. If not, the node must catch up before checking any client against that state.
     fn has_kept_users(&self) -> bool;
 
     /// Retains the history from this revision onwards, memory permitting. A call from an inspection
     /// takes effect before the node applies the next entry.
     fn keep_history_from(&self, revision: i64);
 
-    /// The applied index. A receiver adds a small cost to each update.
+    /// Subscribes to the applied index. Each update costs slightly more while a receiver exists.
     fn applied(&self) -> watch::Receiver<u64>;
 
     /// Measures the memory headroom for reads and streams, in bytes. 0 under memory pressure.
     fn free_memory(&self) -> u64;
 
-    /// Whether the node is replacing its store, in which case all clones must be dropped.
+    /// Whether the node is replacing its store, in which case all clones of the old store must be
+    /// dropped.
     fn replaces_store(&self) -> bool;
 
     /// This node's quota usage.
@@ -170,7 +171,7 @@ pub enum NodeError {
     NoSpace,
     /// The command exceeds the size limit.
     TooLarge,
-    /// The leader is at state machine version 1.
+    /// The leader is at state machine version 1, which does not support the etcd API.
     NotUpgraded,
     /// The node is shutting down, or is no longer a member.
     Stopped,
@@ -192,7 +193,7 @@ pub struct Settings {
     pub member_id: u64,
     /// The maximum size of a write or a watch fragment.
     pub request_bytes_max: usize,
-    /// The maximum length of each list in a transaction.
+    /// The maximum number of comparisons in a transaction, and of operations in each branch.
     pub operations_max: usize,
     /// The notification interval for an idle watcher with `progress_notify`.
     pub progress_interval: Duration,

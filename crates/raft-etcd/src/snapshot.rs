@@ -76,7 +76,7 @@ pub enum SnapshotError {
     /// A value is too long. Holds the key's prefix and the value's length.
     #[error("has a value of {1} bytes, but the limit is {VALUE_BYTES_MAX}: key {0}")]
     ValueTooLong(String, usize),
-    /// The keys and leases exceed this many bytes.
+    /// The keys and leases exceed the memory limit. Holds the limit in bytes.
     #[error("has more data than the {0} bytes that the node can hold")]
     TooMuchData(u64),
     /// The tombstones in the history exceed the memory limit for the data.

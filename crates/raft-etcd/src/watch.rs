@@ -263,8 +263,8 @@ impl Drop for OpenStream {
 }
 
 impl Subscription {
-    /// Returns the events of the next revisions, at least one. Cancel safe: dropping the future
-    /// loses no events.
+    /// Waits for the next non-empty batch of events. Cancel safe: dropping the future loses no
+    /// events.
     pub(crate) async fn next(&mut self) -> Result<Vec<Event>, SubscriptionEnd> {
         let OpenStream { watches, id } = &self.0;
         poll_fn(|context| {

@@ -21,8 +21,8 @@ pub(crate) struct Worker {
     waiting: LimitedSemaphore,
 }
 
-/// A permit to run the next job. A long read only clones the store once it holds one, because a
-/// clone keeps deleted values in memory.
+/// A permit to run the next job. An expensive read waits for its permit before cloning the store,
+/// because a clone keeps deleted values in memory.
 #[derive(Debug)]
 pub(crate) struct JobPermit(OwnedSemaphorePermit);
 

@@ -88,7 +88,7 @@ impl SigningKey {
         Some(Bytes::copy_from_slice(pair.public_key().as_ref()))
     }
 
-    /// `None` if the node has only a public key.
+    /// Signs a message. Returns `None` if the node has only a public key.
     pub(super) fn sign(&self, message: &[u8]) -> Option<Vec<u8>> {
         match &self.kind {
             KeyKind::Ephemeral(pair) => Some(pair.sign(message).as_ref().to_vec()),
@@ -121,7 +121,7 @@ impl fmt::Debug for SigningKey {
     }
 }
 
-/// Verifies a signature against any process's ephemeral key.
+/// Verifies a signature against an ephemeral public key, which may belong to another process.
 pub(super) fn verify_ephemeral(public_key: &[u8], message: &[u8], signature: &[u8]) -> bool {
     UnparsedPublicKey::new(&signature::ED25519, public_key).verify(message, signature).is_ok()
 }

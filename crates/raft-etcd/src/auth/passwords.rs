@@ -105,7 +105,8 @@ impl Passwords {
             stored: stored.unwrap_or_default(),
             fingerprint: fingerprint.as_ref().try_into().expect("a SHA-256 digest is 32 bytes"),
         };
-        // A login that joins a pending check repeats a guess, so `accepts` must not count it again.
+        // Skip the cache if the same password is already being checked. It is not a new guess, so
+        // `accepts` must not charge it to the rate limit again.
         if !self.is_pending(name, &attempt) && self.cache.lock().accepts(&attempt, Instant::now()) {
             return Ok(true);
         }
@@ -143,7 +144,8 @@ impl Passwords {
         let worker = Arc::clone(&self.worker);
         let cache = Arc::clone(&self.cache);
         let cost = self.cost;
-        // The job itself records the result, so clients that have given up find it when they retry.
+        // Cache the result on the worker thread, so that a client that has timed out finds it there
+        // when it retries.
         let job = move || {
             let started_at = Instant::now();
             let is_match = verify(&password, &attempt.stored, cost);
@@ -192,8 +194,8 @@ fn hash(password: &[u8], cost: u32) -> Bytes {
     parts.expect("the cost is valid").format_for_version(bcrypt::Version::TwoA).into()
 }
 
-/// Whether the password matches. Runs bcrypt even if `stored` is not a valid hash, so that it takes
-/// as long.
+/// Whether the password matches. Runs bcrypt even if `stored` is not a valid hash, so that timing
+/// does not distinguish that case from a wrong password.
 fn verify(password: &[u8], stored: &[u8], cost: u32) -> bool {
     let verified = bcrypt::verify(password, str::from_utf8(stored).unwrap_or_default());
     verified.unwrap_or_else(|_invalid_hash| {

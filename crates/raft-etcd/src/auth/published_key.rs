@@ -1,5 +1,5 @@
-//! Appends the public half of this process's ephemeral key to the log, so that all members accept
-//! the tokens that this process signs.
+//! Key distribution: appends this process's ephemeral public key to the Raft log, so that all
+//! members accept the tokens that this process signs.
 
 use std::time::Duration;
 

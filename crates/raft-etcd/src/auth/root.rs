@@ -68,8 +68,8 @@ pub(crate) async fn run(backend: Backend, file: PathBuf) {
                 Err(CallError::Auth(AuthError::OldRevision)) => continue,
                 Err(CallError::Node(error)) if error.is_temporary() => None,
                 Err(error) => {
-                    // A cluster whose state machine version predates users must still serve its
-                    // clients.
+                    // The cluster's state machine version may be too old to support users. Stop
+                    // waiting for the root password in that case, so that clients are still served.
                     if !backend.auth().is_supported() {
                         backend.root_state().send_replace(RootState::Settled);
                     }
@@ -92,8 +92,8 @@ impl Backend {
         *self.root_state().borrow()
     }
 
-    /// Waits until authentication is enabled, or the node no longer [awaits
-    /// root](RootState::Awaited).
+    /// Waits until authentication is enabled, or the root password file is no longer [waiting to be
+    /// applied](RootState::Awaited).
     pub async fn require_root(&self, deadline: Instant) -> Result<(), Status> {
         let _memory = self.try_reserve_memory(CALL_BYTES)?;
         let mut root_state = self.root_state().subscribe();
@@ -128,7 +128,8 @@ async fn set_up_root(
         return Err(AuthError::NotUpgraded.into());
     }
 
-    // A settled node may already have rejected clients, and postponing would let them back in.
+    // Never go back from `Settled` to `Postponed`. The node may already have rejected clients, and
+    // postponing would let them back in.
     let may_postpone = !auth.is_enabled() && backend.root() != RootState::Settled;
     if may_postpone {
         *without_access = backend.node().members_without_access(without_access).await;

@@ -72,8 +72,8 @@ impl StreamPermissions {
         })))
     }
 
-    /// Fails unless the client may currently read the whole range. On success, the stream counts as
-    /// allowed, so [`StreamPermissions::is_revoked`] reports a later revocation.
+    /// Fails unless the client may currently read the whole range. On success, the stream is marked
+    /// as authorized, so [`StreamPermissions::is_revoked`] reports a later revocation.
     pub(crate) fn check_read(&self, range: KeyRange<'_>) -> Result<(), StoreError> {
         let mut state = self.lock_and_refresh();
         state.permissions.as_ref().map_err(|error| *error)?.check(range, KeyUse::Read)?;

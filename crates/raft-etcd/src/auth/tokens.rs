@@ -1,12 +1,12 @@
 //! Auth tokens: signed JWTs with etcd's claims. A token identifies a user but carries no
 //! permissions.
 //!
-//! Without a configured key, each process generates an ephemeral key and appends the public half to
-//! the log. As a result, tokens are valid on all members and across restarts, logins do not each
-//! need a log entry, and no key on disk can be used to forge tokens.
+//! Without a configured key, each process generates an ephemeral key pair and appends the public
+//! key to the log. As a result, tokens are valid on all members and across restarts, logins do not
+//! each need a log entry, and no key on disk can be used to forge tokens.
 //!
-//! A node caches verified tokens. With an ephemeral key, the expiry is sliding: each use extends a
-//! cached token on this node, even beyond its `exp` claim.
+//! A node caches verified tokens. With an ephemeral key, the expiry is sliding: each use refreshes
+//! the cached token's TTL on this node, even beyond its `exp` claim.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -43,7 +43,8 @@ pub enum TokenState {
     Invalid,
     /// The signature has not been verified yet.
     Unchecked { revision: u64 },
-    /// The signature does not match any known key.
+    /// Verification failed: the signature does not match any known key. Despite the name, this does
+    /// not refer to an unsigned JWT (`alg: none`).
     Unsigned { revision: u64 },
     /// The signature is valid.
     Signed { user: Arc<str>, revision: u64, hash: TokenHash },
@@ -76,7 +77,7 @@ struct VerifiedToken {
 struct Header {
     alg: String,
     typ: String,
-    /// The public half of the ephemeral key that signed the token. Empty for a configured key.
+    /// The ephemeral public key that verifies the token. Empty for a configured key.
     #[serde(skip_serializing_if = "String::is_empty")]
     kid: String,
 }
@@ -147,7 +148,7 @@ impl Tokens {
     }
 
     /// Looks up a token in the cache, without verifying its signature. With an ephemeral key, the
-    /// lookup extends the token, because many clients never log in again.
+    /// lookup refreshes the token's TTL, because many clients never log in again.
     pub fn state_of(&self, token: &HeaderValue) -> TokenState {
         if let Some(signed) = self.touch_cached(&hash_token(strip_bearer(token))) {
             return signed;
@@ -158,14 +159,16 @@ impl Tokens {
         }
     }
 
-    /// Counts a message on a stream as a use of the stream's token.
+    /// Refreshes a cached token's TTL if the node's key is ephemeral. Streams call this when they
+    /// receive a message, so that a token in active use does not expire.
     pub fn prolong(&self, hash: Option<&TokenHash>) {
         if let Some(hash) = hash {
             self.touch_cached(hash);
         }
     }
 
-    /// Looks up an unexpired token in the cache, and extends it if the node's key is ephemeral.
+    /// Looks up an unexpired token in the cache, and refreshes its TTL if the node's key is
+    /// ephemeral.
     fn touch_cached(&self, hash: &TokenHash) -> Option<TokenState> {
         let now = Instant::now();
         let mut verified = self.verified.lock();

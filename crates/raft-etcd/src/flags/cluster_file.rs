@@ -52,7 +52,8 @@ impl Flags {
         let is_member = stored.is_some();
         let (member, names) = match stored {
             Some(mut stored) => {
-                // The running member updated the previous file after each membership change.
+                // Prefer the peers in the existing cluster file: during its last run, the member
+                // rewrote that file after each membership change.
                 if let Some(previous) = self.previous_file(&stored) {
                     stored.peers =
                         previous.nodes.into_iter().map(|node| (node.id, node.peer)).collect();

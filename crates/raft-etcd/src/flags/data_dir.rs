@@ -30,7 +30,8 @@ pub(super) fn reject_other_stores(dir: &Path) -> Result<(), Failure> {
     let etcd_dir = dir.join(ETCD_DIR);
     let dir_display = dir.display();
     let has_node = is_node_dir(&node_dir);
-    // After an interrupted restore, etcd's directory holds the only copy.
+    // Check for `IDENTITY` rather than `has_node`. After an interrupted restore, etcd's directory
+    // holds the only copy of the data, so the hint must not suggest moving it aside.
     if etcd_dir.is_dir() && node_dir.join("IDENTITY").exists() {
         let node_dir = node_dir.display();
         let etcd_dir = etcd_dir.display();

@@ -18,8 +18,8 @@ const MEMBER_ADD_HINT: &str = "run `etcdctl member add NAME --peer-urls URL`, an
 pub enum FirstStart {
     /// The process bootstraps the cluster as an initial member.
     Found,
-    /// The process is an initial member starting late. Its flags would yield a different cluster
-    /// name.
+    /// The process is an initial member that starts after the cluster was bootstrapped. It adopts
+    /// the running cluster's name, because its own flags would yield a different one.
     Late(StoredMember),
     /// The process waits for a leader to replicate the log to it.
     Join(StoredMember),
@@ -110,7 +110,8 @@ impl Flags {
                 )))
             }
             Some(_) if is_initial_cluster => Ok(FirstStart::Found),
-            // Until the process has the log, it treats the current members as the initial ones.
+            // Until the process has received the log, it treats the current members as the initial
+            // ones. This arm therefore requires that none of them was added later.
             Some(local_member) if cluster.members.iter().all(|member| member.is_initial) => {
                 Ok(FirstStart::Late(StoredMember::from_cluster(&cluster, NodeId(local_member.id))))
             }

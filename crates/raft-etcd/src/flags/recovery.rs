@@ -109,12 +109,13 @@ impl Flags {
         Ok(Some(Takeover { database, others }))
     }
 
-    /// Whether the member is taking over a restored directory.
+    /// Whether the member is starting from a directory written by `etcdutl snapshot restore`.
     pub fn is_restored(&self) -> bool {
         self.is_restored
     }
 
-    /// Renames etcd's directory after a takeover. The member's own directory must already exist.
+    /// Moves etcd's restored directory aside after [`Flags::take_over`]. The member's own directory
+    /// must already exist.
     pub fn set_restored_aside(&self) -> io::Result<()> {
         let dir = self.data_dir();
         let number = rand::random::<u32>();

@@ -24,7 +24,8 @@ const REQUEST_BYTES_MAX: u64 = COMMAND_MAX.max.0 - COMMAND_OVERHEAD;
 type Lines = Result<String, Failure>;
 
 impl Flags {
-    /// Returns the text in fragments, so that each invalid flag is reported separately.
+    /// Returns the YAML for these sections as consecutive fragments, so that each invalid flag is
+    /// reported separately.
     pub(super) fn settings(&self) -> [Lines; 6] {
         let operations = self.positive_int("max-txn-ops", OPERATIONS_MAX.default.0);
         [
@@ -86,7 +87,8 @@ impl Flags {
         match (mode, value.parse::<u64>()) {
             (_, Ok(0)) => Ok(String::new()),
             ("revision", Ok(count)) => Ok(format!("  keep_revisions: {count}\n")),
-            // etcd keeps one revision per nanosecond of the duration, so it never compacts.
+            // In revision mode, etcd converts a duration to nanoseconds and retains that many
+            // revisions, so in practice it never compacts. Only validate the value.
             ("revision", Err(_)) => self.duration(FLAG, "", KEEP_AGE.min).map(|_| String::new()),
             (_, Ok(hours)) => Ok(format!("  keep_age: {hours}h\n")),
             (_, Err(_)) => self.duration(FLAG, "keep_age", KEEP_AGE.min),

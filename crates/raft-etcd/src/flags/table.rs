@@ -4,7 +4,8 @@
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Handling {
     Used,
-    /// The flag tunes a component that this server does not have, or requests what it always does.
+    /// The flag tunes a component that this server does not have, or enables behaviour that is
+    /// always on here.
     Ignored,
     /// The feature is not implemented. The server logs this warning unless the flag is disabled.
     Unimplemented(&'static str),
@@ -33,7 +34,7 @@ const TLS_SWITCHES: &str = "client-cert-auth peer-client-cert-auth \
 /// etcd's member discovery flags. The last one is a section of its configuration file.
 pub(super) const DISCOVERY: &str = "discovery discovery-srv discovery-endpoints discovery-config";
 
-/// Each row lists the flags that take a value, then the switches.
+/// Each row holds the handling, the flags that take a value, and the boolean flags.
 const FLAGS: &[(Handling, &str, &str)] = &[
     (
         Handling::Used,
@@ -110,7 +111,7 @@ pub(super) fn is_tls_flag(name: &str) -> bool {
         .any(|candidate| candidate == name)
 }
 
-/// Whether the flag may be security-relevant: a TLS flag, or [`Treatment::Rejected`].
+/// Whether the flag may be security-relevant: a TLS flag, or [`Handling::Rejected`].
 pub(super) fn is_security_relevant(name: &str) -> bool {
     is_tls_flag(name)
         || find(name).is_some_and(|flag| matches!(flag.handling, Handling::Rejected(_)))

@@ -17,9 +17,9 @@ struct PortFlags {
     listen: &'static [&'static str],
     /// The flags that advertise the port's URLs.
     advertised: &'static [&'static str],
-    /// File path flags, by key.
+    /// The flags that take a file path, as pairs of YAML key and flag name.
     files: &'static [(&'static str, &'static str)],
-    /// Allowlist flags, by key.
+    /// The allowlist flags, as pairs of YAML key and flag name.
     lists: [(&'static str, &'static str); 2],
     /// The switch that requires client certificates (mTLS). As in etcd, setting a CA implies it.
     auth: &'static str,
@@ -81,7 +81,7 @@ impl PortFlags {
         self.listen[0]
     }
 
-    /// The flag for the file with this key. The port must have that key.
+    /// Returns the flag that corresponds to a YAML key. Panics if the key is not in `files`.
     fn file_flag(&self, key: &str) -> &'static str {
         let file = self.files.iter().find(|(other, _)| *other == key);
         let (_, flag) = file.expect("the port has this file");
@@ -162,7 +162,8 @@ impl Flags {
         self.warnings.extend(warnings);
     }
 
-    /// The file for each self-signed certificate and its key, with the hosts of its port.
+    /// Lists the self-signed certificates that the auto-TLS flags require. Each item is the PEM
+    /// file for the certificate and its key, and the hosts that the certificate must cover.
     pub fn automatic_certificates(&self) -> Vec<(PathBuf, Vec<String>)> {
         let certificate = |port: PortFlags| {
             // Only the first flag is specific to this member: `--initial-cluster` lists all

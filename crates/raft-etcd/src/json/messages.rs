@@ -110,7 +110,8 @@ impl Messages {
     /// Waits for data. Returns `false` at the end of a successful response.
     async fn fill(&mut self) -> Result<bool, Status> {
         while self.chunk.is_empty() {
-            // The service may wait until its last chunk is dropped.
+            // Release the consumed chunk first, because the service may not produce more data until
+            // it is dropped.
             self.chunk = Bytes::new();
             let frame = poll_fn(|context| Pin::new(&mut self.body).poll_frame(context)).await;
             let Some(frame) = frame.transpose()? else { return Ok(false) };

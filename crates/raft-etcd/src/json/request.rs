@@ -49,7 +49,7 @@ pub(super) fn to_grpc(method: &MethodType, json: &[u8]) -> Result<Bytes, Status>
     Ok(body.freeze())
 }
 
-/// Some client encoders insert line breaks, which etcd's releases ignore.
+/// Decodes Base64. Like etcd, ignores the line breaks that some client encoders insert.
 fn decode_base64(text: &str) -> Option<Vec<u8>> {
     let decode = |text: &str| BASE64.iter().find_map(|engine| engine.decode(text).ok());
     decode(text).or_else(|| decode(&text.replace(['\r', '\n'], "")))
@@ -145,7 +145,7 @@ impl<'de> DeserializeSeed<'de> for ValueSeed<'_> {
 }
 
 impl ValueSeed<'_> {
-    /// The type of the value, unless it must be a list.
+    /// The expected type of the value, or `None` if a list is expected.
     fn kind(&self) -> Option<&'static FieldKind> {
         (self.position != Position::List).then_some(&self.field.kind)
     }

@@ -29,7 +29,8 @@ pub(super) struct JsonWriter {
 #[derive(Debug)]
 struct OpenObject {
     message: MessageType,
-    /// The number of bytes after the object.
+    /// How many bytes of the outermost message follow this object. The object is complete when only
+    /// that many are left.
     trailing_bytes: usize,
     /// The last field written. The services encode list elements consecutively.
     last: Option<&'static Field>,
@@ -55,7 +56,8 @@ impl JsonWriter {
         self.stack.is_empty()
     }
 
-    /// Consumes the next bytes of the message, and returns the JSON that they complete.
+    /// Consumes the next bytes of the message, and returns as much new JSON text as can be produced
+    /// so far.
     pub(super) fn convert(&mut self, bytes: Bytes) -> Result<String, Status> {
         self.remaining -= bytes.len();
         self.input =
@@ -129,7 +131,8 @@ impl JsonWriter {
         Some(())
     }
 
-    /// Base64 encodes three bytes at a time, except at the end of the value.
+    /// Base64-encodes the available part of the current value, in multiples of three bytes until
+    /// its end. Returns `None` if more input is needed.
     fn continue_value(&mut self) -> Option<()> {
         let available = self.input.len();
         let count = if self.value_remaining <= available {

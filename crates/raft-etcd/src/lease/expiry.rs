@@ -54,7 +54,8 @@ pub(crate) async fn run(backend: Backend) {
         let capacity = if is_leader { EXPIRIES_MAX - proposals.len() } else { 0 };
         let shared = backend.clone();
         let term = view.leader.ok().map(|_| view.term);
-        // Read the time inside the inspection, so that it is later than all applied renewals.
+        // Read the time inside this closure, while it has access to the store, so that the time is
+        // later than every renewal that the store has applied.
         let tick = move |store: &Store| {
             let SharedClock { clock, epoch } = shared.lease_clock();
             clock.lock().tick(epoch.elapsed(), store, term, capacity)
@@ -74,7 +75,8 @@ pub(crate) async fn run(backend: Backend) {
     }
 }
 
-/// The outcome does not matter, because the clock retries an expiry until the lease is revoked.
+/// Proposes revoking an expired lease. Errors are ignored, because the clock reports the expiry
+/// again until the lease is revoked.
 async fn propose(backend: Backend, expiry: Revoke) {
     let command = backend.encode_as_node(&Request::Revoke(expiry));
     let deadline = Instant::now() + RETRY;

@@ -1,4 +1,6 @@
-//! The task behind a pending lock call. It removes the key if the call fails.
+//! The task behind a pending lock call. It follows etcd's mutex recipe: each contender creates a
+//! key and watches its predecessor, and the oldest key holds the lock. The task removes the key if
+//! the call fails.
 //!
 //! All calls with the same lease share one key, even across members, and no call can tell whether
 //! another has reported the lock as held. These rules let a failed call delete the key without
@@ -45,7 +47,8 @@ pub(super) struct Waiter {
     pub(super) _memory: OwnedSemaphorePermit,
 }
 
-/// A lock being handed over to the call. The waiter withdraws the key if the call drops this value.
+/// An acquired lock, sent from the waiter task to the RPC handler. If the handler drops it without
+/// calling [`Grant::accept`], the waiter withdraws the key.
 pub(super) struct Grant {
     acquired: HeldLock,
     accepted: oneshot::Sender<()>,
@@ -76,8 +79,8 @@ impl Grant {
 }
 
 impl Waiter {
-    /// Waits for the lock, and sends the result to `reply`. If the call drops the receiver, the
-    /// call counts as failed.
+    /// Waits for the lock, and sends the result to `reply`. If the receiver is dropped, the call is
+    /// treated as failed.
     pub(super) async fn run(self, mut reply: oneshot::Sender<Result<Grant, Status>>) {
         // A cancellation must not interrupt this write, because the key might then appear later.
         let mut enqueued = self.enqueue().await.map_err(Status::from);
@@ -118,7 +121,8 @@ impl Waiter {
     async fn enqueue(&self) -> Result<QueueEntry, CallError> {
         let absent = Claim { key: locks::key(&self.name, self.lease), revision: 0 };
         let mut txn = locks::enqueue(&self.name, self.lease, None);
-        // Both transactions start by putting the key, but only this put carries the call's value.
+        // `locks::enqueue` puts the key without the call's value. Replace that put with the one
+        // from `proclaim`, which includes the value.
         let put = absent.proclaim(self.lease, self.value.clone()).success.remove(0);
         txn.success[0] = put;
         let response = self.write(txn).await?;
@@ -156,7 +160,8 @@ impl Waiter {
         };
         match outcome {
             WaitOutcome::Acquired(header) if !entry.is_creator => {
-                // After this write, the creator's withdrawal has no effect.
+                // Rewrite the key, so that the call that created it no longer deletes it on
+                // failure.
                 let response =
                     self.write(entry.claim.proclaim(self.lease, self.value.clone())).await?;
                 let seen_revision = header.ok_or(UNEXPECTED_RESPONSE)?.revision;
@@ -190,7 +195,8 @@ impl Waiter {
             let deleted = tokio::select! {
                 biased;
                 deleted = own_key.next() => {
-                    // The history may have been compacted past the last read.
+                    // Advance `seen_revision` to just before the deletion. `requeue` watches from
+                    // there, and the revision of the last read may have been compacted by now.
                     let first = deleted.as_ref().ok().and_then(|events| events.first()?.kv.as_ref());
                     seen_revision = first.map_or(seen_revision, |kv| kv.mod_revision - 1);
                     deleted

@@ -76,7 +76,8 @@ impl Importer {
         self.check_size(&store)?;
         database.visit_backwards(&leases, |item| self.add_lease(&mut store, item))?;
         let last_change = self.add_keys(&mut store, &mut database, &keys)?;
-        // A compaction can remove the last changes, if they are deletions.
+        // Compaction removes tombstones, so the newest change in the file can be older than the
+        // compaction revision. Use whichever is later.
         let revision = last_change.max(compact_revision(&mut database, &meta)?);
         store.skip_revisions(revision - store.revision());
         Ok(Imported { store, auth })
@@ -184,7 +185,8 @@ fn add_key(store: &mut Store, put: &KeyValue, revision: i64) -> Result<(), Snaps
     {
         return Err(Damaged("a key has impossible revisions"));
     }
-    // etcd also keeps a key permanently if its lease is missing.
+    // If the key's lease is missing, import the key without a lease. In etcd, such a key never
+    // expires either.
     let lease = store.lease(lease).map_or(0, |lease| lease.id);
     let info = KeyInfo { create_revision, mod_revision, version, lease };
     store.import_key(key, value, info).map_err(|error| {
@@ -213,8 +215,9 @@ fn verify_checksum(database: &Database<'_>, read_at: ReadAt<'_>) -> Result<(), S
     for offset in (0..database.bytes()).step_by(CHUNK_BYTES) {
         chunk.truncate(usize::try_from(database.bytes() - offset).unwrap_or(usize::MAX));
         database.read(offset, &mut chunk)?;
-        // Even a free page was once part of a node, so a run of zeros is no longer than a leaf.
-        // Without this limit, hashing a huge sparse file takes minutes.
+        // Reject long runs of zeros, because hashing a huge sparse file would take minutes. In a
+        // real database, even a free page once belonged to a B+ tree node, so no run is longer than
+        // the largest leaf.
         zeros = if chunk == empty { zeros + CHUNK_BYTES } else { 0 };
         if LEAF_BYTES_MAX < zeros {
             return Err(SnapshotError::PartTooLarge("of consecutive zeros"));

@@ -34,8 +34,8 @@ const TIME_PER_CHUNK: Duration = Duration::from_millis(250);
 /// How far a client may fall behind the minimum rate before the transfer is aborted.
 const DELAY_MAX: Duration = Duration::from_mins(1);
 
-/// A client counts as slow once the node has waited this long for it in total. The node then aborts
-/// the transfer if memory is low.
+/// A client is considered slow once the node has waited this long for it in total. The node then
+/// aborts the transfer if memory is low.
 const SLOW_CLIENT_THRESHOLD: Duration = Duration::from_millis(250);
 
 /// How often free memory is checked while waiting for the client.
@@ -98,8 +98,8 @@ impl SnapshotSender {
         })
     }
 
-    /// The state to snapshot. As in etcd, the last member of a broken cluster still serves its
-    /// data, but only if it has learnt the commit index from a leader since startup.
+    /// Clones the state to snapshot. As in etcd, a member still serves its data after quorum loss,
+    /// but only if it has learnt the commit index from a leader since startup.
     async fn clone_store(backend: &Backend, deadline: Instant) -> Result<Store, Status> {
         if backend.require_leader(deadline).await.is_ok() {
             let deadline = deadline.max(Instant::now() + crate::caller::DEFAULT_TIMEOUT);

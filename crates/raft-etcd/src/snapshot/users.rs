@@ -27,7 +27,8 @@ pub struct AuthSummary {
     pub roles: usize,
 }
 
-/// Reads the [`BUCKETS`]. With `only_counts`, the table stays empty, so no limit applies.
+/// Reads the [`BUCKETS`]. With `only_counts`, users and roles are counted but not imported, so the
+/// store's limits on them do not apply.
 pub(super) fn read(
     database: &mut Database<'_>,
     [state, users, roles]: [Option<Bytes>; 3],

@@ -1,7 +1,8 @@
 //! Splits a stream's responses into chunks for HTTP/2.
 //!
-//! A chunk holds many small responses or part of a large one. A response counts as unsent until the
-//! connection drops its last chunk, so the watcher limits also cover the HTTP/2 buffers.
+//! A chunk holds many small responses or part of a large one. A response stays charged to the limit
+//! on unsent bytes until the connection drops its last chunk, so that limit also covers the HTTP/2
+//! buffers.
 
 use std::task::{Context, Poll};
 
@@ -22,7 +23,8 @@ const CHUNK_BYTES: usize = 32 << 10;
 
 struct Chunk {
     data: Vec<u8>,
-    /// The cost of the responses that end in this chunk.
+    /// The memory charged for the responses that end in this chunk. It is released when the chunk
+    /// is dropped.
     cost: usize,
     watches: Watches,
     stream: StreamId,

@@ -43,7 +43,8 @@ const REQUEST_BYTES_MAX: usize = 16 << 10;
 /// The initial size of a stream's request buffer.
 const BUFFER_BYTES: usize = 256;
 
-/// The size limit for a batch of requests that share one wait for a fresh store.
+/// The size limit for a batch of requests. The stream waits for the store to catch up once per
+/// batch, rather than once per request.
 const BATCH_BYTES: usize = 8 << 10;
 
 /// Serves client watch streams.
@@ -156,7 +157,8 @@ impl OpenStream {
             self.watches.0.backend.tokens().prolong(caller.client.token.as_ref());
             // Boxing keeps an idle stream's footprint small.
             Box::pin(self.await_fresh_store()).await?;
-            // This node may not have applied a recent grant yet.
+            // Catch up before denying a request: the permission may have been granted so recently
+            // that this node has not applied it yet.
             if batch.iter().any(|request| check_permission(permissions, request).is_err()) {
                 let deadline = Instant::now() + DEFAULT_TIMEOUT;
                 Box::pin(self.watches.0.backend.catch_up(deadline)).await.unwrap_or_default();

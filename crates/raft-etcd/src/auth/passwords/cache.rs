@@ -26,7 +26,8 @@ struct CachedPassword {
     fingerprint: Fingerprint,
     /// The duration of the fastest check against this hash.
     check_time: Duration,
-    /// When bcrypt would have checked all wrong passwords so far.
+    /// When the leaky bucket will be empty: the time at which bcrypt would finish checking all
+    /// wrong passwords received so far.
     backlog_drains_at: Option<Instant>,
 }
 

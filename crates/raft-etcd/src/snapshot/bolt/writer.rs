@@ -9,7 +9,8 @@ use super::{BRANCH, FREE_LIST, HEADER_BYTES, IS_BUCKET, LEAF, MAGIC, META, PAGE_
 /// The page of the empty free list. The trees follow it.
 const FREE_LIST_PAGE: u64 = 2;
 
-/// This many children fit in a page if their keys are at most 24 bytes long.
+/// The maximum fan-out of a branch. This many children fit in a page if their keys are at most 24
+/// bytes long.
 const CHILDREN_MAX: usize = 100;
 
 /// A key and its value.
