@@ -1,5 +1,5 @@
-//! Write coalescing: everything that a connection writes in one turn of its event loop is sent with
-//! a single system call.
+//! Write coalescing: everything that a connection writes in one turn (one iteration of its event
+//! loop) is sent with a single system call.
 //!
 //! h2 writes the header and the data of each frame of 1 KiB or more separately, and flushes after
 //! it. Each write costs a system call, a TCP segment, and often a wake-up of the receiver.
@@ -111,8 +111,9 @@ impl<T: AsyncWrite + Unpin> WriteBatch<T> {
         Poll::Ready(Ok(()))
     }
 
-    /// Counts a write as progress only if the socket was full before. The send buffer accepts data
-    /// even on a dead connection, but only the peer can drain it.
+    /// Records keepalive progress if a write succeeds after the socket was full. Other writes prove
+    /// nothing: the send buffer accepts data even on a dead connection, but only the peer can drain
+    /// it.
     fn record_write(&mut self, is_full: bool) {
         let was_full = std::mem::replace(&mut self.is_full, is_full);
         if was_full && !is_full {

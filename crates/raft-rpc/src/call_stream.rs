@@ -80,14 +80,14 @@ struct Queue<M> {
 
 #[derive(Debug)]
 struct QueueState<M> {
-    /// The requests that have not been sent. Each belongs to a caller, so the callers limit their
-    /// size.
+    /// The requests that have not been sent. The queue has no limit of its own: each caller adds
+    /// only one request.
     unsent: VecDeque<(M, Caller)>,
     /// A lower bound on the deadlines of all calls.
     earliest_deadline: Option<Instant>,
     /// The number of callers still waiting.
     callers: usize,
-    /// Whether the stream is closed to new calls. It terminates with its last caller.
+    /// Whether the stream is closed to new calls. Its task then exits once no caller is waiting.
     is_closed: bool,
     task: Option<Waker>,
 }
@@ -183,7 +183,8 @@ impl<M> StreamedCall<M> {
                 self.receiver = next;
                 None
             }
-            // The task completes every request that it has sent.
+            // The task reports an outcome for every request that it has sent, so a dropped sender
+            // means that this one was never sent.
             Err(_dropped) => Some(Err(Loss::NotSent)),
         })
     }
@@ -352,7 +353,8 @@ impl<M: Message> StreamTask<M> {
 }
 
 impl<M> StreamTask<M> {
-    /// Fails all calls. Queued calls were never sent, which dropping their channels signals.
+    /// Fails all in-flight calls with `error`. Queued calls are simply dropped, which their callers
+    /// see as [`Loss::NotSent`].
     fn fail_all(&mut self, error: &Loss) {
         let mut state = self.queue.lock();
         state.is_closed = true;
@@ -363,7 +365,8 @@ impl<M> StreamTask<M> {
     }
 }
 
-/// Runtime shutdown drops the task, and a caller may be waiting on another runtime.
+/// Fails the remaining calls if runtime shutdown drops the task, because their callers may still be
+/// waiting on another runtime.
 impl<M> Drop for StreamTask<M> {
     fn drop(&mut self) {
         self.fail_all(&Loss::Broken(Status::cancelled("the stream's task has terminated")));

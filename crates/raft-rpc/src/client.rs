@@ -356,7 +356,7 @@ pub(crate) fn check_head(head: &http::response::Parts) -> Result<(), Status> {
 
 /// Checks the status at the end of a response.
 pub(crate) fn check_trailers(trailers: Option<&HeaderMap>) -> Result<(), Status> {
-    // Decoding a status copies all headers.
+    // Fast path for success, because decoding a `Status` copies all headers.
     if trailers
         .and_then(|trailers| crate::header(trailers, "grpc-status"))
         .is_some_and(|code| code == "0")

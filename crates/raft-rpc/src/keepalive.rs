@@ -73,7 +73,8 @@ impl Pinger {
                 return Poll::Ready(());
             }
             self.is_pong_pending = true;
-            // Earlier progress says nothing about the time after this ping.
+            // Clear the flag: only progress made after this ping shows that the peer is still
+            // alive.
             self.progress.take();
             self.timer.as_mut().reset(Instant::now() + self.settings.patience);
         }

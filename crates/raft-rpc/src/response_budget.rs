@@ -2,7 +2,7 @@
 //!
 //! A client can send many requests without reading any responses. Each large response therefore
 //! reserves memory from a per-connection and a global budget until its last byte is sent. If either
-//! is exhausted, a read waits and is re-executed later.
+//! is exhausted, a read-only call discards its response, waits for memory, and is executed again.
 
 use std::sync::Arc;
 
@@ -36,7 +36,7 @@ struct Permits {
 /// limited anyway.
 const SMALL_RESPONSE_BYTES_MAX: usize = 1 << 10;
 
-/// The number of connections that it takes to exhaust the global budget.
+/// Each connection may use `1 / CONNECTION_SHARES` of the global budget.
 const CONNECTION_SHARES: usize = 8;
 
 /// The total number of permits. The semaphores count fractions of the global limit rather than

@@ -66,8 +66,8 @@ pub trait Handler: Send + Unpin + 'static {
     /// does not serve it.
     fn method(&self, path: &str) -> Option<Self::Method>;
 
-    /// Whether a unary call with these headers goes to `routes` even if this handler implements its
-    /// method. Internal.
+    /// Whether a unary call with these headers goes to the tonic services (`routes`) even if this
+    /// handler implements its method. Internal.
     #[doc(hidden)]
     fn leaves_to_routes(&self, _headers: &http::HeaderMap) -> bool {
         false
@@ -123,7 +123,8 @@ pub trait Handler: Send + Unpin + 'static {
         None
     }
 
-    /// Adds information about the connection to a call that `routes` will serve.
+    /// Adds information about the connection to the request extensions of a call that a tonic
+    /// service will serve.
     fn describe(&self, _call: &mut http::Extensions) {}
 
     /// Returns the handler for a bidirectional stream with this path, or `None` if this handler
@@ -219,7 +220,8 @@ pub struct Options {
     pub keepalive: KeepAlive,
 }
 
-/// Serves connections, each with its own handler. `routes` serves all other calls.
+/// Serves connections, each with its own handler. Calls that the handler does not serve go to the
+/// tonic services in `routes`.
 ///
 /// `stop` triggers a graceful shutdown: the server stops accepting connections, and returns once
 /// the in-flight calls have completed.

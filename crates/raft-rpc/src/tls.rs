@@ -221,8 +221,8 @@ impl Credentials {
         self.expires_at
     }
 
-    /// Why a peer with the same CAs would have rejected the local certificate at load time, if at
-    /// all.
+    /// Why the local certificate failed verification against the trusted CAs when it was loaded, or
+    /// `None` if it did not fail. A peer with the same CAs would have rejected it too.
     pub fn flaw(&self) -> Option<&str> {
         self.flaw.as_deref()
     }
@@ -403,8 +403,8 @@ fn certificate_expiry(certificate: &CertificateDer<'_>) -> Option<i64> {
     }
 }
 
-/// The number of whole days until this Unix time, if it is below the expiry warning threshold
-/// of 30. Negative once the time has passed. Internal.
+/// The number of whole days until this Unix time, or `None` if it is 30 days or more away and needs
+/// no expiry warning. Negative once the time has passed. Internal.
 #[doc(hidden)]
 pub fn few_days_until(time: i64) -> Option<i64> {
     let now = i64::try_from(UnixTime::now().as_secs()).ok()?;

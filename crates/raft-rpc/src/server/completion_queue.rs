@@ -23,7 +23,7 @@ pub(crate) struct CompletionQueue<E> {
     any_cancelled: AtomicBool,
 }
 
-/// Reports the result of one call. If it is dropped without a result, the result counts as unknown.
+/// Reports the result of one call. Dropping it without a result reports the outcome as unknown.
 #[derive(Debug)]
 pub struct Responder<E> {
     queue: Option<Arc<CompletionQueue<E>>>,
@@ -46,7 +46,8 @@ impl<E> Default for CompletionQueue<E> {
 }
 
 impl<E> CompletionQueue<E> {
-    /// Creates the responder for this slot. The slot stays in use until the responder has reported.
+    /// Creates the responder for a call. `slot` is the call's index in the connection's slab, and
+    /// stays in use until the responder has reported.
     pub(super) fn responder(
         self: &Arc<Self>,
         slot: usize,

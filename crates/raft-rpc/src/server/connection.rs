@@ -1,4 +1,5 @@
-//! A connection's event loop. One task does all the work, in turns.
+//! A connection's event loop, which runs as a single task. One iteration of the loop is called a
+//! turn.
 //!
 //! A turn sends ready responses, accepts new calls, and polls pending ones. The work per turn is
 //! bounded, so that a busy connection cannot monopolize its thread.
@@ -80,7 +81,7 @@ struct Call<D: Handler> {
     /// reported.
     respond: Option<SendResponse<Bytes>>,
     method: D::Method,
-    /// See [`ArrivedCall::handler`].
+    /// See [`ReceivedCall::handler`].
     handler: Option<D>,
     /// Dropped together with the call.
     guard: Option<D::Held>,
@@ -105,7 +106,8 @@ enum Step<D: Handler> {
 /// A call whose request message has been received, or could not be read.
 struct ReceivedCall<D: Handler> {
     method: D::Method,
-    /// The call's own handler, if it has one.
+    /// The handler that [`Handler::admit`] selected for this call, or `None` to use the
+    /// connection's.
     handler: Option<D>,
     message: Result<Bytes, Status>,
     respond: SendResponse<Bytes>,
@@ -235,7 +237,8 @@ where
             }
         }
 
-        // This call also reads the available data, up to a limit, and writes the responses.
+        // Besides accepting calls, `poll_accept` drives the socket: it reads the available data, up
+        // to `read_limit`, and writes the queued responses.
         self.read_limit.reset();
         let mut accepted = 0;
         while accepted < ACCEPTS_PER_TURN {

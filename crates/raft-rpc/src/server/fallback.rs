@@ -48,8 +48,8 @@ pub(super) async fn serve(
     deadline: Option<Instant>,
 ) {
     if Encoding::from_headers(&head.headers) == Encoding::Identity {
-        // Most clients accept compressed responses without needing them. A client that wants them
-        // also compresses its requests.
+        // Only compress the response if the request was compressed. Most clients advertise
+        // compression without needing it, and those that want it also compress their requests.
         head.headers.remove("grpc-accept-encoding");
     }
     head.extensions.insert(response_budget.clone());

@@ -15,7 +15,7 @@ use tokio::io::{AsyncRead, ReadBuf};
 
 use crate::authority::repair;
 
-/// A socket that repairs the headers of calls for h2.
+/// A socket wrapper that rewrites invalid `:authority` headers and records stream resets.
 #[derive(Debug)]
 pub(super) struct FrameFilter<T> {
     socket: T,
@@ -89,7 +89,7 @@ impl<T> FrameFilter<T> {
         }
     }
 
-    /// The approximate number of frames since the last call.
+    /// Returns the approximate number of frames read, and resets the count.
     pub(super) fn take_frame_count(&mut self) -> usize {
         std::mem::take(&mut self.frame_count)
     }
@@ -125,7 +125,8 @@ impl<T> FrameFilter<T> {
         }
     }
 
-    /// Processes as much of the held data as is complete.
+    /// Moves data from `pending` to `ready`, stopping at an incomplete frame header or header
+    /// block.
     fn process_pending(&mut self) {
         while let Some(frame) = FrameHeader::read(&self.pending) {
             self.frame_count += 1;

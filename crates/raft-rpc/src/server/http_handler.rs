@@ -1,4 +1,4 @@
-//! Serves non-gRPC requests under the same memory budgets.
+//! Serves non-gRPC requests under the same memory budgets as gRPC calls.
 
 use std::fmt;
 use std::future::poll_fn;
@@ -54,7 +54,8 @@ pub struct HttpBody {
     share: Share,
 }
 
-/// A body that counts as an incomplete message until it is dropped.
+/// A buffered request body. It is charged to the budget for partially received messages until it is
+/// dropped.
 struct CountedBody {
     data: Vec<u8>,
     share: Share,

@@ -31,7 +31,8 @@ impl PingAckDelay {
         Self { timer: Box::pin(sleep(Duration::ZERO)), is_delaying: false }
     }
 
-    /// Decides at the end of a turn whether its writes stay in the socket's buffer.
+    /// Runs after each event-loop iteration. If the only unsent data is a ping ack and a call is in
+    /// flight, holds the ack back for up to [`DELAY_MAX`].
     pub(super) fn end_turn<T>(
         &mut self,
         socket: &BatchingSocket<T>,

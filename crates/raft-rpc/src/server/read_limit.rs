@@ -1,4 +1,5 @@
-//! Cooperative scheduling: a per-turn read budget for each connection.
+//! Cooperative scheduling: limits how much a connection may read per turn (one iteration of its
+//! event loop).
 //!
 //! All connections may share one thread. h2 reads a socket until it is empty, so a connection that
 //! always has unread data would starve the others.
@@ -27,8 +28,8 @@ pub(super) struct ReadLimit(Arc<AtomicUsize>);
 /// The approximate number of bytes per turn.
 const BYTES_PER_TURN: usize = 128 << 10;
 
-/// Each frame is charged this many extra bytes, so that even a turn full of the smallest frames
-/// that cause work takes only a few milliseconds.
+/// Each frame is charged this many extra bytes to reflect its processing cost. This keeps a turn to
+/// a few milliseconds even if the client sends only tiny frames.
 const FRAME_COST: usize = 40;
 
 impl<T> MeteredSocket<T> {

@@ -58,8 +58,8 @@ thread_local! {
 }
 
 impl ConnectionThreads {
-    /// Starts threads, each with a task from `background_task`. A thread drops the value from
-    /// `guard` after all its tasks.
+    /// Starts `count` threads. Each runs a task created by `background_task`, and holds a value
+    /// created by `guard` until all its tasks have been dropped.
     pub fn start<F, G>(
         count: usize,
         background_task: impl Fn() -> F,

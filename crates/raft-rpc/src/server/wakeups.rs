@@ -1,6 +1,7 @@
 //! Suppresses spurious self-wake-ups of a connection's task.
 //!
-//! Each one costs an empty turn. A connection with one call at a time would incur two per call.
+//! Each one costs an event-loop iteration (a turn) that does no work. A connection with one call at
+//! a time would incur two per call.
 
 use std::future::pending;
 use std::sync::Arc;

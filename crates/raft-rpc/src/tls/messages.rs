@@ -48,7 +48,8 @@ pub(super) fn handshake_error(error: &Error) -> TlsError {
     TlsError::Handshake(format!("this process rejected the TLS handshake: {reason}"))
 }
 
-/// An alert is only a code, so it is less informative than the peer's logs.
+/// Describes a TLS alert from the peer. An alert carries only a code, so the peer's logs have more
+/// detail.
 fn alert_error(alert: AlertDescription) -> TlsError {
     let handshake = |reason: &str| {
         TlsError::Handshake(format!("the other end rejected the TLS handshake: {reason}"))

@@ -26,8 +26,8 @@ impl Blocks {
         if content.iter().any(|&byte| byte < b'\t') {
             return Err("the file is binary (DER, PKCS #12 or UTF-16), not PEM".into());
         }
-        // `cat` leaves byte order marks inside a file, and joins lines if a file has no trailing
-        // newline.
+        // Tolerate files concatenated with `cat`: they can contain byte order marks in the middle,
+        // and an END line joined to the next BEGIN line.
         let text = String::from_utf8_lossy(content).replace('\u{feff}', "");
         let text = text.replace("----------BEGIN ", "-----\r-----BEGIN ");
         let mut lines = (1..)
@@ -50,7 +50,8 @@ impl Blocks {
         Ok(blocks)
     }
 
-    /// Reads the rest of a block. An error continues a sentence whose subject is the block.
+    /// Reads the rest of a block. An error is a sentence fragment such as "is corrupt", which the
+    /// caller prefixes with the block's label and line.
     fn add<'a>(&mut self, label: &str, lines: impl Iterator<Item = &'a str>) -> Result<(), String> {
         let mut body = String::new();
         let mut last = "";
