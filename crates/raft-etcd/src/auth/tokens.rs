@@ -88,10 +88,10 @@ struct Claims {
     /// The auth revision at login.
     revision: u64,
     /// The expiry, in seconds since the Unix epoch. Older versions only accept an integer.
-    #[serde(default, deserialize_with = "number")]
+    #[serde(default, deserialize_with = "deserialize_non_null")]
     exp: Option<Number>,
     /// The time before which the token is invalid. Only other issuers write this claim.
-    #[serde(default, deserialize_with = "number", skip_serializing)]
+    #[serde(default, deserialize_with = "deserialize_non_null", skip_serializing)]
     nbf: Option<Number>,
 }
 
@@ -114,7 +114,7 @@ struct UnverifiedToken {
     header: Header,
     claims: Claims,
     /// The encoded header and claims, which the signature covers.
-    signed: String,
+    signing_input: String,
     signature: Vec<u8>,
 }
 
@@ -150,8 +150,8 @@ impl Tokens {
     /// Looks up a token in the cache, without verifying its signature. With an ephemeral key, the
     /// lookup refreshes the token's TTL, because many clients never log in again.
     pub fn state_of(&self, token: &HeaderValue) -> TokenState {
-        if let Some(signed) = self.touch_cached(&hash_token(strip_bearer(token))) {
-            return signed;
+        if let Some(state) = self.touch_cached(&hash_token(strip_bearer(token))) {
+            return state;
         }
         match UnverifiedToken::parse(token) {
             Some(unverified) => TokenState::Unchecked { revision: unverified.claims.revision },
@@ -191,7 +191,7 @@ impl Tokens {
         deadline: Instant,
         is_published: impl FnOnce(&[u8]) -> bool,
     ) -> Result<TokenState, NodeError> {
-        let Some(UnverifiedToken { header, claims, signed, signature }) =
+        let Some(UnverifiedToken { header, claims, signing_input, signature }) =
             UnverifiedToken::parse(token)
         else {
             return Ok(TokenState::Invalid);
@@ -208,8 +208,8 @@ impl Tokens {
         let header_key = BASE64.decode(header.kid).ok();
         let header_key = header_key.filter(|key| local_key.is_ephemeral() && is_published(key));
         let check = move || match header_key {
-            Some(key) => verify_ephemeral(&key, signed.as_bytes(), &signature),
-            None => local_key.verify(signed.as_bytes(), &signature),
+            Some(key) => verify_ephemeral(&key, signing_input.as_bytes(), &signature),
+            None => local_key.verify(signing_input.as_bytes(), &signature),
         };
         if !self.worker.run(permit, check).await? {
             return Ok(TokenState::Unsigned { revision: claims.revision });
@@ -230,10 +230,11 @@ impl Tokens {
         let header = Header { alg: self.key.method().to_owned(), typ: "JWT".to_owned(), kid };
         let exp = (unix_time() + self.ttl).as_secs() + 1;
         let claims = Claims { username, revision, exp: Some(exp.into()), nbf: None };
-        let signed = format!("{}.{}", encode_part(&header), encode_part(&claims));
+        let signing_input = format!("{}.{}", encode_part(&header), encode_part(&claims));
         let key = Arc::clone(&self.key);
-        let sign =
-            move || Some(format!("{signed}.{}", BASE64.encode(key.sign(signed.as_bytes())?)));
+        let sign = move || {
+            Some(format!("{signing_input}.{}", BASE64.encode(key.sign(signing_input.as_bytes())?)))
+        };
         let token = self.worker.run(self.worker.permit(deadline).await?, sign).await?;
         Ok(token.inspect(|token| self.cache(hash_token(token.as_bytes()), claims)))
     }
@@ -263,18 +264,23 @@ impl UnverifiedToken {
         let token = str::from_utf8(strip_bearer(token))
             .ok()
             .filter(|token| token.len() <= TOKEN_BYTES_MAX)?;
-        let (signed, signature) = token.rsplit_once('.')?;
-        let (header, claims) = signed.split_once('.')?;
+        let (signing_input, signature) = token.rsplit_once('.')?;
+        let (header, claims) = signing_input.split_once('.')?;
         let claims: Claims = serde_json::from_slice(&BASE64.decode(claims).ok()?).ok()?;
         let header = serde_json::from_slice(&BASE64.decode(header).ok()?).ok()?;
-        let signed = signed.to_owned();
+        let signing_input = signing_input.to_owned();
         let signature = BASE64.decode(signature).ok()?;
-        claims.remaining_ttl().is_some().then_some(Self { header, claims, signed, signature })
+        claims.remaining_ttl().is_some().then_some(Self {
+            header,
+            claims,
+            signing_input,
+            signature,
+        })
     }
 }
 
 /// Reads a claim that may be missing, but not `null`.
-fn number<'de, D: Deserializer<'de>>(claim: D) -> Result<Option<Number>, D::Error> {
+fn deserialize_non_null<'de, D: Deserializer<'de>>(claim: D) -> Result<Option<Number>, D::Error> {
     Number::deserialize(claim).map(Some)
 }
 
