@@ -96,7 +96,7 @@ pub(crate) mod tests {
     use super::*;
 
     /// Returns a limit, and the function that changes it.
-    pub(crate) fn changing(first: usize) -> (Limit, impl Fn(usize)) {
+    pub(crate) fn adjustable_limit(first: usize) -> (Limit, impl Fn(usize)) {
         let written = Arc::new(AtomicUsize::new(first));
         let read = Arc::clone(&written);
         let limit = Limit::new(move || read.load(Ordering::Relaxed));
@@ -105,7 +105,7 @@ pub(crate) mod tests {
 
     #[test]
     fn semaphore_follows_its_limit_while_permits_are_held() {
-        let (limit, set) = changing(10);
+        let (limit, set) = adjustable_limit(10);
         let permits = LimitedSemaphore::new(limit);
         let take = |count| permits.current().try_acquire_many(count).ok();
         let five = take(5).unwrap();

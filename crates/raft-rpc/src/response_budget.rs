@@ -45,12 +45,12 @@ const TOTAL_PERMITS: usize = 1 << 30;
 
 /// The global budget, from which per-connection budgets are derived.
 #[derive(Clone, Debug)]
-pub(crate) struct ResponseBudgets {
+pub(crate) struct GlobalResponseBudget {
     global: Arc<Semaphore>,
     global_max: Limit,
 }
 
-impl ResponseBudgets {
+impl GlobalResponseBudget {
     /// Creates a global budget of `bytes`. A connection may use a fraction of it, or hold a single
     /// larger response.
     pub(crate) fn new(bytes: Limit) -> Self {
@@ -72,7 +72,7 @@ impl ResponseBudget {
     #[doc(hidden)]
     pub fn shared(bytes: impl Into<Limit>) -> Self {
         let local = Arc::new(Semaphore::new(Semaphore::MAX_PERMITS));
-        Self { local, ..ResponseBudgets::new(bytes.into()).connection() }
+        Self { local, ..GlobalResponseBudget::new(bytes.into()).connection() }
     }
 
     /// Reserves memory for a response of this size, if it is available immediately.
@@ -146,14 +146,14 @@ mod tests {
     use futures_util::FutureExt as _;
 
     use super::*;
-    use crate::limit::tests::changing;
+    use crate::limit::tests::adjustable_limit;
 
     /// A connection cannot use all the memory, and frees its memory when the last byte is sent.
     #[test]
     fn budget_limits_each_connection_and_their_sum() {
-        let response_budgets = ResponseBudgets::new(800_000.into());
-        let one = response_budgets.connection();
-        let other = response_budgets.connection();
+        let global_response_budget = GlobalResponseBudget::new(800_000.into());
+        let one = global_response_budget.connection();
+        let other = global_response_budget.connection();
         let reservation = one.try_take(60_000).unwrap();
         assert!(reservation.fits(60_000) && !reservation.fits(60_001));
         assert!(one.try_take(60_000).is_none());
@@ -173,7 +173,7 @@ mod tests {
             one.try_take(SMALL_RESPONSE_BYTES_MAX + 1).is_none(),
             "the connection's budget is exhausted"
         );
-        let connections: Vec<_> = (0..9).map(|_| response_budgets.connection()).collect();
+        let connections: Vec<_> = (0..9).map(|_| global_response_budget.connection()).collect();
         let reservations =
             connections.iter().filter_map(|response_budget| response_budget.try_take(100_000));
         assert_eq!(reservations.collect::<Vec<_>>().len(), 5, "the rest is taken");
@@ -182,8 +182,8 @@ mod tests {
 
     #[test]
     fn budget_follows_its_limit_and_forgets_no_waiting_response() {
-        let (limit, set) = changing(800_000);
-        let budget = ResponseBudgets::new(limit).connection();
+        let (limit, set) = adjustable_limit(800_000);
+        let budget = GlobalResponseBudget::new(limit).connection();
         let first = budget.try_take(60_000).unwrap();
         let mut waiting = Box::pin(budget.take(90_000));
         assert!((&mut waiting).now_or_never().is_none());

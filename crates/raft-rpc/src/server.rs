@@ -48,7 +48,7 @@ pub use self::unary::is_ours;
 #[doc(hidden)]
 pub use self::unary_handler::UnaryHandler;
 use crate::budget::Budget;
-use crate::response_budget::ResponseBudgets;
+use crate::response_budget::GlobalResponseBudget;
 use crate::stream::StreamHandler;
 use crate::{KeepAlive, Limit};
 
@@ -281,7 +281,7 @@ pub async fn serve_with_changing_options<I, T, D>(
     let current = options.clone();
     let memory = Limit::new(move || current().unfinished_bytes_max);
     let budget = Budget::new(memory.clone());
-    let response_budgets = ResponseBudgets::new(memory);
+    let global_response_budget = GlobalResponseBudget::new(memory);
 
     while !stopping || !connections.is_empty() {
         tokio::select! {
@@ -314,7 +314,7 @@ pub async fn serve_with_changing_options<I, T, D>(
                             routes.clone(),
                             options(),
                             budget.clone(),
-                            response_budgets.connection(),
+                            global_response_budget.connection(),
                             Arc::clone(&queue),
                         );
                         let connection = until_revoked(connection, revocation, Arc::clone(&queue));
