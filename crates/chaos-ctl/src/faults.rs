@@ -145,7 +145,8 @@ impl FaultInjector {
 
     /// Injects a random fault, if the cluster is still healthy.
     async fn inject_at_random(&mut self, draw: Draw) -> Result<(), Failure> {
-        // This fault is not counted yet, so the timer could draw one fault too many.
+        // Block the timer. This fault has not been counted towards `--max-faults` yet, so the timer
+        // could otherwise schedule one too many.
         self.supervisor.fault_timer.is_blocked = true;
         let before = self.observe_writes().await?;
         let view = self.supervisor.observe().await;

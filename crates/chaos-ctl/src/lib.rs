@@ -1,7 +1,13 @@
 //! Chaos testing: runs a cluster of real processes, injects faults, and reports a verdict.
 //!
 //! The crate uses only what is available to an operator: binaries, files, signals and the nodes'
-//! management service. Every process that it starts is terminated, even if it is itself killed.
+//! management service. Every process that it starts is terminated, even if `chaos-ctl` itself is
+//! killed.
+//!
+//! The *supervisor* is the part that runs the nodes. A *scenario* defines a test's workload, faults
+//! and expectations. A *system file* is the YAML definition of the system under test. A third-party
+//! server runs under a *launcher*, a wrapper process that intercepts its system calls to inject
+//! network and disk faults.
 
 pub mod cli;
 mod control;

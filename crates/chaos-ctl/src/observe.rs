@@ -240,7 +240,8 @@ struct CatchUpProgress {
 }
 
 impl CatchUp {
-    /// A node that has not reached its goal for this long is lagging. Views are a second apart.
+    /// A node is considered lagging if it has not reached its target index (a commit index that the
+    /// leader reported earlier) for this long. Polls are a second apart.
     const PROGRESS_TIMEOUT: Duration = Duration::from_secs(3);
 
     /// Updates the progress from a view.
@@ -268,7 +269,8 @@ impl CatchUp {
         self.nodes.remove(&id);
     }
 
-    /// Forgets all nodes. Each must reach a new goal before it counts as keeping up again.
+    /// Resets the progress of all nodes. Each must catch up with the leader's commit index again
+    /// before it is considered to be keeping up.
     pub(crate) fn restart(&mut self) {
         self.nodes.clear();
     }

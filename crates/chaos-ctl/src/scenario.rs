@@ -379,7 +379,8 @@ async fn finish_clients(
     let reading = async {
         loop {
             match faults.drive(clients.wait()).await {
-                // Without the Raft logs, only the remaining nodes can show lost writes.
+                // If the Raft logs cannot be inspected, the final reads are the only way to detect
+                // lost writes, so continue them on the surviving nodes.
                 Ok(EndReason::CrashLoop)
                     if has_no_logs && faults.supervisor.continue_without_crashed_nodes() => {}
                 finished => return finished,

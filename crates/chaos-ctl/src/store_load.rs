@@ -205,7 +205,8 @@ async fn run(state: &LoadState) -> bool {
         _ = &mut watching => unreachable!("the watchers outlive the writers"),
     };
     drop(writing);
-    // A watcher shows that it has missed nothing by receiving a later write.
+    // Send a final write as a sentinel: a watcher that receives it should have received all earlier
+    // events.
     loop {
         let put = main.put(state.key("data/last"), NO_LEASE);
         if let Some(result) = main.txn(Txn::of(vec![put])).await {

@@ -174,7 +174,8 @@ pub(crate) enum Turn<T> {
     Happened(T),
     /// The run must end.
     Ended(EndReason),
-    /// Something else has happened, or something is due.
+    /// The awaited event has not happened yet, but the supervisor handled something else or a
+    /// deadline was reached.
     Again,
 }
 

@@ -1,5 +1,7 @@
-//! The system under test: its file, its nodes' directories and ports, and its capabilities. Other
-//! modules query capabilities, and never check which system it is. `adapter.rs` defines the
+//! The system under test: its YAML definition (the *system file*), its nodes' directories and
+//! ports, and its capabilities.
+//!
+//! Other modules query capabilities, and never check which system it is. `adapter.rs` defines the
 //! interface.
 
 pub(crate) mod adapter;
@@ -43,7 +45,7 @@ pub(crate) const PROGRAM: &str = "PROGRAM";
 /// The prefix of the keys and values used to smoke-test a client.
 pub(crate) const SMOKE_TEST_PREFIX: &str = "probe-try-";
 
-/// How many bytes of each file are searched for these values.
+/// How many bytes of each file are searched for the smoke test's values.
 const SEARCH_BYTES_MAX: u64 = 16 << 20;
 
 /// The port that built-in clients use.
@@ -154,8 +156,8 @@ impl System {
         })
     }
 
-    /// Rejects a node that stored the first values only outside its data directory. A power loss
-    /// would drop only other files, such as a log, and the run would wrongly pass.
+    /// Fails if a node stored the smoke test's values only outside its data directory. A power loss
+    /// would then affect only other files, such as a log, and the run would wrongly pass.
     pub(crate) fn check_data_location(&self) -> Result<(), Failure> {
         let has_values = |file: &PathBuf| {
             let mut bytes = Vec::new();

@@ -172,7 +172,7 @@ fn is_locked(file: &Path) -> bool {
     matches!(file.try_lock(), Err(TryLockError::WouldBlock))
 }
 
-/// The description in the listing.
+/// Describes what a directory contains, for the listing.
 fn kind(dir: &Path) -> &'static str {
     if dir.join("results.json").is_file() || dir.join("scenario.yaml").is_file() {
         "a run"

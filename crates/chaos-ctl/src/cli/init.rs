@@ -33,13 +33,14 @@ pub(super) struct InitArgs {
     system: Option<String>,
 }
 
-/// Also accepts the file name, as `--system` does in other commands.
+/// Parses a system name. A `.yaml` suffix is accepted, because `--system` takes a file name in
+/// other commands.
 fn system_name(text: &str) -> Result<String, String> {
     let name = text.strip_suffix(".yaml").unwrap_or(text);
     crate::system::check_name(name).map(|()| name.to_owned())
 }
 
-/// Print the JSON Schema of a file, for editors
+/// Print the JSON Schema for a config file type, for editors
 ///
 /// Save it with `chaos-ctl schema > cluster.schema.json`.
 #[derive(Debug, Args)]

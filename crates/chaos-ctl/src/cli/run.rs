@@ -121,7 +121,7 @@ impl RunOutputArgs {
     }
 }
 
-/// Show the faults of a scenario without running it
+/// Show a scenario's fault schedule without running it
 #[derive(Debug, Args)]
 pub(super) struct PlanArgs {
     #[command(flatten)]

@@ -63,7 +63,7 @@ pub(super) struct NodeRow {
     pub(super) configured: bool,
     pub(super) pid: Option<u64>,
     pub(super) role: String,
-    /// An unresponsive node counts as a voter.
+    /// Whether the node is a voter. An unresponsive node is assumed to be one.
     #[serde(skip)]
     pub(super) is_voter: bool,
     pub(super) term: Option<u64>,
@@ -81,8 +81,8 @@ impl StatusArgs {
         loop {
             let (report, code) = poll(&config).await?;
             if clear {
-                // Moves the cursor to the top, and then clears the screen below it. In this order,
-                // the output does not flicker.
+                // Move the cursor to the top, and then clear the screen. In this order, the output
+                // does not flicker.
                 output.line("\u{1b}[H\u{1b}[2J");
             }
             let text = match (is_json, self.watch) {

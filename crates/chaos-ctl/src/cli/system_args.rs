@@ -16,7 +16,7 @@ use crate::scenario::search::Search;
 use crate::scenario::{self, check_system};
 use crate::system::{SystemFile, quoted};
 
-/// Validate a system file and its client
+/// Validate a system-under-test definition and its client
 ///
 /// Starts the cluster, tries each operation, restarts a node, and cuts its links. To test the
 /// system's correctness, use `chaos-ctl search`. Exit codes: 0 if everything works; 2 otherwise.

@@ -246,15 +246,16 @@ fn recheck_store(results: &Results, run: &Path) -> Option<StoreVerdict> {
     results.store.as_ref()?;
     let mut lengths = results.lines.clone();
     lengths.retain(|name, _| name == store::FILE_NAME);
-    // If a write's line is missing, its value would look like a violation.
+    // Do not check a truncated history: if a write is missing, a read of its value would look like
+    // a violation.
     Some(match missing_lines(run, &lengths) {
         Some(missing) => StoreVerdict::unknown(&missing),
         None => StoreVerdict::from_file(&run.join(store::FILE_NAME)),
     })
 }
 
-/// The most serious finding. If the run found an error, it counts even if the remaining files do
-/// not show it. `None` if there is no problem.
+/// Returns the most severe verdict and its reason, or `None` if there is no problem. A failure
+/// recorded by the original run stands even if the remaining files do not show it.
 fn most_severe_finding(results: &Results, parts: &[CheckOutcome]) -> Option<(ProgramExit, String)> {
     let before = (results.exit, results.why.clone());
     let (recorded, current): (Vec<&CheckOutcome>, Vec<&CheckOutcome>) =
@@ -263,7 +264,8 @@ fn most_severe_finding(results: &Results, parts: &[CheckOutcome]) -> Option<(Pro
         let subject = if part.id == Some(CheckId::Calm) { "baseline run" } else { part.title };
         (part.code, format!("{subject}: {}", part.words))
     };
-    // New findings win ties. The run has already summarised the recorded ones.
+    // Among equally severe results, prefer those of the recheck, and then the original verdict,
+    // which already summarises the recorded checks.
     let current = current.into_iter().map(text);
     let recorded = recorded.into_iter().map(text);
     ProgramExit::gravest(current.chain([before]).chain(recorded))

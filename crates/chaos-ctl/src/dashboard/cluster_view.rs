@@ -9,8 +9,8 @@ use serde::Serialize;
 use super::request::Action;
 use crate::events::{Event, HumanMicros, counted, leads};
 
-/// A node that misses one poll may just be slow. During this grace period, an unresponsive node
-/// still counts as up, and an unresponsive leader as the leader.
+/// A node that misses one poll may just be slow. During this grace period, an unresponsive node is
+/// still shown as up, and an unresponsive leader as the leader.
 const SILENCE_TIMEOUT_US: u64 = 1_000_000;
 
 /// How the dashboard styles a headline.
@@ -49,7 +49,8 @@ pub(super) struct ClusterView {
     nodes: BTreeMap<u64, NodeReport>,
     /// The leader and its term, if any.
     leader: Option<(u64, u64)>,
-    /// When there was last a leader, or else when the first states arrived. 0 before that.
+    /// When a leader was last seen or, if there has been none, when the first node states arrived.
+    /// 0 until then.
     leader_seen_us: u64,
     now_us: u64,
     /// Descriptions of the active faults, except kills and pauses.
@@ -115,8 +116,8 @@ impl ClusterView {
         self.update_leader(now_us);
     }
 
-    /// A leadership claim counts if a quorum is up. Without one, a previous leader that is merely
-    /// unresponsive is kept for the grace period.
+    /// Decides which node to show as the leader. A leadership claim is accepted only if a quorum is
+    /// up. Otherwise, a previous leader that is merely unresponsive is kept for the grace period.
     fn update_leader(&mut self, now_us: u64) {
         let claims =
             self.nodes.iter().filter(|(_, node)| node.role == Role::Leader && self.counts(node));
@@ -141,8 +142,8 @@ impl ClusterView {
         self.leader = leader;
     }
 
-    /// Whether a node is connected well enough to participate. A third-party system may work
-    /// without a quorum.
+    /// Whether a node can participate, that is, is not cut off from the quorum. Always true for a
+    /// third-party system, which may work without a quorum.
     fn counts(&self, node: &NodeReport) -> bool {
         !node.is_cut_off || self.foreign.is_some()
     }

@@ -1,4 +1,5 @@
-//! Summarises the latest fault, its cost and the current leader in one line.
+//! Summarises in one line the latest fault, its cost (how long it stalled writes) and the current
+//! leader.
 
 use std::collections::BTreeSet;
 
@@ -28,7 +29,7 @@ pub(super) struct FaultHeadline {
     is_stopping: bool,
 }
 
-/// The latest fault, with the later faults that share its cost.
+/// The latest fault, together with any further faults injected during the same write outage.
 #[derive(Debug, Default)]
 struct LatestFault {
     at_us: u64,
@@ -48,7 +49,7 @@ struct LatestFault {
 enum Cause {
     /// The same fault hit these nodes. Those in `paused` are still paused.
     Nodes { kind: NodeFault, nodes: Vec<u64>, paused: BTreeSet<u64> },
-    /// A numbered fault.
+    /// Any other fault, such as a partition, identified by its number in the event log.
     Other { number: u32, what: String, is_over: bool },
 }
 
@@ -161,7 +162,8 @@ impl FaultHeadline {
         }
     }
 
-    /// The latest fault in `costs`. `None` during shutdown, which does not count as a fault.
+    /// Returns the entry for the latest fault in `costs`, creating it if necessary. `None` during
+    /// shutdown, because stopping the nodes then is not a fault.
     fn current(&mut self, old_leader: Option<LeaderTerm>) -> Option<&mut LatestFault> {
         if self.is_stopping {
             return None;

@@ -40,7 +40,7 @@ const TIMELINE_INTERVAL_US: u64 = 800_000;
 pub(crate) enum RunKind {
     /// A cluster started by `chaos-ctl up`.
     Cluster,
-    /// The same with `--slow`.
+    /// A cluster started by `chaos-ctl up --slow`.
     SlowMotion,
     /// A scenario, which ends with a verdict.
     Scenario,
@@ -79,7 +79,7 @@ struct FeedState {
     samples: VecDeque<FeedLine>,
     /// The slow-motion messages, and the status lines that changed the slow-motion view.
     recording: VecDeque<FeedLine>,
-    /// The slow-motion view in the last of these status lines.
+    /// The slow-motion view as of the last status line in `recording`.
     recorded: Option<Value>,
     total: LoadTotal,
     board: StatusBoard,

@@ -1,5 +1,5 @@
-//! The slow-motion lessons. Each injects a fault, writes a key, waits for the effect, and heals the
-//! fault.
+//! Lessons: guided demonstrations of Raft in the slow-motion dashboard. Each injects a fault,
+//! writes a key, waits for the effect, and heals the fault.
 
 use std::time::Duration;
 

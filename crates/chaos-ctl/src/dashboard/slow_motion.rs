@@ -24,7 +24,7 @@ const STARTING: &str =
 
 pub(super) const NEEDS_SLOW_MOTION: &str = "this needs `up --slow`";
 
-/// The nodes and the writes.
+/// The state behind the slow-motion view: the nodes, and the writes sent from the dashboard.
 #[derive(Debug, Default)]
 pub(super) struct SlowMotion {
     nodes: BTreeMap<u64, TracedNode>,
@@ -77,9 +77,9 @@ pub(super) enum EntryStatus {
     #[default]
     Open,
     Committed,
-    /// Another entry is committed at its index.
+    /// A different entry has been committed at this entry's index.
     Superseded,
-    /// The other entry has also overwritten it on the node that received the write.
+    /// The entry is superseded, and has also been overwritten on the node that received the write.
     Replaced,
 }
 
@@ -110,7 +110,8 @@ impl SlowMotion {
         };
         if is_notable && let Some(description) = description {
             self.news = format!("{description}.");
-            // The other sentences start with a node name.
+            // Capitalise this description. The others start with a node name such as `n1`, which
+            // stays in lower case.
             if matches!(event, Event::Over { outcome: FaultOutcome::Installed, .. })
                 && let Some(first) = self.news.get_mut(..1)
             {
@@ -174,7 +175,7 @@ impl SlowMotion {
         self.nodes.values().all(|node| node.state.commit > 0 && Some(node.state.commit) == last)
     }
 
-    /// The fate of the write with this number.
+    /// The status of the log entry for the write with this number.
     pub(super) fn write_status(&self, number: u64) -> EntryStatus {
         self.writes
             .iter()

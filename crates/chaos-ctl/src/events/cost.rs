@@ -1,5 +1,8 @@
-//! Tracks how long recent faults stalled writes. Command responses, the event log, scenario output
-//! and the dashboard all take their numbers from here.
+//! Tracks the cost of recent faults, that is, how long they stalled writes. It is derived from
+//! write gaps: periods in which no write was acknowledged.
+//!
+//! Command responses, the event log, scenario output and the dashboard all take their numbers from
+//! here.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fs::File;
@@ -12,7 +15,7 @@ use chaos_files::progress::BenchProgress;
 use chaos_files::states::Role;
 use parking_lot::Mutex;
 
-/// Faults within this time count as one, in microseconds.
+/// Faults that start within this many microseconds of each other are merged.
 const MERGE_WINDOW_US: u64 = 100_000;
 /// A source that has not reported for this long is ignored.
 const SILENCE_TIMEOUT_US: u64 = 1_000_000;
@@ -104,8 +107,8 @@ impl CostTracker {
         PauseSource { tracker: self.clone(), id }
     }
 
-    /// Prefers this benchmark's gaps over those of any other writer. They are retained until the
-    /// caller releases them with [`LivePauses::keep_from`].
+    /// Makes the benchmark with this PID the preferred source of write gaps. Its gaps are retained
+    /// until the caller releases them with [`LivePauses::keep_from`].
     pub(crate) fn prefer_bench(&self, pid: Option<i32>) {
         self.0.lock().preferred_pid = pid;
         self.with_preferred(|pauses| pauses.keep_from(0));
@@ -165,8 +168,8 @@ impl CostTracker {
         self.0.lock().faults.back().copied()
     }
 
-    /// The worst effect of the faults that started in this window. It is final once all effects
-    /// are.
+    /// The worst effect on writes among the faults that started in this window. The result is
+    /// provisional while any of them is still being measured.
     pub(crate) fn effect(&self, during: Window) -> WriteEffect {
         let costs = self.0.lock();
         let faults = costs.faults.iter();

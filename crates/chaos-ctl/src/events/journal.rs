@@ -53,7 +53,7 @@ impl Format {
     }
 }
 
-/// The latest steps and entries of the nodes that responded.
+/// The latest election steps and log entries of each node that responded.
 pub(crate) type Traces = BTreeMap<NodeId, GetTraceResponse>;
 
 /// Observes a run in progress. The calls are synchronous, so they must not block.

@@ -106,7 +106,7 @@ impl Summary {
     }
 }
 
-/// Formats two lines.
+/// Formats the summary on two lines.
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let total: u64 = self.kills.values().sum();

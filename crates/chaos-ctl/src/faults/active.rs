@@ -60,7 +60,7 @@ pub(super) enum Undo {
 }
 
 impl ActiveFault {
-    /// A fault that lasts for its drawn duration.
+    /// A fault that lasts for the duration chosen in `draw`.
     pub(super) fn new(draw: &Draw, record: FaultRecord, undo: Undo) -> Self {
         let duration = match &undo {
             Undo::Membership(..) => CHANGE_TIMEOUT,
@@ -120,8 +120,8 @@ impl ActiveFault {
                 other.takes_down() && !self.missing_members.is_disjoint(victims)
             }
         };
-        // Several nodes may be isolated concurrently. The guards limit the number of unavailable
-        // nodes.
+        // Several nodes may be isolated concurrently. The safety checks in `guards.rs` limit the
+        // number of unavailable nodes.
         if same_kind && matches!(other, Fault::Partition(cut) if cut.shape == [Shape::Isolate]) {
             return false;
         }
@@ -170,7 +170,9 @@ impl FaultInjector {
     ) -> Result<Option<Undo>, Failure> {
         if let Some(reason) = self.skip_reason(&draw.fault) {
             draw.fault.kind().name().clone_into(&mut record.title);
-            // libfaketime is optional: a scenario that depends on it says so in `needs`.
+            // A run cannot pass if this machine is unable to inject one of its faults. Clock faults
+            // are exempt, because libfaketime is optional: a scenario that depends on them lists
+            // them in `needs`.
             record.is_blocked = draw.fault.needs() != Requirement::Clock
                 && self.capabilities.machine.unsupported_reason(&draw.fault) == Some(&reason);
             self.skip(record, reason);
@@ -179,8 +181,8 @@ impl FaultInjector {
         let time = fault_duration(&draw.fault);
         let undo = match &draw.fault {
             Fault::Kill(_) => {
-                // `is_awaiting_effect` cuts the extended downtime short once the kill has had its
-                // effect.
+                // If the node must stay down until the others have made progress, schedule the
+                // latest possible restart. `is_awaiting_effect` brings it forward once they have.
                 let downtime = match self.awaited_effect(draw, &record.nodes) {
                     Some(_) => time.saturating_add(EXTENSION_MAX),
                     None => time,
@@ -399,7 +401,8 @@ impl FaultInjector {
     }
 }
 
-/// The duration of a fault whose range has been reduced to one value.
+/// The duration of a planned fault. Planning has already narrowed its duration range to a single
+/// value.
 pub(super) fn fault_duration(fault: &Fault) -> Duration {
     fault.duration().map_or(Duration::ZERO, DurationRange::max)
 }

@@ -91,8 +91,8 @@ fn flip_in(dir: &Path, random_bits: u64) -> io::Result<Option<String>> {
     let Some(file) = files.first() else { return Ok(None) };
     let bytes = fs::read(file)?;
     let used = bytes.iter().rposition(|byte| *byte != 0).unwrap_or(0);
-    // Recovery treats an invalid tail as a torn write, and truncates it. Invalid data before the
-    // tail always counts as corruption.
+    // Stay away from the tail: recovery treats an invalid tail as a torn write, and truncates it.
+    // Invalid data before the tail is always reported as corruption.
     let end = u64::try_from(used / 2).unwrap_or(0);
     let Some(span) = end.checked_sub(HEADER_BYTES).filter(|span| *span > 0) else {
         return Ok(None);

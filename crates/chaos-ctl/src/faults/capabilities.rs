@@ -28,8 +28,9 @@ pub(super) const NO_FAKETIME: &str =
 pub(crate) struct Capabilities {
     /// The link proxies, one set per peer port.
     pub(crate) nets: Vec<Net>,
-    /// Whether launchers intercept the connections and syncs. A node may then send over any
-    /// connection, and need not use each link.
+    /// Whether each node runs under a launcher, a wrapper process that intercepts its connections
+    /// and fsyncs. Such a node may send in either direction over a connection, and may leave some
+    /// links unused.
     pub(super) is_intercepted: bool,
     /// The base delay on every link, even without a fault.
     pub(crate) delay: Duration,

@@ -1,7 +1,7 @@
 //! Executes manual commands from another terminal or the dashboard. Process commands are handled
 //! here, link and disk commands in `manual.rs`.
 //!
-//! A manual stop does not count as a crash. The node stays down until the user starts it, unless
+//! A manual stop is not reported as a crash. The node stays down until the user starts it, unless
 //! the command specifies a restart delay.
 
 use std::collections::BTreeSet;
@@ -122,7 +122,7 @@ impl FaultInjector {
                 let (view, running) = self.select_running(target).await?;
                 let mut lines =
                     self.handle_terminate(&running, Signal::SIGTERM, None, &view).await?;
-                // The last line says that the nodes stay down.
+                // Drop the last line, which says that the nodes stay down.
                 lines.pop();
                 for id in running {
                     lines.push(self.supervisor.start_now(id).await?);
@@ -151,8 +151,8 @@ impl FaultInjector {
         }
     }
 
-    /// Resolves a command's target. A role such as `any` selects only among qualifying members. A
-    /// node specified by ID need not qualify.
+    /// Resolves a command's target. A role such as `any` selects only among the members for which
+    /// `qualifies` returns true. Nodes specified by ID bypass this filter.
     pub(super) async fn select(
         &mut self,
         target: &Target,

@@ -35,7 +35,7 @@ const OUTAGE_TIMEOUT_US: u64 = 3_000_000;
 /// How often the supervisor checks whether an outage has ended.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// Reports commit index stalls as pauses, until it is dropped.
+/// Polls the commit index until dropped, and reports each period in which it stalls as a write gap.
 #[derive(Debug)]
 struct CommitObserver {
     /// How many times the index has advanced.
@@ -107,8 +107,8 @@ pub(super) struct MeasuredFault {
 }
 
 impl MeasuredFault {
-    /// Whether to respond now: either the outage has ended and the leader is known, or it is too
-    /// long to wait for.
+    /// Whether to respond now: either the outage has ended and the leader is known, or the outage
+    /// is lasting too long to keep the user waiting.
     fn is_due(&self, effect: WriteEffect, can_elect: bool, has_leader: bool) -> bool {
         let elapsed_us = monotonic_us().saturating_sub(self.injection.from_us);
         let is_stuck = !can_elect && effect != WriteEffect::Pending && elapsed_us >= EFFECT_MAX_US;
@@ -119,7 +119,7 @@ impl MeasuredFault {
 }
 
 impl FaultInjector {
-    /// Starts receiving pause reports from load generators.
+    /// Starts receiving write gap reports from load generators.
     pub(crate) fn listen_to_benches(&mut self) {
         let path = self.supervisor.cluster().run_dir().load_socket();
         let health = self.supervisor.watch_health();

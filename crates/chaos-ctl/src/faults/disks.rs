@@ -34,7 +34,8 @@ pub(super) struct DiskFaults {
     effect: DiskEffect,
     /// How often the fault took effect on each disk.
     effects: BTreeMap<NodeId, EffectCount>,
-    /// The generation of each control file that contains the fault.
+    /// For each node, the generation (version number) of the disk control file that introduced the
+    /// fault.
     generations: BTreeMap<NodeId, u64>,
     /// Set while no node has needed space on its full disk.
     pending_full: Option<PendingDiskFull>,
@@ -116,7 +117,7 @@ impl FaultInjector {
             .collect()
     }
 
-    /// Injects a drawn disk fault.
+    /// Injects a disk fault from the fault schedule.
     pub(super) fn inject_disk_fault(
         &mut self,
         record: &mut FaultRecord,
@@ -268,7 +269,7 @@ impl FaultInjector {
         Ok(())
     }
 
-    /// Kills nodes. They restart on the supervisor's next turn.
+    /// Kills nodes. They are restarted in the next iteration of the supervisor's event loop.
     async fn cut_power_briefly(&mut self, nodes: &BTreeSet<NodeId>) -> Result<(), Failure> {
         let view = self.supervisor.observe().await;
         self.cut_power(nodes, Some(Duration::ZERO), &view).await.map(drop)

@@ -14,7 +14,8 @@ use crate::plan::{Draw, Fault, Shape, down_max};
 /// How much longer than planned a fault may last.
 pub(super) const EXTENSION_MAX: Duration = Duration::from_secs(25);
 
-/// A shorter fault is meant to end before the other nodes notice it.
+/// Faults shorter than this are never extended: they are meant to end before the other nodes notice
+/// them.
 const PLANNED_DURATION_MIN: Duration = Duration::from_millis(500);
 
 /// The number of writes that the other nodes must acknowledge under their own leader.

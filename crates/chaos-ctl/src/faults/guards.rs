@@ -1,4 +1,5 @@
-//! Selects a fault's target nodes, and guards against quorum loss.
+//! Selects a fault's target nodes, and implements the guards: safety checks that hold a fault back
+//! if it would make too many nodes unavailable.
 
 use std::collections::BTreeSet;
 
@@ -9,18 +10,20 @@ use crate::plan::{Choice, Draw, Fault, MaxDown, Target, down_max};
 impl FaultInjector {
     /// The nodes that a fault would hit now. Empty if no node is eligible.
     pub(crate) fn victims(&self, draw: &Draw, leader: Option<NodeId>) -> BTreeSet<NodeId> {
-        // A drawn fault has only one target left, so `pick` ignores its random number.
+        // Planning has already narrowed the selector to one target, so the random number passed to
+        // `pick` is irrelevant.
         let Some(target) = draw.fault.target().map(|selector| selector.pick(0)) else {
             return BTreeSet::new();
         };
         let missing = self.missing();
         let mut nodes = self.supervisor.members();
-        // The steps of a sequence may hit the same leader.
+        // A later step of a sequence may target the leader even if an earlier step has made it
+        // unavailable.
         let hits_again = target == Target::Leader && self.is_in_sequence;
         if !hits_again && !matches!(target, Target::All | Target::Nodes(_) | Target::Next) {
             nodes.retain(|id| !missing.contains(id));
         }
-        // If the system does not report its leader, the nodes take turns in this role.
+        // If the system does not report its leader, pick a stand-in by round-robin.
         let round_robin = nodes.iter().cycle().nth(draw.number as usize).copied();
         let leader =
             if self.capabilities.system.file.reports_leader() { leader } else { round_robin };

@@ -26,7 +26,7 @@ pub(super) struct LinkFaults {
     steps: VecDeque<(Instant, Link, Shape)>,
     /// The links that hold back individual connections.
     holds: BTreeMap<Link, Hold>,
-    /// The counters before the fault, keyed by net index and link.
+    /// The proxy counters before the fault, keyed by the index of the proxy set and by link.
     before: BTreeMap<(usize, Link), Counters>,
 }
 
@@ -35,7 +35,7 @@ impl FaultInjector {
         self.supervisor.members().into_iter().map(|id| id.0).collect()
     }
 
-    /// Injects a drawn partition.
+    /// Injects a partition from the fault schedule.
     pub(super) async fn inject_partition(
         &mut self,
         record: &mut FaultRecord,
@@ -56,7 +56,7 @@ impl FaultInjector {
         self.shape_links(links.into_iter().map(|link| (link, cut)).collect()).await
     }
 
-    /// Injects a drawn `link` fault.
+    /// Injects a `link` fault from the fault schedule.
     pub(super) async fn inject_link_fault(
         &mut self,
         record: &mut FaultRecord,
@@ -86,7 +86,7 @@ impl FaultInjector {
         self.activate_link_faults(faults).await
     }
 
-    /// Starts cutting and healing one node's links.
+    /// Starts a swizzle: cuts a node's links one by one, and then heals them in a different order.
     pub(super) async fn inject_swizzle(
         &mut self,
         record: &mut FaultRecord,
@@ -146,7 +146,7 @@ impl FaultInjector {
         }
     }
 
-    /// Permanently delays all messages. This does not count as a fault.
+    /// Adds a permanent base delay to all links. It is not recorded as a fault.
     pub(crate) async fn delay_links(&mut self, delay: Duration) -> Result<(), Failure> {
         self.capabilities.delay = delay;
         self.apply_links(None).await
@@ -169,7 +169,8 @@ impl FaultInjector {
         let desired = |link| delayed(shapes.get(&link).copied().unwrap_or_default());
         self.supervisor.record_cuts(|from, to| desired(Link::new(from, to)).cut != Cut::None);
 
-        // A node with its own proxies sends only over the connections that it has dialled.
+        // A node that is configured to use the proxies sends only over connections that it has
+        // dialled. Under a launcher, a connection may carry messages in both directions.
         let is_one_way = !self.capabilities.is_intercepted;
         let shape = |link| {
             if is_one_way { desired(link) } else { two_way(desired(link), desired(reverse(link))) }
@@ -203,8 +204,9 @@ impl FaultInjector {
         for ((index, link), before) in &links.before {
             let Some(now) = self.capabilities.nets[*index].counters(*link) else { continue };
             for ((counter, then), (_, now)) in before.rows().iter().zip(now.rows()) {
-                // A proxy counts a refusal when it dials its own port. Under a launcher, that is
-                // not evidence, because the nodes may never use the link.
+                // `refusals_seen` counts the proxy's own test connections to its port. Under a
+                // launcher, these do not prove that the fault took effect, because the nodes may
+                // never use the link.
                 let counts = *counter != "refusals_seen" || !self.capabilities.is_intercepted;
                 if counts && let Some(description) = evidence(counter) {
                     record.count(description, now.saturating_sub(*then));

@@ -16,7 +16,7 @@ use crate::system::{SystemFile, exe_path};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MachineLimits {
     pub(crate) links: Option<String>,
-    /// If syncs cannot be intercepted, `power_losses` has a reason too.
+    /// Why fsyncs cannot be intercepted. If this is set, so is `power_losses`.
     pub(crate) syncs: Option<String>,
     pub(crate) power_losses: Option<String>,
     pub(crate) clocks: Option<String>,

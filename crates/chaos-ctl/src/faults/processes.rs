@@ -52,11 +52,11 @@ impl FaultInjector {
         // because another fault may prevent writes from reaching their nodes.
         let timeout = if self.has_dropped_data { Duration::ZERO } else { UNSYNCED_DATA_TIMEOUT };
         // In a sequence, the power must fail immediately. A correct node may have no unsynced data
-        // at this moment, so the timing itself counts as evidence.
+        // at this moment, so the fault is considered effective even if it drops nothing.
         record.count(TIMED, self.is_in_sequence.into());
 
-        // The first power loss that finds data drops all of it, and so does a quarter of the later
-        // ones.
+        // The first power loss that finds unsynced data drops all of it, as do a quarter of the
+        // later ones. The rest may simulate torn writes.
         let may_tear = !(draw.random_bits >> 32).is_multiple_of(4);
         if may_tear
             && self.has_dropped_data
@@ -68,8 +68,8 @@ impl FaultInjector {
         let is_sync_hanging =
             !self.is_in_sequence && self.hang_syncs(&record.nodes, timeout).await?;
         if self.capabilities.is_intercepted {
-            // A system that rarely fsyncs was unaffected until the last attempt to block an fsync,
-            // so the fault counts from that attempt.
+            // Move the fault's start time to the last attempt to block an fsync. A system that
+            // rarely fsyncs was unaffected until then.
             let noticed = if is_sync_hanging { HANG_TIMEOUT } else { Duration::ZERO };
             record.at_us = record.at_us.max(monotonic_us().saturating_sub(micros(noticed)));
         }

@@ -55,7 +55,7 @@ pub(crate) struct FaultRecord {
     pub(crate) outcome: FaultOutcome,
     /// Why the fault was skipped, or why its outcome is indeterminate.
     pub(crate) reason: String,
-    /// Whether the fault was skipped although the system supports it, so that the run cannot pass.
+    /// Whether the fault was skipped even though the system supports it. Such a run cannot pass.
     pub(crate) is_blocked: bool,
     /// Why the fault proves nothing, regardless of its evidence.
     pub(crate) inconclusive_reason: Option<String>,
@@ -204,7 +204,8 @@ impl FaultRecord {
     }
 }
 
-/// Records that the cluster is healthy. All earlier faults count as ended.
+/// Records that the cluster is healthy again. Faults that have no end time yet are marked as ending
+/// now.
 pub(crate) fn record_recovery<'a>(records: impl Iterator<Item = &'a mut FaultRecord>) {
     let now = monotonic_us();
     for record in records.filter(|record| record.recovery == RecoveryTime::NotYet) {

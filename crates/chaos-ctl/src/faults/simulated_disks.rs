@@ -67,8 +67,8 @@ impl SimulatedDisks {
         self.intercepted.insert(node, disk);
     }
 
-    /// Marks everything that the nodes have written so far as durable. A real cluster has been
-    /// running for longer than the kernel's writeback interval.
+    /// Marks everything that the nodes have written so far as durable. This models a real cluster,
+    /// which would have been running long enough for the kernel to write its initial files back.
     pub(crate) fn keep_all(&self) -> Result<(), Failure> {
         self.intercepted.values().try_for_each(|disk| {
             let data = disk.data.display();
@@ -128,8 +128,9 @@ impl SimulatedDisks {
         Ok(generation)
     }
 
-    /// Whether a disk has data that a power loss would drop. Its fsyncs hang as of `generation`.
-    /// Earlier fsyncs must have completed, because they make their data durable.
+    /// Whether a disk has data that a power loss would drop. `generation` is the version of the
+    /// control file that made its fsyncs hang. Any fsync started before that must have completed,
+    /// because it makes its data durable.
     pub(crate) fn has_unsynced_data(&self, node: NodeId, generation: u64) -> bool {
         self.ledger(node).is_some_and(|ledger| {
             generation <= ledger.generation
@@ -152,7 +153,7 @@ impl SimulatedDisks {
     ) -> ExpectedExit {
         let control_dir = self.control_dir(node);
         if self.intercepted.contains_key(&node) {
-            // Another system may exit in any way.
+            // A third-party system may exit with any status.
             return ExpectedExit::new(downtime, move |exit| has_failed_sync(&control_dir, exit));
         }
         ExpectedExit::new(downtime, move |exit| {
@@ -160,8 +161,8 @@ impl SimulatedDisks {
         })
     }
 
-    /// Whether a running node's disk has picked up `generation`, and no earlier fault is about to
-    /// make the node exit.
+    /// Whether a running node's disk has read this `generation` of its control file, and no earlier
+    /// fault is about to make the node exit.
     pub(crate) fn is_settled(&self, node: NodeId, pid: i32, generation: u64) -> bool {
         self.ledger(node).is_some_and(|ledger| {
             let may_continue = ledger.syncs_failed == 0 || self.intercepted.contains_key(&node);

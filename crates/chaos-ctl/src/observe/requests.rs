@@ -1,4 +1,5 @@
-//! Status requests that distinguish a slow node from a silent one.
+//! Status requests with adaptive timeouts, which distinguish a slow node from a silent
+//! (unresponsive) one.
 //!
 //! On a busy machine, a healthy node may take a second to respond, and a poll must wait for it. A
 //! paused node never responds, and must not delay every poll that long. Polls therefore use a short
@@ -17,7 +18,7 @@ use tokio::time::timeout;
 use crate::NodeId;
 use crate::system::status::NodeReport;
 
-/// The status request timeout. A node that exceeds it counts as silent.
+/// The status request timeout. A node that exceeds it is marked as silent.
 pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How long a poll waits for a silent node.
@@ -68,7 +69,8 @@ impl Requests {
         let response = if wait < REQUEST_TIMEOUT {
             timeout(wait, response).await.ok().and_then(Result::ok)
         } else {
-            // The request has its own timeout, and records the silence before the next poll.
+            // No timeout is needed here: the request has its own, and marks the node as silent
+            // before the next poll.
             response.await.ok()
         };
         match response {

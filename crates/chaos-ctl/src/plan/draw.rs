@@ -1,4 +1,6 @@
-//! Draws faults from a seed, for scenarios and for `chaos-ctl up --kill-interval`.
+//! Generates deterministic fault schedules with a seeded RNG, for scenarios and for
+//! `chaos-ctl up --kill-interval`. To *draw* a fault is to choose its type and parameters at
+//! random.
 //!
 //! The generator is `ChaCha8`, seeded with `seed_from_u64(seed)`. Every fault consumes the same
 //! number of values, whatever its type. A seed therefore gives the same faults on every machine,
@@ -18,7 +20,7 @@ use super::scenario::Scenario;
 use super::step::{Condition, Step, Trigger};
 use super::target::weighted;
 
-/// A fault that was drawn.
+/// One entry in the fault schedule: a fault whose random parameters have been chosen.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Draw {
     /// The zero-based fault number.
@@ -48,7 +50,7 @@ pub(crate) struct Plan {
 }
 
 impl Plan {
-    /// The faults of a scenario with this seed.
+    /// Creates a scenario's fault schedule for this seed.
     pub(crate) fn new(scenario: Scenario, seed: u64) -> Self {
         let random = scenario.random.iter().flat_map(|random| &random.faults);
         let kinds = random.filter(|step| step.weight > 0).map(|step| step.fault.kind());

@@ -481,7 +481,7 @@ impl Fault {
         self
     }
 
-    /// The requirement of the fault.
+    /// What must be set up before this fault can be injected.
     pub(crate) fn needs(&self) -> Requirement {
         match self {
             Self::Partition(_) | Self::Link(_) | Self::Swizzle(_) => Requirement::Net,

@@ -1,4 +1,5 @@
-//! Scenario steps: faults with their times or weights, and their YAML syntax.
+//! Scenario steps: faults with their times or weights, and their YAML syntax. A step and the
+//! follow-up steps in its `then` list form a *sequence*.
 
 use std::time::Duration;
 

@@ -61,7 +61,7 @@ impl TargetSelector {
         }
     }
 
-    /// Whether this target is among the targets.
+    /// Whether the selector can yield this target.
     pub(crate) fn may_be(&self, target: &Target) -> bool {
         match self {
             Self::One(one) => one == target,

@@ -29,7 +29,8 @@ pub(crate) struct Load {
     pub(crate) concurrency: usize,
     /// The value size. `None` for the benchmark's default.
     pub(crate) value_bytes: Option<u64>,
-    /// The shortest pause that the report lists. `None` for the benchmark's default.
+    /// The shortest gap between successful operations that the report lists. `None` for the
+    /// benchmark's default.
     pub(crate) gap_threshold: Option<Duration>,
     /// Extra benchmark arguments, including the connection options.
     pub(crate) extra_args: Vec<OsString>,
@@ -183,7 +184,7 @@ struct LogLine {
     hint: Option<String>,
 }
 
-/// The last message in a benchmark's logs. A non-JSON line counts as a message.
+/// The last message in a benchmark's logs. A non-JSON line is treated as a plain message.
 fn last_message(files: &Path) -> LogLine {
     let log = fs::read_to_string(files.with_extension("log")).unwrap_or_default();
     let lines = log.lines().rev().filter(|line| !line.trim().is_empty());

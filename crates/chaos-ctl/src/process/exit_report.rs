@@ -1,4 +1,4 @@
-//! The file in which a node reports why it exited. See `docs/reference/nodes.md`.
+//! The termination log, in which a node reports why it exited. See `docs/reference/nodes.md`.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -17,7 +17,7 @@ pub(crate) struct BlockablePipe {
     blocked: watch::Sender<bool>,
     /// Bytes that were in the pipe when reading resumed.
     stuck: AtomicU64,
-    /// The read end, for counting these bytes.
+    /// The read end, used to count the bytes left in the pipe.
     unread: OwnedFd,
     tasks: JoinSet<()>,
 }

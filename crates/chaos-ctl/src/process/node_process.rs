@@ -195,7 +195,7 @@ impl Process {
         let child = spawner.spawn(launch).await?;
         let pid = child.id().expect("an unreaped child has a PID");
         let pid = i32::try_from(pid).expect("PIDs fit in an i32");
-        // An unreaped child is listed, if only as a zombie.
+        // `/proc` lists a child until it is reaped, even as a zombie.
         let identity = ProcessIdentity::of(pid).ok_or_else(|| io::Error::other(NOT_MOUNTED))?;
         let since = Instant::now();
         let running = Running { child, identity, since, log_start, ending: None, pipe };
@@ -203,8 +203,8 @@ impl Process {
         Ok(())
     }
 
-    /// Signals the whole process group. A SIGTERM or SIGKILL is remembered, so that the exit does
-    /// not count as a crash.
+    /// Signals the whole process group. A SIGTERM or SIGKILL is remembered, so that the exit is not
+    /// reported as a crash.
     pub fn signal(&mut self, signal: Signal) {
         let ProcessState::Running(running) = &mut self.state else {
             panic!("{} is not running and cannot be signalled", self.id);

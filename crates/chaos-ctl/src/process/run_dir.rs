@@ -144,7 +144,7 @@ pub(crate) struct RunState {
     pub(crate) supervisor: ProcessIdentity,
     /// Whether the cluster has become ready at least once.
     pub(crate) ready: bool,
-    /// The leader and its term at that moment.
+    /// The leader and its term when the cluster became ready.
     #[serde(default)]
     pub(crate) first_leader: Option<(u64, u64)>,
     /// Per-node problems at the time the cluster became ready.

@@ -1,9 +1,10 @@
 //! The clients of a run: concurrent `raft-client bench` processes.
 //!
 //! The first benchmark uses keys shared by all its workers, and records every operation for the
-//! linearizability check. The second never overwrites a write: it appends to lists, or writes each
-//! key once, and reads everything back at the end. A system with a single list uses only the
-//! second. If the system's client is built in, this process also runs a [`StoreLoad`].
+//! linearizability check. The second, called the *list client*, never overwrites a write: it
+//! appends to lists, or writes each key once, and reads everything back at the end. A system whose
+//! state is a single replicated list uses only the second. If the system's client is built in, this
+//! process also runs a [`StoreLoad`].
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};

@@ -67,11 +67,12 @@ pub(crate) struct Engine {
 const RECOVERY_TIMEOUT: Duration = Duration::from_mins(1);
 /// The retry interval for a fault that is waiting for a healthy cluster.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
-/// A fault that the guards block for this long is skipped.
+/// A fault is skipped if the safety checks in `faults/guards.rs` hold it back for this long.
 const GUARD_TIMEOUT: Duration = Duration::from_secs(30);
 /// The interval at which the active faults are checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
-/// The same during a sequence, whose steps must follow their events closely.
+/// The polling interval during a fault sequence. It is shorter, because each step must follow its
+/// trigger closely.
 const SEQUENCE_POLL_INTERVAL: Duration = Duration::from_millis(4);
 
 impl Engine {
@@ -408,8 +409,8 @@ impl Engine {
             .notify(Change::AwaitsElection(self.sequence.is_some()));
     }
 
-    /// Injects a fault if the guards allow it. Returns whether the fault is settled: injected, or
-    /// skipped because it was blocked for too long.
+    /// Injects a fault if the cluster can currently tolerate it. Returns true if the fault was
+    /// injected, or skipped after being blocked for too long, and false if it must be retried.
     async fn attempt(&mut self, draw: &Draw, due: Instant) -> Result<bool, Failure> {
         let view = self.faults.supervisor.observe().await;
         let leader = view.leader().map(|(leader, claim)| (leader, claim.term));

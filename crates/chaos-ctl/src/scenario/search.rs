@@ -210,11 +210,13 @@ impl RunningSearch {
         let Search { system, bin, dir, options, seed, .. } = &self.search;
         let mut dir = dir.components().collect::<PathBuf>().into_os_string();
         if self.findings.count() > 0 {
-            // The seed keeps a later search from overwriting these findings.
+            // Include the seed in the directory name, so that a later search does not overwrite
+            // this run.
             dir.push(format!("-{seed}-{}", self.findings.kept_runs() + 1));
         }
         let dir = PathBuf::from(dir);
-        // A replay would use the run's copy of the system file, without the user's fix.
+        // Suggest `run` rather than `replay`, which would use the saved copy of the system file and
+        // miss any fix that the user makes.
         let file = quoted(&dir.join("scenario.yaml").to_string_lossy());
         let repro = format!("{} run {file}{options}", invoked_name());
         let machine = self.machine.clone();

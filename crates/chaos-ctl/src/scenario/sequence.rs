@@ -17,7 +17,7 @@ pub(super) struct Sequence {
     pub(super) steps: VecDeque<Draw>,
     /// When the previous step started.
     since: Instant,
-    /// The last leader's term, and each node's fsync count, at that time.
+    /// The last leader's term, and each node's fsync count, when the previous step started.
     term: u64,
     syncs: BTreeMap<NodeId, u64>,
     /// The highest index that a node had applied before a new leader was seen.
@@ -93,7 +93,7 @@ impl Sequence {
                 self.applied = applied(faults);
                 false
             }
-            // Without an applied index in the status, the election counts as the event.
+            // If the nodes do not report an applied index, the election alone fires the trigger.
             Trigger::FirstCommit => self.applied < applied(faults) || self.applied == 0,
             Trigger::Sync => {
                 let now = syncs(faults);

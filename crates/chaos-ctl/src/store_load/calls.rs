@@ -521,7 +521,8 @@ impl<'a> Caller<'a> {
         // Never retry against etcd: when a call fails, etcd deletes the key, even if a retry holds
         // the lock with that key.
         let retries = self.state.guarantees == StoreGuarantees::Strict && self.pick(0..4) > 0;
-        // A cancellation can reach its member late. Then both calls wait until one has succeeded.
+        // Sometimes leave the first call running during the retry, to simulate a cancellation that
+        // reaches the member late. Both calls then wait until one succeeds.
         let first_timeout =
             if retries && self.pick(0..2) == 0 { deadline } else { RESPONSE_TIMEOUT };
         let first = self.random.next_u32() as usize / 2;

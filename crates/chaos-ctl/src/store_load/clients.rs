@@ -88,7 +88,8 @@ pub(super) async fn watch(
         if has_resumed && state.is_past_the_end(next) {
             return;
         }
-        // The next member must replay the events of this pause from its history.
+        // The events missed during this sleep force the next member to replay them from its
+        // history.
         caller.pause(if state.is_finishing() { 5..10 } else { 10..150 }).await;
     }
 }
@@ -123,7 +124,8 @@ async fn watch_until_it_ends(caller: &mut Caller<'_>, requests_progress: bool) {
         return;
     }
     let snapshots = caller.snapshots_received().await;
-    // After this read, the member is past every snapshot that it had received before.
+    // This linearizable read ensures that the member has installed every snapshot that it received
+    // earlier.
     let Some(current) = caller.read(keys()).await else { return };
     let from_ns = state.now_ns();
     let keep_watching = |_: &Notice| !state.is_full();

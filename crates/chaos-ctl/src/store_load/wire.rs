@@ -32,8 +32,8 @@ pub(super) fn is_rejection(status: &Status) -> bool {
         || matches!(status.code(), Code::InvalidArgument | Code::NotFound | Code::OutOfRange)
 }
 
-/// Runs a transaction, and returns its result with the node's term. A single step uses its
-/// dedicated RPC.
+/// Runs a transaction, and returns its result with the node's term. A single operation is sent
+/// through its own RPC rather than `Txn`.
 pub(super) async fn transact(channel: Channel, txn: &Txn) -> Result<(TxnResult, u64), Status> {
     let mut client = KvClient::new(channel);
     let request = messages::request(txn);
@@ -75,7 +75,8 @@ pub(super) async fn read_locally(
     Ok((response.header.unwrap_or_default().revision, response.kvs.iter().map(key_value).collect()))
 }
 
-/// Waits for a lock. A campaign without a value uses the same key as a `Lock` call.
+/// Waits for a lock, through etcd's lock or election service. A `Campaign` call without a value
+/// uses the same key as a `Lock` call.
 pub(super) async fn acquire(
     channel: Channel,
     service: LockService,

@@ -407,7 +407,7 @@ fn check_port(address: &str, port_hint: &str) -> Result<(), (String, Option<Stri
         return Err(("cannot be resolved".to_owned(), None));
     };
     // Like the servers, this binds with `SO_REUSEADDR`, so a port with only TIME_WAIT connections
-    // counts as free.
+    // is considered free.
     match TcpListener::bind(address) {
         Ok(_free) => Ok(()),
         Err(error) if error.kind() == io::ErrorKind::AddrInUse => {

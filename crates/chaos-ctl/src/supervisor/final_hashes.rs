@@ -1,5 +1,5 @@
-//! Compares state hashes at quiescence, for nodes that reach a common position only after the
-//! workload has stopped.
+//! Compares state hashes at quiescence, for nodes that reach a common position (applied index or
+//! revision) only after the workload has stopped.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -15,7 +15,8 @@ use crate::system::adapter::{Change, Hashes};
 /// How long a node may take to hash its data.
 const HASH_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// This long after the last write, the latest status of each probe includes all writes.
+/// How long to wait after the last write, so that the status cached by each health probe reflects
+/// all writes.
 const QUIESCE_DELAY: Duration = Duration::from_millis(500);
 
 impl Supervisor {

@@ -32,7 +32,7 @@ pub(crate) struct Shutdown {
 }
 
 impl Shutdown {
-    /// SIGKILL.
+    /// Terminates the nodes with SIGKILL.
     pub(crate) fn kill(restart_after: Option<Duration>) -> Self {
         Self { signal: Signal::SIGKILL, restart_after, election: LeaderLoss::Kill }
     }
@@ -105,7 +105,7 @@ impl Supervisor {
             });
         }
 
-        // Publish now, because a large process takes a while to exit.
+        // Publish the cluster's health now, because a large process takes a while to exit.
         if running.iter().any(|(id, _)| members.contains(id)) {
             self.health.publish(Health::NodeDown);
         }
@@ -197,7 +197,8 @@ impl Supervisor {
         Ok(format!("{id} started, pid {pid}; was down for {}", HumanMicros(micros(now - since))))
     }
 
-    /// Ends the downtime of these nodes. Nodes without a scheduled restart stay down.
+    /// Makes the scheduled restarts of these nodes due immediately. Nodes without a scheduled
+    /// restart stay down.
     pub(crate) fn end_downtime(&mut self, nodes: &BTreeSet<NodeId>) {
         let now = Instant::now();
         for id in nodes {
@@ -262,7 +263,7 @@ impl Supervisor {
         self.nodes.get(&id).map_or(0, |node| node.applied)
     }
 
-    /// Makes a node prove again that it is keeping up.
+    /// Resets a node's progress, so that it must catch up again before it is considered healthy.
     pub(crate) fn forget_progress(&mut self, id: NodeId) {
         self.catch_up.forget(id);
         self.poller.observer.notify(Change::RecheckHealth);

@@ -20,8 +20,8 @@ use crate::system::adapter::{Change, Hashes};
 
 /// How long to search for an index at which all nodes can be compared.
 pub(crate) const COMPARE_TIMEOUT: Duration = Duration::from_secs(15);
-/// A node that has not exited this long after SIGTERM counts as hung. This is also the default for
-/// `runner.stop.grace` in the cluster file.
+/// A node that has not exited this long after SIGTERM is considered hung. This is also the default
+/// for `runner.stop.grace` in the cluster file.
 const HANG_THRESHOLD: Duration = Duration::from_secs(5);
 const SHORT_COMPARE_TIMEOUT: Duration = Duration::from_secs(1);
 /// The length of a polling burst, after which the responses are evaluated.
@@ -41,7 +41,8 @@ pub(crate) enum Recovery {
 /// The result of the final state hash comparison.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum HashComparison {
-    /// These nodes had the same hash at one position, whose unit is usually the index.
+    /// These nodes had the same hash at `position`. `unit` says what the position counts, and is
+    /// usually "index".
     Equal { nodes: Vec<NodeId>, unit: &'static str, position: u64 },
     /// Two nodes had different hashes at the same position.
     Different,
@@ -71,7 +72,7 @@ impl fmt::Display for HashComparison {
     }
 }
 
-/// The nodes' progress at the time of the comparison.
+/// The facts from the final hash comparison that the verdict depends on.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct ComparisonResult {
     /// The index at which all nodes had the same state hash.
@@ -82,7 +83,7 @@ pub(super) struct ComparisonResult {
     pub(super) is_without_hashes: bool,
 }
 
-/// The responses collected during the comparison.
+/// The state hashes and applied indexes sampled during the comparison.
 #[derive(Debug, Default)]
 struct StateComparison {
     hashes: StateHashes,
@@ -116,8 +117,8 @@ impl StateComparison {
 }
 
 impl Supervisor {
-    /// Ends all downtimes, and makes each node prove again that it is keeping up. Responses
-    /// received during the faults do not count.
+    /// Makes all scheduled restarts due immediately, and requires every node to catch up again.
+    /// Responses received during the faults are disregarded.
     pub(crate) fn start_recovery(&mut self) {
         let all = self.nodes.keys().copied().collect();
         self.end_downtime(&all);
@@ -288,7 +289,7 @@ impl Supervisor {
         }
     }
 
-    /// The verdict of a run. If the run was not interrupted, all nodes must have been seen with the
+    /// Returns the run's verdict. If the run was not interrupted, all nodes must have reported the
     /// same state. If it was interrupted, all nodes must at least have caught up.
     pub(crate) fn verdict(&mut self, recovery: Recovery, leftovers: usize) -> ProgramExit {
         let code = evaluate(self.journal.summary(), leftovers, recovery, self.compared);
@@ -306,7 +307,7 @@ pub(crate) fn describe_leftovers(processes: usize) -> String {
     }
 }
 
-/// The most severe finding.
+/// Returns the most severe verdict that applies.
 fn evaluate(
     summary: &Summary,
     leftovers: usize,

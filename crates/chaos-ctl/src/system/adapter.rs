@@ -219,8 +219,9 @@ pub(crate) trait Observer: Debug + Send + Sync {
         true
     }
 
-    /// Whether a leader of this term can be current once the cluster has reached term `least`. A
-    /// third-party system may lose its term along with its data, and then reuse terms.
+    /// Whether a leader of `term` can still be the current leader once the cluster has reached
+    /// `term_min`. A third-party system may lose its term along with its data, and then reuse
+    /// terms.
     fn can_be_current(&self, _term: u64, _term_min: u64) -> bool {
         true
     }
@@ -279,8 +280,8 @@ pub(crate) trait Observer: Debug + Send + Sync {
         false
     }
 
-    /// Describes why the cluster is unhealthy. `by_indexes` lists the problems derived from the
-    /// indexes.
+    /// Describes why the cluster is unhealthy. `lag_messages` lists the problems evident from the
+    /// nodes' status: lagging nodes, or a missing leader.
     fn problems(&self, _members: &[NodeId], by_indexes: Vec<String>) -> Vec<String> {
         by_indexes
     }
@@ -290,7 +291,7 @@ pub(crate) trait Observer: Debug + Send + Sync {
         Vec::new()
     }
 
-    /// Returns a client's protocol violation, once.
+    /// Reports a client's protocol violation, if any, and clears it.
     fn check_clients(&self) -> Result<(), Failure> {
         Ok(())
     }

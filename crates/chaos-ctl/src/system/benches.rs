@@ -28,7 +28,7 @@ pub(crate) struct TracedWrites {
     pub(crate) method: &'static str,
 }
 
-/// Requires nodes that deduplicate retried writes.
+/// Appends to lists. The nodes must deduplicate retried writes.
 pub(crate) const APPEND_TO_LISTS: TracedWrites = TracedWrites {
     args: &["--append", "--verify"],
     text: "append to lists",

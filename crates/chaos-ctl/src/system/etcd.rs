@@ -44,8 +44,8 @@ impl Adapter for Etcd {
         Ok(["--target", "etcd", "--endpoints", &addresses.join(",")].map(Into::into).into())
     }
 
-    /// The status is not enough: it has the term of the last applied entry, so a new leader may
-    /// report the term of its predecessor.
+    /// Reads the leaders from etcd's logs. Its status is not enough: it has the term of the last
+    /// applied entry, so a new leader may report its predecessor's term.
     fn logged_leaders(&self, config: &ClusterSpec) -> Option<Result<Leaders, String>> {
         Some(leaders(config))
     }
@@ -100,8 +100,8 @@ impl Observer for EtcdObserver {
         Box::pin(async move {
             let request = HashKvRequest { revision: position.cast_signed() };
             let response = self.nodes[&id].clone().hash_kv(request).await.ok()?.into_inner();
-            // The hash does not cover compacted revisions. If members have compacted differently,
-            // the result must differ.
+            // etcd's hash does not cover compacted revisions. Mix in the compaction revision, so
+            // that members that have compacted differently do not compare equal.
             let compacted = u64::try_from(response.compact_revision).unwrap_or(0);
             Some(u64::from(response.hash) | compacted << 32)
         })

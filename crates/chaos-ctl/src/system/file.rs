@@ -1,4 +1,5 @@
-//! Finds and loads a system file, and applies command-line overrides.
+//! Finds and loads a system file (the YAML definition of a system under test), and applies
+//! command-line overrides.
 
 mod document;
 mod variables;

@@ -159,7 +159,7 @@ impl Observer for RaftObserver {
             if let Ok(response) = client.get_message_trace(request).await {
                 return Some(response.into_inner());
             }
-            // A version 0.1.2 server reports only its steps.
+            // A version 0.1.2 server reports its election steps, but not its messages.
             let trace = client.get_trace(GetTraceRequest {}).await.ok()?.into_inner();
             let mut response = GetMessageTraceResponse::default();
             response.trace = Some(trace);

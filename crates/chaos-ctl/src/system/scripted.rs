@@ -53,7 +53,7 @@ impl Adapter for ScriptedSystem {
 
     fn randomise(&self, scenario: &mut Scenario, random: &mut ChaCha8Rng) {
         let entries = SNAPSHOT_ENTRIES.choose(random).expect("the list is not empty");
-        // A scenario that sets a threshold depends on it.
+        // Vary only the default threshold: a scenario that sets its own depends on it.
         if scenario.snapshot == default_snapshot() {
             scenario.snapshot.0 = *entries;
         }
@@ -83,7 +83,8 @@ impl Adapter for ScriptedSystem {
         let shared_workers = halves.shared_workers.max(2 * nodes);
         let traced_workers = halves.traced_workers.max(nodes);
 
-        // Writers on a partitioned node block until they time out, and would not read.
+        // Use dedicated readers: on a partitioned node, workers that also write would block until
+        // they time out, and would not read.
         let has_reads = load.mix.get("get").is_some_and(|share| *share > 0);
         let read_args =
             if has_reads { vec!["--readers".to_owned(), nodes.to_string()] } else { Vec::new() };
@@ -184,7 +185,8 @@ impl Observer for Probes {
         match change {
             Change::NodesStarted => self.enter(ProbePhase::StatusAndWrites),
             Change::ResponsesStale(id, since) => self.state().forget(id, since),
-            // A probe only vouches for its own write, and the fault may have cut off other nodes.
+            // An earlier successful probe says nothing about the current state: the fault may have
+            // cut off nodes other than its targets.
             Change::RecheckHealth => self.state().forget_writes(Instant::now()),
             Change::AwaitsElection(is_awaited) => self.set_fast_polling(is_awaited),
             Change::LoadIdles => self.enter(ProbePhase::WithIdlePeriods),

@@ -11,8 +11,8 @@ pub(crate) fn add_baseline(results: &mut Results, baseline: Result<Results, Fail
         Ok(baseline) => (baseline.exit, baseline.why.clone()),
         Err(failure) => (failure.code, failure.error.clone()),
     };
-    // If both runs are inconclusive, the baseline's reason takes precedence over a mere timing
-    // doubt.
+    // If the main run is inconclusive only because its timing could not be checked, and the
+    // baseline is inconclusive too, report the baseline's reason.
     let has_better_reason = results.exit == code && results.is_speed_open;
     let is_more_serious = results.exit < code;
     if is_more_serious || has_better_reason {

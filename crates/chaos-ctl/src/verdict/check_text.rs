@@ -2,10 +2,10 @@
 
 use crate::output::TextWidth;
 
-/// The mark of a check that does not apply to the run.
+/// The label for a check that does not apply to the run.
 pub(crate) const NOT_EXERCISED: &str = "skipped";
 
-/// The mark of a check that failed, but that the system does not promise.
+/// The label for a failed check whose guarantee the system does not claim to provide.
 pub(crate) const NOT_PROMISED: &str = "failed";
 
 /// The column where check names start.
@@ -16,7 +16,7 @@ const NAME_COLUMN: usize = 9;
 pub(crate) enum ResultDetail {
     /// The outcome, and the evidence for any problems.
     Minimal,
-    /// The same, and the names of the checks that passed.
+    /// Like `Minimal`, plus the names of the checks that passed.
     Short,
     /// All results and all evidence.
     Full,
@@ -33,8 +33,8 @@ pub(crate) struct CheckRow<'a> {
     pub(crate) is_problem: bool,
 }
 
-/// The problems and the unpromised failures with their evidence, and then the other checks. In the
-/// short form, the other checks with the same mark share a line.
+/// Lists the checks. Problems, and violations of guarantees that the system does not claim, come
+/// first with their evidence. In the short form, the remaining checks are grouped by result label.
 pub(crate) fn check_lines(
     checks: &[CheckRow<'_>],
     detail: ResultDetail,

@@ -85,7 +85,8 @@ pub(super) fn writes_lost(evidence: &Evidence<'_>) -> Option<u64> {
     lists.and_then(LoadReport::writes_lost)
 }
 
-/// Checks for lost writes, using the list client's final read-back.
+/// Checks for lost writes, using the final read-back by the list client (the benchmark that never
+/// overwrites its writes).
 pub(super) fn check_lost_writes(verify: Option<&Verification>) -> Check {
     let id = CheckId::NoWriteLost;
     let method = APPEND_TO_LISTS.method;
@@ -385,8 +386,8 @@ fn recovered(evidence: &Evidence<'_>) -> Check {
     check
 }
 
-/// `late` is true if the cluster was unhealthy at the end. `times` has the time from each fault
-/// until the cluster was healthy again.
+/// Checks that the cluster recovered in time. `late` is true if it was unhealthy at the end.
+/// `times` has the time from each fault until it was healthy again.
 fn check_recovery_times(late: bool, times: &[u64], bound: Option<HumanDuration>) -> Check {
     let id = CheckId::Recovered;
     let method = "after each fault, or after the last one, all nodes must be up and serving again";

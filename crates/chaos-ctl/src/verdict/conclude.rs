@@ -254,7 +254,7 @@ impl Findings {
     }
 }
 
-/// The checks of a system with one list.
+/// The checks for a system whose state is a single replicated list.
 struct ListChecks {
     checks: Vec<Check>,
     writes_lost: Option<u64>,
@@ -296,7 +296,8 @@ fn verdict(
 ) -> Option<(ProgramExit, String)> {
     let errors = errors.iter().map(|error| (error.code, format!("{:#}", error.error)));
     let described = |check: &Check| match check.id {
-        // The evidence says what went wrong, and the title would say the opposite.
+        // Report only the evidence. These checks' titles state the guarantee, and would read as if
+        // it had held.
         CheckId::NoWriteLost
         | CheckId::OneLeader
         | CheckId::EqualStates

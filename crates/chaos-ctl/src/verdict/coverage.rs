@@ -13,8 +13,8 @@ use crate::exit::{Failure, ProgramExit};
 use crate::faults::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord, TIMED};
 use crate::plan::Fault;
 
-/// A quorum that acknowledges fewer than this many writes during a fault counts as stalled rather
-/// than slow.
+/// A quorum that acknowledges fewer than this many writes during a fault is considered stalled
+/// rather than slow.
 const STALL_WRITE_THRESHOLD: u64 = 10;
 
 /// The fault types that the run did and did not exercise.

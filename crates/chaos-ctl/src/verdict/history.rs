@@ -45,7 +45,7 @@ impl CheckedHistory {
     }
 }
 
-/// Checks a run's history, and writes the proof file next to it.
+/// Checks a run's history, and writes the proof file (a witness linearization) next to it.
 ///
 /// `missing` explains why the history may be incomplete. If the client is a script, its `fail`
 /// responses are not trusted to prove a violation. The history started `offset_us` after the run.
@@ -133,7 +133,8 @@ fn shift_timestamps(mut checked: Judgement, offset_us: i64) -> Judgement {
     checked
 }
 
-/// The result as a sentence. For a pass, the name of the check is the verdict.
+/// Describes the result. For a pass, the text omits the verdict, which the check's title already
+/// states.
 fn describe(checked: &Judgement) -> String {
     if checked.verdict.is_pass() { checked.details() } else { checked.to_string() }
 }
@@ -263,7 +264,8 @@ pub(super) fn length_mismatch(operations: u64, recorded: &HistoryResult) -> Stri
     format!("it has {now} operations, but the run checked {then}")
 }
 
-/// Verifies a saved proof. If a run was proven once, the same order must prove it again.
+/// Verifies a saved proof file, which holds a witness linearization. It must still be a valid order
+/// for the history.
 pub(super) fn check_proof(
     path: &Path,
     verify: impl FnOnce(&Certificate) -> Result<(), String>,

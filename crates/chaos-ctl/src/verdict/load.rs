@@ -28,8 +28,8 @@ pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
     let clock = |at_us: u64| at_us.saturating_sub(registers.started_mono_us) * 1000;
     let (first_ns, last_ns) = match (evidence.faults.first(), evidence.faults.last()) {
         (Some(first), Some(last)) => (clock(first.at_mono_us), clock(last.at_mono_us)),
-        // In a fault-free run, each operation counts as both before the first and after the last
-        // fault.
+        // In a fault-free run, choose bounds that put every operation both before the first fault
+        // and after the last one.
         _ if evidence.is_fault_free() => (u64::MAX, 0),
         _ => return inconclusive("no fault occurred".to_owned()),
     };
@@ -71,7 +71,8 @@ impl SuccessCounts {
         successes
     }
 
-    /// `missing_kind` is an operation type in the scenario that never succeeded.
+    /// Decides whether there was enough load. `missing_kind` is an operation type in the scenario
+    /// that never succeeded.
     fn verdict(self, missing_kind: Option<&str>) -> (CheckResult, String) {
         let before = counted(self.before, "operation");
         if let Some(kind) = missing_kind {

@@ -1,4 +1,5 @@
-//! Limits the verdict to what a system promises, and to what its client can prove.
+//! Limits the verdict to the guarantees that a system claims (`promises` in its system file), and
+//! to what its client can prove.
 
 use chaos_files::check::{Check, CheckResult};
 

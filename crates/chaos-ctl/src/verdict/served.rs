@@ -8,7 +8,7 @@ use super::findings::Evidence;
 use crate::events::{HumanMicros, counted, grouped};
 use crate::store_load::deadline_clients::RequestLog;
 
-/// `None` if the scenario does not set `answers_within`.
+/// Checks that every request succeeded. `None` if the scenario does not set `answers_within`.
 pub(super) fn every_request_served(evidence: &Evidence<'_>) -> Option<Check> {
     let run = &evidence.findings.run;
     run.scenario.expect.answers_within?;

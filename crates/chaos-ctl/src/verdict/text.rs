@@ -141,7 +141,8 @@ fn suspects(results: &Results, width: TextWidth) -> String {
     symptom.into_iter().chain(faults).collect::<Vec<_>>().join("\n")
 }
 
-/// The files that `strict_names` removed or restored in a failed run.
+/// Lists the files in a failed run that a power loss removed or restored by reverting unsynced
+/// directory changes (`strict_names`).
 fn undone_names(results: &Results, width: TextWidth) -> String {
     if results.exit < ProgramExit::NotRecovered {
         return String::new();

@@ -22,7 +22,7 @@ pub(super) struct Table {
     rows: Vec<Row>,
     /// The applicable scenarios that have not run yet.
     waiting: Vec<&'static str>,
-    /// The system's promises that no run has confirmed or refuted yet.
+    /// The guarantees in the system file's `promises` that no run has confirmed or refuted yet.
     unproven: BTreeSet<Promise>,
     /// The checks that have passed in a conclusive run.
     passed: BTreeSet<&'static str>,
@@ -202,7 +202,8 @@ impl Table {
     }
 }
 
-/// Whether a run had the fault that tests a promise. A single node has no links.
+/// Whether a run included the type of fault that tests this guarantee. With fewer than three nodes,
+/// linearizability does not require a partition.
 fn has_fault_for(promise: Promise, results: &Results) -> bool {
     let had = |kind| results.faults.iter().any(|fault| fault.kind == kind && fault.took_effect());
     match promise {

@@ -46,7 +46,7 @@ add `--system FILE`, with a file that defines your command and query (see docs/r
     list: 'a query that returns these values as a JSON array'";
 
 /// Reads every member's content, retrying until all are equal or the attempts are exhausted. An
-/// unreadable member counts as different.
+/// unreadable member is treated as a mismatch.
 pub(crate) async fn read(config: &ClusterSpec, members: &[NodeId]) -> Contents {
     let mut contents = read_once(config, members).await;
     for _ in 1..ATTEMPTS_MAX {

@@ -36,9 +36,9 @@ pub(super) struct ProbeState {
 /// One node's responses, timestamped by when the request was sent.
 #[derive(Debug)]
 struct NodeResponses {
-    /// Responses to earlier status requests are ignored.
+    /// Responses to status requests sent before this time are ignored.
     status_since: Instant,
-    /// Responses to earlier writes are ignored.
+    /// Responses to writes sent before this time are ignored.
     writes_since: Instant,
     status: Option<(Instant, Status)>,
     /// The sequence number of the node's leadership claim, or 0 if it makes none.

@@ -49,7 +49,7 @@ pub(super) enum ProbePhase {
     /// Nothing, because the nodes have not been started.
     Waiting,
     StatusAndWrites,
-    /// The same, but without writes during the workload's idle periods.
+    /// Status requests and writes, except that writes pause during the workload's idle periods.
     WithIdlePeriods,
     /// No writes, so that the nodes quiesce.
     StatusOnly,
@@ -104,7 +104,7 @@ impl Probes {
         self.shared.state.lock()
     }
 
-    /// Returns a client's protocol violation, once.
+    /// Reports a client's protocol violation, if any, and clears it.
     pub(super) fn take_error(&self) -> Option<Failure> {
         self.shared.error.lock().take().map(client_failure)
     }

@@ -249,7 +249,8 @@ impl Document {
         if !self.ports.names.iter().any(|port| port == "CLIENT") {
             return error("ports", "a built-in client requires a port named CLIENT");
         }
-        // Faults reach this server through its flags, and signals through its PID.
+        // The script must `exec` the server and pass its arguments on, because faults are
+        // configured through flags, and signals are sent to the script's PID.
         let has_exec = self.start.split_whitespace().any(|word| word == "exec");
         if is_raft && !(has_exec && self.start.contains("\"$@\"")) {
             let message = "with `builtin: raft`, the script must `exec` the server with \"$@\"";

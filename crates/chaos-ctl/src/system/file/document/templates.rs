@@ -10,7 +10,8 @@ use crate::system::file::variables::expand;
 /// The variable for the value in a command.
 const VALUE: &str = "VALUE";
 
-/// Frequent snapshots and few trailing entries force nodes to restore snapshots.
+/// The default start script. Frequent snapshots and few trailing entries force nodes to restore
+/// snapshots.
 const START: &str = r#"cat > cluster.yaml <<END
 version: 1
 nodes: [$NODES]
