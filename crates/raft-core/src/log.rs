@@ -181,7 +181,7 @@ impl Log {
     }
 
     /// The first entry to retain for slightly lagging peers when compacting up to `upto`.
-    pub(crate) fn first_trailing(&self, upto: Index, config: &Config) -> Index {
+    pub(crate) fn first_retained_index(&self, upto: Index, config: &Config) -> Index {
         let first = Index(upto.0.saturating_sub(config.trailing_entries)).next();
         self.first_within(first, upto, config.trailing_bytes_max)
     }
@@ -221,7 +221,7 @@ impl Log {
     /// The last entry at or before `index` whose term is at most `term`, like etcd's
     /// `findConflictByTerm`. The result may be `base`. Returns `None` if all entries in memory have
     /// a later term.
-    pub(crate) fn last_at_most(&self, term: Term, index: Index) -> Option<LogId> {
+    pub(crate) fn find_conflict_by_term(&self, term: Term, index: Index) -> Option<LogId> {
         let end = index.min(self.last.index);
         let candidates = self.position(end).map_or(0, |position| position.saturating_add(1));
         // Terms never decrease, so the entries with such a term are a prefix.

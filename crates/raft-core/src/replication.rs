@@ -82,11 +82,12 @@ impl Node {
         if apply_lag_max <= apply_lag {
             return 0;
         }
-        let mut waiting = self.log.bytes_between(self.commit, self.log.last().index);
+        let mut uncommitted_bytes = self.log.bytes_between(self.commit, self.log.last().index);
         let fits = |proposal: &&Proposal| {
-            let fits = waiting < bound;
+            let fits = uncommitted_bytes < bound;
             let size = Entry::size_of_data(proposal.data.len());
-            waiting = waiting.saturating_add(u64::try_from(size).unwrap_or(u64::MAX));
+            uncommitted_bytes =
+                uncommitted_bytes.saturating_add(u64::try_from(size).unwrap_or(u64::MAX));
             fits
         };
         proposals.iter().take_while(fits).count()
@@ -204,7 +205,8 @@ impl Node {
             peer.on_matched(index, base);
             if peer.catches_up {
                 let matched = peer.matched;
-                peer.catches_up = matched.next() < self.log.first_trailing(last, &self.config);
+                peer.catches_up =
+                    matched.next() < self.log.first_retained_index(last, &self.config);
             }
         }
         self.advance_commit();
@@ -217,7 +219,7 @@ impl Node {
     /// term is at most `rejected.term`. The leader searches its own log backwards from the hint for
     /// an entry whose term is at most `hint.term`, and resumes after it.
     fn on_conflict(&mut self, from: NodeId, rejected: LogId, hint: LogId) {
-        let last_match = self.log.last_at_most(hint.term, hint.index);
+        let last_match = self.log.find_conflict_by_term(hint.term, hint.index);
         let base = self.log.base().index;
         let Role::Leader(leader) = &mut self.role else { return };
         let Some(peer) = leader.peers.get_mut(from) else { return };

@@ -39,7 +39,7 @@ impl Node {
         if !usable {
             return;
         }
-        let trailing = self.log.first_trailing(meta.last.index, &self.config);
+        let trailing = self.log.first_retained_index(meta.last.index, &self.config);
         // These entries are retained unconditionally, so they may use only half of the budget.
         let trailing = self.log.first_within(trailing, meta.last.index, self.kept_bytes_max / 2);
         let first_kept = trailing.min(self.first_pinned(&meta));

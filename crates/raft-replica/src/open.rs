@@ -232,7 +232,7 @@ pub fn set_initial_members(
     let _lock = disk.lock(dir)?;
     let Some(identity) = Identity::load(&**disk, dir)? else { return Ok(false) };
     let (_, log, _) =
-        Wal::open_synced(Arc::clone(disk), dir, &identity.wal_options(segment_bytes))?;
+        Wal::open_without_dir_sync(Arc::clone(disk), dir, &identity.wal_options(segment_bytes))?;
     let is_unused = identity.bootstrap.is_empty()
         && log.hard_state == HardState::default()
         && log.snapshot.is_none()
@@ -264,8 +264,10 @@ fn read<S: StateMachine>(
 ) -> Result<Contents<S>, StorageError> {
     let read = || {
         let options = identity.wal_options(segment_bytes);
-        let (wal, recovered, recovery_report) = Wal::open_synced(Arc::clone(disk), dir, &options)?;
-        let snapshots = SnapshotStore::open_synced(Arc::clone(disk), dir, identity.cluster)?;
+        let (wal, recovered, recovery_report) =
+            Wal::open_without_dir_sync(Arc::clone(disk), dir, &options)?;
+        let snapshots =
+            SnapshotStore::open_without_dir_sync(Arc::clone(disk), dir, identity.cluster)?;
         machine_name::check_log::<S>(&recovered.entries, dir)?;
         let last = recovered.entries.last().map_or(recovered.base, |entry| entry.id);
         let state = match &recovered.snapshot {

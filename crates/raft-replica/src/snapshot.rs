@@ -71,14 +71,14 @@ impl SnapshotStore {
         cluster: ClusterId,
     ) -> Result<Self, StorageError> {
         disk::create_dir_all(&*disk, &root.join("snapshots"))?;
-        let store = Self::open_synced(disk, root, cluster)?;
+        let store = Self::open_without_dir_sync(disk, root, cluster)?;
         store.disk.sync_dir(&store.dir).during("sync", &store.dir)?;
         Ok(store)
     }
 
     /// Like [`SnapshotStore::open`], but the caller must sync the directory, because the previous
     /// process may have exited between renaming a file and syncing the rename.
-    pub(crate) fn open_synced(
+    pub(crate) fn open_without_dir_sync(
         disk: Arc<dyn Disk>,
         root: &Path,
         cluster: ClusterId,

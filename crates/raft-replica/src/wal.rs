@@ -209,27 +209,27 @@ impl Wal {
         root: &Path,
         options: &WalOptions,
     ) -> Result<(Self, Recovered, RecoveryReport), StorageError> {
-        let (wal, recovered, report) = Self::open_synced(disk, root, options)?;
+        let (wal, recovered, report) = Self::open_without_dir_sync(disk, root, options)?;
         wal.disk.sync_dir(&wal.dir).during("sync", &wal.dir)?;
         Ok((wal, recovered, report))
     }
 
     /// Like [`Wal::open`], but the caller must sync the WAL directory.
-    pub(crate) fn open_synced(
+    pub(crate) fn open_without_dir_sync(
         disk: Arc<dyn Disk>,
         root: &Path,
         options: &WalOptions,
     ) -> Result<(Self, Recovered, RecoveryReport), StorageError> {
         let dir = root.join("wal");
-        let found = recover::recover(&*disk, &dir, &options.owner())?;
+        let recovery = recover::recover(&*disk, &dir, &options.owner())?;
         let mut wal = Self {
             disk,
             dir,
             owner: options.owner(),
             segment_bytes: segment_len(options.segment_bytes),
-            log_metadata: found.log_metadata,
-            active: found.active,
-            sealed: found.sealed,
+            log_metadata: recovery.log_metadata,
+            active: recovery.active,
+            sealed: recovery.sealed,
             retired: Vec::new(),
             rolls_per_retirement: 0,
             rolls_at_retirement: 0,
@@ -245,7 +245,7 @@ impl Wal {
         };
         wal.clean_up_unfinished_files()?;
         wal.retire();
-        Ok((wal, found.recovered, found.report))
+        Ok((wal, recovery.recovered, recovery.report))
     }
 
     /// Makes a batch of [`Persist`] jobs durable, in order, with a single write and a single fsync.
@@ -259,20 +259,20 @@ impl Wal {
         self.run_watched(jobs, &mut || ())
     }
 
-    /// Like [`Wal::run`], but calls `written` between the write and the fsync, so that the caller
-    /// can time both. It is not called if there is nothing to write. On a segment roll, all the
-    /// work counts towards the fsync.
+    /// Like [`Wal::run`], but calls `on_written` between the write and the fsync, so that the
+    /// caller can time both. It is not called if there is nothing to write. On a segment roll, all
+    /// the work counts towards the fsync.
     pub fn run_watched(
         &mut self,
         jobs: Vec<Persist>,
-        written: &mut dyn FnMut(),
+        on_written: &mut dyn FnMut(),
     ) -> Result<Durable, DiskError> {
         if let Some(error) = &self.poisoned {
             return Err(error.again());
         }
         let records = self.encode(&jobs);
         if records != 0
-            && let Err(error) = self.write(&jobs, records, written)
+            && let Err(error) = self.write(&jobs, records, on_written)
         {
             self.poisoned = Some(error.again());
             return Err(error);
@@ -309,7 +309,7 @@ impl Wal {
             spare,
             len: self.segment_bytes,
             len_max: self.segment_bytes,
-            is_for_large_frames: self.writes_large_frames(),
+            skip_zero_fill: self.writes_large_frames(),
         })
     }
 
@@ -360,16 +360,16 @@ impl Wal {
         &mut self,
         jobs: &[Persist],
         records: u32,
-        written: &mut dyn FnMut(),
+        on_written: &mut dyn FnMut(),
     ) -> Result<(), DiskError> {
         let end = self.active.end.saturating_add(padded(self.frame.len() as u64));
         if end <= self.active.segment_info.len {
             self.update_metadata(jobs);
-            self.append(records, written)?;
+            self.append(records, on_written)?;
         } else {
             let before = self.log_metadata.clone();
             self.update_metadata(jobs);
-            written();
+            on_written();
             self.roll(&before, records)?;
         }
 
@@ -398,12 +398,12 @@ impl Wal {
         }
     }
 
-    fn append(&mut self, records: u32, written: &mut dyn FnMut()) -> Result<(), DiskError> {
+    fn append(&mut self, records: u32, on_written: &mut dyn FnMut()) -> Result<(), DiskError> {
         let Self { active, frame, .. } = self;
         active.seal(frame, records);
         let path = &active.segment_info.path;
         active.file.append_at(active.end, frame).during("append to", path)?;
-        written();
+        on_written();
         active.file.sync_data().during("sync", path)?;
         active.end += frame.len() as u64;
         Ok(())
@@ -440,7 +440,7 @@ impl Wal {
         }
         self.stats.rolls_inline += 1;
         let spare =
-            self.prepare_inline(needed, usize::MAX).make(|| ())?.expect("a spare was requested");
+            self.prepare_inline(needed, usize::MAX).execute(|| ())?.expect("a spare was requested");
         self.full = false;
         Ok(spare)
     }

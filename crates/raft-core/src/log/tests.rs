@@ -125,7 +125,7 @@ fn compare(log: &Log, model: &Model) -> Result<(), TestCaseError> {
             let asked = LogId { term, index };
             prop_assert_eq!(log.contains(asked), id == Some(asked));
             let brute = model.ids().rfind(|id| id.term <= term && id.index <= index);
-            prop_assert_eq!(log.last_at_most(term, index), brute, "{:?}", asked);
+            prop_assert_eq!(log.find_conflict_by_term(term, index), brute, "{:?}", asked);
         }
         for bytes_max in [0, 32, 70, 150, usize::MAX] {
             for entries_max in [1, 3, usize::MAX] {

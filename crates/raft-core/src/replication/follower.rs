@@ -91,7 +91,7 @@ impl Node {
     }
 
     fn reject_append(&mut self, to: NodeId, rejected: LogId) {
-        let hint = self.log.last_at_most(rejected.term, rejected.index.prev());
+        let hint = self.log.find_conflict_by_term(rejected.term, rejected.index.prev());
         // If all entries in memory have a later term, the hint is the base of the log. The base is
         // committed, so it matches the leader's log.
         let hint = hint.unwrap_or_else(|| self.log.base());

@@ -103,7 +103,7 @@ impl Wal {
             spare: Some(self.next_spare_path()),
             len: needed.max(self.segment_bytes.min(SMALL_SEGMENT_BYTES)),
             len_max: self.segment_bytes,
-            is_for_large_frames: self.writes_large_frames(),
+            skip_zero_fill: self.writes_large_frames(),
         }
     }
 }

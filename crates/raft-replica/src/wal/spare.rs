@@ -46,7 +46,7 @@ pub struct PrepareJob {
     pub(super) len_max: u64,
     /// Whether to reserve a new spare's space without zero-filling it, because the WAL is writing
     /// large frames. The spare then has the maximum length, if there is enough space.
-    pub(super) is_for_large_frames: bool,
+    pub(super) skip_zero_fill: bool,
 }
 
 /// The result of a [`PrepareJob`].
@@ -68,7 +68,7 @@ impl PrepareJob {
     pub fn run_slowly(self, pause: impl FnMut()) -> Result<Prepared, DiskError> {
         let disk = Arc::clone(&self.disk);
         let path = self.spare.clone();
-        match self.make(pause) {
+        match self.execute(pause) {
             Ok(spare) => Ok(Prepared { spare, full: None }),
             // A full disk is harmless only for the spare itself. A failed removal is an error.
             Err(error) if error.is_full() && path.as_ref() == Some(&error.path) => {
@@ -82,8 +82,8 @@ impl PrepareJob {
     }
 
     /// Removes the retired segments, and prepares a spare if one is needed.
-    pub(super) fn make(self, mut pause: impl FnMut()) -> Result<Option<Spare>, DiskError> {
-        let Self { disk, retired, spare: spare_path, len, len_max, is_for_large_frames } = self;
+    pub(super) fn execute(self, mut pause: impl FnMut()) -> Result<Option<Spare>, DiskError> {
+        let Self { disk, retired, spare: spare_path, len, len_max, skip_zero_fill } = self;
         let mut spare = None;
         // Make each removal durable before the next. Otherwise a crash could leave a gap in the
         // numbers, and recovery would report a lost segment.
@@ -102,7 +102,7 @@ impl PrepareJob {
         if spare.is_none()
             && let Some(path) = &spare_path
         {
-            if is_for_large_frames {
+            if skip_zero_fill {
                 spare = reserve(&*disk, path, len.max(len_max))?;
             }
             if spare.is_none() {
