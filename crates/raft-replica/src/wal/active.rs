@@ -23,7 +23,7 @@ pub(super) struct ActiveSegment {
 }
 
 impl ActiveSegment {
-    /// Fills in the frame's header, and advances the segment's write position past the frame.
+    /// Fills in the frame's header and padding, and advances the frame number and checksum chain.
     pub(super) fn seal(&mut self, frame: &mut Vec<u8>, records: u32) {
         self.checksum =
             FrameHeader::seal(frame, self.seed, self.next_frame, self.checksum, records);
