@@ -48,7 +48,7 @@ use crate::service::Services;
 use crate::start::{self, ServerBuilder};
 
 const HEADINGS: [Heading; 3] = [
-    Heading { title: "Set up", first: "certs" },
+    Heading { title: "Setup", first: "certs" },
     Heading { title: "Inspect and repair", first: "inspect" },
     Heading { title: "Documentation", first: "completions" },
 ];
@@ -69,7 +69,7 @@ Examples:
     raft-server --id 4 --config cluster.yaml --join
     raft-client set-config --add 4=127.0.0.1:7004
 
-  Record a node, and replay the recording:
+  Record a node's inputs, and replay the recording:
     raft-server --id 1 --config cluster.yaml --record recordings
     raft-server replay recordings/n1-1767225600000.raftrec --trace
 
@@ -88,7 +88,7 @@ A minimal cluster file:
     - {id: 1, addr: 127.0.0.1:7001}
 
 SIGTERM and Ctrl-C shut the node down gracefully. A second signal terminates it immediately.
-Exit code: 0 stopped by a signal, 1 fatal error, 2 failed to start, 130 terminated by a second signal.";
+Exit codes: 0 stopped by a signal, 1 fatal error, 2 failed to start, 130 terminated by a second signal.";
 
 /// Run a cluster node in the foreground
 ///
@@ -123,7 +123,7 @@ enum Command {
 }
 
 /// Options for running a node.
-#[expect(clippy::doc_markdown, reason = "comments here are help texts")]
+#[expect(clippy::doc_markdown, reason = "comments here are help text")]
 #[derive(Debug, clap::Args)]
 struct Serve {
     /// Run a single node for development, without a cluster file
@@ -155,7 +155,8 @@ struct Serve {
     addr: Option<String>,
 
     /// The number of threads for client connections. With 0, connections run on the Raft thread
-    /// [default: based on cores and memory, 0 on two cores; env: RAFT_CONNECTION_THREADS]
+    /// [default: based on cores and memory, 0 with two cores or fewer; env:
+    /// RAFT_CONNECTION_THREADS]
     #[arg(long, value_name = "N", value_parser = parse_threads, hide_short_help = true)]
     connection_threads: Option<usize>,
 
@@ -221,7 +222,7 @@ pub fn main<S: StateMachine + Default>() -> ExitCode {
 impl Cli {
     /// The command-line definition for this state machine.
     fn definition<S: StateMachine>() -> clap::Command {
-        help::adapt(Self::command(), Services::for_machine::<S>())
+        help::adapt(Self::command(), Services::for_state_machine::<S>())
     }
 
     /// Parses the process arguments, or prints help or an error and exits.
@@ -298,7 +299,8 @@ struct NodeProcess {
 }
 
 impl NodeProcess {
-    /// Opens the exit file first, so that every later error is recorded in it.
+    /// Opens the termination log (`RAFT_EXIT_FILE`) first, so that any later fatal error is
+    /// recorded in it.
     fn new() -> Self {
         Self {
             exit_file: fatal::open_exit_file(),
@@ -484,7 +486,7 @@ fn emit(text: &str) -> Result<(), Failure> {
 }
 
 /// Checks the result of a write to standard output. A broken pipe is not an error: the reader has
-/// seen enough.
+/// closed its end, as `head` does.
 fn check_stdout_write(result: io::Result<()>) -> Result<(), Failure> {
     match result {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {

@@ -1,9 +1,9 @@
 //! The driver: a single-threaded event loop that owns the replica.
 //!
-//! All of a node's events are serialised here. The driver waits for one event, then drains a
-//! bounded batch of those already queued. The replica processes the batch in one turn, and the
-//! driver executes the resulting `Turn`: messages, a WAL write, responses and snapshot jobs. It
-//! never blocks on the disk, a peer or a client.
+//! All of a node's events are serialised here. In each iteration of the loop, called a *turn*, the
+//! driver waits for one event, then drains a bounded batch of those already queued. The replica
+//! processes the batch, and the driver executes the resulting effects: messages, a WAL write,
+//! responses and snapshot jobs. It never blocks on the disk, a peer or a client.
 //!
 //! # Invariants
 //!
@@ -12,8 +12,8 @@
 //! * Messages that do not depend on local durability, such as a leader's AppendEntries, are sent
 //!   before the write starts, so that leader and followers write in parallel. All other messages
 //!   are sent only after the WAL writer has fsynced their data.
-//! * The driver publishes members, users and the applied index before a turn's responses, because
-//!   another thread uses them to complete each response.
+//! * The driver publishes the membership, the auth state and the applied index before sending
+//!   responses, because another thread reads them to fill in each response.
 //! * A leader with a slow disk transfers leadership. Disk I/O never times out.
 //! * The process exits if its state diverges from the leader's.
 
@@ -105,7 +105,7 @@ pub(crate) struct Driver<S: StateMachine> {
     snapshot_watchdog: Watchdog,
     /// The last log index at startup.
     last_index_at_startup: Index,
-    /// What leaders have reported about the end of the log.
+    /// The commit index reported by leaders, which health checks use to detect lag.
     leader_commit: LeaderCommit,
     /// The latest PreVote request and its arrival time. See [`Driver::on_peer_exit`].
     pre_vote: Option<(Instant, Message)>,

@@ -278,7 +278,7 @@ impl Handle {
         self.send(Operation::query(query, consistency), RequestError::Stopping)?.await
     }
 
-    /// Runs an inspection on the key-value store.
+    /// Runs a read-only closure against the key-value store, on the driver's task.
     pub(crate) async fn inspect(
         &self,
         inspection: SharedInspection,

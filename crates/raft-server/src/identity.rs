@@ -32,15 +32,16 @@ pub(crate) struct ClusterIdentity {
     peers: Mutex<BTreeMap<NodeId, Peer>>,
     /// The initial members that have never taken part in the cluster.
     uncontacted_members: Mutex<Vec<NodeId>>,
-    /// Whether this process is the first on a copy of a data directory.
+    /// Whether this process is the first to start on a copied data directory.
     is_copy: AtomicBool,
     /// Whether remote processes can connect without a certificate, although the cluster file has
     /// not opted in.
     is_open: AtomicBool,
     /// Whether clients of this process are waiting for entries to be applied.
     has_watchers: AtomicBool,
-    /// The address of the last caller that has this cluster's name and is not a member. Its
-    /// cluster may claim this node as a member: see `start::claims`. Empty before such a call.
+    /// The address of the last non-member that dialled this node using the same cluster name, or
+    /// empty if none has. Its cluster may list this node as a member, which indicates a split
+    /// brain: see `start::claims`.
     pub(crate) claimant: watch::Sender<String>,
 }
 
@@ -133,12 +134,12 @@ impl ClusterIdentity {
         }
     }
 
-    /// Records that this process is the first on a copy of a data directory.
+    /// Records that this process is the first to start on a copied data directory.
     pub(crate) fn mark_as_copy(&self) {
         self.is_copy.store(true, Ordering::Relaxed);
     }
 
-    /// Whether this process is the first on a copy of a data directory.
+    /// Whether this process is the first to start on a copied data directory.
     pub(crate) fn is_copy(&self) -> bool {
         self.is_copy.load(Ordering::Relaxed)
     }

@@ -24,12 +24,12 @@ pub(crate) struct WriteLatency {
     /// From the arrival of a write on the connection until the leader appends it to the log. In
     /// this time it waits for the driver, and possibly for a leader.
     pub(crate) queue: LatencyHistogram,
-    /// From there until the driver learns that the write is committed. This includes the disks of
-    /// the leader and the followers.
+    /// From the append until the driver learns that the write is committed. This includes disk I/O
+    /// on the leader and the followers.
     pub(crate) commit: LatencyHistogram,
-    /// A turn of the replica in which it applied at least one entry.
+    /// The replica's processing time in an event-loop iteration that advanced the commit index.
     pub(crate) apply: LatencyHistogram,
-    /// From there until the response is written to the connection's buffer.
+    /// From when a write is applied until its response is written to the connection's buffer.
     pub(crate) reply: LatencyHistogram,
     /// From the replica requesting a WAL write until the writer starts it. Peer messages are sent
     /// first.

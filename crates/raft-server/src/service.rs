@@ -104,7 +104,7 @@ pub(crate) enum Services {
 
 impl Services {
     /// Selects the services for this state machine.
-    pub(crate) fn for_machine<S: StateMachine>() -> Self {
+    pub(crate) fn for_state_machine<S: StateMachine>() -> Self {
         if TypeId::of::<S>() == TypeId::of::<KvStore>() { Self::WithKv } else { Self::General }
     }
 }
@@ -251,7 +251,7 @@ impl ServiceContext {
             RequestError::Replica(Refused::DiskFull)
                 if self.node.stats.space() == Space::Enough =>
             {
-                self.node.budget.record_quota_rejection();
+                self.node.budget.raise_quota_alarm();
                 Reason::OverQuota
             }
             _ => Reason::Other,

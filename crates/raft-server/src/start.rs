@@ -92,7 +92,7 @@ pub(crate) async fn run<S: StateMachine + Default>(
     serving: CancellationToken,
 ) -> Result<(), ServerError> {
     preflight::check_settings(&options.config)?;
-    preflight::check_auth(&options.config, Services::for_machine::<S>())?;
+    preflight::check_auth(&options.config, Services::for_state_machine::<S>())?;
 
     let mut disk = None;
     loop {
@@ -138,8 +138,10 @@ async fn run_once<S: StateMachine + Default>(
     // Read the certificates, determine the limits, and check that the node may start.
     let security = preflight::security(config, id)?;
     let clock = Clock::start();
-    let enforces_budget = options.owns_process && Services::for_machine::<S>() == Services::WithKv;
-    let budget = Arc::new(MemoryBudget::from_config(config, node).enforced_if(enforces_budget));
+    let enforces_budget =
+        options.owns_process && Services::for_state_machine::<S>() == Services::WithKv;
+    let budget =
+        Arc::new(MemoryBudget::from_config(config, node).with_owns_process(enforces_budget));
     let limits = Limits::raise(connection_threads::count(options, node, &budget))?;
     if options.joins && options.join_address.is_none() {
         preflight::check_address(config, node).await?;

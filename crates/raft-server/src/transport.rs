@@ -127,8 +127,8 @@ pub(crate) fn inflight_bytes_max(budget: &MemoryBudget) -> usize {
 }
 
 impl Network {
-    /// Creates the tasks of a node that its peers reach at `contact`. They pass received messages
-    /// to `driver`, and report to `peer_exits` the peers whose processes have exited.
+    /// Creates the transport tasks. `contact` holds this node's advertised addresses. Received
+    /// messages are sent to `driver`, and peer process exits are reported to `peer_exits`.
     pub(crate) fn new(
         me: LocalNode,
         contact: NodeAddresses,
@@ -205,7 +205,7 @@ impl LocalNode {
         }
     }
 
-    /// The notice with which this process identifies itself to a caller.
+    /// The hello message that identifies this process to a caller.
     fn greeting(&self) -> WithSender<pb::PeerNotice> {
         self.with_sender(pb::PeerNotice {
             cluster: self.cluster.0,
@@ -221,7 +221,7 @@ impl LocalNode {
     }
 
     /// Checks that a peer runs the same state machine, unless its version is too old to report it.
-    fn check_machine(&self, peer: NodeId, machine: &str) -> Result<(), String> {
+    fn check_state_machine(&self, peer: NodeId, machine: &str) -> Result<(), String> {
         let me = self.id;
         let own = self.identity.machine;
         if machine.is_empty() || machine == own {

@@ -40,8 +40,8 @@ secret: anyone who has it can issue node and client certificates.";
 /// without a restart. Private keys that this command did not create are never overwritten, and
 /// replaced files keep their owner and mode.
 ///
-/// Exit code: 0 all certificates are valid, 2 some could not be created.
-#[expect(clippy::doc_markdown, reason = "comments here are help texts")]
+/// Exit codes: 0 all certificates are valid, 2 some could not be created.
+#[expect(clippy::doc_markdown, reason = "comments here are help text")]
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = AFTER_HELP)]
 pub(super) struct Certs {

@@ -24,7 +24,7 @@ use crate::start::{self, ServerBuilder};
 pub(super) fn run<S: StateMachine + Default>() -> Option<Result<ExitCode, Failure>> {
     let arguments: Vec<_> = std::env::args_os().collect();
     let environment: Environment = std::env::vars_os().collect();
-    if Services::for_machine::<S>() != Services::WithKv
+    if Services::for_state_machine::<S>() != Services::WithKv
         || !flags::is_selected(&arguments, &environment)
     {
         return None;

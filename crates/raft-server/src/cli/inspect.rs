@@ -27,7 +27,7 @@ use crate::service::Services;
 ///
 /// Never start a node on a copy of a data directory. Use `raft-server recover` instead.
 ///
-/// Exit code: 0 the data is intact, 1 it is corrupt or this binary cannot start from it, 2 it is
+/// Exit codes: 0 the data is intact, 1 it is corrupt or this binary cannot start from it, 2 it is
 /// missing or unreadable.
 #[derive(Debug, clap::Args)]
 pub(super) struct Inspect {
@@ -76,7 +76,7 @@ impl Inspect {
         if (self.data_dir.is_file() || BackupSource::is_pipe(&self.data_dir)) && !self.entries {
             return backup::run::<S>(&self.data_dir, &self.json);
         }
-        let services = Services::for_machine::<S>();
+        let services = Services::for_state_machine::<S>();
         let inner = super::etcd::nested_node_dir(&self.data_dir);
         let report = build_report::<S>(inner.as_ref().unwrap_or(&self.data_dir))
             .map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;

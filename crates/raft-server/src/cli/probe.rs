@@ -21,7 +21,7 @@ use crate::admin::probe::{LatencyStats, MESSAGE_BYTES, Placement, ProbeError, St
 /// line is the minimum write latency: two round trips and one fsync. The test files in DIR are
 /// removed afterwards. JSON times are in microseconds.
 ///
-/// Exit code: 0 done, 2 could not measure, 130 interrupted.
+/// Exit codes: 0 done, 2 could not measure, 130 interrupted.
 #[derive(Debug, clap::Args)]
 pub(super) struct Probe {
     /// A directory on the disk to measure, for example the parent of the data directory

@@ -43,9 +43,9 @@ cluster had not committed them. Their clients may have seen an error or no respo
 /// The old data directory is kept. The new cluster has a new ID, so nodes of the old cluster cannot
 /// connect to it.
 ///
-/// Exit code: 0 the new cluster exists, 2 it was not created, and the old data directory is
+/// Exit codes: 0 the new cluster exists, 2 it was not created, and the old data directory is
 /// unchanged.
-#[expect(clippy::doc_markdown, reason = "comments here are help texts")]
+#[expect(clippy::doc_markdown, reason = "comments here are help text")]
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = AFTER_HELP)]
 pub(super) struct Recover {
@@ -76,7 +76,7 @@ impl Recover {
         let dir = inner.unwrap_or(survivor);
         let has_etcd_flags = etcd != EtcdFlags::default()
             && config.is_none()
-            && Services::for_machine::<S>() == Services::WithKv;
+            && Services::for_state_machine::<S>() == Services::WithKv;
         let file = if has_etcd_flags { None } else { Some(super::load_config(config.as_deref())?) };
         if let Some(config) = file.as_ref().filter(|config| is_recovered(&dir, config)) {
             print(&format!(

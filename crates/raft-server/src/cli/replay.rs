@@ -16,7 +16,7 @@ use crate::program;
 /// A recording contains the node's initial state and all its inputs. The replay must produce the
 /// same results and state. It does not send messages or modify files.
 ///
-/// Exit code: 0 the results match, 1 they differ or the recording is corrupt, 2 the file cannot be
+/// Exit codes: 0 the results match, 1 they differ or the recording is corrupt, 2 the file cannot be
 /// read.
 #[derive(Debug, clap::Args)]
 pub(super) struct Replay {

@@ -17,9 +17,9 @@ use crate::start::unknown_node;
 /// under another name. The node then waits for `raft-client set-config` to add it. Does nothing if
 /// the directory already belongs to the configured cluster.
 ///
-/// Exit code: 0 the directory now belongs to the configured cluster, 2 the command failed and the
+/// Exit codes: 0 the directory now belongs to the configured cluster, 2 the command failed and the
 /// old directory is unchanged.
-#[expect(clippy::doc_markdown, reason = "comments here are help texts")]
+#[expect(clippy::doc_markdown, reason = "comments here are help text")]
 #[derive(Debug, clap::Args)]
 pub(super) struct Reset {
     /// This node's ID

@@ -47,9 +47,9 @@ Then add each remaining member with `etcdctl member add`, and start it with an e
 /// The source is not modified. Fails if a cluster member has already run in the target data
 /// directory.
 ///
-/// Exit code: 0 the new cluster was created, 2 it was not. A rejected etcd snapshot leaves nothing
+/// Exit codes: 0 the new cluster was created, 2 it was not. A rejected etcd snapshot leaves nothing
 /// behind. Any other failure prevents the node from starting with an empty store.
-#[expect(clippy::doc_markdown, reason = "comments here are help texts")]
+#[expect(clippy::doc_markdown, reason = "comments here are help text")]
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = format!("{AFTER_HELP}\n\n{EXAMPLE_WITH_FLAGS}"))]
 pub(super) struct Restore {
@@ -95,7 +95,7 @@ impl Restore {
     pub(super) fn run<S: StateMachine + Default>(self) -> Result<ExitCode, Failure> {
         let (config, id) = match self.id {
             Some(id) => (super::load_config(self.config.as_deref())?, NodeId(id)),
-            None if Services::for_machine::<S>() != Services::WithKv => {
+            None if Services::for_state_machine::<S>() != Services::WithKv => {
                 return Err(
                     Failure::usage("this binary does not support etcd flags").hint("set --id")
                 );
@@ -135,7 +135,8 @@ impl Restore {
     }
 }
 
-/// Returns the member's `--data-dir`, which contains `node_dir`, and keeps etcd out of it.
+/// Returns the member's `--data-dir`, which contains `node_dir`, and prevents etcd itself from
+/// starting in it.
 pub(super) fn reserve_member_dir(node_dir: &Path) -> PathBuf {
     let dir = node_dir.parent().unwrap_or(node_dir);
     // On error, startup retries and logs a warning.
@@ -150,7 +151,7 @@ pub(super) fn without_etcd(command: clap::Command) -> clap::Command {
         "{about}\n\n\
          Accepts a file from `raft-client backup`, which is not modified. Fails if a cluster \
          member has already run in the target data directory.\n\n\
-         Exit code: 0 the new cluster was created, 2 it was not. After a failure, the node will \
+         Exit codes: 0 the new cluster was created, 2 it was not. After a failure, the node will \
          not start with an empty store."
     );
     let command = command.about(about).long_about(long_about).after_long_help(AFTER_HELP);

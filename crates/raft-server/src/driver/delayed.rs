@@ -34,9 +34,9 @@ pub(super) struct DelayedWrites {
     /// The number of writes in `large`, per stream.
     streams: BTreeMap<u64, usize>,
     /// The remaining log capacity for small writes, in bytes.
-    capacity_for_small: u64,
+    small_write_capacity: u64,
     /// The remaining log capacity for large writes, in bytes.
-    capacity_for_large: u64,
+    large_write_capacity: u64,
     /// The size of the large writes in this turn.
     large_bytes_in_turn: usize,
     window: LargeWindow,
@@ -60,8 +60,8 @@ impl Default for DelayedWrites {
             small: VecDeque::new(),
             large: VecDeque::new(),
             streams: BTreeMap::new(),
-            capacity_for_small: u64::MAX,
-            capacity_for_large: u64::MAX,
+            small_write_capacity: u64::MAX,
+            large_write_capacity: u64::MAX,
             large_bytes_in_turn: 0,
             window: LargeWindow::default(),
             window_max: usize::MAX,
@@ -87,8 +87,8 @@ impl DelayedWrites {
     pub(super) fn begin_turn(&mut self, now: Instant, budget: &MemoryBudget, in_flight: usize) {
         self.now = now;
         self.large_bytes_in_turn = 0;
-        self.capacity_for_small = budget.capacity_for_small();
-        self.capacity_for_large = budget.capacity_for_large();
+        self.small_write_capacity = budget.small_write_capacity();
+        self.large_write_capacity = budget.large_write_capacity();
         self.window_max = budget.buffer_bytes_max();
         self.expire(now);
         self.window.record_load(now, in_flight, self.large.len());
@@ -106,8 +106,8 @@ impl DelayedWrites {
         } else {
             self.large_bytes_in_turn += bytes;
         }
-        self.capacity_for_small = self.capacity_for_small.saturating_sub(memory);
-        self.capacity_for_large = self.capacity_for_large.saturating_sub(memory);
+        self.small_write_capacity = self.small_write_capacity.saturating_sub(memory);
+        self.large_write_capacity = self.large_write_capacity.saturating_sub(memory);
     }
 
     /// Whether a write must be delayed. `in_flight` is the total size of in-flight large writes.
@@ -116,7 +116,7 @@ impl DelayedWrites {
             return true;
         }
         if large_bytes(&request.operation) == 0 {
-            return !self.small.is_empty() || self.capacity_for_small == 0;
+            return !self.small.is_empty() || self.small_write_capacity == 0;
         }
         !self.large.is_empty() || !self.has_capacity_for_large(in_flight)
     }
@@ -138,7 +138,7 @@ impl DelayedWrites {
 
     /// Removes and returns the next write that the leader can append now. Small writes come first.
     pub(super) fn take(&mut self, in_flight: usize) -> Option<ClientRequest> {
-        if self.capacity_for_small != 0
+        if self.small_write_capacity != 0
             && let Some(delayed) = self.small.pop_front()
         {
             return Some(delayed.request);
@@ -186,7 +186,7 @@ impl DelayedWrites {
 
     fn has_capacity_for_large(&self, in_flight: usize) -> bool {
         let max = self.window.bytes(self.now).min(self.window_max);
-        self.capacity_for_large != 0
+        self.large_write_capacity != 0
             && in_flight < max
             && self.large_bytes_in_turn < LARGE_BYTES_PER_TURN_MAX
     }
@@ -321,15 +321,15 @@ mod tests {
     #[test]
     fn writes_wait_while_the_log_is_at_capacity() {
         let mut writes = DelayedWrites {
-            capacity_for_small: 0,
-            capacity_for_large: 0,
+            small_write_capacity: 0,
+            large_write_capacity: 0,
             ..DelayedWrites::default()
         };
         let all = [(1, Some(1)), (10_000, Some(1)), (2, Some(1)), (3, None)];
         assert!(send(&mut writes, 0, &all).is_empty());
         assert!(take_all(&mut writes, 0).is_empty());
-        writes.capacity_for_small = 100;
-        writes.capacity_for_large = 100;
+        writes.small_write_capacity = 100;
+        writes.large_write_capacity = 100;
         assert_eq!(take_all(&mut writes, 0), [1, 3, 10_000, 2]);
     }
 

@@ -86,7 +86,8 @@ impl Reporter {
         let before = view;
         for event in events {
             match event {
-                // The node has never taken part, so no operator has removed this data directory.
+                // An empty log means that this node was never a member, so do not report it as
+                // removed.
                 Event::Removed { by, .. } if last == LogId::ZERO => tracing::warn!(
                     node = %self.me, %by,
                     "the cluster already exists, and this node is not a member: add it with `raft-client \

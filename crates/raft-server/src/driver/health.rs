@@ -49,16 +49,16 @@ pub(crate) struct NodeHealth {
     pub(crate) store: StoreGauges,
 }
 
-/// What leaders have reported about the end of the log.
+/// Tracks the commit index reported by leaders, so that health checks can detect lag.
 #[derive(Debug, Default)]
 pub(super) struct LeaderCommit {
     /// The highest index that a leader has reported as committed. This node may not have the entry
     /// yet.
     committed: Index,
-    /// Number of heartbeats from the current leader, since the last sign that this node is ignored.
+    /// The number of heartbeats from the current leader since the last incarnation mismatch.
     heartbeats: u32,
-    /// Whether there were signs that this node and the current leader are ignoring each other.
-    /// While they are, every heartbeat produces another sign.
+    /// Whether this node and the current leader have had an incarnation mismatch, which makes them
+    /// ignore each other. While it persists, every heartbeat reports it again.
     was_ignored: bool,
 }
 

@@ -55,7 +55,7 @@ impl<S: StateMachine> Driver<S> {
     /// Refreshes the capacity for the next turn's appends.
     pub(super) fn refresh_append_capacity(&mut self) {
         // Appends of any size may use the full capacity, including the small-write reserve.
-        self.held_appends.capacity = self.outputs.budget.capacity_for_small();
+        self.held_appends.capacity = self.outputs.budget.small_write_capacity();
     }
 
     /// Delivers a non-empty AppendEntries to the replica, or holds it back.

@@ -1,4 +1,5 @@
-//! Exposes the key-value store to the etcd services and to monitoring.
+//! Exposes the key-value store to the etcd services and to monitoring. An *inspection* is a
+//! read-only closure that the driver runs against the store on behalf of a service.
 
 use std::any::Any;
 use std::sync::Arc;
@@ -38,7 +39,7 @@ impl<S: StateMachine> Driver<S> {
         );
     }
 
-    /// Publishes the users at startup, and whether they are fresh enough for permission checks.
+    /// Publishes the auth state at startup, and whether it is fresh enough for permission checks.
     /// Must be called before the node serves its first request.
     pub(crate) fn publish_initial_state(&self) {
         self.publish_applied();
@@ -49,8 +50,7 @@ impl<S: StateMachine> Driver<S> {
         self.inbox.channels.signals.has_kept_users.store(has_kept_users, Ordering::Release);
     }
 
-    /// Publishes the users and the applied index. Must be called before a turn's responses are
-    /// sent.
+    /// Publishes the auth state and the applied index. Must be called before responses are sent.
     pub(super) fn publish_applied(&self) {
         let signals = &self.inbox.channels.signals;
         if let Some(auth) = self.store().map(Store::auth)

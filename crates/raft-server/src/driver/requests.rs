@@ -61,9 +61,9 @@ struct ParkedRequest {
 /// The memory limit for parked requests. Beyond it, requests are rejected as overloaded.
 const PARKED_BYTES_MAX: usize = 64 << 20;
 
-/// How long a request waits for a leader. This is shorter than raft-sdk's first attempt, so the
-/// client sees the rejection and tries other nodes. The client and the services retry until the
-/// request's deadline.
+/// How long a request waits for a leader. This is shorter than the timeout of raft-sdk's first
+/// attempt, so the client sees the rejection and tries other nodes. The client and the services
+/// retry until the request's deadline.
 const PARK_TIMEOUT: Duration = Duration::from_millis(500);
 
 impl Requests {

@@ -19,14 +19,15 @@ const STEPS_MAX: usize = 32;
 const MESSAGES_MAX: usize = 128;
 const ENTRIES_MAX: u64 = 12;
 
-/// The maximum number of appends per link for a term's first commit, unless the follower is far
-/// behind.
+/// How many AppendEntries to record per link at the start of each term. This covers the term's
+/// first commit, unless the follower is far behind.
 const FIRST_APPENDS: u32 = 3;
 
 /// How long the node records steps after a request or a restart.
 const RECORDING_DURATION: Duration = Duration::from_secs(10);
 
-/// A node that cannot be elected has a deadline beyond this time.
+/// A deadline further away than this means that the node cannot be elected, so it is reported as
+/// having no election timer.
 const TIMER_MAX: Duration = Duration::from_hours(24);
 
 /// The latest steps and messages of a node. A node that nobody observes has no trace.

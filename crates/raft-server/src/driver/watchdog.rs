@@ -30,7 +30,7 @@ pub(super) struct Watchdog {
     paused: bool,
 }
 
-/// A disk counts as stalled once a job has taken this long. This does not fail any request.
+/// A disk is considered stalled once a job has taken this long. This does not fail any request.
 pub(crate) const STALL_THRESHOLD: Duration = Duration::from_secs(5);
 
 /// The interval between checks while the writer has jobs. If a check comes much later than that,

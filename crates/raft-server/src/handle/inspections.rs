@@ -12,8 +12,10 @@ use tokio::time::Instant;
 
 use super::NodeView;
 
-/// An inspection that runs at most once. The caller keeps a clone to retry after a rejection. The
-/// default is a no-op, and therefore works with any state machine.
+/// A read-only closure that the driver runs against the store at most once.
+///
+/// The caller keeps a clone to retry after a rejection. The default is a no-op, and therefore works
+/// with any state machine.
 #[derive(Clone, Default)]
 pub(crate) struct SharedInspection(Arc<Mutex<Option<Inspection>>>);
 

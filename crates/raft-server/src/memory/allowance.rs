@@ -4,11 +4,11 @@ use raft_api::cluster::{ClusterSpec, MemoryLimits, NodeConfig};
 use raft_console::units::ByteSize;
 use raft_core::NodeId;
 
-use super::available::Available;
+use super::available::SystemMemory;
 
 /// The memory that a node may use, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Allowance {
+pub(super) struct ResolvedLimits {
     /// The limit at which the kernel OOM-kills the process.
     pub(super) process: u64,
     /// The limit for the replica.
@@ -19,9 +19,9 @@ pub(super) struct Allowance {
     requested_quota: u64,
 }
 
-/// The settings that determine an [`Allowance`].
+/// The settings that determine an [`ResolvedLimits`].
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct AllowanceRule {
+pub(super) struct LimitPolicy {
     pub(super) settings: MemoryLimits,
     /// Nodes on the same host share its memory.
     pub(super) nodes_on_host: u64,
@@ -33,8 +33,8 @@ pub(crate) fn nodes_on_host(config: &ClusterSpec, node: &NodeConfig) -> u64 {
     config.nodes.iter().filter(|other| host(other) == host(node)).count().max(1) as u64
 }
 
-impl AllowanceRule {
-    pub(super) fn apply(self, available: Available) -> Allowance {
+impl LimitPolicy {
+    pub(super) fn apply(self, available: SystemMemory) -> ResolvedLimits {
         let default_budget = available.per_process(self.nodes_on_host) / 2;
         let budget = self.settings.memory.unwrap_or(default_budget);
         // Round the quota to whole MiB, so that it prints compactly.
@@ -42,11 +42,11 @@ impl AllowanceRule {
             self.settings.quota.unwrap_or((budget / 3 * 2).next_multiple_of(1 << 20));
         let quota =
             requested_quota.min((budget.max(default_budget) / 4 * 3).next_multiple_of(1 << 20));
-        Allowance { process: available.per_process(1), budget, quota, requested_quota }
+        ResolvedLimits { process: available.per_process(1), budget, quota, requested_quota }
     }
 }
 
-impl Allowance {
+impl ResolvedLimits {
     /// Logs a warning if the quota does not fit in memory.
     pub(super) fn warn_about_quota(self, node: NodeId) {
         let memory = ByteSize(self.budget);

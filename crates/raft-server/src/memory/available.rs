@@ -10,23 +10,23 @@ use rustix::io::Errno;
 
 /// The memory that the process may use. Both numbers can change at run time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Available {
+pub(super) struct SystemMemory {
     /// The memory of the machine or the LXC container, in bytes.
     pub(super) machine: u64,
     /// The lowest cgroup limit, in bytes.
     pub(super) group: Option<u64>,
 }
 
-impl Available {
+impl SystemMemory {
     /// Fails if a limit is temporarily unreadable.
     pub(super) fn read() -> io::Result<Self> {
         let root = Path::new("/");
         Ok(Self { machine: machine_memory(root)?, group: cgroup_limit(root)? })
     }
 
-    /// Like [`Available::read`], but ignores an unreadable limit. For a caller that has no earlier
-    /// value to keep.
-    pub(super) fn read_or_machine() -> Self {
+    /// Like [`SystemMemory::read`], but ignores unreadable limits, falling back to the host's total
+    /// memory. Used when there is no earlier reading to keep.
+    pub(super) fn read_or_host_total() -> Self {
         let root = Path::new("/");
         Self {
             machine: machine_memory(root).unwrap_or_else(|_| host_memory()),
@@ -41,9 +41,9 @@ impl Available {
     }
 }
 
-/// See [`Available::per_process`].
+/// See [`SystemMemory::per_process`].
 pub(crate) fn available(process_count: u64) -> u64 {
-    Available::read_or_machine().per_process(process_count)
+    SystemMemory::read_or_host_total().per_process(process_count)
 }
 
 /// LXC sets its limit on a cgroup that the container cannot see. LXCFS shows that limit in
@@ -123,8 +123,9 @@ fn field(text: &str, name: &str) -> Option<u64> {
     })
 }
 
-/// A missing or forbidden file counts as empty. A lack of file descriptors or memory is an error,
-/// because an empty result would lift the limit. So is a lost connection to LXCFS.
+/// Reads a file, treating a missing or inaccessible one as empty. Running out of file descriptors
+/// or memory, or losing the connection to LXCFS, is an error, because an empty result would be
+/// taken to mean that there is no limit.
 fn read_if_readable(file: &Path) -> io::Result<String> {
     read_to_string(file).or_else(|error| match Errno::from_io_error(&error) {
         Some(Errno::MFILE | Errno::NFILE | Errno::NOMEM | Errno::NOTCONN | Errno::CONNABORTED) => {

@@ -8,13 +8,13 @@
 //! | 1/32 each | small requests, watches |
 //! | 6/32 | everything else |
 //!
-//! A smaller state leaves more for the second share, and the history takes up to a quarter of it.
-//! The last share covers other streams (up to 1/16), the binary, peer messages, large etcd API
-//! responses (up to 1/8), and fragmentation.
+//! Any quota that the state does not use goes to the log's share, up to a quarter of which holds
+//! the MVCC history. "Everything else" covers other streams (up to 1/16), the binary, peer
+//! messages, large etcd API responses (up to 1/8), and fragmentation.
 //!
-//! The first two shares form the replica's budget, `storage.memory`. The replica reports its
-//! remaining capacity. This module spreads that capacity over the duration of a snapshot, so that
-//! writes slow down evenly instead of stalling.
+//! The state and log shares together form the replica's budget, `storage.memory`. The replica
+//! reports its remaining capacity. This module spreads that capacity over the duration of a
+//! snapshot, so that writes slow down evenly instead of stalling.
 //!
 //! The shares are estimates, and together they could exceed the limit. The [`MemoryGauge`] prevents
 //! that.
@@ -34,8 +34,8 @@ use raft_rpc::Limit;
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
-use super::allowance::{Allowance, AllowanceRule, nodes_on_host};
-use super::available::Available;
+use super::allowance::{LimitPolicy, ResolvedLimits, nodes_on_host};
+use super::available::SystemMemory;
 use super::gauge::{MemoryGauge, ReplicaLoad};
 
 /// How often the memory limit is polled.
@@ -47,9 +47,9 @@ const CONNECTION_BYTES: usize = 32 << 10;
 /// The minimum number of bytes written per snapshot step.
 const STEP_BYTES: u64 = 1 << 20;
 
-/// A snapshot's overhead is at most the state's in-memory overhead divided by this number. If a
-/// snapshot were larger than expected, writes would stall before it completed.
-const WRITTEN_OVERHEAD_DIVISOR: u64 = 8;
+/// A conservative ratio of in-memory to serialised per-item overhead, used to estimate a snapshot's
+/// size. If the estimate were too low, writes would stall before the snapshot completed.
+const SNAPSHOT_OVERHEAD_DIVISOR: u64 = 8;
 
 /// A snapshot is written at least this many times as fast as the log grows.
 const SNAPSHOT_SPEED_FACTOR: u64 = 2;
@@ -58,24 +58,26 @@ const SNAPSHOT_SPEED_FACTOR: u64 = 2;
 const UNPACED_BYTES: u64 = 64 << 20;
 
 /// The maximum capacity reserved for small writes, so that large writes cannot starve them.
-const RESERVE_FOR_SMALL_MAX: u64 = 16 << 20;
+const SMALL_WRITE_RESERVE_MAX: u64 = 16 << 20;
 
-/// Each type of client buffer is limited to the budget divided by this number.
+/// Limits each type of client buffer to an eighth of the budget.
 const BUFFER_DIVISOR: u64 = 8;
 
-/// The quota divided by this number is the hysteresis margin. The quota counts as full once less
-/// than the margin is left, and until the state has shrunk by the margin.
+/// Hysteresis for the quota alarm: a margin of 1% of the quota. The alarm is raised once less than
+/// the margin is free, and cleared once the state has shrunk by the margin.
 const QUOTA_MARGIN_DIVISOR: u64 = 100;
 
-/// The maximum size of one turn's results.
+/// The maximum total size of the results produced in one iteration of the driver's event loop.
 const RESULTS_MAX: usize = 8 << 20;
 
-/// The node's memory budget and its current use. The driver publishes what the replica uses, and
-/// the snapshot thread its progress.
+/// The node's memory budget and current usage.
+///
+/// The driver publishes the replica's usage. The snapshot thread runs one job at a time, such as
+/// building, loading or deleting a snapshot, and publishes that job's progress.
 #[derive(Debug, Default)]
 pub(crate) struct MemoryBudget {
-    rule: AllowanceRule,
-    /// The current [`Allowance`].
+    rule: LimitPolicy,
+    /// The current [`ResolvedLimits`].
     process_max: AtomicU64,
     bytes: AtomicU64,
     quota: AtomicU64,
@@ -86,8 +88,8 @@ pub(crate) struct MemoryBudget {
     owns_process: bool,
     /// The quota at the last alarm check.
     checked_quota: AtomicU64,
-    /// The size of the state when the quota became full, or 0 if it is not full.
-    full_at: AtomicU64,
+    /// The largest state size recorded by the current quota alarm, or 0 if no alarm is raised.
+    state_bytes_at_alarm: AtomicU64,
     data: AtomicU64,
     state: AtomicU64,
     history: AtomicU64,
@@ -95,10 +97,10 @@ pub(crate) struct MemoryBudget {
     snapshot: AtomicU64,
     /// The number of bytes by which the replica may grow.
     free: AtomicU64,
-    /// The log size and the large-write capacity when the current job started.
+    /// The log size and the large-write capacity when the current snapshot job started.
     log_before: AtomicU64,
     free_before: AtomicU64,
-    /// The number of bytes that the current job has written.
+    /// The number of bytes that the current snapshot job has written.
     written: AtomicU64,
     is_building: AtomicBool,
     /// Whether writes are waiting for the current snapshot.
@@ -124,11 +126,11 @@ impl MemoryBudget {
     /// Returns the node's budget, from the cluster file or from the memory that the process may
     /// use.
     pub(crate) fn from_config(config: &ClusterSpec, node: &NodeConfig) -> Self {
-        let rule = AllowanceRule {
+        let rule = LimitPolicy {
             settings: config.memory_limits,
             nodes_on_host: nodes_on_host(config, node),
         };
-        let allowance = rule.apply(Available::read_or_machine());
+        let allowance = rule.apply(SystemMemory::read_or_host_total());
         allowance.warn_about_quota(node.id);
         let budget = Self { rule, free: allowance.budget.into(), ..Self::default() };
         budget.set_allowance(allowance);
@@ -137,7 +139,7 @@ impl MemoryBudget {
 
     /// Makes the gauge enforce the process limit if `owns_process` is true. The node cannot free
     /// memory held by a custom state machine or an embedding application.
-    pub(crate) fn enforced_if(self, owns_process: bool) -> Self {
+    pub(crate) fn with_owns_process(self, owns_process: bool) -> Self {
         Self { owns_process, ..self }
     }
 
@@ -146,13 +148,13 @@ impl MemoryBudget {
         loop {
             sleep(LIMIT_POLL_INTERVAL).await;
             // These reads block while the kernel is modifying any cgroup.
-            if let Ok(Ok(available)) = spawn_blocking(Available::read).await {
+            if let Ok(Ok(available)) = spawn_blocking(SystemMemory::read).await {
                 self.update_available(node, available);
             }
         }
     }
 
-    fn update_available(&self, node: NodeId, available: Available) {
+    fn update_available(&self, node: NodeId, available: SystemMemory) {
         let allowance = self.rule.apply(available);
         // All other values are derived from these two.
         if (allowance.process, allowance.budget) == (get(&self.process_max), self.bytes()) {
@@ -167,14 +169,14 @@ impl MemoryBudget {
         allowance.warn_about_quota(node);
     }
 
-    fn set_allowance(&self, allowance: Allowance) {
+    fn set_allowance(&self, allowance: ResolvedLimits) {
         set(&self.process_max, allowance.process);
         set(&self.bytes, allowance.budget);
         set(&self.quota, allowance.quota);
         self.has_new_limits.store(true, Ordering::Release);
     }
 
-    /// The number of bytes that the replica must not exceed.
+    /// The replica's memory limit, in bytes.
     pub(crate) fn bytes(&self) -> u64 {
         get(&self.bytes)
     }
@@ -201,12 +203,12 @@ impl MemoryBudget {
     }
 
     /// Sets a replica's initial limits.
-    pub(crate) fn limit<S: StateMachine>(&self, replica: &mut Replica<S>) {
+    pub(crate) fn init_limits<S: StateMachine>(&self, replica: &mut Replica<S>) {
         self.set_limits(replica);
         self.publish(&replica.memory_use(), replica.room());
     }
 
-    /// Applies changed limits to the replica, and tells it what to shed.
+    /// Applies changed limits to the replica, and tells it how to respond to memory pressure.
     pub(crate) fn begin_turn<S: StateMachine>(&self, replica: &mut Replica<S>) {
         if self.has_new_limits.swap(false, Ordering::Acquire) {
             self.set_limits(replica);
@@ -220,8 +222,8 @@ impl MemoryBudget {
         replica.limit_results((self.buffer_bytes_max() / 4).min(RESULTS_MAX));
     }
 
-    /// Measures the process, and returns what the replica must shed. The process may use twice the
-    /// budget, or more if the state needs it.
+    /// Samples process memory usage, and returns what the replica must do to reduce it. The process
+    /// may use twice the budget, or more if the state needs it.
     fn relief(&self, is_loading: bool) -> Relief {
         let needed = self.bytes().max(get(&self.state) / 3 * 4).saturating_mul(2);
         let limit = if self.owns_process { needed.min(get(&self.process_max)) } else { needed };
@@ -243,31 +245,33 @@ impl MemoryBudget {
     }
 
     /// Raises or clears the quota alarm. Log replay passes through stale states, so the alarm is
-    /// raised only once the node `has_applied_all` entries.
+    /// raised only once all entries are applied (`has_applied_all`).
     pub(crate) fn check_quota(&self, has_applied_all: bool) {
         let state = get(&self.state);
-        let full_at = get(&self.full_at);
+        let state_bytes_at_alarm = get(&self.state_bytes_at_alarm);
         let quota = self.quota();
         let margin = quota / QUOTA_MARGIN_DIVISOR;
         let has_grown = self.checked_quota.swap(quota, Ordering::Relaxed) < quota;
         if quota - margin < state {
             if has_applied_all {
-                self.record_quota_rejection();
+                self.raise_quota_alarm();
             }
-        } else if full_at != 0 && (has_grown || state + margin < full_at) {
-            set(&self.full_at, 0);
+        } else if state_bytes_at_alarm != 0 && (has_grown || state + margin < state_bytes_at_alarm)
+        {
+            set(&self.state_bytes_at_alarm, 0);
             tracing::info!("the quota is no longer full");
         }
     }
 
-    /// Raises the alarm after a quota rejection. While the state is below half the quota, a
-    /// rejection means little and is ignored.
-    pub(crate) fn record_quota_rejection(&self) {
+    /// Raises the quota alarm, because the state is near the quota or a write was rejected. Does
+    /// nothing until the state exceeds half the quota: before that, a rejection does not indicate a
+    /// full store.
+    pub(crate) fn raise_quota_alarm(&self) {
         let state = get(&self.state);
         if state <= self.quota() / 2 {
             return;
         }
-        let was_full = self.full_at.fetch_max(state, Ordering::Relaxed) != 0;
+        let was_full = self.state_bytes_at_alarm.fetch_max(state, Ordering::Relaxed) != 0;
         if !was_full {
             let state = ByteSize(state);
             let quota = ByteSize(self.quota());
@@ -278,7 +282,7 @@ impl MemoryBudget {
 
     /// Whether the quota alarm is raised.
     pub(crate) fn is_quota_full(&self) -> bool {
-        get(&self.full_at) != 0
+        get(&self.state_bytes_at_alarm) != 0
     }
 
     /// The size of the state machine's data, in bytes.
@@ -297,13 +301,14 @@ impl MemoryBudget {
     }
 
     /// The current capacity for small writes, in bytes.
-    pub(crate) fn capacity_for_small(&self) -> u64 {
+    pub(crate) fn small_write_capacity(&self) -> u64 {
         self.capacity_beyond_reserve(0)
     }
 
-    /// The same for large writes, which must leave a reserve for small writes.
-    pub(crate) fn capacity_for_large(&self) -> u64 {
-        self.capacity_beyond_reserve(self.reserve_for_small())
+    /// Like [`Self::small_write_capacity`], but for large writes, which must leave a reserve for
+    /// small ones.
+    pub(crate) fn large_write_capacity(&self) -> u64 {
+        self.capacity_beyond_reserve(self.small_write_reserve())
     }
 
     fn capacity_beyond_reserve(&self, reserve: u64) -> u64 {
@@ -313,38 +318,40 @@ impl MemoryBudget {
         // A quarter of the capacity is available immediately, and the rest as the snapshot
         // progresses.
         let free = get(&self.free).saturating_sub(self.withheld_capacity() / 4 * 3);
-        let covered =
-            UNPACED_BYTES + self.reserve_for_small() + get(&self.written) / SNAPSHOT_SPEED_FACTOR;
-        let capacity = free.min(covered.saturating_sub(self.log_growth())).saturating_sub(reserve);
+        let allowed_log_growth =
+            UNPACED_BYTES + self.small_write_reserve() + get(&self.written) / SNAPSHOT_SPEED_FACTOR;
+        let capacity =
+            free.min(allowed_log_growth.saturating_sub(self.log_growth())).saturating_sub(reserve);
         if capacity == 0 {
             self.is_blocking_writes.store(true, Ordering::Relaxed);
         }
         capacity
     }
 
-    fn reserve_for_small(&self) -> u64 {
-        (self.bytes() / 32).min(RESERVE_FOR_SMALL_MAX)
+    fn small_write_reserve(&self) -> u64 {
+        (self.bytes() / 32).min(SMALL_WRITE_RESERVE_MAX)
     }
 
     /// The share of the initial capacity withheld for the unwritten part of the snapshot.
     fn withheld_capacity(&self) -> u64 {
         let capacity = get(&self.free_before);
         let data = get(&self.data);
-        let size = data + get(&self.state).saturating_sub(data) / WRITTEN_OVERHEAD_DIVISOR;
+        let size = data + get(&self.state).saturating_sub(data) / SNAPSHOT_OVERHEAD_DIVISOR;
         let unwritten = size.saturating_sub(get(&self.written));
         let part = u128::from(capacity) * u128::from(unwritten) / u128::from(size.max(1));
         u64::try_from(part).unwrap_or(capacity)
     }
 
-    /// How many bytes the log has grown since the current job started.
+    /// How many bytes the log has grown since the current snapshot job started.
     fn log_growth(&self) -> u64 {
         get(&self.log).saturating_sub(get(&self.log_before))
     }
 
-    /// Records the start of a job. Writes are paced against it only if it builds a snapshot.
+    /// Records the start of a job on the snapshot thread. Writes are paced against it only if it
+    /// builds a snapshot.
     pub(crate) fn begin_job(&self, is_building: bool) {
         set(&self.log_before, get(&self.log));
-        set(&self.free_before, get(&self.free).saturating_sub(self.reserve_for_small()));
+        set(&self.free_before, get(&self.free).saturating_sub(self.small_write_reserve()));
         set(&self.written, 0);
         self.is_blocking_writes.store(false, Ordering::Relaxed);
         self.is_building.store(is_building, Ordering::Relaxed);
@@ -355,7 +362,7 @@ impl MemoryBudget {
         self.snapshot_needs_space.store(needs_space, Ordering::Relaxed);
     }
 
-    /// Whether the disk had no space for the last snapshot.
+    /// Whether the last snapshot ran out of disk space.
     pub(crate) fn snapshot_needs_space(&self) -> bool {
         self.snapshot_needs_space.load(Ordering::Relaxed)
     }
@@ -368,14 +375,14 @@ impl MemoryBudget {
     /// Records a step of the current job. Returns whether the job is falling behind and must not be
     /// throttled. This applies only to writing a snapshot: deleting an old one unthrottled would
     /// stall disks that discard freed blocks immediately.
-    pub(crate) fn is_behind_after_step(&self) -> bool {
+    pub(crate) fn record_step(&self) -> bool {
         if !self.is_building() {
             return false;
         }
         let written = self.written.fetch_add(STEP_BYTES, Ordering::Relaxed) + STEP_BYTES;
         self.is_blocking_writes.load(Ordering::Relaxed)
             || written < self.log_growth().saturating_mul(SNAPSHOT_SPEED_FACTOR)
-            || get(&self.free).saturating_sub(self.reserve_for_small()) < self.withheld_capacity()
+            || get(&self.free).saturating_sub(self.small_write_reserve()) < self.withheld_capacity()
     }
 }
 
@@ -392,8 +399,10 @@ mod tests {
 
     /// Sets the cgroup limit, and returns the resulting budget and quota in MiB.
     fn resize(budget: &MemoryBudget, limit: u64) -> [u64; 2] {
-        budget
-            .update_available(NodeId(1), Available { machine: 1 << 40, group: Some(limit * MIB) });
+        budget.update_available(
+            NodeId(1),
+            SystemMemory { machine: 1 << 40, group: Some(limit * MIB) },
+        );
         [budget.bytes() / MIB, budget.quota() / MIB]
     }
 
@@ -456,12 +465,12 @@ mod tests {
         let budget = MemoryBudget::new(u64::MAX, u64::MAX);
         publish(&budget, 0, 500);
         budget.begin_job(true);
-        assert!(!budget.is_behind_after_step(), "the log has not grown");
+        assert!(!budget.record_step(), "the log has not grown");
         publish(&budget, 0, 502);
-        let steps: Vec<bool> = (0..4).map(|_| budget.is_behind_after_step()).collect();
+        let steps: Vec<bool> = (0..4).map(|_| budget.record_step()).collect();
         assert_eq!(steps, [true, true, false, false], "4 MiB must be written for 2 MiB");
         budget.begin_job(true);
-        assert!(!budget.is_behind_after_step(), "the next job starts from the current size");
+        assert!(!budget.record_step(), "the next job starts from the current size");
     }
 
     /// While a snapshot is written, the log can grow only half as fast. Small writes may go a
@@ -471,15 +480,15 @@ mod tests {
         let budget = MemoryBudget::new(u64::MAX, u64::MAX);
         publish(&budget, 0, 500);
         budget.begin_job(true);
-        assert_eq!(budget.capacity_for_large(), 64 * MIB);
+        assert_eq!(budget.large_write_capacity(), 64 * MIB);
         publish(&budget, 0, 570);
-        assert_eq!((budget.capacity_for_large(), budget.capacity_for_small()), (0, 10 * MIB));
+        assert_eq!((budget.large_write_capacity(), budget.small_write_capacity()), (0, 10 * MIB));
         for _ in 0..20 {
-            budget.is_behind_after_step();
+            budget.record_step();
         }
-        assert_eq!(budget.capacity_for_large(), 4 * MIB);
+        assert_eq!(budget.large_write_capacity(), 4 * MIB);
         budget.begin_job(false);
-        assert!(500 * MIB < budget.capacity_for_large());
+        assert!(500 * MIB < budget.large_write_capacity());
     }
 
     /// A million keys with 20 bytes of data each. The snapshot adds up to 30 bytes to a key.
@@ -491,9 +500,9 @@ mod tests {
         set(&budget.free, 60 * MIB);
         budget.begin_job(true);
         for step in 0..50 {
-            set(&budget.free, get(&budget.free) - budget.capacity_for_small());
-            budget.is_behind_after_step();
-            assert_ne!(budget.capacity_for_small(), 0, "after {step} MiB");
+            set(&budget.free, get(&budget.free) - budget.small_write_capacity());
+            budget.record_step();
+            assert_ne!(budget.small_write_capacity(), 0, "after {step} MiB");
         }
     }
 
@@ -505,21 +514,24 @@ mod tests {
         set(&budget.data, 40 * MIB);
         set(&budget.free, 18 * MIB);
         assert_eq!(
-            (budget.capacity_for_large(), budget.capacity_for_small()),
+            (budget.large_write_capacity(), budget.small_write_capacity()),
             (16 * MIB, 18 * MIB)
         );
         budget.begin_job(true);
-        assert_eq!(budget.capacity_for_large(), 4 * MIB);
+        assert_eq!(budget.large_write_capacity(), 4 * MIB);
         for _ in 0..40 {
-            set(&budget.free, get(&budget.free) - budget.capacity_for_large());
-            assert_eq!((budget.capacity_for_large(), budget.capacity_for_small()), (0, 2 * MIB));
-            assert!(budget.is_behind_after_step(), "writes wait");
-            assert!((1..MIB).contains(&budget.capacity_for_large()));
+            set(&budget.free, get(&budget.free) - budget.large_write_capacity());
+            assert_eq!(
+                (budget.large_write_capacity(), budget.small_write_capacity()),
+                (0, 2 * MIB)
+            );
+            assert!(budget.record_step(), "writes wait");
+            assert!((1..MIB).contains(&budget.large_write_capacity()));
         }
         set(&budget.free, 0);
         budget.begin_job(false);
         assert_eq!(
-            budget.capacity_for_small(),
+            budget.small_write_capacity(),
             0,
             "another job, such as a chunk for a peer, adds no capacity"
         );

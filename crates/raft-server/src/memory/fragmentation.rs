@@ -1,14 +1,14 @@
 //! Heap defragmentation: decides when to reload the state to reclaim the gaps left by deleted
 //! values.
 //!
-//! Allocators do not report fragmentation. It is part of the memory that the estimates do not
-//! explain, along with the binary and client buffers, so the node cannot know whether a reload will
-//! help. Unexplained memory that survives a reload counts as unavoidable, and only growth beyond it
-//! triggers another.
+//! Allocators do not report fragmentation. The node only sees *unexplained* memory: the process's
+//! usage minus the replica's estimates. That also includes the binary and client buffers, so the
+//! node cannot know whether a reload will help. Whatever remains unexplained after a reload is
+//! considered unavoidable, and only growth beyond it triggers another.
 
 use std::time::{Duration, Instant};
 
-/// The possible gain of a reload must be at least the limit divided by this number.
+/// A reload is only worthwhile if it could free at least 1/16 of the memory limit.
 const GAIN_DIVISOR: u64 = 16;
 
 /// A reload delays all requests, for longer the larger the state is. Fragmentation must therefore
@@ -44,7 +44,7 @@ pub(super) struct Fragmentation {
 enum Phase {
     #[default]
     Normal,
-    /// Fragmentation may have been crowding out the history since this time.
+    /// Since this time, fragmentation may have been using memory that the MVCC history needs.
     Suspected(Instant),
     /// The replica should reload. It was last busy at this time.
     Reloading(Instant),

@@ -11,9 +11,11 @@
 //! | 82 % | delays writes, and compacts its log |
 //! | 88 % | closes all client connections |
 //!
-//! If usage stays above the third watermark, the node escalates through the [`Stage`]s. If it stays
-//! near the second, or escalation has not helped, [`Fragmentation`] decides whether to reload the
-//! state.
+//! If usage stays above 76 %, the node escalates through the [`Stage`]s. If it stays near 70 %, or
+//! escalation has not helped, [`Fragmentation`] decides whether to reload the state.
+//!
+//! In this module, a *release* returns freed memory to the system, and an *eviction* closes all
+//! client connections.
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -37,20 +39,20 @@ const CLIENTS_WATERMARK: u64 = 76;
 const WRITES_WATERMARK: u64 = 82;
 const CONNECTIONS_WATERMARK: u64 = 88;
 
-/// If usage exceeds this watermark even without the history, the headroom below
-/// [`HISTORY_WATERMARK`] is smaller than the history of a node with a full quota.
+/// If usage excluding the MVCC history is above this watermark, a typical history (that of a node
+/// at its quota) no longer fits below [`HISTORY_WATERMARK`].
 const HEADROOM_WATERMARK: u64 = 66;
 
 /// The sampling interval below and above the first watermark.
 const INTERVAL: Duration = Duration::from_millis(10);
 const SHORT_INTERVAL: Duration = Duration::from_millis(2);
 
-/// Between two releases, and between two evictions, the process must grow by its size divided by
-/// this number. Otherwise, a process that needs all its memory would try them again and again.
+/// The process must grow by 1/32 before a release or an eviction is repeated. Otherwise, a process
+/// that needs all its memory would retry them endlessly.
 const GROWTH_DIVISOR: u64 = 32;
 
-/// Under memory pressure, a release is retried even without growth. The cooldown is this pause,
-/// plus this multiple of the last release's duration.
+/// Under memory pressure, a release is retried even without growth, after `RELEASE_COOLDOWN` plus
+/// `RELEASE_COOLDOWN_FACTOR` times the last release's duration.
 const RELEASE_COOLDOWN: Duration = Duration::from_millis(20);
 const RELEASE_COOLDOWN_FACTOR: u32 = 10;
 
@@ -108,15 +110,15 @@ enum Stage {
 }
 
 impl MemoryGauge {
-    /// Sets the memory that the process may use. Unless this limit `is_enforced`, the gauge only
-    /// releases memory.
+    /// Sets the process's memory limit. If `is_enforced` is false, the gauge only returns freed
+    /// memory to the system, and never sheds load.
     pub(crate) fn set_limit(&self, limit: u64, is_enforced: bool) {
         let mut state = self.state.lock();
         state.limit = limit;
         state.is_enforced = is_enforced;
     }
 
-    /// Returns what the replica must shed now.
+    /// Returns what the replica must do now to relieve memory pressure.
     pub(super) fn relief(&self, replica: ReplicaLoad) -> Relief {
         let now = Instant::now();
         let mut state = self.state.lock();
@@ -169,7 +171,8 @@ impl MemoryGauge {
         .await;
     }
 
-    /// Releases freed memory if a state of a third of the limit would not otherwise fit.
+    /// Returns freed memory to the system before a snapshot is loaded, unless there is already
+    /// space for the new state, which can take a third of the limit.
     pub(crate) fn release_before_loading(&self) {
         let mut state = self.state.lock();
         state.fragmentation.record_loading();

@@ -15,11 +15,11 @@ use super::recording;
 use crate::error::{PANIC_IN_APPLY, ServerError};
 use crate::logging;
 
-/// The exit file, until a cause is written to it. It is opened at startup, because the process may
-/// be out of descriptors when it exits.
+/// The termination log (`RAFT_EXIT_FILE`), or `None` once a cause has been written to it. It is
+/// opened at startup, because the process may be out of descriptors when it exits.
 static EXIT_FILE: Mutex<Option<File>> = Mutex::new(None);
 
-/// The timeout for writing the exit file, which may be on the hung disk.
+/// The timeout for writing the termination log, which may be on a hung disk.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Why a node exited or failed to start. `docs/reference/nodes.md` lists the names.
@@ -96,13 +96,13 @@ pub(crate) fn is_out_of_descriptors(error: &io::Error) -> bool {
     matches!(error.raw_os_error().map(Errno::from_raw), Some(Errno::EMFILE | Errno::ENFILE))
 }
 
-/// Creates or truncates the exit file, if the environment specifies one. Rejects a file with
+/// Creates or truncates the termination log, if `RAFT_EXIT_FILE` is set. Rejects a file with
 /// unrelated contents.
 pub(crate) fn open_exit_file() -> io::Result<()> {
     const PREFIX: &[u8] = br#"{"cause":"#;
     let path = std::env::var_os("RAFT_EXIT_FILE").filter(|path| !path.is_empty());
     let Some(path) = path else { return Ok(()) };
-    // A pipe that is also opened for reading does not wait for another reader.
+    // Also open it for reading: opening a FIFO write-only would block until it has a reader.
     let file = File::options().read(true).append(true).create(true).open(path)?;
     if file.metadata()?.is_file() {
         let mut content = Vec::new();
@@ -116,8 +116,8 @@ pub(crate) fn open_exit_file() -> io::Result<()> {
     Ok(())
 }
 
-/// Writes the first cause to the exit file, if there is one. Later callers block until the first
-/// has finished, so that they do not exit mid-write.
+/// Writes the first cause to the termination log, if there is one. Later callers block until the
+/// first has finished, so that they do not exit mid-write.
 pub(crate) fn report_exit(cause: Cause, message: impl Display) {
     let mut exit_file = EXIT_FILE.lock();
     let Some(mut file) = exit_file.take() else { return };

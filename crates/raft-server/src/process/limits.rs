@@ -22,7 +22,7 @@ const DESCRIPTORS_MIN: usize = 64;
 /// Descriptors used by each connection thread's runtime.
 const DESCRIPTORS_PER_THREAD: usize = 4;
 
-/// The threads may use the descriptor limit divided by this number.
+/// Connection threads may use at most 1/16 of the file descriptors.
 const THREADS_DIVISOR: usize = 16;
 
 impl Limits {

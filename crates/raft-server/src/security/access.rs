@@ -29,9 +29,10 @@ use super::gate::file_allows;
 pub(crate) enum Access {
     /// Full access: a member, or a client with `all`.
     Full,
-    /// The file does not restrict clients. Holds the name from the client certificate, if any.
+    /// The cluster file does not restrict clients. Holds the name from the client certificate, if
+    /// any.
     Open(Option<Arc<str>>),
-    /// The file does not list this client, so it only has permissions as an RBAC user.
+    /// The cluster file does not list this client, so it only has permissions as an RBAC user.
     Unlisted(Arc<str>),
     /// Access to specific keys.
     Keys(Arc<KeyAccess>),

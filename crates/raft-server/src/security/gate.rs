@@ -14,7 +14,7 @@ use raft_kv::request::StoreError;
 
 use super::access::{Access, Requirement};
 
-/// A node's view of the auth state.
+/// A node's view of the auth state, which may lag behind the leader's.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Users<'a> {
     pub(crate) auth: &'a Auth,
@@ -49,7 +49,7 @@ pub(crate) enum Decision {
     Deny(GateError),
 }
 
-/// What a node still needs in order to decide.
+/// What the node still needs before it can admit or deny a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Missing {
     /// The root password from `auth.root_password_file`, which enables authentication.

@@ -85,7 +85,8 @@ impl PresentedCertificate {
         !self.names.is_empty() || !self.ips.is_empty()
     }
 
-    /// The name allowlist never bypasses host verification for a certificate that lists hosts.
+    /// Whether the certificate may belong to any peer, regardless of its address. The name
+    /// allowlist never bypasses host verification for a certificate that lists hosts.
     fn is_for_all_peers(&self, peers: &PortTls) -> bool {
         let is_listed =
             self.common_name.as_ref().is_some_and(|name| peers.allowed_names.contains(name));

@@ -75,8 +75,10 @@ impl ClusterRpc for Management {
             response.metadata_mut().insert(raft_api::status_warnings::EXPIRING_FILE, file);
         }
         for (id, address) in node.address_book.other_members() {
-            let detour = node.address_book.detour(id, &address);
-            if let Some(Ok(pair)) = detour.map(|(ip, _)| format!("{address}={ip}").parse()) {
+            let fallback_address = node.address_book.fallback_address(id, &address);
+            if let Some(Ok(pair)) =
+                fallback_address.map(|(ip, _)| format!("{address}={ip}").parse())
+            {
                 response.metadata_mut().append(raft_api::status_warnings::DETOURS, pair);
             }
         }

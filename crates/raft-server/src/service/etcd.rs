@@ -145,8 +145,8 @@ impl Node for EtcdNode {
         let inspection = SharedInspection::new(inspection);
         let result = timeout_at(deadline, self.inspect_with_retries(freshness, &inspection)).await;
         let result = result.unwrap_or_else(|_elapsed| Err(self.timeout_error()));
-        // Taking the inspection keeps it from running after an error. If the driver has taken it
-        // first, the call counts as a success.
+        // Take the closure back, so that it cannot run after an error is returned. If the driver
+        // has already taken it, the call has succeeded.
         if inspection.take().is_some() { result } else { Ok(()) }
     }
 

@@ -303,12 +303,13 @@ impl Forwarder {
                 | pb::Refusal::Transferring
                 | pb::Refusal::Stopping
                 | pb::Refusal::OutcomeUnknown => true,
-                // This error says nothing about earlier attempts.
+                // This attempt had no effect, but an earlier one may have. In that case, keep
+                // retrying to learn the outcome.
                 pb::Refusal::Overloaded => {
                     maybe_applied || Instant::now() + backoff < append_deadline
                 }
                 pb::Refusal::DiskFull if failure.reason == Reason::OverQuota => maybe_applied,
-                // The leader is transferring its leadership to another node.
+                // A leader with a full disk transfers leadership, so a retry may succeed.
                 pb::Refusal::DiskFull => {
                     maybe_applied || self.should_wait_for_space(started_at, deadline)
                 }

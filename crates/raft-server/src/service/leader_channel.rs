@@ -179,9 +179,11 @@ async fn connect_any(
     paths: &ForwardPaths,
 ) -> Result<Channel, String> {
     let known = addresses.iter().filter(|address| !address.is_empty());
-    let detours =
-        known.clone().filter_map(|address| context.node.address_book.detour(leader, address));
-    let all = known.cloned().chain(detours.map(|(detour, _)| detour.to_string()));
+    let fallbacks = known
+        .clone()
+        .filter_map(|address| context.node.address_book.fallback_address(leader, address));
+    let all =
+        known.cloned().chain(fallbacks.map(|(fallback_address, _)| fallback_address.to_string()));
     let attempts: Vec<_> = (all.enumerate())
         .map(|(rank, address)| {
             Box::pin(async move {
@@ -207,9 +209,9 @@ async fn connect(
     address: &str,
     paths: &ForwardPaths,
 ) -> Result<Channel, String> {
-    let certified_address =
-        context.node.address_book.watch().borrow().certified_address(leader, address);
-    let connecting = context.node.security.connect(address, Some((leader, &certified_address)));
+    let tls_verify_address =
+        context.node.address_book.watch().borrow().tls_verify_address(leader, address);
+    let connecting = context.node.security.connect(address, Some((leader, &tls_verify_address)));
     let socket = connecting.await.map_err(|error| error.to_string())?;
     let authority = Authority::try_from(address).map_err(|error| error.to_string())?;
     let options = client::Options {

@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::NodeInfo;
 
-/// The TTL of a stop notice.
+/// The TTL of a stop notice, with which a client announces that it is about to stop this node.
 const NOTICE_TTL: Duration = Duration::from_secs(30);
 
 /// Tracks whether the node should bootstrap a cluster, and whether it has a stop notice.

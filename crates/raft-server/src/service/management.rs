@@ -277,7 +277,7 @@ fn requested_change(
     Ok(MembershipChange { token: Token::default(), target, from, force })
 }
 
-/// The error for a read or write that the state machine rejects.
+/// The error for an invalid request.
 pub(super) fn invalid(reason: impl std::fmt::Display) -> RequestError {
     RequestError::Replica(Refused::Invalid(reason.to_string()))
 }

@@ -61,7 +61,7 @@ pub(super) fn list(context: &ServiceContext, membership: &Membership) -> Vec<Mem
         if peer.is_empty() {
             peer = node.config.node(id).map(|listed| listed.peer.clone()).unwrap_or_default();
         }
-        // A member added through the etcd API counts as started once it has published its
+        // A member added through the etcd API is considered started once it has published its
         // addresses.
         let is_unstarted = client.is_empty() && !peer_urls.is_empty();
         let client =

@@ -12,7 +12,8 @@ use tonic::body::Body;
 
 use super::calls::Calls;
 
-/// Any client that may call the gRPC health check may also read the pages.
+/// Any client that may call the gRPC health check may also read the HTTP health and monitoring
+/// endpoints.
 const HEALTH_CHECK: &str = "/grpc.health.v1.Health/Check";
 
 /// A request to the thread that renders the pages.

@@ -35,7 +35,7 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(1);
 /// The interval between calls to claimants, and between polls for the new cluster's ID.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Rejects the data directory of a node that has exited because of a claim.
+/// Rejects a data directory that was marked when a split brain was detected.
 pub(super) fn check_unclaimed(data_dir: &Path) -> Result<(), ServerError> {
     let file = data_dir.join(FILE);
     let Ok(metadata) = file.symlink_metadata() else { return Ok(()) };

@@ -76,7 +76,7 @@ pub(super) fn open<S: StateMachine + Default>(
     let mut opened = raft_replica::open(disk, &node.data_dir, options, S::default, clock.now())?;
     opened.replica.free_state_before_loading(S::default);
     opened.replica.set_history_limits(config.history.bytes_max, config.history.saved_bytes_max);
-    budget.limit(&mut opened.replica);
+    budget.init_limits(&mut opened.replica);
     Ok(opened)
 }
 

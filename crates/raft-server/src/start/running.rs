@@ -48,8 +48,8 @@ const PEER_EXITS_MAX: usize = 64;
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 pub(super) const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// How long to spend deleting lock waiters' keys, in election timeouts. Long enough to replace a
-/// hung leader.
+/// How long shutdown may spend deleting the keys of clients waiting for an etcd lock, in election
+/// timeouts. This is long enough to replace a hung leader.
 const WITHDRAWAL_TIMEOUTS: u32 = 4;
 
 /// The ports and their connection limits.
@@ -149,7 +149,7 @@ impl Running {
             stats: disk.stats,
             stages,
             budget,
-            services: Services::for_machine::<S>(),
+            services: Services::for_state_machine::<S>(),
             security,
             backups: BackupSender::new(disk.backups, stop_serving.clone()),
             lifecycle,
@@ -191,7 +191,7 @@ impl Running {
         pages: PageQueries,
         stop: CancellationToken,
     ) -> BoxFuture<'static, Result<(), ServerError>> {
-        // The crate that polls an unboxed future has to compile it.
+        // Box the future so that it is compiled once here, not in every crate that polls it.
         Box::pin(self.serve(ports, pages, stop))
     }
 

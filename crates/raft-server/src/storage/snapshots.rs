@@ -77,7 +77,8 @@ pub(crate) fn run<S: StateMachine>(
             let resumed_before = store.resumed_bytes();
             let received = job.received_bytes();
             let started_at = Instant::now();
-            // The thread frees the image after it has sent the result.
+            // Keep the state image alive until the result is sent, so that freeing it does not
+            // delay the result.
             let mut image = None;
             let done = if job.is_load() {
                 load(&mut store, job, completions)
@@ -182,8 +183,8 @@ fn throttle<S: StateMachine>(
         let step_duration = since.map_or(Duration::ZERO, |since| since.elapsed());
         // Writes under backpressure need the next snapshot, which cannot start until this job is
         // done.
-        let delays_writes = !budget.is_building() && budget.capacity_for_large() == 0;
-        if !budget.is_behind_after_step() && !delays_writes && backups.is_empty() {
+        let delays_writes = !budget.is_building() && budget.large_write_capacity() == 0;
+        if !budget.record_step() && !delays_writes && backups.is_empty() {
             let min = if budget.is_building() { Duration::ZERO } else { REMOVAL_PAUSE };
             let pause = step_duration.saturating_mul(PAUSE_FACTOR).clamp(min, PAUSE_MAX);
             jobs.pause_unless(pause, SnapshotJob::is_for_a_peer);

@@ -131,7 +131,7 @@ impl<S: StateMachine> Writer<S> {
         }
     }
 
-    /// Processes the finished segments, and returns the data that must be written.
+    /// Hands preallocated segments to the WAL, and returns the data that must be written.
     fn collect_persists(&mut self, jobs: VecDeque<Job>) -> Vec<Persist> {
         let mut persists = Vec::with_capacity(jobs.len());
         let dequeued_at = StdInstant::now();
@@ -224,7 +224,7 @@ impl<S: StateMachine> Writer<S> {
     }
 }
 
-/// The number of persists in the next batch.
+/// How many [`Persist`] requests fit in the next batch.
 fn next_batch_len(persists: &[Persist]) -> usize {
     let mut bytes = 0;
     let fits = |persist: &&Persist| {

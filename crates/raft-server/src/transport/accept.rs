@@ -1,4 +1,4 @@
-//! Accepts connections.
+//! The accept loop for the client and peer ports.
 //!
 //! TLS handshakes are offloaded to a dedicated thread. After a failover, thousands of clients may
 //! connect simultaneously, and their handshakes would delay heartbeats beyond the election timeout.

@@ -8,8 +8,8 @@
 //! that is about to join.
 //!
 //! A host name may resolve to a stale IP address, or not at all. If the member does not respond
-//! there, the node falls back to the IP address that the member connected from. The record of such
-//! a connection is a *sighting*, and the resulting address is a *detour*.
+//! there, the node falls back to the IP address that the member last connected from, which is kept
+//! as a [`ObservedAddress`].
 
 mod sightings;
 
@@ -23,8 +23,8 @@ use raft_core::{Incarnation, Membership, NodeId, Place};
 use tokio::sync::{Mutex, watch};
 use tokio::task::spawn_blocking;
 
-pub(crate) use self::sightings::Sighting;
-use self::sightings::{Sightings, name_and_port};
+pub(crate) use self::sightings::ObservedAddress;
+use self::sightings::{ObservedAddresses, name_and_port};
 use crate::process::clock::wall_ms;
 
 /// The addresses of all known nodes. Entries are never deleted, because a removed member may have
@@ -38,7 +38,7 @@ pub(crate) struct AddressBook {
     /// proxy.
     dial_overrides: BTreeMap<NodeId, String>,
     /// The source addresses of peers that are dialled by host name.
-    seen: Sightings,
+    seen: ObservedAddresses,
 }
 
 /// A node's addresses, by source.
@@ -211,29 +211,33 @@ impl SharedAddressBook {
     }
 
     /// Records the source of a stream accepted from a peer.
-    pub(crate) fn record_sighting(&self, id: NodeId, sighting: Sighting) {
+    pub(crate) fn record_observed_address(&self, id: NodeId, observed: ObservedAddress) {
         self.current.send_if_modified(|address_book| {
             let addresses = address_book.peer_addresses(id);
             let has_name = addresses.iter().any(|address| name_and_port(address).is_some());
-            has_name && address_book.seen.insert(id, sighting) != Some(sighting)
+            has_name && address_book.seen.insert(id, observed) != Some(observed)
         });
     }
 
-    /// See [`AddressBook::detour`].
-    pub(crate) fn detour(&self, id: NodeId, address: &str) -> Option<(SocketAddr, Incarnation)> {
-        self.current.borrow().detour(id, address)
+    /// See [`AddressBook::fallback_address`].
+    pub(crate) fn fallback_address(
+        &self,
+        id: NodeId,
+        address: &str,
+    ) -> Option<(SocketAddr, Incarnation)> {
+        self.current.borrow().fallback_address(id, address)
     }
 
-    /// Loads the previous process's sightings, and persists every change. I/O runs on a blocking
-    /// thread, because the disk may be slow.
-    pub(crate) async fn persist_sightings(&self) {
+    /// Loads the peer IP addresses observed by the previous process, and persists every change. I/O
+    /// runs on a blocking thread, because the disk may be slow.
+    pub(crate) async fn persist_observed_addresses(&self) {
         let path = self.data_dir.join(sightings::FILE);
         let from = path.clone();
         let read = spawn_blocking(move || sightings::read(&from, wall_ms())).await;
         let mut stored = read.unwrap_or_default();
         self.current.send_if_modified(|address_book| {
-            for (&id, &sighting) in &stored {
-                address_book.seen.entry(id).or_insert(sighting);
+            for (&id, &observed) in &stored {
+                address_book.seen.entry(id).or_insert(observed);
             }
             !stored.is_empty()
         });
@@ -292,8 +296,8 @@ impl AddressBook {
     }
 
     /// Returns the address to verify a peer's certificate against. It may differ from `dialled`,
-    /// which can be a detour or a proxy.
-    pub(crate) fn certified_address(&self, id: NodeId, dialled: &str) -> String {
+    /// which can be a fallback address or a proxy.
+    pub(crate) fn tls_verify_address(&self, id: NodeId, dialled: &str) -> String {
         let mut candidates = self.configured_addresses(id);
         if candidates.is_empty() {
             candidates = self.peer_addresses(id);
@@ -305,9 +309,13 @@ impl AddressBook {
     /// Replaces the host name in a peer's address with the IP address that the peer connected from.
     /// Also returns the incarnation expected there.
     ///
-    /// There is no detour for an IP address, which cannot be stale, or for a `--dial` proxy, which
-    /// must not be bypassed.
-    pub(crate) fn detour(&self, id: NodeId, address: &str) -> Option<(SocketAddr, Incarnation)> {
+    /// There is no fallback for an IP address, which cannot be stale, or for a `--dial` proxy,
+    /// which must not be bypassed.
+    pub(crate) fn fallback_address(
+        &self,
+        id: NodeId,
+        address: &str,
+    ) -> Option<(SocketAddr, Incarnation)> {
         if self.dial_overrides.contains_key(&id) {
             return None;
         }
@@ -315,8 +323,8 @@ impl AddressBook {
         let (name, port) = name_and_port(address)?;
         // The client address may be on another host or network.
         let is_same = |peer: &String| name_and_port(peer).is_some_and(|(host, _)| host == name);
-        let detour = (SocketAddr::new(seen.ip, port), seen.incarnation);
-        self.peer_addresses(id).iter().any(is_same).then_some(detour)
+        let fallback_address = (SocketAddr::new(seen.ip, port), seen.incarnation);
+        self.peer_addresses(id).iter().any(is_same).then_some(fallback_address)
     }
 }
 
@@ -327,24 +335,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_host_name_of_a_peer_has_a_detour() {
+    fn only_a_peer_host_name_has_a_fallback_address() {
         let id = NodeId(2);
         let incarnation = Incarnation(7);
-        let detour = |peer: &str, proxy: Option<&str>, address: &str| {
+        let fallback_address = |peer: &str, proxy: Option<&str>, address: &str| {
             let file = NodeAddresses { peer: peer.to_owned(), ..NodeAddresses::default() };
             let ip = [10, 0, 0, 9].into();
             let address_book = AddressBook {
                 known: [(id, KnownAddresses { file, ..KnownAddresses::default() })].into(),
                 dial_overrides: proxy.map(|proxy| (id, proxy.to_owned())).into_iter().collect(),
-                seen: [(id, Sighting { ip, incarnation, process: ProcessId(1) })].into(),
+                seen: [(id, ObservedAddress { ip, incarnation, process: ProcessId(1) })].into(),
                 ..AddressBook::default()
             };
-            address_book.detour(id, address).map(|(address, _)| address.to_string())
+            address_book.fallback_address(id, address).map(|(address, _)| address.to_string())
         };
-        assert_eq!(detour("n2:7001", None, "n2:7001").unwrap(), "10.0.0.9:7001");
-        assert_eq!(detour("n2:7001", None, "n2:7101").unwrap(), "10.0.0.9:7101");
-        assert_eq!(detour("n2:7001", None, "public:7101"), None);
-        assert_eq!(detour("10.0.0.2:7001", None, "10.0.0.2:7001"), None);
-        assert_eq!(detour("n2:7001", Some("proxy:7001"), "proxy:7001"), None);
+        assert_eq!(fallback_address("n2:7001", None, "n2:7001").unwrap(), "10.0.0.9:7001");
+        assert_eq!(fallback_address("n2:7001", None, "n2:7101").unwrap(), "10.0.0.9:7101");
+        assert_eq!(fallback_address("n2:7001", None, "public:7101"), None);
+        assert_eq!(fallback_address("10.0.0.2:7001", None, "10.0.0.2:7001"), None);
+        assert_eq!(fallback_address("n2:7001", Some("proxy:7001"), "proxy:7001"), None);
     }
 }

@@ -37,7 +37,8 @@ const OPTIONS: Options = Options {
     keepalive: KEEPALIVE,
 };
 
-/// Reports each caller that has this cluster's name as the `claimant` of `me`. Never returns.
+/// Records in `me.identity.claimant` the address of each caller whose cluster has the same name as
+/// this one. Never returns.
 pub(crate) async fn listen(me: &LocalNode, port: OpenPort) {
     let port = LimitedPort::new(port, CONNECTIONS_MAX);
     let incoming = accepted(port, PortRole::Peers, &me.security);

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use raft_core::{Opening, Place, ProcessFence, ProcessId, Speaker, Verdict};
 
-/// The processes that are accepted as the other members.
+/// Tracks which process is currently acting as each of the other members. A [`Speaker`] identifies
+/// a process by its node ID, incarnation and random process ID.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct PeerFence(Arc<Mutex<ProcessFence>>);
 
@@ -22,7 +23,7 @@ impl PeerFence {
     /// member's address.
     pub(super) fn begin(&self, speaker: Speaker, place: Place) -> Option<FencedStream> {
         let is_accepted = self.0.lock().begin(speaker, place) == Opening::Heard;
-        is_accepted.then(|| self.fenced(speaker))
+        is_accepted.then(|| self.fence_guard(speaker))
     }
 
     /// See [`ProcessFence::settle`].
@@ -33,17 +34,17 @@ impl PeerFence {
         responding_process: Option<ProcessId>,
     ) -> Result<FencedStream, Verdict> {
         let verdict = self.0.lock().settle(speaker, place, responding_process);
-        if verdict == Verdict::Heard { Ok(self.fenced(speaker)) } else { Err(verdict) }
+        if verdict == Verdict::Heard { Ok(self.fence_guard(speaker)) } else { Err(verdict) }
     }
 
     /// Accepts the process that was dialled at the member's address. It replaces any other process
     /// of the same member.
-    pub(super) fn reached(&self, speaker: Speaker) -> FencedStream {
+    pub(super) fn register_dialled(&self, speaker: Speaker) -> FencedStream {
         self.0.lock().settle(speaker, Place::Expected, Some(speaker.process));
-        self.fenced(speaker)
+        self.fence_guard(speaker)
     }
 
-    fn fenced(&self, speaker: Speaker) -> FencedStream {
+    fn fence_guard(&self, speaker: Speaker) -> FencedStream {
         FencedStream { fence: self.clone(), speaker }
     }
 }

@@ -1,4 +1,7 @@
 //! The peer handshake: opens streams, and identifies the process at an address.
+//!
+//! The dialled node sends at most two `PeerNotice` messages on a stream: a hello message (the
+//! *greeting*) that identifies it, and a rejection if it does not accept the caller.
 
 use std::error::Error;
 use std::future::poll_fn;
@@ -18,7 +21,7 @@ use super::socket::Socket;
 use super::with_sender::WithSender;
 use super::{CONNECTION_WINDOW, H2_FRAME_BYTES_MAX, KEEPALIVE, LocalNode, STREAM_WINDOW};
 
-/// The maximum size of a stream's first notice.
+/// The maximum size of a hello message.
 pub(super) const GREETING_BYTES_MAX: usize = 64 << 10;
 
 pub(super) const STREAM: PathAndQuery = PathAndQuery::from_static("/raft.v1.PeerRpc/Stream");
@@ -68,7 +71,7 @@ pub(crate) async fn probe(me: &LocalNode, address: &str) -> Option<ProbeResponse
         let speaker = speaker(&message, &process);
         Some(ProbeResponse { cluster: ClusterId(message.cluster), speaker, address: remote })
     };
-    // TCP, TLS and the notice take up to four round trips.
+    // TCP, TLS and the hello message take up to four round trips.
     timeout(me.connect_timeout * 3 / 2, response).await.ok().flatten()
 }
 

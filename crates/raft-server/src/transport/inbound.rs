@@ -17,7 +17,7 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
-use super::address_book::{SharedAddressBook, Sighting};
+use super::address_book::{ObservedAddress, SharedAddressBook};
 use super::fence::{FencedStream, PeerFence};
 use super::greeting::{ProbeResponse, probe};
 use super::security::{PeerProof, Remote, Security};
@@ -48,7 +48,7 @@ pub(crate) struct Inbound {
 
 /// The sender of a stream.
 struct Caller {
-    fenced: FencedStream,
+    fence_guard: FencedStream,
     process: pb::PeerProcess,
 }
 
@@ -196,23 +196,23 @@ impl Inbound {
         }
         self.check_frame_header(frame)?;
 
-        let Some(Caller { fenced, process }) = caller else {
+        let Some(Caller { fence_guard, process }) = caller else {
             // This is the first frame of the stream.
             self.check_certificate(frame, &sender, remote).await?;
             self.me.check_caller(from, &sender)?;
-            self.me.check_machine(from, machine)?;
-            let fenced = self.begin(frame, &sender).await?;
+            self.me.check_state_machine(from, machine)?;
+            let fence_guard = self.begin(frame, &sender).await?;
             if let Some(contact) = &frame.contact {
                 self.address_book.record_announced(from, &contact.clone().into());
             }
             if let Some(ip) = remote.ip() {
                 let Speaker { incarnation, process, .. } = speaker(frame, &sender);
-                let sighting = Sighting { ip: ip.to_canonical(), incarnation, process };
-                self.address_book.record_sighting(from, sighting);
+                let observed = ObservedAddress { ip: ip.to_canonical(), incarnation, process };
+                self.address_book.record_observed_address(from, observed);
             }
             self.me.identity.set_peer_versions(from, Versions::announced(&sender));
             self.peers.wake_dialer(from);
-            *caller = Some(Caller { fenced, process: sender });
+            *caller = Some(Caller { fence_guard, process: sender });
             return Ok(());
         };
 
@@ -222,7 +222,7 @@ impl Inbound {
         // Either side may have learned the cluster ID or format version since the stream was
         // opened.
         self.me.check_caller(from, process)?;
-        if fenced.accepts(speaker(frame, process)) {
+        if fence_guard.accepts(speaker(frame, process)) {
             return Ok(());
         }
         let address = self.address_book.peer_addresses(from).into_iter().next().unwrap_or_default();
@@ -253,8 +253,8 @@ impl Inbound {
         Err(format!("{from} is unknown here, and does not respond at its announced address"))
     }
 
-    /// Decides whether a new stream is accepted. Only one process can be a member, and its address
-    /// must be in the log or in the cluster file.
+    /// Decides whether to accept a new stream. Only one process may act as a given member, and its
+    /// address must be in the log or in the cluster file.
     async fn begin(
         &self,
         frame: &pb::PeerFrame,
@@ -264,8 +264,8 @@ impl Inbound {
         let speaker = speaker(frame, process);
         let announced = frame.contact.as_ref().map_or("", |contact| contact.peer.as_str());
         let mut location = self.address_book.classify_address(from, announced);
-        if let Some(fenced) = self.fence.begin(speaker, location) {
-            return Ok(fenced);
+        if let Some(fence_guard) = self.fence.begin(speaker, location) {
+            return Ok(fence_guard);
         }
         let mut probed = self.find_member(speaker).await;
         if probed.is_none()
@@ -340,8 +340,9 @@ impl Inbound {
         Ok(())
     }
 
-    /// A stream's first notice. If this process may be running on a copy of a data directory, the
-    /// notice includes this node's address, and the caller will not accept it through a detour.
+    /// The hello message that starts a stream. If this process may be using a cloned data
+    /// directory, the message includes this node's configured address, which stops the caller from
+    /// accepting it at a fallback address.
     fn greeting(&self) -> WithSender<pb::PeerNotice> {
         let in_use_at = if self.me.may_be_copy() {
             self.address_book.peer_addresses(self.me.id).into_iter().next().unwrap_or_default()

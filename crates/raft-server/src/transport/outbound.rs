@@ -41,7 +41,7 @@ pub(crate) struct DialerManager {
     pub(crate) peers: Peers,
     pub(crate) fence: PeerFence,
     pub(crate) frame_bytes_max: usize,
-    /// Receives the peers whose processes have exited.
+    /// Notified when a peer process exits.
     pub(crate) peer_exits: mpsc::Sender<NodeId>,
     /// The address at which a peer reports another process with this node's ID.
     pub(crate) suspected_duplicate: watch::Sender<String>,
@@ -67,15 +67,16 @@ struct Dialer {
     was_rejected: bool,
 }
 
-/// The reason why a stream ended or could not be opened.
+/// Why a stream ended or could not be opened.
 #[derive(Debug, PartialEq, Eq)]
 enum StreamEnd {
-    /// No process responds at the address.
+    /// Nothing is responding at the address.
     Unreachable(String),
     /// Another node is at the address, or the peer rejects this node. Only an operator can fix
     /// that.
     Rejected(String),
-    /// The peer has accepted another process as this node. After a restart, this is transient.
+    /// The peer already knows another process with this node's ID. After a restart, this is
+    /// transient.
     InUse { reason: String, at: String },
     /// An established stream broke.
     Lost(String),
@@ -83,16 +84,16 @@ enum StreamEnd {
     Idle,
 }
 
-/// A peer that has not greeted this node within this time counts as silent. A node with an empty
-/// log must notice a silent peer before it would regard the peer as absent, so this time does not
-/// grow with the election timeout.
+/// A peer that does not complete the handshake within this time is considered unresponsive
+/// ([`Reachability::Silent`]). A node with an empty log must detect a hung peer before concluding
+/// that it is not running, so this time does not grow with the election timeout.
 const SILENCE_THRESHOLD: Duration = Duration::from_secs(2);
 
 /// How long to keep dialling a peer after its removal or the last message for it, such as its
 /// removal notice. Dialling resumes if the peer connects.
 const REMOVED_PEER_LINGER: Duration = Duration::from_secs(3);
 
-/// The send buffer limit for a peer that is not reading. Any more messages wait in the outbox.
+/// The send buffer limit for a peer that is not reading. Further messages wait in the outbox.
 const UNSENT_BYTES_MAX: usize = 64 << 10;
 
 /// The bounds of the reconnect backoff, which doubles with each attempt.
@@ -110,7 +111,7 @@ impl DialerManager {
         let mut dialers = JoinSet::new();
         if !self.me.may_be_copy() {
             let address_book = Arc::clone(&self.address_book);
-            dialers.spawn(async move { address_book.persist_sightings().await });
+            dialers.spawn(async move { address_book.persist_observed_addresses().await });
         }
         loop {
             let ids: Vec<NodeId> = address_book.borrow_and_update().ids().collect();
@@ -145,7 +146,7 @@ impl Dialer {
         let mut last_needed_at = Some(Instant::now());
         // The address of the last broken stream, if its port was still open at the time. On a busy
         // machine, a killed process can take a while to close all its sockets.
-        let mut broken_at_address = None;
+        let mut last_lost_address = None;
         for attempt in 0_usize.. {
             self.wait_until_needed(&mut last_needed_at).await;
             self.choose_address(attempt);
@@ -159,13 +160,13 @@ impl Dialer {
             self.me.identity.set_mismatch(self.peer, mismatch);
 
             let may_have_exited =
-                broken_at_address.take().is_some_and(|address| address == self.address);
+                last_lost_address.take().is_some_and(|address| address == self.address);
             let delay = match broken {
                 StreamEnd::Lost(_) => {
                     backoff = BACKOFF_MIN;
                     let has_exited = self.probe_exit().await;
                     if !has_exited {
-                        broken_at_address = Some(self.address.clone());
+                        last_lost_address = Some(self.address.clone());
                     }
                     backoff
                 }
@@ -199,7 +200,7 @@ impl Dialer {
     }
 
     /// Waits while the peer is not a member and there are no messages for it. `last_needed_at` is
-    /// the last time at which this node had a reason to dial the peer.
+    /// when the connection was last needed.
     async fn wait_until_needed(&mut self, last_needed_at: &mut Option<Instant>) {
         loop {
             if self.address_book.borrow_and_update().is_member(self.peer) {
@@ -281,11 +282,11 @@ impl Dialer {
     /// Opens a stream, and uses it until it ends.
     async fn stream(&mut self) -> StreamEnd {
         self.outbox.clear_refused();
-        let (mut stream, process, fenced) = match self.handshake(&self.address).await {
+        let (mut stream, process, fence_guard) = match self.handshake(&self.address).await {
             Ok((stream, WithSender { message, process, .. })) => {
-                (stream, process.clone(), self.fence.reached(speaker(&message, &process)))
+                (stream, process.clone(), self.fence.register_dialled(speaker(&message, &process)))
             }
-            Err(broken) => match self.try_detour().await {
+            Err(broken) => match self.try_fallback_address().await {
                 Some(accepted) => accepted,
                 None => return broken,
             },
@@ -299,7 +300,7 @@ impl Dialer {
             batches,
             me: self.me.clone(),
             peer: self.peer,
-            fenced,
+            fence_guard,
             process,
             announced: AnnouncedState::from_node(&self.me),
         };
@@ -317,34 +318,37 @@ impl Dialer {
         let connected = timeout(self.me.connect_timeout, TcpStream::connect(address)).await;
         let stream = connected.map_err(|_elapsed| unreachable("timeout"))?.map_err(|error| {
             let is_refused = self.is_not_listening(&error);
-            let port = if is_refused { Reachability::Refused } else { Reachability::Unknown };
-            self.outbox.set_reachability(port);
+            let reachability =
+                if is_refused { Reachability::Refused } else { Reachability::Unknown };
+            self.outbox.set_reachability(reachability);
             unreachable(&root_cause(&error))
         })?;
 
-        // A process counts as silent only if the greeting times out. An accepted connection alone
-        // proves nothing: a proxy accepts connections even if the process is down, and then closes
-        // them.
+        // The peer is considered unresponsive only if its hello message times out. An accepted
+        // connection alone proves nothing: a proxy accepts connections even if the process is down,
+        // and then closes them.
         let mut reading = pin!(self.read_greeting(stream, address));
-        let greeted = match timeout(SILENCE_THRESHOLD, &mut reading).await {
-            Ok(greeted) => {
+        let handshake_result = match timeout(SILENCE_THRESHOLD, &mut reading).await {
+            Ok(handshake_result) => {
                 self.outbox.set_reachability(Reachability::Unknown);
-                Ok(greeted)
+                Ok(handshake_result)
             }
             Err(_elapsed) => {
                 self.outbox.set_reachability(Reachability::Silent);
                 timeout(self.response_timeout().saturating_sub(SILENCE_THRESHOLD), reading).await
             }
         };
-        let (mut stream, greeting) = greeted
+        let (mut stream, greeting) = handshake_result
             .map_err(|_elapsed| unreachable("the peer did not identify itself in time"))??;
         let Err(reason) = self.check_greeting(&greeting) else { return Ok((stream, greeting)) };
 
         let WithSender { message, process, .. } = &greeting;
-        let is_other = message.node_id != self.peer.0 || self.me.has_other_cluster_id(process);
-        if is_other && message.cluster == self.me.cluster.0 {
-            // The process may have lost the peer's data, and must learn that this cluster exists. A
-            // running node rejects the frame, but a process that has yet to bootstrap does not.
+        let identity_mismatch =
+            message.node_id != self.peer.0 || self.me.has_other_cluster_id(process);
+        if identity_mismatch && message.cluster == self.me.cluster.0 {
+            // The peer may have restarted with an empty data directory, so send a frame to let it
+            // know that this cluster exists. A running node rejects the frame, but a process that
+            // has yet to bootstrap does not.
             stream.put(&self.first_frame());
             let response = async {
                 stream.flush().await.ok()?;
@@ -357,13 +361,13 @@ impl Dialer {
         Err(StreamEnd::Rejected(reason))
     }
 
-    /// The timeout for the peer's first notice, including handshakes, and for its rejection of a
-    /// stream.
+    /// How long to wait for the peer's hello message, including the TLS and HTTP/2 handshakes. Also
+    /// how long to wait for the peer to reject a stream.
     fn response_timeout(&self) -> Duration {
         2 * self.me.connect_timeout
     }
 
-    /// Opens a stream on a new connection, and waits for the peer's first notice.
+    /// Opens a stream on a new connection, and waits for the peer's hello message.
     async fn read_greeting(
         &self,
         stream: TcpStream,
@@ -373,9 +377,9 @@ impl Dialer {
             Some(refused) => StreamEnd::Rejected(refused.to_string()),
             None => StreamEnd::Unreachable(root_cause(error)),
         };
-        let certified_address = self.address_book.borrow().certified_address(self.peer, address);
+        let tls_verify_address = self.address_book.borrow().tls_verify_address(self.peer, address);
         let socket =
-            self.me.security.secure(stream, address, Some((self.peer, &certified_address))).await;
+            self.me.security.secure(stream, address, Some((self.peer, &tls_verify_address))).await;
         let socket = socket.map_err(|error| broken(&error))?.counted(&self.outbox.traffic);
         let opened = open(socket, address, self.frame_bytes_max).await;
         let mut stream = opened.map_err(|error| broken(&*error))?;
@@ -387,13 +391,17 @@ impl Dialer {
         Err(StreamEnd::Unreachable(reason))
     }
 
-    /// Falls back to the IP address that the peer connected from after its host name has failed.
+    /// Falls back to the IP address that the peer last connected from, when it is unreachable by
+    /// host name.
     ///
-    /// Only the name proves that a process is the member. The process at this address therefore
-    /// never supersedes another, and is rejected if it may be running on a copy of a data
+    /// Only the configured host name is authoritative for a member. The process at the fallback
+    /// address therefore never supersedes another, and is rejected if it may be using a cloned data
     /// directory.
-    async fn try_detour(&mut self) -> Option<(BidiStream, pb::PeerProcess, FencedStream)> {
-        let (address, incarnation) = self.address_book.borrow().detour(self.peer, &self.address)?;
+    async fn try_fallback_address(
+        &mut self,
+    ) -> Option<(BidiStream, pb::PeerProcess, FencedStream)> {
+        let (address, incarnation) =
+            self.address_book.borrow().fallback_address(self.peer, &self.address)?;
         // A refused connection at a stale address says nothing about the peer.
         self.outbox.clear_refused();
         let (stream, WithSender { message, process, .. }) =
@@ -410,12 +418,12 @@ impl Dialer {
             }
             return None;
         }
-        let fenced = self.fence.begin(speaker(&message, &process), Place::Expected)?;
+        let fence_guard = self.fence.begin(speaker(&message, &process), Place::Expected)?;
         let name = std::mem::replace(&mut self.address, address.to_string());
         if !self.was_rejected {
             tracing::info!(node = %self.me.id, peer = %self.peer, name, %address, "the peer is unreachable by name: using the address that it connected from");
         }
-        Some((stream, process, fenced))
+        Some((stream, process, fence_guard))
     }
 
     /// Whether an error proves that the peer is not listening. A peer with several addresses may be
@@ -424,14 +432,14 @@ impl Dialer {
         let book = self.address_book.borrow();
         error.kind() == io::ErrorKind::ConnectionRefused
             && book.peer_addresses(self.peer).len() == 1
-            && book.detour(self.peer, &self.address).is_none()
+            && book.fallback_address(self.peer, &self.address).is_none()
     }
 
     /// Sends messages until the stream ends.
     async fn send(&mut self, mut outbound: OutboundStream) -> StreamEnd {
         if self.was_rejected {
-            // The peer only rejects a stream once it has identified the caller. Avoid logging a
-            // repeated rejection.
+            // A rejection arrives only after the handshake. The last attempt was rejected, so wait
+            // before logging success, or every retry would log the same rejection again.
             let broken = poll_fn(|context| outbound.poll(context));
             if let Ok(broken) = timeout(self.response_timeout(), broken).await {
                 return broken;
@@ -468,7 +476,7 @@ impl Dialer {
         if greeting.node_id != self.peer.0 {
             return Err(format!("the address belongs to {}", NodeId(greeting.node_id)));
         }
-        self.me.check_machine(self.peer, machine)?;
+        self.me.check_state_machine(self.peer, machine)?;
         self.me.check_dialled_peer(self.peer, process)
     }
 }
@@ -485,14 +493,14 @@ fn empty_frame(me: &LocalNode, to: NodeId) -> pb::PeerFrame {
     }
 }
 
-/// An accepted stream.
+/// An established outbound stream.
 struct OutboundStream {
     stream: BidiStream,
     batches: Batches,
     me: LocalNode,
     peer: NodeId,
-    /// The process at the other end, while it is accepted as the peer.
-    fenced: FencedStream,
+    /// Registers the remote process as the peer. Valid until another process supersedes it.
+    fence_guard: FencedStream,
     process: pb::PeerProcess,
     /// The values last announced to the peer.
     announced: AnnouncedState,
@@ -512,8 +520,8 @@ impl AnnouncedState {
 }
 
 impl OutboundStream {
-    /// Sends messages until the stream closes. After its greeting, the peer only ever sends a
-    /// rejection notice.
+    /// Sends messages until the stream closes. After its hello message, the peer only ever sends a
+    /// rejection.
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<StreamEnd> {
         loop {
             while self.stream.unsent() < UNSENT_BYTES_MAX
@@ -550,10 +558,10 @@ impl OutboundStream {
         }
     }
 
-    /// Checks before each batch that the peer is still accepted and supports the cluster's formats.
-    /// Announces the values that have changed.
+    /// Checks before each batch that the remote process has not been superseded and supports the
+    /// cluster's formats. Also sends any change to the [`AnnouncedState`].
     fn check(&mut self) -> Result<(), StreamEnd> {
-        if !self.fenced.is_current() {
+        if !self.fence_guard.is_current() {
             return Err(StreamEnd::Lost("another process has taken over as the peer".to_owned()));
         }
         self.me.check_dialled_peer(self.peer, &self.process).map_err(StreamEnd::Rejected)?;

@@ -47,7 +47,7 @@ pub(crate) struct Remote {
     pub(crate) certificate: Option<Arc<PresentedCertificate>>,
     /// The port whose CAs verified the certificate.
     pub(crate) role: PortRole,
-    /// The certificate generation that it was verified against.
+    /// The value of [`NodeTls::generation`] when the certificate was verified.
     pub(crate) generation: u64,
 }
 
@@ -118,8 +118,9 @@ impl Security {
 
     /// Connects to a node and verifies its certificate.
     ///
-    /// `expected` holds the node's ID and real address, which differs from `address` for a detour
-    /// or a proxy. If it is `None`, the certificate may belong to any node at `address`.
+    /// `expected` holds the node's ID and configured address. That differs from `address` when
+    /// dialling a fallback address or a proxy. If `expected` is `None`, the certificate may belong
+    /// to any node at `address`.
     pub(crate) async fn connect(
         &self,
         address: &str,

@@ -224,7 +224,8 @@ pub(super) fn replace_unless<T, E: From<RecoveryError>>(
     replace(&dir, fill).map(Some)
 }
 
-/// A mount point inside `dir` would move with it, but only until the next reboot.
+/// Fails if a subdirectory of `dir` is a mount point. The mount would follow the renamed directory,
+/// but reappear at its old path after a reboot.
 fn reject_mount_points(dir: &Path) -> Result<(), RecoveryError> {
     let device = metadata(dir)?.dev();
     for path in CONTENT.map(|name| dir.join(name)) {

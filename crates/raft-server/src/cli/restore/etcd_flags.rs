@@ -11,7 +11,7 @@ use raft_etcd::flags::{self, Environment, Flags, Invocation};
 use super::Failure;
 use crate::admin::recover::{has_served, missing_dirs, remove_empty};
 
-#[expect(clippy::doc_markdown, reason = "comments here are help texts")]
+#[expect(clippy::doc_markdown, reason = "comments here are help text")]
 #[derive(Debug, Default, PartialEq, clap::Args)]
 #[group(id = "etcd", conflicts_with = "config")]
 #[command(next_help_heading = "etcd-compatible options")]

@@ -27,8 +27,8 @@ const BYTES_MAX: usize = 32 << 20;
 /// How long the smaller window applies after a small write.
 const MIXED_WINDOW_DURATION: Duration = Duration::from_secs(1);
 
-/// Once the window has been busy for this long, and for this many commits, the leader sends one
-/// large write on its own to take a new sample.
+/// Once the window has been busy for both `SAMPLE_INTERVAL` and `SAMPLE_INTERVAL_COMMITS` times the
+/// commit latency, the leader sends one large write on its own to take a new sample.
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
 const SAMPLE_INTERVAL_COMMITS: u32 = 64;
 

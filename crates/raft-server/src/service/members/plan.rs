@@ -69,8 +69,9 @@ pub(super) fn target(
         ChangeKind::Promote if !is_learner || old.wants_vote => {
             return Err(MemberError::NotLearner);
         }
-        // A requested voter is promoted first, and is named when it publishes again. Clients take
-        // the name as a sign that the member is voting.
+        // A member added as a voter starts as a learner. Its first publish only promotes it, and
+        // the next one records its name, because clients take the name as a sign that the member is
+        // voting.
         ChangeKind::Publish if !is_learner || !old.wants_vote => published(current, id, requested),
         ChangeKind::Promote | ChangeKind::Publish => {
             target.learners.remove(&id);

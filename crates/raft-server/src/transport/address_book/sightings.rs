@@ -21,14 +21,15 @@ const AGE_MAX_MS: u64 = 2 * 60 * 1000;
 
 /// The origin of the last stream that this node has accepted from a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Sighting {
+pub(crate) struct ObservedAddress {
     pub(crate) ip: IpAddr,
     pub(crate) incarnation: Incarnation,
-    /// Makes every peer restart an address book change, which interrupts the dialer's backoff.
+    /// Included so that a peer restart always changes the address book, which interrupts the
+    /// dialer's backoff.
     pub(crate) process: ProcessId,
 }
 
-pub(super) type Sightings = BTreeMap<NodeId, Sighting>;
+pub(super) type ObservedAddresses = BTreeMap<NodeId, ObservedAddress>;
 
 /// Returns the host and the port of an address, unless the host is an IP address.
 pub(super) fn name_and_port(address: &str) -> Option<(&str, u16)> {
@@ -37,25 +38,25 @@ pub(super) fn name_and_port(address: &str) -> Option<(&str, u16)> {
 }
 
 /// Reads the file. A missing, corrupt or stale file is treated as empty.
-pub(super) fn read(path: &Path, now_ms: u64) -> Sightings {
+pub(super) fn read(path: &Path, now_ms: u64) -> ObservedAddresses {
     let file = fs::read(path).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok());
     let file: Value = file.unwrap_or_default();
     let is_recent = file["written_ms"].as_u64().is_some_and(|at| at.abs_diff(now_ms) <= AGE_MAX_MS);
     if !is_recent {
-        return Sightings::new();
+        return ObservedAddresses::new();
     }
-    let sighting = |peer: &Value| {
+    let observed = |peer: &Value| {
         let ip = peer["ip"].as_str()?.parse().ok()?;
         let incarnation = Incarnation(peer["incarnation"].as_u64()?);
-        let sighting = Sighting { ip, incarnation, process: ProcessId::default() };
-        Some((NodeId(peer["id"].as_u64()?), sighting))
+        let observed = ObservedAddress { ip, incarnation, process: ProcessId::default() };
+        Some((NodeId(peer["id"].as_u64()?), observed))
     };
-    file["peers"].as_array().into_iter().flatten().filter_map(sighting).collect()
+    file["peers"].as_array().into_iter().flatten().filter_map(observed).collect()
 }
 
 /// Writes the file without fsync. If it is lost, the next process merely waits for DNS.
-pub(super) fn write(path: &Path, sightings: &Sightings, now_ms: u64) {
-    let peer = |(id, seen): (&NodeId, &Sighting)| json!({ "id": id.0, "ip": seen.ip.to_string(), "incarnation": seen.incarnation.0 });
+pub(super) fn write(path: &Path, sightings: &ObservedAddresses, now_ms: u64) {
+    let peer = |(id, seen): (&NodeId, &ObservedAddress)| json!({ "id": id.0, "ip": seen.ip.to_string(), "incarnation": seen.incarnation.0 });
     let peers: Vec<Value> = sightings.iter().map(peer).collect();
     let file = json!({ "written_ms": now_ms, "peers": peers });
     if let Err(error) = fs::write(path, format!("{file}\n")) {
@@ -72,17 +73,17 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join(FILE);
         let now = 1 << 40;
-        assert_eq!(read(&path, now), Sightings::new());
+        assert_eq!(read(&path, now), ObservedAddresses::new());
         let ip = "fd00::7".parse().unwrap();
         let incarnation = Incarnation(u64::MAX);
-        let seen = [(NodeId(2), Sighting { ip, incarnation, process: ProcessId(0) })].into();
+        let seen = [(NodeId(2), ObservedAddress { ip, incarnation, process: ProcessId(0) })].into();
         write(&path, &seen, now);
         assert_eq!(read(&path, now + AGE_MAX_MS), seen);
         for other in [now + AGE_MAX_MS + 1, now - AGE_MAX_MS - 1] {
-            assert_eq!(read(&path, other), Sightings::new());
+            assert_eq!(read(&path, other), ObservedAddresses::new());
         }
         fs::write(&path, &fs::read(&path).unwrap()[..30]).unwrap();
-        assert_eq!(read(&path, now), Sightings::new());
+        assert_eq!(read(&path, now), ObservedAddresses::new());
     }
 
     #[test]
