@@ -94,9 +94,10 @@ const HEADINGS: [Heading; 4] = [
 struct Arguments {
     /// Cluster file with the nodes' addresses.
     ///
-    /// Defaults to `RAFT_CONFIG`, then ./cluster.yaml, then ./configs/cluster.yaml. If
-    /// `chaos-ctl up` is running a generated cluster here instead of the one in those two files,
-    /// that cluster is used. If nothing is found, the client tries 127.0.0.1:7101 to 7103.
+    /// Defaults to `RAFT_CONFIG`, then ./cluster.yaml, then ./configs/cluster.yaml. A running
+    /// cluster that `chaos-ctl up` generated in this directory takes precedence over both default
+    /// files, unless their cluster is running too. If nothing is found, the client tries
+    /// 127.0.0.1:7101 to 7103.
     #[arg(short = 'f', long, global = true, value_name = "FILE", help_heading = CLUSTER_HEADING)]
     config: Option<PathBuf>,
 
@@ -183,14 +184,14 @@ enum Command {
     Put(put::Put),
     /// Print the value of a key, or all keys with a prefix.
     ///
-    /// Exits with status 7 if the key does not exist.
+    /// Exits with code 7 if the key does not exist.
     Get(get::Get),
     /// Delete a key, or all keys with a prefix.
     #[command(alias = "delete")]
     Del(del::Del),
     /// Compare and swap: set a key only if it has the expected value.
     ///
-    /// Exits with status 7 if the key has a different value.
+    /// Exits with code 7 if the key has a different value.
     Cas(cas::Cas),
     /// Print keys and their values, sorted by key.
     ///
@@ -200,7 +201,7 @@ enum Command {
     Range(range::Range),
     /// Check conditions and run several operations atomically.
     ///
-    /// Prints the keys found by `get`, like `range`. Exits with status 7 if a condition does not
+    /// Prints the keys found by `get`, like `range`. Exits with code 7 if a condition does not
     /// hold.
     Txn(txn::TxnCommand),
     /// Watch a key, or all keys with a prefix, for changes.
@@ -213,21 +214,21 @@ enum Command {
     Lease(lease::LeaseCommand),
     /// Acquire a lock and hold it while a command runs.
     ///
-    /// Exits with the command's exit code, or with 4 if the lock was lost.
+    /// Exits with the command's exit code, or with code 4 if the lock was lost.
     Lock(lock::LockCommand),
     /// Append a log entry, or send a command to a custom state machine.
     ///
     /// Without --raw, the key-value store counts the entry but ignores its content. With --raw,
-    /// exits with status 4 if the state machine rejects the data. Any result counts as success,
-    /// even one that describes an application error.
+    /// exits with code 4 if the state machine rejects the data. Any result counts as success, even
+    /// one that describes an application error.
     Propose(propose::Propose),
     /// Query a custom state machine and print the response.
     ///
-    /// Exits with status 4 if the state machine rejects the query.
+    /// Exits with code 4 if the state machine rejects the query.
     Query(propose::Query),
     /// Show the status of all nodes, and any problems.
     ///
-    /// Exits with status 0 if the cluster is healthy, 8 if it is degraded, 3 if no node responds.
+    /// Exits with code 0 if the cluster is healthy, 8 if it is degraded, 3 if no node responds.
     Status(status::StatusCommand),
     /// Show a one-word health status for each node.
     ///
@@ -238,9 +239,9 @@ enum Command {
     GetLeader(get_leader::GetLeader),
     /// Compare the state hashes of all nodes at the same index.
     ///
-    /// Exits with status 5 if the hashes differ, 8 if a node does not respond, and 3 if no node
-    /// responds. Status 10 means inconclusive: the nodes were never seen at the same index, or the
-    /// membership could not be read.
+    /// Exits with code 5 if the hashes differ, 8 if a node does not respond, and 3 if no node
+    /// responds. Exit code 10 means inconclusive: the nodes were never seen at the same index, or
+    /// the membership could not be read.
     Hash(hash::HashCommand),
     /// Print the cluster members and their addresses.
     GetConfig(get_config::GetConfig),
@@ -278,8 +279,8 @@ struct Context {
     /// The value of `--timeout`.
     timeout: Option<Duration>,
     format: Format,
-    /// Whether commands come from the shell, in which case values cannot be read from standard
-    /// input.
+    /// Whether the command runs inside `raft-client shell`. The shell reads its commands from
+    /// standard input, so values cannot come from there.
     is_shell: bool,
 }
 
@@ -402,8 +403,8 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
     };
     let timeout = timeout.map(|timeout| timeout.0);
     let target = match (connect(), &command) {
-        // The node shuts down as soon as its stop hook exits, whatever the exit code, so the hook
-        // retries instead of failing.
+        // `health --can-stop --allow-shutdown` runs as a pre-stop hook. The node shuts down as soon
+        // as the hook exits, whatever the exit code, so retry instead of failing.
         (Err(failure), Command::Health(health)) => {
             let hook =
                 health.stop_request()?.filter(|request| request.allows_shutdown).ok_or(failure)?;
@@ -521,8 +522,8 @@ impl Command {
     }
 }
 
-/// Bounds for duration options. No request can succeed in less time, and anything longer is surely
-/// a typo.
+/// Bounds for duration options. No request can succeed in less time, and anything longer is almost
+/// certainly a typo.
 const TIMEOUT_MIN: Duration = Duration::from_millis(1);
 const TIMEOUT_MAX: Duration = Duration::from_hours(24 * 365);
 

@@ -188,8 +188,8 @@ impl BenchArguments {
     }
 }
 
-/// Returns the report as JSON, plus a note if the run had a problem. `missed` is the note about
-/// missed faults.
+/// Returns the report as JSON, plus a note if the run had a problem. `missed` is the note that the
+/// run saw no failover although `chaos-ctl` was injecting faults.
 fn json_report(
     summary: &Summary,
     evaluation: &Evaluation,
@@ -202,7 +202,8 @@ fn json_report(
     Ok((as_json(summary)?, (!is_clean).then(|| evaluation.text.clone())))
 }
 
-/// Prints the report. The reader may stall, so a signal can interrupt this too.
+/// Prints the report. A signal can interrupt this, because the write blocks if nothing is reading
+/// standard output.
 async fn print(report: String, signals: &mut Signals) -> Result<ProgramExit, Failure> {
     let printed = tokio::task::spawn_blocking(move || emit(report.as_bytes()));
     tokio::select! {

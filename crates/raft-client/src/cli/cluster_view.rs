@@ -22,7 +22,7 @@ const CONTACT_TIMEOUT: Duration = SILENCE_MAX.checked_div(2).unwrap();
 /// A reason for waiting is printed once it has persisted this long.
 const REPORT_DELAY: Duration = Duration::from_secs(1);
 
-/// A node's self-reported state.
+/// A node's self-reported status and identity.
 #[derive(Clone, Debug, Default)]
 pub(super) struct NodeResponse {
     pub(super) status: StatusResponse,
@@ -79,7 +79,7 @@ impl LeaderView {
         Duration::from_millis(peer.map_or(0, |peer| peer.heard_ms))
     }
 
-    /// Whether the node is replicating from this leader, or is the leader.
+    /// Whether the node has data and is replicating from this leader, or is the leader itself.
     pub(super) fn is_followed_by(&self, node: &NodeResponse) -> bool {
         let leader_status = &self.response.status;
         let status = &node.status;

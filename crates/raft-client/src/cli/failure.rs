@@ -30,7 +30,7 @@ pub(crate) struct Failure {
 /// The fallback hint.
 const SEE_HELP: &str = "see `--help`";
 
-/// The last line of the parser's messages.
+/// The last line of clap's error messages.
 const CLAP_FOOTER: &str = "For more information, try '--help'.";
 
 /// The hint about key and value size limits.
@@ -50,7 +50,7 @@ pub(crate) fn no_cluster_hint() -> String {
     no_cluster_hint_in(Path::new(""))
 }
 
-/// The same hint for a user whose current directory is `dir`.
+/// Like [`no_cluster_hint`], with `dir` as the current directory.
 fn no_cluster_hint_in(dir: &Path) -> String {
     const SCRIPT: &str = "scripts/local-cluster.sh";
     let tried =
@@ -178,7 +178,7 @@ impl Failure {
         Self { base: self.base.hint(hint), ..self }
     }
 
-    /// Replaces a hint to use `--help`, which is not a shell command.
+    /// Adapts the error for `raft-client shell`: suggests `help COMMAND` instead of `--help`.
     pub(crate) fn in_shell(self, command: &str) -> Self {
         if self.base.hint.as_deref() != Some(SEE_HELP) {
             return self;
@@ -191,7 +191,7 @@ impl Failure {
         Self { keeps_hint: true, ..self.with_hint(hint.to_owned()) }
     }
 
-    /// Adds what the command was doing.
+    /// Prefixes the message with what the command was doing.
     pub(crate) fn context(mut self, prefix: &str) -> Self {
         self.base.error = format!("{prefix}: {}", self.base.error);
         self
@@ -251,8 +251,8 @@ fn exit_code_and_hint(failed: &Failed) -> (ProgramExit, &'static str) {
     match kind {
         FailedKind::OutOfBounds => (ProgramExit::Usage, SIZE_LIMITS_HINT),
         FailedKind::TooLarge => (ProgramExit::Refused, SIZE_LIMITS_HINT),
-        // The client has checked the limits, so the node is running a different version, or
-        // does not report its state machine.
+        // The client has already validated the request. The node must be running a different
+        // version, or a custom state machine whose name it does not report.
         FailedKind::Invalid => (ProgramExit::Refused, INVALID_REQUEST_HINT),
         _ if reached_other_service(reasons) => (
             ProgramExit::NotReady,

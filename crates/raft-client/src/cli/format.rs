@@ -234,7 +234,7 @@ pub(crate) fn line(value: &Value) -> Vec<u8> {
     format!("{value}\n").into_bytes()
 }
 
-/// An object with its schema's name, these fields, and the fields in `extra`.
+/// Builds a JSON object with a `schema` field, merging in `fields` and `extra`.
 pub(crate) fn object(schema: &str, fields: Value, extra: Value) -> Value {
     let mut object = Map::new();
     object.insert("schema".to_owned(), Value::from(schema));

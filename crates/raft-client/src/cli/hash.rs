@@ -1,8 +1,10 @@
 //! The `hash` command: compares the states of all nodes.
 //!
 //! A node only reports the hash of its current state, so the client polls until it has seen all
-//! nodes at the same index. This is quick on an idle cluster, but a matter of luck under load. If
-//! the state machine has a digest, the hash includes it.
+//! nodes at the same index. This is quick on an idle cluster, but a matter of luck under load.
+//!
+//! The state hash covers the applied entries and their results. If the state machine also provides
+//! a digest (a checksum of its data), the two are combined.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -62,9 +64,9 @@ impl SeenHashes {
         self.diverged_at = self.diverged_at.or(divergence.map(|divergence| divergence.index));
     }
 
-    /// Whether these hashes, which include digests, take precedence over the `plain` ones. Older
-    /// nodes may have no digest. In that case these hashes only count if they show that the other
-    /// nodes diverge.
+    /// Whether to report these hashes, which include digests, instead of the `plain` ones. Older
+    /// nodes may not provide a digest. In that case these hashes are used only if they show a
+    /// divergence among the nodes that do.
     fn takes_precedence(&self, plain: &Self) -> bool {
         let is_complete = !self.nodes.is_empty() && self.nodes == plain.nodes;
         plain.diverged_at.is_none() && (is_complete || self.diverged_at.is_some())

@@ -16,7 +16,7 @@ use super::{Context, Done, Failure};
 pub(crate) struct HealthCommand {
     /// Wait until this node can be restarted without losing quorum [default ID: `RAFT_ID`].
     ///
-    /// Exits with status 0 once the other voters form a healthy quorum, or if waiting would not
+    /// Exits with code 0 once the other voters form a healthy quorum, or if waiting would not
     /// help. Stop the node within 30 s: for that long, --can-stop checks for other nodes count it
     /// as stopped.
     #[arg(long, value_name = "ID", value_parser = node_id)]

@@ -21,7 +21,7 @@ pub(crate) enum LeaseCommand {
     },
     /// Renew a lease until this command is interrupted.
     ///
-    /// Exits with status 4 if the lease is revoked, or if the cluster does not renew it in time.
+    /// Exits with code 4 if the lease is revoked, or if the cluster does not renew it in time.
     KeepAlive {
         /// The lease ID.
         #[arg(value_parser = lease_id)]

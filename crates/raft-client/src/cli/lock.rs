@@ -44,13 +44,13 @@ pub(crate) struct LockCommand {
     /// Time until the lock is released if its holder dies.
     #[arg(long, default_value = "10s", value_name = "TIME", value_parser = parse_ttl)]
     ttl: Duration,
-    /// Timeout for acquiring the lock (exit status 124).
+    /// Timeout for acquiring the lock (exit code 124).
     #[arg(long, value_name = "TIME", value_parser = parse_timeout)]
     wait: Option<HumanDuration>,
     /// Publish this value while holding the lock.
     #[arg(long)]
     value: Option<OsString>,
-    /// Print the holder's value (exit status 7 if none).
+    /// Print the holder's value (exit code 7 if none).
     #[arg(long, conflicts_with_all = ["ttl", "wait", "value", "command"])]
     holder: bool,
     /// The command and its arguments.
@@ -70,7 +70,7 @@ impl LockCommand {
             lock = self.acquire(&name, value.unwrap_or_default(), context) => lock.map(Some),
             _ = signals.next() => Ok(None),
         };
-        // A client that has given up must not stay in the queue.
+        // After a timeout or a signal, leave the lock's wait queue before exiting.
         context.client.finish_releases().await;
         let Some(lock) = acquired? else {
             let note = Some("interrupted before the command started".to_owned());

@@ -20,7 +20,7 @@ pub(crate) struct Done {
     /// A message for standard error.
     pub(crate) note: Option<String>,
     pub(crate) code: ProgramExit,
-    /// Another command's exit code, which overrides `code`.
+    /// The exit code of a nested command, as run by `lock` or `shell`. It overrides `code`.
     pub(crate) exit_code: Option<u8>,
     /// Whether the command may have changed data, members or the leader.
     pub(crate) may_have_changed: bool,
@@ -35,7 +35,8 @@ impl Done {
 /// Writes to standard output. Returns `false` if the reader has closed it, which is not an error.
 pub(crate) fn emit(data: &[u8]) -> Result<bool, Failure> {
     Stderr::finish();
-    // Another thread may be holding the standard output lock, blocked on a stalled reader.
+    // Avoid locking standard output needlessly: another thread may be holding the lock, blocked on
+    // a stalled reader.
     if data.is_empty() {
         return Ok(true);
     }
@@ -110,7 +111,8 @@ pub(crate) fn print_message(format: Format, level: &str, line: &str) {
     }
 }
 
-/// Prints the result of a command, and waits briefly until it has been read. Returns the exit code.
+/// Prints a command's output or error, and waits briefly for standard error to be flushed. Returns
+/// the exit code.
 pub(crate) fn finish(outcome: Result<Done, Failure>, format: Format) -> u8 {
     let written = outcome.and_then(|done| match emit(&done.data) {
         Err(failure) if done.may_have_changed => Err(failure.after_change()),

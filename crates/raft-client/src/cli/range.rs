@@ -64,7 +64,7 @@ impl Selection {
         if self.stale { read.stale() } else { read }
     }
 
-    /// Prints keys that are all from the same revision.
+    /// Reads the keys at a single revision and prints them.
     pub(super) async fn print(&self, keys: Keys, context: &Context) -> Result<Done, Failure> {
         let failed = |error| Failure::from(error).context("could not read the keys");
         if self.count {
@@ -103,16 +103,17 @@ impl Selection {
 }
 
 impl Range {
-    /// Reads the keys page by page. Without an option that needs revisions, the command works with
-    /// all servers. Each page is then consistent, but writes may happen between two pages.
+    /// Reads the keys page by page. Unless an option requires revisions, this uses the basic range
+    /// query that every server version supports. Each page is then consistent, but writes may
+    /// happen between pages.
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
         let Selection { limit, keys_only, count, revision, .. } = self.selection;
         let consistency = self.selection.consistency();
         let (mut start, end) = match self.prefix {
             Some(prefix) => {
                 let prefix = into_bytes(prefix);
-                // For the end of the store, `prefix_end` returns the byte 0, but a query needs an
-                // empty end.
+                // `prefix_end` encodes an unbounded range as a zero byte, as etcd does, but the
+                // range query expects an empty end.
                 let mut end = prefix_end(&prefix);
                 if *end == [0] {
                     end = Bytes::new();

@@ -282,8 +282,8 @@ async fn failure_with_hint(
     }
 }
 
-/// Waits until the leader is a member. A leader that has removed itself leads until the other
-/// members have elected its successor. Returns the last configuration if they elect none in time.
+/// Waits for a leader that is part of the new membership. A leader that has removed itself keeps
+/// leading until its successor is elected. On timeout, returns the last configuration read.
 async fn wait_for_member_to_lead(
     client: &Client,
     last: Configuration,

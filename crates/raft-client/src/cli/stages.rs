@@ -30,7 +30,7 @@ const LEADER_STAGES: [&str; 4] = ["queue", "commit", "apply", "reply"];
 const DISK_STAGES: [&str; 3] = ["wal wait", "wal write", "fsync"];
 const FOLLOW: &str = "follow";
 
-/// The measurements of a node between the two requests.
+/// A node's per-stage latency histograms for the measurement window.
 struct NodeStages {
     node: NodeStatus,
     id: Option<u64>,
@@ -72,8 +72,8 @@ pub(super) async fn run(context: &Context, window: Duration) -> Result<Done, Fai
     Ok(Done { code: survey.verdict().health.code(), ..Done::from_data(data) })
 }
 
-/// The measurements between two reports of a node. If the node was restarted in between, all
-/// measurements since then.
+/// Subtracts a node's earlier histograms from its current ones. If the node restarted in between,
+/// returns the current ones unchanged.
 fn stage_deltas(
     before: Option<&StatusResponse>,
     now: Option<&StatusResponse>,

@@ -182,7 +182,8 @@ fn json(survey: &Survey, verdict: &ClusterVerdict) -> Value {
     })
 }
 
-/// Every node has the same fields. If it did not respond, all but three are null.
+/// Formats a node's status as JSON. Every node has the same fields. If it did not respond, all but
+/// `id`, `addr` and `error` are null.
 fn node_json(node: &NodeStatus, survey: &Survey, commit: u64) -> Value {
     let report = node.status.as_ref().ok();
     let fault = node.status.as_ref().err();

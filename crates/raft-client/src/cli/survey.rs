@@ -177,7 +177,7 @@ impl Survey {
         self.client.distrusts(&node.addr)
     }
 
-    /// A node's ID, if possible from its own report.
+    /// The ID that the node reported or, if it did not respond, the ID expected at its address.
     pub(super) fn id(&self, node: &NodeStatus) -> Option<u64> {
         node_id(node, &self.ids)
     }

@@ -29,13 +29,14 @@ pub(crate) struct ClusterTarget {
     pub(crate) file: Option<PathBuf>,
     /// The cluster file that contains the nodes, if they come from a file.
     pub(super) source: Option<PathBuf>,
-    /// The content of `source`, or else of `file` if it is readable. A pipe can be read only once.
+    /// The parsed content of `source`, or else of `file` if it is readable. It is cached because
+    /// the path may be a pipe, which can be read only once.
     pub(super) spec: Option<ClusterSpec>,
     /// The cluster's name, if the nodes come from a cluster file.
     pub(crate) cluster: Option<String>,
     /// The event log of this cluster's chaos run, if the nodes come from a cluster file.
     pub(crate) events: Option<PathBuf>,
-    /// Receives every step of the operations.
+    /// The callback that prints requests and responses for `--trace`.
     pub(crate) tracer: Option<Tracer>,
     /// The client certificate, if the cluster uses TLS.
     pub(crate) certificate: Option<ClientCertificate>,
@@ -102,7 +103,8 @@ impl ClusterTarget {
             }
         };
         let nodes = config.nodes.iter().map(|node| (Some(node.id.0), node.client.clone()));
-        // A node that announces its address has none in the file. The client learns it later.
+        // A node with `client: announced` has no address in the file. The client learns it from the
+        // cluster later.
         let nodes = nodes.filter(|(_, addr)| !addr.is_empty()).collect();
         let events = Some(discovery::home(&config).join("events.jsonl"));
         let cluster = Some(config.name.clone());

@@ -62,7 +62,8 @@ impl TransferLeader {
 }
 
 impl TransferLeader {
-    /// Converts an error. For a non-member, the leader would only report that it is not a voter.
+    /// Converts an error. If the target is not a member, says so, because the leader would only
+    /// report that it is not a voter.
     async fn to_failure(&self, error: TransferError, client: &Client) -> Failure {
         if matches!(error, TransferError::Refused { .. })
             && let Some(to) = self.to

@@ -27,7 +27,7 @@ pub(super) struct BackupPipe {
 }
 
 impl BackupPipe {
-    /// Whether the path refers to such an output, rather than a new file or a directory.
+    /// Whether the path refers to standard output, a named pipe or a character device.
     pub(super) fn is_pipe_path(path: &Path) -> bool {
         let is_stream = |metadata: Metadata| {
             metadata.file_type().is_fifo() || metadata.file_type().is_char_device()
@@ -48,7 +48,8 @@ impl BackupPipe {
             let message = format!("{} is a terminal, and a backup is binary", name.display());
             return Err(Failure::usage(message, Some("redirect the output, or specify a file")));
         }
-        // In a shared directory, any user can create a pipe with the name of the next backup.
+        // In a shared directory, another user could steal the data by creating a pipe with the name
+        // of the next backup.
         if !is_stdout && ![ROOT_UID, geteuid().as_raw()].contains(&owner) {
             let message = format!("{} belongs to another user", name.display());
             let hint = "to give all data to this user, redirect the output of `backup -` there";
@@ -89,7 +90,7 @@ impl BackupPipe {
 }
 
 /// Runs `work` on a blocking thread, so that a slow reader cannot delay responses to the node's
-/// pings.
+/// keepalive pings.
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {

@@ -37,8 +37,8 @@ impl UnfinishedFile {
         Ok(Self { file, path, is_published: false })
     }
 
-    /// Appends data on a blocking thread. Otherwise a slow disk with a full cache would delay
-    /// responses to the node's pings.
+    /// Appends data on a blocking thread. A write to a slow disk blocks once the page cache is
+    /// full, which would delay responses to the node's keepalive pings.
     pub(super) async fn write(self, data: Bytes) -> io::Result<Self> {
         self.run_blocking(move |mut file| file.write_all(&data)).await
     }

@@ -156,7 +156,8 @@ impl Baselines<'_> {
         let homes: Vec<PathBuf> = if self.home.is_some() {
             self.homes().map(Path::to_owned).collect()
         } else {
-            // A stopped cluster without a cluster file is unknown, so search all run directories.
+            // The client cannot discover a stopped cluster that has no cluster file, so search the
+            // run directories of all clusters.
             std::fs::read_dir(".raft")
                 .into_iter()
                 .flatten()
@@ -192,7 +193,7 @@ impl Baselines<'_> {
         names
     }
 
-    /// The file of a baseline.
+    /// The path at which the named baseline is saved.
     fn baseline_path(&self, name: &str) -> PathBuf {
         baseline_in(self.home.as_deref().unwrap_or(FALLBACK_HOME.as_ref()), name)
     }
@@ -334,7 +335,8 @@ fn baseline_in(home: &Path, name: &str) -> PathBuf {
     home.join("baselines").join(format!("{name}.json"))
 }
 
-/// The run without its warnings, which its own report shows.
+/// Converts the summary for a comparison. Warnings are dropped, because the run's own report
+/// already shows them.
 fn as_run(summary: &Summary) -> serde_json::Result<Run> {
     let mut json = serde_json::to_value(summary)?;
     json["warnings"] = serde_json::json!([]);

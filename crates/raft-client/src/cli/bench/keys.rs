@@ -23,7 +23,8 @@ pub(super) struct SavedTermios {
 }
 
 impl SavedTermios {
-    /// Restores the settings and discards unread input, which was meant for the screen.
+    /// Restores the settings and discards unread input, so that keystrokes meant for the TUI do not
+    /// reach the shell.
     pub(super) fn restore(&self) {
         tcsetattr(&self.tty, OptionalActions::Flush, &self.original).ok();
     }

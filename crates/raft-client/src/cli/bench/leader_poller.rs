@@ -1,4 +1,5 @@
-//! The headline of the live views. During an outage, polls the nodes to find the cause.
+//! The leader status line at the top of the progress display and the TUI. During an outage, polls
+//! the nodes to find the cause.
 
 use std::time::Duration;
 
@@ -40,7 +41,8 @@ impl LeaderPoller {
         Self { client, ..Self::default() }
     }
 
-    /// Returns immediately. During an outage, a background task queries the nodes.
+    /// Returns the current headline without blocking. During an outage, a background task queries
+    /// the nodes, and a later call picks up the result.
     pub(super) fn headline(&mut self, now: &Progress) -> Headline {
         if now.silence < STALL_TIMEOUT || now.reading_back {
             self.query = JoinSet::new();

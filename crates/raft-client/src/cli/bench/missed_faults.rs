@@ -3,7 +3,7 @@
 
 use raft_bench::{Plan, Summary};
 
-/// A note for a run that missed the failovers. `None` if it had one, or if no fault is planned.
+/// Returns a note if the run saw no failover although `chaos-ctl` is injecting faults.
 pub(super) fn note(plan: &Plan, summary: &Summary) -> Option<String> {
     if !summary.failovers.is_empty() || plan.faults.is_some() {
         return None;
@@ -46,7 +46,8 @@ fn until_failover(args: impl Iterator<Item = String>) -> String {
     shell_words::join(kept) + " --until-faults 1"
 }
 
-/// Splits one of the options above from its attached value.
+/// Splits an argument such as `-z5s` into option and value, for the options that [`until_failover`]
+/// rewrites.
 fn split_option(arg: String) -> Vec<String> {
     let prefixes = ["--requests=", "--duration=", "--user=", "-n", "-z"];
     let split = |prefix: &&str| {

@@ -232,7 +232,7 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     wait: HumanDuration,
 
-    /// Exit with status 6 if the run fails this assertion, for example p95<50ms, get.p99.9<=5ms,
+    /// Exit with code 6 if the run fails this assertion, for example p95<50ms, get.p99.9<=5ms,
     /// unavail<2s, errors<0.1%, lost=0 or ops>5000. Can be repeated.
     #[arg(long = "expect", value_name = "EXPR")]
     #[arg(help_heading = CHECKS, hide_short_help = true)]
@@ -243,7 +243,7 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = CHECKS, hide_short_help = true)]
     save: Option<String>,
 
-    /// Compare with a saved baseline, or with the run in a directory. Exits with status 6 if a
+    /// Compare with a saved baseline, or with the run in a directory. Exits with code 6 if a
     /// metric regresses by more than --noise.
     #[arg(long, value_name = "NAME|FILE")]
     #[arg(help_heading = CHECKS, hide_short_help = true)]
@@ -318,7 +318,7 @@ pub(crate) struct BenchArguments {
 pub(super) enum BenchCommand {
     /// Compare two runs, by default the last two
     ///
-    /// Exits with status 6 if the second run is worse by more than --noise.
+    /// Exits with code 6 if the second run is worse by more than --noise.
     Compare {
         /// The first run: its directory, its bench.json, or the name from --save.
         #[arg(requires = "after")]
@@ -474,7 +474,7 @@ impl BenchArguments {
         }
     }
 
-    /// The event log of a chaos run, if the benchmark targets that run's cluster.
+    /// The path of the `chaos-ctl` event log, which records the faults injected into the target.
     fn events(&self, target: &ClusterTarget) -> Option<PathBuf> {
         match self.system {
             System::Raft if !self.has_clients() => target.events.clone(),

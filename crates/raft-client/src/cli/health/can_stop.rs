@@ -1,8 +1,8 @@
 //! `health --can-stop`: waits until a node can stop without losing quorum, for rolling restarts.
 //!
 //! The command polls until the other voters form a healthy quorum. It may be running for several
-//! nodes concurrently, so each invocation leaves a stop notice on its node, and treats voters with
-//! a notice as stopped.
+//! nodes concurrently, so each invocation sets a *stop notice* on its node: an expiring flag that
+//! announces the stop. Other invocations treat a voter with this flag as already stopped.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -26,11 +26,12 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_mins(1);
 /// The longest that an election or a transient network failure should take.
 const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How long signs of a shutdown must persist. This exceeds the common DNS cache TTL of 30 s.
+/// How long the whole cluster must appear to be shutting down ([`StopAdvice::Shutdown`]) before
+/// `--allow-shutdown` lets the node stop. This exceeds the common DNS cache TTL of 30 s.
 const SHUTDOWN_DELAY: Duration = Duration::from_secs(40);
 
-/// The longest tolerated gap in the signs of a shutdown. On a busy machine, a voter can miss a
-/// poll.
+/// The [`SHUTDOWN_DELAY`] timer is reset if no poll has indicated a shutdown for this long. Shorter
+/// gaps are tolerated, because a voter on a busy machine can miss a poll.
 const SHUTDOWN_GAP_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The poll interval, with jitter so that two commands do not keep colliding.
@@ -39,7 +40,7 @@ const POLL_INTERVAL_MS: Range<u64> = 100..400;
 /// Whether a node can stop, with the reason.
 #[derive(Debug, PartialEq, Eq)]
 enum StopAdvice {
-    /// Waiting would not help the cluster.
+    /// The node can stop immediately, because waiting would not help the cluster.
     Now(String),
     /// No member has this ID, so the user may have mistyped it.
     NoMember,
@@ -142,7 +143,8 @@ impl StopRequest {
         }
     }
 
-    /// A mistyped ID must not allow a voter to be stopped.
+    /// Handles an ID that is not a member. It must come from `RAFT_ID` or appear in the cluster
+    /// file. Otherwise it may be a typo, and success would lead the caller to stop a voter.
     fn on_non_member(&self, target: &ClusterTarget) -> Result<String, Failure> {
         let mut listed = target.spec.iter().flat_map(|spec| &spec.nodes);
         if self.is_local || listed.any(|node| node.id.0 == self.id) {
@@ -210,8 +212,8 @@ impl StopRequest {
             // If this fails, the notice eventually expires.
             drop(client.set_stop_notice(&this_node.client, false).await);
         }
-        // Clients connect by host name, so a quorum that is only reachable through detours does not
-        // count.
+        // Clients connect by host name, so a quorum that is only reachable at the fallback IP
+        // addresses (`use_detours`) does not make the stop safe.
         if advice == StopAdvice::Safe { direct_advice } else { advice }
     }
 }

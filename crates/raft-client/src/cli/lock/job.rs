@@ -113,7 +113,8 @@ impl Job {
         let kill_at = Instant::now() + grace;
         let mut signal = Some(Signal::TERM);
         while Instant::now() < kill_at + KILL_TIMEOUT {
-            // A process that forks and exits during the search stays visible until the next round.
+            // Reap only before scanning `/proc`. A process that forks and exits during the scan
+            // remains a zombie, which forces another round that finds its child.
             self.reap();
             let remaining = descendants(&self.unrelated);
             if remaining.is_empty() {
@@ -140,7 +141,8 @@ impl Job {
     }
 }
 
-/// If this process is killed, nothing renews the lease, so the child must not keep running.
+/// Has the kernel kill the child when this process dies. Nothing would renew the lease, so the
+/// child must not keep running.
 #[expect(unsafe_code, reason = "only the child itself can request this signal")]
 fn die_with_parent(command: &mut Command) {
     let set_death_signal = || Ok(process::set_parent_process_death_signal(Some(Signal::KILL))?);

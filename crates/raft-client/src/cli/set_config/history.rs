@@ -12,7 +12,7 @@ use super::super::cluster_view::ClusterView;
 pub(super) struct MemberHistory {
     /// When each node was last seen as a member.
     last_seen_at: BTreeMap<u64, Instant>,
-    /// The members and the listed nodes at the last poll.
+    /// The IDs that were members or were listed in the cluster file at the last poll.
     known: Option<BTreeSet<u64>>,
     /// The members that joined while the file did not list them.
     added_by_others: BTreeSet<u64>,
@@ -21,8 +21,9 @@ pub(super) struct MemberHistory {
 }
 
 impl MemberHistory {
-    /// The goal for the listed nodes, without the parts that would undo a change. The members keep
-    /// their addresses.
+    /// Returns the desired membership: the nodes `listed` in the cluster file, adjusted so that
+    /// additions and removals by other clients are not undone. Existing members keep their
+    /// addresses.
     pub(super) fn goal(
         &mut self,
         view: &ClusterView,
@@ -55,15 +56,16 @@ impl MemberHistory {
         goal
     }
 
-    /// Whether the node's current process was a member earlier. A node that was restarted after its
-    /// removal should join again.
+    /// Whether the node has been running ever since it was last seen as a member, which means that
+    /// another client removed it. A node that was restarted after its removal should join again.
     fn was_removed(&self, view: &ClusterView, node: &Member, now: Instant) -> bool {
         let Some(&at) = self.last_seen_at.get(&node.id) else { return false };
         let Ok(response) = view.response_from(node) else { return false };
         response.has_data() && (now - at).as_millis() <= response.status.uptime_ms.into()
     }
 
-    /// Records that this command is removing these members itself.
+    /// Forgets members that this command is removing, so that their removal is not attributed to
+    /// another client.
     pub(super) fn forget(&mut self, ids: &[u64]) {
         self.last_seen_at.retain(|id, _| !ids.contains(id));
     }

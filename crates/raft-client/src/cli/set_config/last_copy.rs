@@ -2,8 +2,8 @@
 //!
 //! If a quorum of nodes lose their data directories and restart, they bootstrap a new cluster. A
 //! node that kept its directory then has the only copy of the old data, although it looks like a
-//! lagging follower. If it is down, its data cannot be compared, but the new cluster does know that
-//! it has never participated.
+//! lagging follower. If that node is down, its log cannot be inspected. The only clue is then that
+//! it has never participated in the new cluster.
 
 use std::time::Duration;
 
@@ -62,7 +62,8 @@ async fn has_never_joined(client: &Client, member: &Member) -> bool {
         && client.status(&member.client).await.status.is_err()
 }
 
-/// The last index of the member's log, if the log stays longer than the leader's.
+/// Returns the member's last log index if it may hold the only copy of its data: it belongs to a
+/// previous cluster, or its log stays longer than the leader's.
 async fn only_copy_index(client: &Client, member: &Member) -> Option<u64> {
     let mut waited = Duration::ZERO;
     loop {

@@ -9,7 +9,8 @@ use raft_sdk::{Member, MemberRole};
 
 use super::super::cluster_view::{ClusterView, LeaderView, NodeResponse};
 
-/// A new learner is empty too, and the leader may need this time to connect to it.
+/// How long an empty learner may be out of contact before it is assumed to have lost its data. A
+/// newly added learner is also empty, and the leader needs time to connect to it.
 const LEARNER_CONTACT_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Debug, PartialEq, Eq)]
@@ -106,7 +107,7 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
     if let Some(ids) = nodes_where(&|node, member, response| {
         response.has_data() && member.is_some_and(|member| has_moved(member, node))
     }) {
-        // One at a time, because a wrong address cuts the member off.
+        // Change one member's addresses at a time, because a wrong address cuts it off.
         let first = &ids[..1];
         if leader.voters().len() > 2
             && let Some(wait) = wait_for_quorum(view, leader, first)
@@ -129,7 +130,7 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
         return NextStep::Promote(ids);
     }
 
-    // The other members stay until all nodes of the goal have taken their place.
+    // Remove surplus members only after every node in the goal has its role and its data.
     for node in goal {
         let member = members.member(node.id);
         let is_pending =
@@ -187,8 +188,8 @@ fn has_lost_data(member: &Member, node: &NodeResponse, leader: &LeaderView) -> b
     !node.has_data() && limit < leader.silence(member.id)
 }
 
-/// Joint consensus needs a healthy quorum of both the old and the new voters. Otherwise the change
-/// would start, and then stall the cluster.
+/// Returns a `Wait` step unless the voters have a healthy quorum both with and without `ids`. Joint
+/// consensus needs both. Otherwise the change would start, and then stall the cluster.
 fn wait_for_quorum(view: &ClusterView, leader: &LeaderView, ids: &[u64]) -> Option<NextStep> {
     let old = leader.voters();
     let new: Vec<&Member> = old.iter().copied().filter(|voter| !ids.contains(&voter.id)).collect();

@@ -68,7 +68,7 @@ enum Progress {
     Waiting(String),
 }
 
-/// A running command.
+/// The state of the reconciliation loop.
 #[expect(clippy::struct_excessive_bools, reason = "they are independent of each other")]
 pub(super) struct Reconciler<'a> {
     context: &'a Context,
@@ -261,8 +261,9 @@ impl<'a> Reconciler<'a> {
     /// Bootstraps the cluster on the node with the lowest ID, if all nodes are unused.
     ///
     /// That node's status is read first, and it rejects the request if it has since changed its
-    /// data directory or joined a cluster. An existing cluster could therefore only stem from an
-    /// earlier directory of that node, which the later responses from the other nodes would reveal.
+    /// data directory or joined a cluster. Any existing cluster must therefore have been
+    /// bootstrapped before that read, on a data directory that the node has lost. The other nodes
+    /// are queried afterwards, so their responses would reveal such a cluster.
     async fn bootstrap(&mut self, client: &Client, listed: &[Member]) -> Result<Progress, Failure> {
         let mut nodes: Vec<&Member> = listed.iter().collect();
         nodes.sort_by_key(|node| node.id);
@@ -361,8 +362,8 @@ fn validate_spec(spec: ClusterSpec) -> Result<ClusterSpec, Failure> {
     Err(Failure::usage(message, Some("replace `client: announced` with the address")))
 }
 
-/// Whether the file lists all members. Without a leader, the nodes with data must agree on this, so
-/// that the command does not block the repair of a cluster.
+/// Whether the file lists all members. Without a leader, this relies on the members known to the
+/// responding nodes, so that `--shrink` does not hang and block the repair of a leaderless cluster.
 fn has_nothing_to_remove(view: &ClusterView, listed: &[Member]) -> bool {
     let is_listed = |id: u64| listed.iter().any(|node| node.id == id);
     if let Some(leader) = &view.leader {

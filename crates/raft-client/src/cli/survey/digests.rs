@@ -1,4 +1,4 @@
-//! Fetches the nodes' state machine digests.
+//! Fetches the nodes' digests: checksums of the data in their state machines.
 
 use futures_util::future::join_all;
 use raft_api::pb::StatusResponse;

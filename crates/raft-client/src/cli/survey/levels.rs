@@ -1,4 +1,5 @@
-//! Reports version skew, and what a cluster is missing until `raft-client upgrade`.
+//! Reports version skew, and the protections that are unavailable until `raft-client upgrade` is
+//! run. In this module, `level` is the format version and `rules` is the state machine version.
 
 use std::collections::{BTreeMap, BTreeSet};
 

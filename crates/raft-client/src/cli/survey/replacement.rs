@@ -14,7 +14,8 @@ pub(super) fn steps(problem: &Problem, survey: &Survey) -> Option<String> {
         | Problem::Stuck { node, cause: Cause::DirectoryReplaced, .. } => *node,
         _ => return None,
     };
-    // A learner is still receiving the data, and so is an initial member on its first start.
+    // An empty log is normal for a learner that is still receiving the data, and for an initial
+    // member on its first start.
     let is_voter = survey.members.get(&node)?.role() == MemberRole::Voter;
     let mut identities = survey.nodes.iter().filter_map(|node| survey.identities.get(&node.addr));
     if !is_voter || identities.any(|identity| identity.unmet_members.contains(&node)) {
@@ -29,7 +30,7 @@ pub(super) fn steps(problem: &Problem, survey: &Survey) -> Option<String> {
     ))
 }
 
-/// The same advice that the node logs.
+/// The commands that add the node again. They match the advice in the node's own logs.
 fn commands(report: &StatusResponse, file: &str) -> String {
     let reconcile = format!("`raft-client set-config --file {file} --reconcile`");
     if report.last_index == 0 {

@@ -7,7 +7,8 @@ use raft_api::status_warnings::{REQUIRE_TLS, USE_TLS};
 use raft_sdk::health::names;
 use raft_sdk::{ClientCertificate, NodeIdentity, NodeStatus, by_cluster};
 
-/// Identifies a process by node ID, incarnation and a random per-process number.
+/// Identifies a process by node ID, incarnation (the data directory's random ID) and a random
+/// per-process number.
 type ProcessKey = (u64, u64, u64);
 
 /// The identity of the node at each address.

@@ -133,7 +133,8 @@ impl BenchArguments {
     }
 
     fn shape(&self) -> Shape {
-        // Appends reveal the most errors to `--verify`, but a history cannot contain their lists.
+        // `--verify` detects the most anomalies with appends, but `--history` cannot record the
+        // resulting lists.
         let prefers_append = self.verify && !self.put && self.history.is_none();
         let fallback = if self.append || prefers_append {
             Kind::Append

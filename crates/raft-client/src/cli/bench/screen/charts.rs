@@ -30,7 +30,7 @@ const ALL_CHARTS_HEIGHT_MIN: u16 = 12;
 /// Minimum height for showing the throughput chart.
 const THROUGHPUT_HEIGHT_MIN: u16 = 4;
 
-/// Dots of a Braille character.
+/// The size of a Braille character's dot grid. The latency chart uses the dots as pixels.
 const DOTS_ACROSS: u16 = 2;
 const DOTS_DOWN: u16 = 4;
 
@@ -159,7 +159,8 @@ impl<'a> Charts<'a> {
         frame.render_widget(canvas, plot);
     }
 
-    /// The dots of an interval on the time axis, two for each column.
+    /// The range of Braille dots that an interval covers on the time axis. Each column is two dots
+    /// wide.
     fn dots(&self, latencies: &Latencies) -> std::ops::Range<u64> {
         let dot = |at: Duration| {
             let dots = at.as_millis() * u128::from(DOTS_ACROSS) / COLUMN_DURATION.as_millis();
@@ -247,7 +248,7 @@ impl Scale {
     }
 }
 
-/// The dot or row at this position, which is from 0 to 1.
+/// Scales a position between 0 and 1 to the index of one of `dots` dots or rows.
 #[expect(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
