@@ -49,7 +49,7 @@ pub(crate) enum LeaderRequest<'a> {
 }
 
 /// The leader that a request is meant for. If the connection goes to another node, that node acts
-/// as a relay.
+/// as a relay: it forwards writes to the leader and serves reads.
 #[derive(Clone, Copy)]
 pub(crate) struct Target {
     pub(crate) leader: u64,
@@ -122,7 +122,8 @@ impl<F: Into<NodeFault>> From<F> for AttemptError {
 }
 
 impl<'a> LeaderRequest<'a> {
-    /// Like [`LeaderRequest::send`], but the future can outlive its attempt.
+    /// Like [`LeaderRequest::send`], but the future owns its link, so it can stay in flight after
+    /// the attempt has timed out.
     pub(crate) fn send_boxed(self, link: Arc<Link>, target: Option<Target>) -> PendingResponse<'a> {
         Box::pin(async move { self.send(&link, target).await })
     }
@@ -161,7 +162,8 @@ impl<'a> LeaderRequest<'a> {
             if link.logins() == 0 {
                 break response;
             }
-            // The session may have cached the denial, in which case a retry would only replay it.
+            // Retry a write only once. The cluster may have cached the authentication error for
+            // this sequence number, in which case further retries would only replay it.
             if is_retry && matches!(self, Self::Propose { .. }) {
                 break response;
             }
@@ -245,8 +247,9 @@ impl<'a> LeaderRequest<'a> {
         };
 
         let mut response = response.unwrap_or_else(|status| {
-            // Do not blame the service at this address for a lost write: another connection may
-            // have carried the write to a node.
+            // `Link::fault` can turn a lost connection into a definite failure if the address does
+            // not speak HTTP/2. That is unsafe for a write, which may have reached a node over
+            // another connection.
             let fault =
                 if self.is_write() { fault_from_status(&status) } else { link.fault(&status) };
             Err(on_call_error(link, &connection, fault))
@@ -473,7 +476,8 @@ pub(crate) async fn traced<T: TracedResponse>(
     response
 }
 
-/// Like [`query_with_identity`], for a task that can outlast its operation.
+/// Like [`query_with_identity`], but without tracing, for a background task that can outlive the
+/// operation that started it.
 pub(crate) async fn query_untraced<T>(
     link: &Link,
     timeout: Duration,

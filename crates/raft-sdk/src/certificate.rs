@@ -26,7 +26,7 @@ pub struct ClientCertificate {
     pub(crate) is_optional: bool,
 }
 
-/// The content in use.
+/// The currently loaded certificate, key and trusted CAs.
 #[derive(Debug)]
 struct CertificateContent {
     /// The last valid content of the file.
@@ -85,9 +85,10 @@ impl ClientCertificate {
         Ok(Self { path: Some(path.to_owned()), ..read? })
     }
 
-    /// Parses the contents of such a file.
+    /// Parses PEM data in the format that [`ClientCertificate::read`] expects.
     pub fn from_pem(pem: &[u8]) -> Result<Self, CertificateError> {
-        // A server can verify every root in the file, so the file doubles as the chain.
+        // The same PEM data supplies the chain, the key and the trusted roots. Sending the CA
+        // certificates as part of the chain is harmless.
         let credentials = Credentials::from_pem(pem, pem, pem)?;
         let names = credentials.names();
         let cluster = names.iter().find_map(|name| client_and_cluster(name));
@@ -141,7 +142,8 @@ impl ClientCertificate {
         if let Some(pem) = read_pem(path).ok().filter(|pem| *pem != current.pem)
             && let Some(new) = parse_valid(&pem)
         {
-            // The overlap starts when the file changes, which the client may notice days later.
+            // Measure the CA overlap period from the file's modification time, because the client
+            // may not notice the change until days later.
             let age = path.metadata().ok().and_then(|meta| meta.modified().ok()?.elapsed().ok());
             current.previous_cas.keep(
                 &current.pem,

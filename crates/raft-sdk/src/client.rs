@@ -174,19 +174,20 @@ impl Client {
         Ok(self)
     }
 
-    /// A clone whose reads and writes share one deadline: `timeout` from now, or the operation
-    /// timeout from now if there is no limit.
+    /// A clone whose reads and writes share one deadline, `timeout` from now. `None` uses the
+    /// default operation timeout.
     pub(crate) fn with_deadline_after(&self, timeout: Option<Duration>) -> Self {
         let timeout = timeout.unwrap_or(self.shared.options.operation_timeout).min(TIMEOUT_MAX);
         Self { shared: Arc::clone(&self.shared), deadline: Some(Instant::now() + timeout) }
     }
 
-    /// A clone for work that continues after the call.
+    /// A clone without the current call's deadline, for work that outlives the call, such as lease
+    /// renewal.
     pub(crate) fn without_deadline(&self) -> Self {
         Self { shared: Arc::clone(&self.shared), deadline: None }
     }
 
-    /// The timeout of a read or a write that starts now.
+    /// The timeout for a read or write that starts now.
     pub(crate) fn call_timeout(&self) -> Duration {
         match self.deadline {
             Some(deadline) => deadline.saturating_duration_since(Instant::now()),
@@ -230,9 +231,10 @@ impl Client {
 
     /// Resumes another process's session instead of opening a new one.
     ///
-    /// The first write must be the one that the other process intended. If it was already applied,
-    /// the cluster returns the cached response without applying it again. If the session has since
-    /// expired, the write returns [`ClientError::Unknown`], and the next write opens a new session.
+    /// The first write must repeat the one that the other process was about to make when it saved
+    /// the state. If it was already applied, the cluster returns the cached response without
+    /// applying it again. If the session has since expired, the write returns
+    /// [`ClientError::Unknown`], and the next write opens a new session.
     ///
     /// ```no_run
     /// # use raft_sdk::{Client, ClientError, Options, SessionState};
@@ -283,7 +285,7 @@ impl Client {
             return Err(ClientError::out_of_bounds(detail));
         }
         let mut retry = RetryState::new(&self.shared.options, timeout);
-        // An attempt with a zero timeout would have an unknown outcome.
+        // Fail without sending. An attempt would time out immediately, leaving the outcome unknown.
         if timeout.is_zero() {
             return Err(retry.fail(FailedKind::Unserved));
         }
@@ -338,7 +340,7 @@ impl Client {
                     logins_at_last_denial = logins();
                 }
                 Err(RequestError::Final(error)) => return Err(error),
-                // No log contains this write, so the client may send it again in a new session.
+                // No attempt can have taken effect, so it is safe to retry in a new session.
                 Err(RequestError::SessionExpired) => self.shared.session.discard(&ticket),
             }
         }

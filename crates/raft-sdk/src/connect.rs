@@ -196,8 +196,8 @@ impl AsyncWrite for PlainStream {
     ) -> Poll<io::Result<usize>> {
         let written = Pin::new(&mut self.stream).poll_write(context, buffer);
         if matches!(written, Poll::Ready(Err(_))) && self.greeting.is_some() {
-            // A peer that closed the connection may have sent a first frame. The next read returns
-            // this frame or the end of the stream.
+            // Hide the write error, so that protocol sniffing still works: the peer may have sent a
+            // frame before closing. The next read returns that frame or the end of the stream.
             return Poll::Ready(Ok(buffer.len()));
         }
         written

@@ -31,15 +31,15 @@ use crate::{ClientCertificate, LeaderInfo, Options, Reasons};
 /// How long a search waits for stragglers after the first response.
 const STRAGGLER_TIMEOUT: Duration = Duration::from_millis(20);
 
-/// How long a search waits for the members' addresses, unless the search itself took longer. The
-/// operation can continue without these addresses.
+/// The timeout for fetching the members after the leader is found. If finding the leader took
+/// longer, that duration is used instead. The operation can continue without the members.
 const MEMBERS_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// The membership refresh interval while a leader is known.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The same interval while no leader is known. It is short, because all known nodes may have been
-/// replaced and may soon be gone.
+/// The membership refresh interval while no leader is known. It is short, because all known nodes
+/// may have been replaced and may soon be gone.
 const REFRESH_INTERVAL_LEADERLESS: Duration = Duration::from_millis(100);
 
 /// The presumed leader.
@@ -235,9 +235,9 @@ impl Directory {
             if !has_waited {
                 break last;
             }
-            // The other search ended without a result, for example at its caller's deadline. The
-            // oldest operation has the least time for the next search, so younger operations go
-            // first.
+            // The other search was cancelled, for example at its caller's deadline. Sleep in
+            // proportion to the time already waited, so that a newer operation, which has more time
+            // left, runs the next search.
             drop(last);
             sleep(STRAGGLER_TIMEOUT.min(since.elapsed() / 8)).await;
         };
@@ -273,7 +273,7 @@ impl Directory {
         }
     }
 
-    /// Each node's reason from the last search. Empty while a search is running.
+    /// The per-node errors from the last failed search. Empty while a search is running.
     pub(crate) fn last_reasons(&self) -> Reasons {
         match self.search_lock.try_lock().as_deref() {
             Ok(Some(failed)) => failed.reasons.clone(),

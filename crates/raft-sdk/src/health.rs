@@ -202,8 +202,9 @@ impl fmt::Display for Cause {
     }
 }
 
-/// Whether any of these nodes has data and knows this member's incarnation. During a new cluster's
-/// first election, some members have not participated yet. Internal.
+/// Whether member `id` has participated in the cluster before: some node with data has recorded its
+/// incarnation (the random ID of its data directory). During a new cluster's first election, some
+/// members have not participated yet. Internal.
 #[doc(hidden)]
 pub fn took_part(id: u64, nodes: &[(&StatusResponse, &NodeIdentity)]) -> bool {
     nodes.iter().any(|(report, identity)| {
@@ -213,7 +214,7 @@ pub fn took_part(id: u64, nodes: &[(&StatusResponse, &NodeIdentity)]) -> bool {
     })
 }
 
-/// For example `n1, n2`. Internal.
+/// Formats node IDs as a list, such as `n1, n2`. Internal.
 #[doc(hidden)]
 pub fn names(ids: impl IntoIterator<Item = impl fmt::Display>) -> String {
     ids.into_iter().map(|id| format!("n{id}")).collect::<Vec<_>>().join(", ")
@@ -334,7 +335,8 @@ fn follower_problem(
     let peer = leader.peers.iter().find(|peer| peer.id == id);
     let silence = peer.map_or(Duration::ZERO, |peer| Duration::from_millis(peer.heard_ms));
     if silence > SILENCE_MAX {
-        // If a node's data directory was replaced, its messages reach the leader, which drops them.
+        // The leader drops messages from a node whose data directory was replaced. If it has
+        // dropped none, the problem is the connection.
         let cause = if leader.messages_dropped == 0 { Cause::NoConnection } else { cause };
         return Some(Problem::Unheard { node: id, leader: leader.node_id, silence, cause });
     }

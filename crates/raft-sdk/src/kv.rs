@@ -214,12 +214,12 @@ impl Kv {
         Call::new(&self.0, move |client| async move { client.renew_lease(lease).await })
     }
 
-    /// Renews a lease now, and then in the background until the result is dropped.
+    /// Renews a lease now, and then in the background until the returned handle is dropped.
     pub fn keep_alive(&self, lease: LeaseId) -> Call<'static, KeepAlive> {
         Call::new(&self.0, move |client| async move { client.keep_alive(lease).await })
     }
 
-    /// Reads the remaining time and the keys of a lease.
+    /// Reads a lease's remaining TTL and attached keys.
     pub fn lease_status(&self, lease: LeaseId) -> Call<'static, LeaseStatus> {
         Call::new(&self.0, move |client| async move { client.lease_status(lease).await })
     }

@@ -17,8 +17,8 @@ use crate::cause::NodeFault;
 /// The response to an in-flight attempt.
 pub(crate) type PendingResponse<'a> = BoxFuture<'a, Result<Reply, AttemptError>>;
 
-/// The maximum number of overdue attempts per operation. The oldest complete first, so newer ones
-/// are cancelled.
+/// The maximum number of timed-out attempts that an operation keeps in flight. Beyond this, new
+/// ones are cancelled, because the oldest are likely to complete first.
 const OVERDUE_MAX: usize = 8;
 
 /// An operation's timed-out attempts, each tagged with its target `T`.
@@ -63,8 +63,8 @@ pub(crate) struct RecurringRequest<T>(Mutex<JoinSet<TimedResponse<T>>>);
 
 #[derive(Debug)]
 struct TimedResponse<T> {
-    /// A response stays valid for as long as it took to arrive, so callers never see a stale one
-    /// from a nearby node.
+    /// The response can be reused for one round-trip time after it arrives. Responses from nearby
+    /// nodes therefore expire almost immediately.
     valid_until: Instant,
     result: Result<T, NodeFault>,
 }

@@ -92,7 +92,7 @@ struct Connecting {
 /// The completion time and result of a connection attempt.
 type ConnectOutcome = (Instant, Result<(Channel, NodeIdentity), NodeFault>);
 
-/// A connection that worked a moment ago.
+/// A handle to a pooled connection, which may have broken since it was last used.
 #[derive(Clone, Debug)]
 pub(crate) struct Connection {
     /// Shared, because cloning the channel itself takes a lock that every request needs.

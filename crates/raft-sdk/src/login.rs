@@ -124,7 +124,7 @@ impl Login {
     }
 }
 
-/// The value of an environment variable. An empty variable counts as unset.
+/// The value of an environment variable. An empty variable is treated as unset.
 fn env_var(name: &str) -> Result<Option<String>, LoginError> {
     match std::env::var(name) {
         Ok(value) if !value.is_empty() => Ok(Some(value)),

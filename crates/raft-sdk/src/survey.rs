@@ -38,8 +38,9 @@ pub async fn poll(client: &Client, addrs: impl IntoIterator<Item = &String>) -> 
     join_all(addrs.into_iter().map(|addr| client.status(addr))).await
 }
 
-/// Keeps polling until the deadline while that could reveal more. Returns the second-to-last
-/// responses, or the current ones if it did not poll.
+/// Polls again, within the deadline, if a node is lagging or nothing has been applied yet. Updates
+/// `nodes` and returns the previous poll for comparison, or a copy of `nodes` if there was no new
+/// poll.
 pub async fn poll_again(
     client: &Client,
     nodes: &mut Vec<NodeStatus>,

@@ -182,7 +182,7 @@ impl RunningTransfer<'_> {
         Ok(false)
     }
 
-    /// Waits for the leader that follows `old_leader`, which has transferred leadership.
+    /// Waits for a leader with a higher term after `old_leader` has transferred leadership.
     async fn successor(&mut self, old_leader: &Leader) -> Result<LeaderInfo, ClientError> {
         loop {
             self.client.directory().suspect(old_leader);

@@ -31,7 +31,8 @@ impl Client {
             let first = crate::random::below(links.len());
             links.rotate_left(first);
         }
-        // Behind a load balancer, the members' addresses fail every time, perhaps slowly.
+        // If the cluster is only reachable through a load balancer, the members' advertised
+        // addresses fail every time, perhaps slowly, so try them last.
         let has_indirect_route = !proxies.is_empty() || self.shared.directory.uses_relay();
         links.extend(proxies.into_iter().map(|(link, _)| link));
         links.sort_by_key(|link| (has_indirect_route && link.is_unreachable(), link.is_avoided()));
@@ -51,7 +52,7 @@ impl Client {
             sleep_until(hedge_at).await;
             match self.send_to_any_member(request, ReadFrom::Followers, &mut hedge_retry).await {
                 Ok(reply) => reply,
-                // The attempts at the leader have the more useful error.
+                // Keep waiting for the leader, whose error is more useful.
                 Err(_) => std::future::pending().await,
             }
         };
@@ -126,8 +127,8 @@ impl Client {
         }
     }
 
-    /// Determines the cluster before the client reads from any node. The cluster may have no
-    /// leader.
+    /// Binds the client to a cluster before it reads from an arbitrary node, since the endpoints
+    /// may belong to different clusters. This does not require a leader.
     async fn find_cluster(&self, retry: &mut RetryState) -> Result<(), RequestError> {
         let directory = &self.shared.directory;
         if directory.is_bound() || directory.links().len() < 2 {

@@ -24,8 +24,8 @@ use crate::{Attempt, ClientError, FailedKind, Fault, FaultKind, Step};
 /// How long the leader may be silent before the client searches for a new one.
 pub(super) const LEADER_SEARCH_DELAY: Duration = Duration::from_millis(250);
 
-/// The interval between these searches. The other nodes need an election timeout to notice that the
-/// leader's host is gone, and elect a new leader between two searches.
+/// The interval between searches while the leader stays silent. One search is not enough: the other
+/// nodes need an election timeout to notice that the leader's host is gone.
 const SEARCH_INTERVAL: Duration = Duration::from_millis(20);
 
 /// An attempt that has completed, or that the client has stopped waiting for.
@@ -44,7 +44,8 @@ impl Client {
         self.find(Directory::leader, retry).await
     }
 
-    /// Like [`Client::leader`], for requests that a relay can serve, too.
+    /// Like [`Client::leader`], but may return a relay: a follower that forwards requests to a
+    /// leader that this client cannot reach.
     pub(crate) async fn route(&self, retry: &mut RetryState) -> Result<Leader, ClientError> {
         self.find(Directory::route, retry).await
     }
@@ -120,7 +121,7 @@ impl Client {
         retry: &mut RetryState,
     ) -> Result<Reply, RequestError> {
         let mut overdue = OverdueAttempts::new();
-        // The node whose failure the next attempt must back off from.
+        // The address of the last failed attempt, if the client must back off before retrying.
         let mut failed_addr: Option<Arc<str>> = None;
         loop {
             let next = async {
@@ -179,9 +180,10 @@ impl Client {
         retry.is_write_in_flight = request.is_write();
 
         let deadline = retry.attempt_deadline_from(started_at);
-        // A relay rejects a request before its deadline, so that a write can be reported as failed
-        // rather than unknown. After a timeout, the relay is given the operation's deadline
-        // instead, unless the request is a write that can still fail definitively.
+        // A relay that cannot forward a request rejects it just before `relay_deadline`. Using the
+        // attempt's deadline makes that rejection arrive in time, so a write is reported as failed
+        // rather than unknown. After a timeout, the relay may use the rest of the operation's time
+        // instead, unless the request is a write that is still known not to have been applied.
         let use_full_deadline = retry.timeouts > 0 && (retry.maybe_applied || !request.is_write());
         let relay_deadline = if use_full_deadline { retry.deadline } else { deadline };
         let target = Target { leader: leader.node, relay_deadline };
@@ -215,7 +217,8 @@ impl Client {
         if request.is_write() && kind.may_have_happened() {
             retry.maybe_applied = true;
         }
-        // A relay gives up shortly before the attempt's deadline.
+        // A relay gives up shortly before the attempt's deadline, so treat a slow rejection as a
+        // timeout.
         let is_relayed = leader.is_behind_relay();
         let was_slow = is_relayed && (time.end - time.start) / 2 < time.start.elapsed();
         if kind == FaultKind::TimedOut || was_slow {
@@ -243,7 +246,8 @@ impl Client {
         let is_lost = !kind.is_answer() || kind == FaultKind::NotTakenUp;
         let is_first_loss = retry.attempts == 1 && is_lost && !retry.remaining().is_zero();
         let must_back_off = self.on_leader_error(leader, error, retry) && !is_first_loss;
-        // Another attempt would time out, turning a rejected write into an unknown one.
+        // Give up now, while the write is known to have failed. Another attempt would time out and
+        // leave its outcome unknown.
         if must_back_off
             && is_relayed
             && kind == FaultKind::NotLeader

@@ -1,4 +1,5 @@
-//! Cluster bootstrap and shutdown notices. Internal to this workspace.
+//! Cluster bootstrap, and the stop notices that coordinate rolling restarts. Internal to this
+//! workspace.
 
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
@@ -30,7 +31,7 @@ impl Client {
         self.call_node(addr, async |mut node| node.set_stop_notice(request).await).await.map(drop)
     }
 
-    /// Whether the node at this address has a stop notice. Internal.
+    /// Whether the node at this address has been marked as about to stop. Internal.
     #[doc(hidden)]
     pub async fn has_stop_notice(&self, addr: &str) -> Result<bool, Fault> {
         let request = pb::GetStopNoticeRequest {};

@@ -26,7 +26,7 @@ pub struct NodeMemory {
     pub budget: u64,
     /// The total size of all keys and values.
     pub data: u64,
-    /// The limit of `state`. Older versions limit `data` instead.
+    /// The limit on `state`. Older versions limit `data` instead.
     pub quota: u64,
     /// Whether the last snapshot ran out of disk space. Until space is freed, the Raft log grows in
     /// memory and on disk.

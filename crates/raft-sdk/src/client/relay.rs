@@ -6,8 +6,8 @@ use super::Client;
 use crate::discover::Leader;
 
 impl Client {
-    /// Called after a relay has responded in this term. Tries the leader's own address if the term
-    /// is new, or if the interval has passed.
+    /// Called after a relay has responded in this term. Tries to reach the leader directly if the
+    /// term is new or the next periodic probe is due.
     pub(super) fn probe_leader(&self, relay: &Leader, term: u64) {
         let mut probe = self.shared.probe.lock().unwrap_or_else(PoisonError::into_inner);
         let is_new_term = relay.term < term;

@@ -1,8 +1,8 @@
 //! Reaches the leader through another node, if the client cannot connect to the leader's address.
 //!
-//! A relay is a node that still follows a leader that has failed to serve this client. It forwards
-//! the client's writes and serves its reads. A proxy is an address that reaches a node advertised
-//! under a different address, such as a load balancer or a forwarded port.
+//! A *relay* is a follower of a leader that this client has failed to reach. It forwards the
+//! client's writes and serves its reads. A *proxy* is an address, such as a load balancer or a
+//! forwarded port, that leads to a node but is not that node's advertised address.
 
 use std::sync::Arc;
 use std::time::Duration;

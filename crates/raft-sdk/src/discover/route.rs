@@ -7,8 +7,8 @@ use tokio::time::Instant;
 
 use super::Leader;
 
-/// If a failed leader had responded to the client in its term, the client waits this long before it
-/// uses a relay. Such a leader has usually stopped, and a search finds the next leader sooner.
+/// How long to wait before using a relay, if the failed leader was reachable earlier in its term.
+/// Such a leader has usually stopped, so searching for its successor is faster than relaying to it.
 const RELAY_DELAY: Duration = Duration::from_secs(1);
 
 /// The known leader, or the relay that replaces a failed leader.
@@ -22,7 +22,7 @@ pub(super) struct Route {
     term: u64,
     suspect: Option<Suspect>,
     relay: Option<Leader>,
-    /// The time from which the client may use a relay to the suspect.
+    /// The earliest time at which the client may use a relay to reach the failed leader.
     relay_from: Option<Instant>,
 }
 

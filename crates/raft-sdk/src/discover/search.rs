@@ -33,7 +33,7 @@ struct Search<'a> {
     /// The latest term that is known to have had a leader.
     known_term: u64,
     responders: Responders,
-    /// Possible leaders. The client only has to check that they belong to its cluster.
+    /// The leaders reported so far, not yet confirmed to belong to the client's cluster.
     candidates: Vec<LeaderCandidate>,
     /// The nodes that still point to the failed leader.
     relays: Vec<LeaderCandidate>,
@@ -110,7 +110,7 @@ impl Directory {
         }
 
         // If the operation's deadline cut the search short, the nodes that did not respond may
-        // still be up.
+        // still be up. Accept only leaders that are confirmed to belong to the client's cluster.
         let has_unresponsive =
             !pending.is_empty() || search.reasons.contains_kind(FaultKind::TimedOut);
         if has_unresponsive && is_cut_short && self.binding.chosen.is_known() {
@@ -331,8 +331,8 @@ impl Search<'_> {
     /// go to the wrong cluster.
     fn needs_all_responses(&self) -> bool {
         let is_suspicious = self.candidates.iter().any(|(_, identity)| !self.is_ours(identity));
-        // Before the client has chosen a cluster, the first node may be left over from one that the
-        // others have bootstrapped again. Such a node has no leader.
+        // Before the client has chosen a cluster, a leaderless first responder proves nothing. It
+        // may be a leftover from an old cluster, while the other nodes have bootstrapped a new one.
         let is_unsure = self.candidates.is_empty() && !self.directory.binding.chosen.is_known();
         is_suspicious || is_unsure
     }
@@ -347,9 +347,9 @@ impl Search<'_> {
         Some(leader.clone())
     }
 
-    /// Whether a leader has fewer members than the client knows, although it cannot have removed
-    /// the others. A leader can remove members only in its own term, and the client knows a leader
-    /// of the same term or of a later term.
+    /// Whether this leader's membership is inconsistent with the one that the client knows. That is
+    /// the case if it lacks known members, yet its term is no newer than that of the last known
+    /// leader, so it cannot have removed them.
     fn contradicts(&self, leader: &Leader, identity: &NodeIdentity) -> bool {
         let known = self.directory.known.borrow();
         let was_leader = known.route.suspect().is_some_and(|suspect| {
@@ -364,7 +364,8 @@ impl Search<'_> {
     /// Decides based on the responses that arrived in time.
     fn finish(mut self) -> Result<Leader, Reasons> {
         let choice = self.responders.choice();
-        // Without a leader, one of the clusters may still be electing its first leader.
+        // Report a split brain only if some node knows a leader. Otherwise the first election may
+        // still be in progress.
         if choice == ClusterChoice::Ambiguous && !self.candidates.is_empty() {
             self.reasons = self.responders.conflict(self.reasons);
         }

@@ -33,7 +33,8 @@ impl StateHashes {
         self.record_hash(report.node_id, report.applied_index, report.state_hash)
     }
 
-    /// The same for a node of another system. Internal to this workspace.
+    /// Like [`StateHashes::record`], for third-party systems that have no status report. Internal
+    /// to this workspace.
     #[doc(hidden)]
     pub fn record_hash(&mut self, node: u64, index: u64, hash: u64) -> Option<Divergence> {
         let at_index = self.hashes.entry(index).or_default();

@@ -26,7 +26,8 @@ pub(crate) struct ClusterBinding {
 }
 
 impl ClusterBinding {
-    /// The client may use any cluster with this name, or any cluster at all if it has no name.
+    /// Creates a binding that has not chosen a cluster yet. If `name` is set, only clusters with
+    /// that name are eligible.
     pub(crate) fn new(name: Option<String>, certificate: Option<ClientCertificate>) -> Self {
         Self { name, certificate, ..Self::default() }
     }

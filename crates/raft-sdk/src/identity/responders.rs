@@ -18,7 +18,8 @@ pub(crate) struct Responders {
 pub(crate) enum ClusterChoice {
     /// All nodes that responded belong to the same cluster, or to none.
     Only,
-    /// More than half of the addresses belong to the cluster of the nodes at these positions.
+    /// One cluster accounts for more than half of the addresses. Holds the indexes of its nodes in
+    /// [`Responders::nodes`].
     Majority(Vec<usize>),
     /// No cluster has more than half of the addresses.
     Ambiguous,
@@ -69,9 +70,9 @@ impl Responders {
         }
     }
 
-    /// Whether a cluster has more than half of the addresses. An address belongs to the cluster if
-    /// one of its nodes responded there. If no node responded, the address belongs to the cluster
-    /// if a member has it.
+    /// Whether more than half of the addresses belong to a cluster. If a node responded at an
+    /// address, `is_ours` decides whether it is in the cluster. Otherwise `is_listed` decides,
+    /// based on the cluster's member list.
     fn has_majority(
         &self,
         is_ours: impl Fn(&NodeIdentity) -> bool,

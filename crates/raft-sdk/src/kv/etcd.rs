@@ -71,7 +71,8 @@ impl EtcdRequest {
         }
     }
 
-    /// Makes one attempt. The outer error is a status that has the same meaning in all services.
+    /// Makes one attempt. The outer error is a gRPC status with no etcd-specific meaning, which the
+    /// caller handles as for any other RPC.
     pub(crate) async fn send(
         &self,
         link: &Link,
@@ -92,7 +93,8 @@ impl EtcdRequest {
             Self::Grant(grant) => unary(channel, "/etcdserverpb.Lease/LeaseGrant", grant)
                 .await
                 .map(|LeaseGrantResponse { ttl, .. }| EtcdReply::Lease { ttl, sent_at }),
-            // A stream with a single request is the same as a unary call.
+            // `LeaseKeepAlive` is a streaming RPC, but on the wire a stream with one request is
+            // identical to a unary call.
             &Self::Renew(id) => {
                 unary(channel, "/etcdserverpb.Lease/LeaseKeepAlive", &LeaseKeepAliveRequest { id })
                     .await

@@ -40,7 +40,8 @@ impl FromStr for LeaseId {
     type Err = ParseIntError;
 
     fn from_str(text: &str) -> Result<Self, ParseIntError> {
-        // The parser of `NonZeroI64` returns the right error for 0, but reads only decimal text.
+        // Go through a decimal string, because `NonZeroI64::from_str` returns the right error for 0
+        // but does not accept hexadecimal.
         u64::from_str_radix(text, 16)?.cast_signed().to_string().parse().map(Self)
     }
 }
@@ -53,7 +54,7 @@ pub struct Lease {
     pub id: LeaseId,
     /// The TTL: how long the lease lasts after its grant and after each renewal.
     pub ttl: Duration,
-    /// When the client sent the request that the cluster has confirmed.
+    /// When the last acknowledged grant or renewal request was sent.
     sent_at: Instant,
 }
 
@@ -86,7 +87,8 @@ impl Lease {
         self.sent_at + self.ttl / 4
     }
 
-    /// When four fifths of the TTL will have elapsed. See [`KeepAlive`].
+    /// The deadline for a renewal, at 80% of the TTL. After it, the lease is considered lost. See
+    /// [`KeepAlive`].
     fn lost_at(&self) -> Instant {
         self.sent_at + self.ttl / 5 * 4
     }
@@ -127,7 +129,7 @@ impl Client {
         }
     }
 
-    /// Reads the remaining time and the keys of a lease.
+    /// Reads a lease's remaining TTL and attached keys.
     pub async fn lease_status(&self, id: LeaseId) -> Result<LeaseStatus, StoreError> {
         match self.call(&EtcdRequest::TimeToLive(id.0.get())).await? {
             EtcdReply::TimeToLive(response) if response.ttl < 0 => Err(StoreError::LeaseNotFound),
@@ -152,7 +154,7 @@ impl Client {
         }
     }
 
-    /// Renews a lease now, and then in the background until the result is dropped.
+    /// Renews a lease now, and then in the background until the returned handle is dropped.
     pub async fn keep_alive(&self, id: LeaseId) -> Result<KeepAlive, StoreError> {
         Ok(KeepAlive::start(self, self.renew_lease(id).await?))
     }
@@ -160,8 +162,8 @@ impl Client {
 
 /// Renews a lease four times per TTL, and signals when the holder must stop relying on it.
 ///
-/// The lease is *lost* if it no longer exists, or if four fifths of the TTL have elapsed since the
-/// last confirmed renewal was sent. The last fifth gives the holder time to stop before the lease
+/// The lease is *lost* if it no longer exists, or if 80% of the TTL has elapsed since the last
+/// acknowledged renewal was sent. The remaining 20% gives the holder time to stop before the lease
 /// can expire. A lost lease stays lost.
 ///
 /// Dropping this value stops the renewals. The lease then expires, unless it is revoked earlier.
@@ -208,7 +210,7 @@ impl KeepAlive {
         (lease.sent_at + lease.ttl).into_std()
     }
 
-    /// Also counts the lease as lost when `signal` completes.
+    /// Also marks the lease as lost when `signal` completes.
     pub(super) fn mark_lost_after(&mut self, signal: impl Future<Output = ()> + Send + 'static) {
         let lease = self.lease.clone();
         self.tasks.spawn(async move {

@@ -84,7 +84,7 @@ impl Lock {
         Condition::create_revision(self.key().clone(), Relation::Equal, self.token())
     }
 
-    /// The lock's lease. It also counts as lost if the lock's key is deleted.
+    /// The lock's lease. It is also marked as lost if the lock's key is deleted.
     pub fn keep_alive(&self) -> &KeepAlive {
         &self.lease.keep_alive
     }
@@ -105,7 +105,8 @@ impl Lock {
     }
 }
 
-/// Rejects a lock whose first key has no lease. Such an ordinary key would hold the lock forever.
+/// Fails if the oldest key under the lock's prefix has no lease. That is an ordinary key, which
+/// never expires and would appear to hold the lock forever.
 fn check_holder(first: &RangeResponse) -> Result<(), StoreError> {
     let Some(key) = first.kvs.iter().find(|pair| pair.lease == NO_LEASE) else { return Ok(()) };
     let key = key.key.escape_ascii();

@@ -33,7 +33,7 @@ pub struct Scan {
     /// `None` while a page is being read, and after the last page.
     pages: Option<Pages>,
     reading: Option<PageRead>,
-    /// The outcome of the first page.
+    /// The first page's revision, or the error from reading it. `None` until then.
     revision: Option<Result<i64, StoreError>>,
 }
 

@@ -113,7 +113,7 @@ impl Watch {
         loop {
             let Some(stream) = &mut self.stream else {
                 sleep(self.client.options().backoff_min).await;
-                // This read also finds the current members.
+                // The result is unused, but the read refreshes the member list before reconnecting.
                 self.client.current_revision(&self.keys).await?;
                 self.open().await?;
                 continue;

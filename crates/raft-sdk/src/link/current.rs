@@ -1,4 +1,4 @@
-//! The current connection in one slot of a link.
+//! One slot of a node's connection pool. A generation counter guards against stale updates.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -55,7 +55,8 @@ impl CurrentConnection {
         self.identified_at
     }
 
-    /// Stores a new connection, which is not trusted yet. Returns its number.
+    /// Stores a new connection, whose node's cluster has not been checked yet. Returns its
+    /// generation.
     pub(super) fn replace(
         &mut self,
         channel: &Arc<Channel>,

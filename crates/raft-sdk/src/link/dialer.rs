@@ -19,7 +19,7 @@ use crate::identity::{ClusterBinding, NodeIdentity};
 use crate::trace::Span;
 use crate::{FaultCause, FaultKind, Options, Tracer};
 
-/// The part of a link that its tasks need to open connections.
+/// The state needed to open connections, shared between a link and its background connect tasks.
 #[derive(Debug)]
 pub(super) struct Dialer {
     addr: Arc<str>,
@@ -124,7 +124,8 @@ impl Dialer {
         response
     }
 
-    /// Reads the identity from a response and its metadata, and records the detours that they show.
+    /// Reads the identity from a response and its metadata, and records any fallback addresses
+    /// ("detours") for the members.
     fn parse_identity(
         &self,
         response: Response<pb::GetIdentityResponse>,

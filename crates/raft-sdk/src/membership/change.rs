@@ -2,8 +2,9 @@
 //!
 //! A change specifies the full target configuration and the one it is based on. The leader reaches
 //! the target in several steps, and a new leader may find the change half done. The client
-//! therefore rereads the configuration before each request, and retries as long as it is a step of
-//! this change. Otherwise it gives up, because another client has changed the membership.
+//! therefore rereads the configuration before each request, and retries as long as it finds the
+//! base, the target or an expected intermediate step. Otherwise it gives up, because another client
+//! has changed the membership.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -81,7 +82,8 @@ pub enum ChangeError {
         /// The leader's message.
         message: String,
     },
-    /// The current configuration is not a step of this change.
+    /// Another client changed the membership: the configuration is neither the base, the target nor
+    /// a step between them.
     #[error("another client changed the membership concurrently")]
     Interfered {
         /// The configuration that was found.
@@ -357,8 +359,8 @@ impl RunningChange<'_> {
         result.map_err(|error| self.convert_error(error))
     }
 
-    /// Converts the error that ended the client's attempts. After a request, the change may still
-    /// complete.
+    /// Converts the retry loop's final error. Once a request has been sent, the change may still
+    /// complete, so a timeout is reported as unfinished rather than failed.
     fn convert_error(&mut self, error: ClientError) -> ChangeError {
         match error {
             ClientError::Failed(failed) if self.attempts > 0 && !failed.kind.is_refusal() => {

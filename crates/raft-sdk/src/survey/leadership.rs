@@ -1,4 +1,4 @@
-//! The first line of every live view: who leads the cluster, or why no node does.
+//! Summarises which node is the leader, or why there is none, for status and progress displays.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -85,7 +85,7 @@ impl Leadership {
         }
     }
 
-    /// Whether the text says how many nodes respond.
+    /// Whether [`Leadership::text`] already includes the number of responding nodes.
     pub fn counts_nodes(&self) -> bool {
         matches!(self, Self::Silent { .. } | Self::Nobody(_))
     }
