@@ -101,7 +101,7 @@ pub fn main() -> ExitCode {
         return code;
     }
     let cli: Cli = command_line::parse(&HEADINGS);
-    let result = run(cli.command).and_then(|code| match output::loss_error() {
+    let result = run(cli.command).and_then(|code| match output::write_error() {
         // If the command failed too, its exit code takes precedence.
         Some(failure) if code != ProgramExit::Done => Err(Failure { code, ..failure }),
         Some(failure) => Err(failure),

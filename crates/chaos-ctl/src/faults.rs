@@ -216,8 +216,8 @@ impl FaultInjector {
             Ok(true) => Recovery::Healthy,
             Ok(false) => {
                 let view = self.supervisor.observe().await;
-                self.supervisor.report_missing(&view);
-                Recovery::Late
+                self.supervisor.report_unhealthy_nodes(&view);
+                Recovery::TimedOut
             }
             Err(_ending) => Recovery::Unknown,
         })

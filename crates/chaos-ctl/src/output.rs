@@ -65,7 +65,7 @@ static LOSS_REASON: OnceLock<String> = OnceLock::new();
 
 /// Returns an error if output was lost to a full disk or a stalled reader. A script must not
 /// mistake missing output for success.
-pub(crate) fn loss_error() -> Option<Failure> {
+pub(crate) fn write_error() -> Option<Failure> {
     let reason = LOSS_REASON.get()?;
     Some(Failure::new(
         ProgramExit::Internal,

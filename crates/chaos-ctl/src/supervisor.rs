@@ -240,8 +240,8 @@ impl Supervisor {
     /// The error for a run that was stopped early: the output's write error if there is one, and
     /// otherwise an interrupt by the user.
     pub(crate) fn early_stop_error(&self, interrupted: &str) -> Failure {
-        let loss_error = self.journal.write_error();
-        loss_error.unwrap_or_else(|| Failure::new(ProgramExit::Interrupted, interrupted))
+        let write_error = self.journal.write_error();
+        write_error.unwrap_or_else(|| Failure::new(ProgramExit::Interrupted, interrupted))
     }
 
     /// Whether the nodes report terms. Otherwise terms are synthetic, and only number the

@@ -418,7 +418,7 @@ async fn finish(faults: &mut FaultInjector, end_reason: EndReason) -> Result<Pro
         EndReason::Stopped(signal) => (signal, Recovery::Unknown, brief),
         EndReason::CrashLoop => ("a node exits repeatedly", Recovery::Unknown, brief),
     };
-    if recovery == Recovery::Late {
+    if recovery == Recovery::TimedOut {
         faults.supervisor.journal().print_text("the cluster did not recover");
     }
     faults.heal_all_faults().await?;

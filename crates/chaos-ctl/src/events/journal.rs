@@ -168,7 +168,7 @@ impl Journal {
 
     /// The error if output was lost for a reason other than a closed pipe.
     pub(crate) fn write_error(&self) -> Option<Failure> {
-        if self.output.is_full() { output::loss_error() } else { None }
+        if self.output.is_full() { output::write_error() } else { None }
     }
 
     /// Reports lost output once, if the run continues without it.

@@ -25,7 +25,7 @@ impl Supervisor {
         self.poller.observer.notify(Change::LoadEnded);
         let Hashes::WhenIdle { unit, is_in_status } = self.poller.observer.hashes() else {
             let caught_up = true; // Established during recovery.
-            self.compared = ComparisonResult { index: None, caught_up, is_without_hashes: true };
+            self.compared = ComparisonResult { index: None, caught_up, hashes_unsupported: true };
             return HashComparison::NotReported;
         };
         if is_in_status {
@@ -42,7 +42,7 @@ impl Supervisor {
             }
         };
         self.compared =
-            ComparisonResult { index: Some(index), caught_up: true, is_without_hashes: false };
+            ComparisonResult { index: Some(index), caught_up: true, hashes_unsupported: false };
         let mut pairs = hashes.iter();
         let (one, hash) = pairs.next().map_or((NodeId(0), 0), |(id, hash)| (*id, *hash));
         if let Some((other, other_hash)) = pairs.find(|(_, other)| **other != hash) {

@@ -92,7 +92,7 @@ impl Supervisor {
             self.cluster.signal(id, Signal::SIGTERM);
             let grace = self.cluster.config().runner.stop_grace;
             match tokio::time::timeout(grace, self.cluster.wait_for_exit(id)).await {
-                Ok(exit) => self.on_last_exit(exit?),
+                Ok(exit) => self.on_shutdown_exit(exit?),
                 Err(_elapsed) => {
                     let text = format!("{id} did not exit within {grace:?}, and was killed");
                     self.journal.record(&Event::note(text));

@@ -33,7 +33,7 @@ pub(crate) enum Recovery {
     /// All nodes are running and have caught up, and there is a leader.
     Healthy,
     /// The cluster did not recover in time.
-    Late,
+    TimedOut,
     /// The run was interrupted before the cluster recovered.
     Unknown,
 }
@@ -80,19 +80,19 @@ pub(super) struct ComparisonResult {
     /// Whether every node had applied all entries that were committed when the comparison started.
     pub(super) caught_up: bool,
     /// Whether there was nothing to compare, because the nodes do not report hashes.
-    pub(super) is_without_hashes: bool,
+    pub(super) hashes_unsupported: bool,
 }
 
 /// The state hashes and applied indexes sampled during the comparison.
 #[derive(Debug, Default)]
-struct StateComparison {
+struct HashSamples {
     hashes: StateHashes,
     /// The highest commit index when all nodes first responded and there was a leader.
     index_min: Option<u64>,
     applied: BTreeMap<NodeId, u64>,
 }
 
-impl StateComparison {
+impl HashSamples {
     fn record(&mut self, view: &View, nodes: usize) {
         if self.index_min.is_none() && view.leader().is_some() && view.responses().count() == nodes
         {
@@ -106,7 +106,7 @@ impl StateComparison {
         }
     }
 
-    fn compared(&self, nodes: usize) -> Option<u64> {
+    fn common_index(&self, nodes: usize) -> Option<u64> {
         self.hashes.compared(nodes, self.index_min?)
     }
 
@@ -127,17 +127,17 @@ impl Supervisor {
     }
 
     /// Reports the nodes that keep the cluster from being healthy.
-    pub(crate) fn report_missing(&mut self, view: &View) {
+    pub(crate) fn report_unhealthy_nodes(&mut self, view: &View) {
         let mut lines = Vec::new();
         let down = |id: &NodeId| matches!(self.nodes[id].phase, Phase::Down { .. });
         let members = self.members();
         let down = members.iter().filter(|id| down(id));
         lines.extend(down.map(|id| format!("{id} is down")));
-        let by_indexes = match view.leader() {
+        let lag_messages = match view.leader() {
             Some((_, claim)) => view.describe_lagging(claim.commit_index),
             None => vec!["there is no leader".to_owned()],
         };
-        lines.extend(self.poller.observer.problems(&members, by_indexes));
+        lines.extend(self.poller.observer.problems(&members, lag_messages));
         for text in lines {
             self.journal.record(&Event::note(text));
         }
@@ -151,17 +151,19 @@ impl Supervisor {
             return self.compare_when_idle(timeout).await;
         }
         let nodes = self.members();
-        let among = |id: NodeId| nodes.contains(&id);
+        let is_member = |id: NodeId| nodes.contains(&id);
         // If a node is unavailable, a long search is unlikely to succeed.
         let timeout = if self.is_healthy() { timeout } else { timeout.min(SHORT_COMPARE_TIMEOUT) };
         let deadline = Instant::now() + timeout;
-        let mut comparison = StateComparison::default();
+        let mut comparison = HashSamples::default();
         while self.members_running() == nodes.len() && Instant::now() < deadline {
             self.detect_frozen_nodes();
-            let view = self.poller.poll_nodes(among, REQUEST_TIMEOUT).await;
+            let view = self.poller.poll_nodes(is_member, REQUEST_TIMEOUT).await;
             self.compare_hashes(&view);
             comparison.record(&view, nodes.len());
-            if comparison.compared(nodes.len()).is_some() || self.journal.output_lost().is_some() {
+            if comparison.common_index(nodes.len()).is_some()
+                || self.journal.output_lost().is_some()
+            {
                 break;
             }
             let views = tokio::select! { biased;
@@ -169,18 +171,18 @@ impl Supervisor {
                     self.skip_grace = true;
                     break;
                 }
-                views = self.poller.poll_repeatedly(among, BURST_DURATION) => views,
+                views = self.poller.poll_repeatedly(is_member, BURST_DURATION) => views,
             };
             for view in views {
                 self.compare_hashes(&view);
                 comparison.record(&view, nodes.len());
             }
         }
-        let index = comparison.compared(nodes.len());
+        let index = comparison.common_index(nodes.len());
         self.compared = ComparisonResult {
             index,
             caught_up: comparison.caught_up(&nodes),
-            is_without_hashes: false,
+            hashes_unsupported: false,
         };
         if self.journal.summary().diverged > 0 {
             return HashComparison::Different;
@@ -214,22 +216,22 @@ impl Supervisor {
         let started = Instant::now();
         self.journal.record(&Event::Stop { reason: reason.to_owned() });
         self.poller.observer.notify(Change::Stopping);
-        let names = self.nodes_with_process();
+        let names = self.running_node_names();
         self.cluster.signal_all(self.cluster.system().adapter().stop_signal());
         // A paused node cannot handle SIGTERM until it is resumed.
         self.cluster.signal_all(Signal::SIGCONT);
 
-        let grace = started + self.cluster.config().runner.stop_grace;
+        let kill_deadline = started + self.cluster.config().runner.stop_grace;
         let mut killed = false;
         while self.cluster.running() > 0 {
             let must_kill = self.skip_grace
                 || tokio::select! { biased;
                     _signal = self.signals.next() => true,
                     exit = self.cluster.next_exit() => {
-                        self.on_last_exit(exit?);
+                        self.on_shutdown_exit(exit?);
                         false
                     }
-                    () = sleep_until(grace.into()), if !killed => true,
+                    () = sleep_until(kill_deadline.into()), if !killed => true,
                 };
             if must_kill && !killed {
                 for id in self.cluster.ids() {
@@ -237,7 +239,7 @@ impl Supervisor {
                 }
                 killed = true;
                 self.skip_grace = false;
-                let remaining = self.nodes_with_process();
+                let remaining = self.running_node_names();
                 let text =
                     format!("{remaining} killed after {}", HumanMicros(micros(started.elapsed())));
                 self.journal.record(&Event::note(text));
@@ -257,7 +259,7 @@ impl Supervisor {
         Ok(leftovers)
     }
 
-    fn nodes_with_process(&self) -> String {
+    fn running_node_names(&self) -> String {
         let running = self.cluster.ids().into_iter();
         let running = running.filter(|id| self.cluster.process(*id).is_running());
         running.map(|id| id.to_string()).collect::<Vec<_>>().join(" ")
@@ -276,7 +278,7 @@ impl Supervisor {
     }
 
     /// Records a crash if a node did not exit cleanly after SIGTERM.
-    pub(super) fn on_last_exit(&mut self, exit: Exit) {
+    pub(super) fn on_shutdown_exit(&mut self, exit: Exit) {
         if !exit.is_expected() && !exit.status.success() {
             self.journal.record(&Event::Crash {
                 node: exit.id.0,
@@ -314,17 +316,17 @@ fn evaluate(
     recovery: Recovery,
     compared: ComparisonResult,
 ) -> ProgramExit {
-    let lacks_hashes = compared.index.is_none() && !compared.is_without_hashes;
-    let seen = [
+    let no_common_index = compared.index.is_none() && !compared.hashes_unsupported;
+    let verdicts = [
         (summary.diverged > 0, ProgramExit::Unsafe),
         (summary.crashes + summary.hung > 0, ProgramExit::Crashed),
         (leftovers > 0, ProgramExit::Internal),
-        (recovery == Recovery::Late, ProgramExit::NotRecovered),
-        (recovery == Recovery::Healthy && lacks_hashes, ProgramExit::Inconclusive),
+        (recovery == Recovery::TimedOut, ProgramExit::NotRecovered),
+        (recovery == Recovery::Healthy && no_common_index, ProgramExit::Inconclusive),
         (!compared.caught_up, ProgramExit::Degraded),
     ];
-    let seen = seen.into_iter().filter_map(|(applies, verdict)| applies.then_some(verdict));
-    seen.max().unwrap_or(ProgramExit::Done)
+    let verdicts = verdicts.into_iter().filter_map(|(applies, verdict)| applies.then_some(verdict));
+    verdicts.max().unwrap_or(ProgramExit::Done)
 }
 
 #[cfg(test)]
@@ -354,50 +356,54 @@ mod tests {
 
     #[test]
     fn comparison_starts_at_the_commit_index() {
-        let mut comparison = StateComparison::default();
+        let mut comparison = HashSamples::default();
         comparison.record(&view([20, 18, 19]), 3);
         assert!(!comparison.caught_up(&NODES));
         comparison.record(&view([23, 19, 20]), 3);
         comparison.record(&view([25, 20, 22]), 3);
-        assert_eq!(comparison.compared(3), Some(20), "seen at different moments");
+        assert_eq!(comparison.common_index(3), Some(20), "seen at different moments");
         assert!(comparison.caught_up(&NODES));
     }
 
     #[test]
     fn comparison_with_a_node_at_index_0() {
-        let mut comparison = StateComparison::default();
+        let mut comparison = HashSamples::default();
         comparison.record(&view([0, 0, 0]), 3);
         for index in [1, 20, 20] {
             comparison.record(&view([index, 0, index]), 3);
         }
-        assert_eq!(comparison.compared(3), None);
+        assert_eq!(comparison.common_index(3), None);
         assert!(!comparison.caught_up(&NODES));
     }
 
     /// Each row has a finding, its verdict, and the exit code of `up`.
     #[test]
     fn cluster_verdict_for_each_finding() {
-        let fine = ComparisonResult { index: Some(5), caught_up: true, is_without_hashes: false };
-        let apart = ComparisonResult { index: None, ..fine };
+        let ok = ComparisonResult { index: Some(5), caught_up: true, hashes_unsupported: false };
+        let no_common_index = ComparisonResult { index: None, ..ok };
         let behind = ComparisonResult::default();
-        let quiet = Summary::default();
-        let crashed = Summary { crashes: 1, ..quiet.clone() };
-        let hung = Summary { hung: 1, ..quiet.clone() };
-        let diverged = Summary { diverged: 1, crashes: 1, ..quiet.clone() };
+        let clean = Summary::default();
+        let crashed = Summary { crashes: 1, ..clean.clone() };
+        let hung = Summary { hung: 1, ..clean.clone() };
+        let diverged = Summary { diverged: 1, crashes: 1, ..clean.clone() };
         let healthy = Recovery::Healthy;
-        let late = Recovery::Late;
+        let late = Recovery::TimedOut;
         let stopped = Recovery::Unknown;
         let table = [
-            ("all is well", evaluate(&quiet, 0, healthy, fine), 0),
-            ("the nodes were never at the same index", evaluate(&quiet, 0, healthy, apart), 10),
-            ("a node is behind as well", evaluate(&quiet, 0, healthy, behind), 10),
-            ("the cluster never recovered", evaluate(&quiet, 0, late, fine), 6),
-            ("nor were the nodes compared", evaluate(&quiet, 0, late, behind), 6),
-            ("Ctrl-C", evaluate(&quiet, 0, stopped, apart), 0),
-            ("Ctrl-C while a node was down", evaluate(&quiet, 0, stopped, behind), 8),
-            ("a process was leaked", evaluate(&quiet, 1, healthy, behind), 1),
+            ("all is well", evaluate(&clean, 0, healthy, ok), 0),
+            (
+                "the nodes were never at the same index",
+                evaluate(&clean, 0, healthy, no_common_index),
+                10,
+            ),
+            ("a node is behind as well", evaluate(&clean, 0, healthy, behind), 10),
+            ("the cluster never recovered", evaluate(&clean, 0, late, ok), 6),
+            ("nor were the nodes compared", evaluate(&clean, 0, late, behind), 6),
+            ("Ctrl-C", evaluate(&clean, 0, stopped, no_common_index), 0),
+            ("Ctrl-C while a node was down", evaluate(&clean, 0, stopped, behind), 8),
+            ("a process was leaked", evaluate(&clean, 1, healthy, behind), 1),
             ("a node exited unexpectedly", evaluate(&crashed, 1, late, behind), 9),
-            ("a node hung during shutdown", evaluate(&hung, 0, healthy, fine), 9),
+            ("a node hung during shutdown", evaluate(&hung, 0, healthy, ok), 9),
             ("two nodes diverged", evaluate(&diverged, 1, late, behind), 5),
         ];
         for (message, verdict, code) in table {

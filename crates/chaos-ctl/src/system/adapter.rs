@@ -282,8 +282,8 @@ pub(crate) trait Observer: Debug + Send + Sync {
 
     /// Describes why the cluster is unhealthy. `lag_messages` lists the problems evident from the
     /// nodes' status: lagging nodes, or a missing leader.
-    fn problems(&self, _members: &[NodeId], by_indexes: Vec<String>) -> Vec<String> {
-        by_indexes
+    fn problems(&self, _members: &[NodeId], lag_messages: Vec<String>) -> Vec<String> {
+        lag_messages
     }
 
     /// Client errors that keep the cluster from being healthy.

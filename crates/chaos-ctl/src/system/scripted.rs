@@ -166,7 +166,7 @@ impl Observer for Probes {
         self.state().claimants(now).count() > 1
     }
 
-    fn problems(&self, members: &[NodeId], _by_indexes: Vec<String>) -> Vec<String> {
+    fn problems(&self, members: &[NodeId], _lag_messages: Vec<String>) -> Vec<String> {
         self.client_problems(members)
     }
 
