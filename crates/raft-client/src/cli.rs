@@ -60,7 +60,7 @@ use tracing_subscriber::EnvFilter;
 use bytes::{bare_value, into_bytes, printable, quoted, read_value, shortened};
 use failure::Failure;
 use format::{Format, RequestedFormat};
-use output::{Done, emit, finish, print_message, print_stderr};
+use output::{CommandOutput, emit, finish, print_message, print_stderr};
 use target::ClusterTarget;
 
 /// Default command timeout.
@@ -354,7 +354,7 @@ fn without_empty_variables(command: clap::Command) -> clap::Command {
     command.mut_args(unset).mut_subcommands(without_empty_variables)
 }
 
-fn run(arguments: Arguments, format: Format) -> Result<Done, Failure> {
+fn run(arguments: Arguments, format: Format) -> Result<CommandOutput, Failure> {
     // A single thread is faster: waking a second thread costs more time than it saves.
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
@@ -366,11 +366,11 @@ fn run(arguments: Arguments, format: Format) -> Result<Done, Failure> {
     done
 }
 
-async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure> {
+async fn dispatch(arguments: Arguments, format: Format) -> Result<CommandOutput, Failure> {
     let Arguments { config, endpoints, cert, user, password_file, timeout, trace, command, .. } =
         arguments;
     if let Command::Bench(bench) = &command
-        && bench.has_clients()
+        && bench.uses_external_clients()
     {
         let has_credentials = cert.is_some() || user.is_some() || password_file.is_some();
         if config.is_some() || !endpoints.is_empty() || has_credentials {
@@ -388,7 +388,7 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
     let connect = || {
         let mut target = ClusterTarget::find(config.as_deref(), &endpoints)?;
         target.certificate = match &command {
-            Command::Bench(bench) if bench.is_for_etcd() => {
+            Command::Bench(bench) if bench.targets_etcd() => {
                 ClusterTarget::default().find_certificate(cert.as_deref())?
             }
             _ => target.find_certificate(cert.as_deref())?,
@@ -429,17 +429,17 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
 }
 
 impl Command {
-    async fn run(self, context: &Context) -> Result<Done, Failure> {
+    async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let is_write = self.is_write();
         context.client.set_needs_store(self.needs_store());
         let done = self.execute(context).await?;
         // `cas` changes nothing if the comparison fails.
         let has_written = is_write && done.code != ProgramExit::NotFound;
         let may_have_changed = done.may_have_changed || has_written;
-        Ok(Done { may_have_changed, ..done })
+        Ok(CommandOutput { may_have_changed, ..done })
     }
 
-    async fn execute(self, context: &Context) -> Result<Done, Failure> {
+    async fn execute(self, context: &Context) -> Result<CommandOutput, Failure> {
         match self {
             Self::GetLeader(command) => command.run(context).await,
             Self::GetConfig(command) => command.run(context).await,
@@ -464,8 +464,8 @@ impl Command {
             Self::Health(command) => command.run(context).await,
             Self::Hash(command) => command.run(context).await,
             Self::Shell(command) => Box::pin(command.run(context)).await,
-            Self::Completions(command) => Ok(Done::from_data(command.run(parser()))),
-            Self::Man(command) => Ok(Done::from_data(command.run(parser())?)),
+            Self::Completions(command) => Ok(CommandOutput::from_data(command.run(parser()))),
+            Self::Man(command) => Ok(CommandOutput::from_data(command.run(parser())?)),
             Self::Bench(command) => Box::pin(command.run(&context.target, context.format)).await,
         }
     }

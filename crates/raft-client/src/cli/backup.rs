@@ -16,7 +16,7 @@ use tokio::time::timeout;
 use self::pipe::BackupPipe;
 use self::unfinished::UnfinishedFile;
 use super::format::{Format, line};
-use super::{Context, Done, Failure, print_stderr};
+use super::{CommandOutput, Context, Failure, print_stderr};
 
 const DETAILS: &str = "\
 The backup contains every write that was acknowledged before the command. It is taken from a follower, to keep \
@@ -71,7 +71,7 @@ enum TransferError {
 }
 
 impl Backup {
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let is_pipe = BackupPipe::is_pipe_path(&self.path);
         let is_dir = !is_pipe && self.path.is_dir();
         if !is_dir && self.keep.is_some() {
@@ -103,9 +103,9 @@ impl Backup {
         let output = report.render(context.format);
         if report.is_on_stdout {
             print_stderr(String::from_utf8_lossy(&output).trim_end());
-            return Ok(Done::default());
+            return Ok(CommandOutput::default());
         }
-        Ok(Done::from_data(output))
+        Ok(CommandOutput::from_data(output))
     }
 
     /// Fails early on errors that would otherwise only surface after the transfer.

@@ -25,7 +25,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::time::sleep;
 
 use super::target::ClusterTarget;
-use super::{Done, Failure, Format, emit, print_message, print_stderr};
+use super::{CommandOutput, Failure, Format, emit, print_message, print_stderr};
 
 use baselines::{Baselines, Evaluation};
 use leader_poller::LeaderPoller;
@@ -46,7 +46,7 @@ impl BenchArguments {
         &self,
         target: &ClusterTarget,
         format: Format,
-    ) -> Result<Done, Failure> {
+    ) -> Result<CommandOutput, Failure> {
         if let Some(command) = &self.command {
             return run_command(command, &self.baselines(target), format);
         }
@@ -78,7 +78,7 @@ impl BenchArguments {
             "warning",
             &format!("*** keys from this run remain under bench/: {reason} ***"),
         );
-        done.map(|done| Done { code: done.code.max(code), ..done })
+        done.map(|done| CommandOutput { code: done.code.max(code), ..done })
     }
 
     async fn measure(
@@ -88,7 +88,7 @@ impl BenchArguments {
         extras: Extras,
         signals: &mut Signals,
         format: Format,
-    ) -> Result<Done, Failure> {
+    ) -> Result<CommandOutput, Failure> {
         let baselines = self.baselines(target);
         let options = self.options(target, &plan);
         let baseline = baselines.prepare(&plan, &extras, options.connections)?;
@@ -104,7 +104,8 @@ impl BenchArguments {
             bench = self.prepare(target, options, plan.clone(), extras) => bench?,
             () = signals.next() => {
                 let note = Some("interrupted before the measurement started".to_owned());
-                return Ok(Done { note, code: ProgramExit::Interrupted, ..Done::default() });
+                let code = ProgramExit::Interrupted;
+                return Ok(CommandOutput { note, code, ..CommandOutput::default() });
             }
         };
         bench.open_history().map_err(|error| {
@@ -152,7 +153,7 @@ impl BenchArguments {
             print_stderr(&error_json(verdict, &summary, &evaluation).to_string());
         }
         let verdict = verdict.max(print(data, signals).await?);
-        Ok(Done { note, code: verdict, ..Done::default() })
+        Ok(CommandOutput { note, code: verdict, ..CommandOutput::default() })
     }
 
     async fn prepare(
@@ -163,7 +164,7 @@ impl BenchArguments {
         extras: Extras,
     ) -> Result<Bench, Failure> {
         let wait = self.wait();
-        if self.has_clients() {
+        if self.uses_external_clients() {
             return Ok(Bench::prepare_clients(plan, extras, wait).await?);
         }
         raise_open_file_limit();
@@ -252,7 +253,7 @@ fn run_command(
     command: &BenchCommand,
     baselines: &Baselines<'_>,
     format: Format,
-) -> Result<Done, Failure> {
+) -> Result<CommandOutput, Failure> {
     match command {
         BenchCommand::Compare { before, after, noise } => {
             let [before, after] = match before.clone().zip(after.clone()) {
@@ -277,9 +278,9 @@ fn run_command(
             } else {
                 comparison.without_zeros().text()
             };
-            Ok(Done { code: verdict, ..Done::from_data(data) })
+            Ok(CommandOutput { code: verdict, ..CommandOutput::from_data(data) })
         }
-        BenchCommand::Explain { topic } => Ok(Done::from_data(explain::text(*topic))),
+        BenchCommand::Explain { topic } => Ok(CommandOutput::from_data(explain::text(*topic))),
     }
 }
 

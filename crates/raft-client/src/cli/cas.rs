@@ -7,7 +7,7 @@ use raft_sdk::CasOutcome;
 use serde_json::json;
 
 use super::format::{Format, bytes_json, render_write};
-use super::{Context, Done, Failure, into_bytes, quoted, read_value, shortened};
+use super::{CommandOutput, Context, Failure, into_bytes, quoted, read_value, shortened};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Cas {
@@ -21,7 +21,7 @@ pub(crate) struct Cas {
 }
 
 impl Cas {
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let key = into_bytes(self.key);
         let name = quoted(&key);
         if self.old == "-" && self.new == "-" {
@@ -54,11 +54,11 @@ impl Cas {
             format => render_write(format, "cas", &outcome.receipt, String::new(), fields),
         };
         let note = if context.format == Format::Json { None } else { note };
-        Ok(Done {
+        Ok(CommandOutput {
             data,
             note,
             code: if swapped { ProgramExit::Done } else { ProgramExit::NotFound },
-            ..Done::default()
+            ..CommandOutput::default()
         })
     }
 }

@@ -7,7 +7,7 @@ use raft_sdk::Keys;
 use serde_json::json;
 
 use super::format::{Format, bytes_json, render_write};
-use super::{Context, Done, Failure, into_bytes, quoted};
+use super::{CommandOutput, Context, Failure, into_bytes, quoted};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Del {
@@ -23,7 +23,7 @@ pub(crate) struct Del {
 }
 
 impl Del {
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let key = self.key.map(into_bytes).unwrap_or_default();
         if self.prefix && key.is_empty() {
             let hint = "nothing was deleted. `del --all` deletes all keys";
@@ -40,17 +40,23 @@ impl Del {
         let note = needs_note.then(|| format!("{} was not set", quoted(&key)));
         let fields = json!({ "key": bytes_json(&key), "existed": existed });
         let data = render_write(context.format, "del", &done.receipt, String::new(), fields);
-        Ok(Done { note, ..Done::from_data(data) })
+        Ok(CommandOutput { note, ..CommandOutput::from_data(data) })
     }
 }
 
 /// Deletes the keys with this prefix. An empty prefix means `--all`.
-async fn delete_many(prefix: Bytes, context: &Context) -> Result<Done, Failure> {
+async fn delete_many(prefix: Bytes, context: &Context) -> Result<CommandOutput, Failure> {
     let keys = if prefix.is_empty() { Keys::all() } else { Keys::prefix(prefix.clone()) };
     let outcome = context.client.delete_keys(keys).await;
     let done =
         outcome.map_err(|error| Failure::from(error).context("could not delete the keys"))?;
     let text = format!("deleted {} key{}\n", done.value, if done.value == 1 { "" } else { "s" });
     let fields = json!({ "prefix": bytes_json(&prefix), "deleted": done.value });
-    Ok(Done::from_data(render_write(context.format, "del-prefix", &done.receipt, text, fields)))
+    Ok(CommandOutput::from_data(render_write(
+        context.format,
+        "del-prefix",
+        &done.receipt,
+        text,
+        fields,
+    )))
 }

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::format::{Format, bytes_json, cell, line, object, pair_json, receipt_json};
 use super::range::{Selection, keys_to_read};
-use super::{Context, Done, Failure, bare_value, into_bytes, quoted};
+use super::{CommandOutput, Context, Failure, bare_value, into_bytes, quoted};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Get {
@@ -24,7 +24,7 @@ pub(crate) struct Get {
 }
 
 impl Get {
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let key = into_bytes(self.key);
         let selection = self.selection;
         if self.prefix || selection.keys_only || selection.count {
@@ -45,13 +45,13 @@ impl Get {
             let fields =
                 json!({ "key": bytes_json(&key), "found": found.value.is_some(), "value": value });
             let data = line(&object("raft-get/1", fields, receipt_json(&receipt)));
-            return Ok(Done { code, ..Done::from_data(data) });
+            return Ok(CommandOutput { code, ..CommandOutput::from_data(data) });
         }
         let Some(value) = found.value else {
             let note = Some(format!("{} is not set", quoted(&key)));
-            return Ok(Done { note, code, ..Done::default() });
+            return Ok(CommandOutput { note, code, ..CommandOutput::default() });
         };
-        Ok(Done::from_data(match context.format {
+        Ok(CommandOutput::from_data(match context.format {
             Format::Raw => value.to_vec(),
             Format::Table => {
                 let row = [cell(&key), cell(&value), receipt.index.to_string()];
@@ -62,7 +62,7 @@ impl Get {
     }
 }
 
-async fn at_revision(key: &Bytes, read: Read, context: &Context) -> Result<Done, Failure> {
+async fn at_revision(key: &Bytes, read: Read, context: &Context) -> Result<CommandOutput, Failure> {
     let error_prefix = format!("could not read {}", quoted(key));
     let found = context
         .client
@@ -75,18 +75,22 @@ async fn at_revision(key: &Bytes, read: Read, context: &Context) -> Result<Done,
     let done = match (pair, context.format) {
         (_, Format::Json) => {
             let fields = json!({ "key": bytes_json(key), "found": pair.is_some(), "value": null, "revision": revision });
-            Done::from_data(line(&object("raft-get/1", fields, pair.map(pair_json).into())))
+            CommandOutput::from_data(line(&object(
+                "raft-get/1",
+                fields,
+                pair.map(pair_json).into(),
+            )))
         }
         (None, _) => {
             let note = Some(format!("{} is not set at revision {revision}", quoted(key)));
-            Done { note, ..Done::default() }
+            CommandOutput { note, ..CommandOutput::default() }
         }
-        (Some(pair), Format::Raw) => Done::from_data(pair.value.to_vec()),
+        (Some(pair), Format::Raw) => CommandOutput::from_data(pair.value.to_vec()),
         (Some(pair), Format::Table) => {
             let row = [cell(key), cell(&pair.value), pair.mod_revision.to_string()];
-            Done::from_data(table(["KEY", "VALUE", "REVISION"], [row]))
+            CommandOutput::from_data(table(["KEY", "VALUE", "REVISION"], [row]))
         }
-        (Some(pair), Format::Text) => Done::from_data(bare_value(&pair.value, context)),
+        (Some(pair), Format::Text) => CommandOutput::from_data(bare_value(&pair.value, context)),
     };
-    Ok(Done { code, ..done })
+    Ok(CommandOutput { code, ..done })
 }

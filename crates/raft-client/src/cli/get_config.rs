@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::format::{Format, line};
 use super::set_config::member_json;
 use super::survey::stale_membership_note;
-use super::{Context, Done, Failure};
+use super::{CommandOutput, Context, Failure};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct GetConfig {
@@ -19,7 +19,7 @@ pub(crate) struct GetConfig {
 }
 
 impl GetConfig {
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let response = context.client.get_configuration().await?;
         let outdated_by = response.removed.then_some(response.node_id);
         let configuration = Configuration::from(response);
@@ -45,12 +45,12 @@ impl GetConfig {
             data.extend_from_slice(notes.as_bytes());
         }
         let code = if outdated_by.is_some() { ProgramExit::Degraded } else { ProgramExit::Done };
-        Ok(Done { code, ..Done::from_data(data) })
+        Ok(CommandOutput { code, ..CommandOutput::from_data(data) })
     }
 }
 
 /// The voters as the nodes of a cluster file.
-fn yaml(configuration: &Configuration, outdated_by: Option<u64>) -> Result<Done, Failure> {
+fn yaml(configuration: &Configuration, outdated_by: Option<u64>) -> Result<CommandOutput, Failure> {
     if let Some(node) = outdated_by {
         return Err(Failure::new(
             ProgramExit::Degraded,
@@ -77,7 +77,7 @@ fn yaml(configuration: &Configuration, outdated_by: Option<u64>) -> Result<Done,
         let learners = names(others.iter().map(|member| member.id));
         format!("note: a cluster file contains only voters, not the learners {learners}")
     });
-    Ok(Done { note, ..Done::from_data(yaml) })
+    Ok(CommandOutput { note, ..CommandOutput::from_data(yaml) })
 }
 
 fn text(configuration: &Configuration) -> String {

@@ -9,7 +9,7 @@ use serde_json::json;
 use tokio::time::{Instant, sleep_until};
 
 use super::format::{Format, line};
-use super::{Context, Done, Failure, emit, parse_timeout};
+use super::{CommandOutput, Context, Failure, emit, parse_timeout};
 
 /// Poll interval for `--watch`.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -29,7 +29,7 @@ pub(crate) struct GetLeader {
 }
 
 impl GetLeader {
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let leader = match &self.wait {
             Some(wait) => confirmed_leader(&with_timeout(context, wait.0)).await,
             None if self.watch => return watch(context).await,
@@ -39,7 +39,7 @@ impl GetLeader {
             leader?;
             return watch(context).await;
         }
-        Ok(Done::from_data(render(&leader?, context.format)))
+        Ok(CommandOutput::from_data(render(&leader?, context.format)))
     }
 }
 
@@ -76,7 +76,7 @@ async fn confirmed_leader(client: &Client) -> Result<LeaderInfo, ClientError> {
 }
 
 /// Prints every leader change until standard output is closed.
-async fn watch(context: &Context) -> Result<Done, Failure> {
+async fn watch(context: &Context) -> Result<CommandOutput, Failure> {
     let client = with_timeout(context, LEADER_TIMEOUT);
     // The last printed state. `Some(None)` means that there was no leader.
     let mut last: Option<Option<LeaderInfo>> = None;
@@ -85,7 +85,7 @@ async fn watch(context: &Context) -> Result<Done, Failure> {
         let current = confirmed_leader(&client).await.ok();
         if last.as_ref() != Some(&current) {
             if !emit(&event(current.as_ref(), context.format))? {
-                return Ok(Done::default());
+                return Ok(CommandOutput::default());
             }
             last = Some(current);
         }

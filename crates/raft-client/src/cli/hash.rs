@@ -19,7 +19,7 @@ use tokio::time::{Instant, sleep};
 
 use super::format::{Format, line};
 use super::survey::{Survey, name, with_digests};
-use super::{Context, Done, Failure};
+use super::{CommandOutput, Context, Failure};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -89,7 +89,7 @@ impl SeenHashes {
 }
 
 impl HashCommand {
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let client = &context.client;
         let deadline = Instant::now() + client.options().operation_timeout;
         let mut survey = Survey::prepare(context).await;
@@ -137,7 +137,7 @@ impl HashCommand {
             Format::Table | Format::Raw => render_table(rows).into_bytes(),
             Format::Text => format!("{}{summary}\n", render_table(rows)).into_bytes(),
         };
-        Ok(Done { code, ..Done::from_data(data) })
+        Ok(CommandOutput { code, ..CommandOutput::from_data(data) })
     }
 }
 

@@ -10,7 +10,7 @@ use super::address::node_id;
 use super::format::{Format, line};
 use super::survey::{ClusterVerdict, Survey, name};
 use super::terminal::Terminal;
-use super::{Context, Done, Failure};
+use super::{CommandOutput, Context, Failure};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct HealthCommand {
@@ -43,7 +43,7 @@ impl HealthCommand {
         Ok(Some(StopRequest { id, is_local, allows_shutdown: self.allow_shutdown }))
     }
 
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         if let Some(request) = self.stop_request()? {
             let connect = || Ok(context.target.clone());
             return request.run(context.format, context.timeout, connect).await;
@@ -56,7 +56,7 @@ impl HealthCommand {
             Format::Table => nodes(&survey, &verdict).into_bytes(),
             Format::Text => text(&survey, &verdict).into_bytes(),
         };
-        Ok(Done { code: verdict.health.code(), ..Done::from_data(data) })
+        Ok(CommandOutput { code: verdict.health.code(), ..CommandOutput::from_data(data) })
     }
 }
 

@@ -9,7 +9,7 @@ use raft_sdk::{Lease, LeaseId, StoreError};
 use serde_json::{Value, json};
 
 use super::format::{Format, bytes_json, cell, line, object};
-use super::{Context, Done, Failure, parse_timeout};
+use super::{CommandOutput, Context, Failure, parse_timeout};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum LeaseCommand {
@@ -63,7 +63,7 @@ impl LeaseCommand {
         !matches!(self, Self::Ttl { .. } | Self::List)
     }
 
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let error_prefix = match self {
             Self::Grant { .. } => "could not create a lease".to_owned(),
             Self::KeepAlive { id, .. } => format!("could not renew lease {id}"),
@@ -74,9 +74,9 @@ impl LeaseCommand {
         let outcome = self.execute(context).await;
         let (text, json) = outcome.map_err(|error| Failure::from(error).context(&error_prefix))?;
         Ok(if context.format == Format::Json {
-            Done::from_data(line(&json))
+            CommandOutput::from_data(line(&json))
         } else {
-            Done::from_data(text)
+            CommandOutput::from_data(text)
         })
     }
 

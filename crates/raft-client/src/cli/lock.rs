@@ -18,7 +18,7 @@ use self::job::{Job, JobSignals};
 use super::format::{Format, line, object, pair_json};
 use super::lease::parse_ttl;
 use super::{
-    Context, Done, Failure, bare_value, into_bytes, parse_timeout, print_message, quoted,
+    CommandOutput, Context, Failure, bare_value, into_bytes, parse_timeout, print_message, quoted,
     read_value,
 };
 
@@ -59,7 +59,7 @@ pub(crate) struct LockCommand {
 }
 
 impl LockCommand {
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let name = into_bytes(self.name.clone());
         if self.holder {
             return holder(name, context).await;
@@ -74,7 +74,11 @@ impl LockCommand {
         context.client.finish_releases().await;
         let Some(lock) = acquired? else {
             let note = Some("interrupted before the command started".to_owned());
-            return Ok(Done { note, code: ProgramExit::Interrupted, ..Done::default() });
+            return Ok(CommandOutput {
+                note,
+                code: ProgramExit::Interrupted,
+                ..CommandOutput::default()
+            });
         };
 
         let result = self.supervise(&name, &lock, &mut signals).await;
@@ -84,7 +88,7 @@ impl LockCommand {
             let line = format!("warning: the lock remains held until its lease expires: {error}");
             print_message(context.format, "warning", &line);
         }
-        Ok(Done { exit_code: Some(result?), ..Done::default() })
+        Ok(CommandOutput { exit_code: Some(result?), ..CommandOutput::default() })
     }
 
     async fn acquire(
@@ -147,7 +151,7 @@ impl LockCommand {
     }
 }
 
-async fn holder(name: Bytes, context: &Context) -> Result<Done, Failure> {
+async fn holder(name: Bytes, context: &Context) -> Result<CommandOutput, Failure> {
     let error_prefix = format!("could not read the lock {}", quoted(&name));
     let found = context.client.elected(name.clone()).await;
     let found = found.map_err(|error| Failure::from(error).context(&error_prefix))?;
@@ -155,14 +159,17 @@ async fn holder(name: Bytes, context: &Context) -> Result<Done, Failure> {
     let done = match (found, context.format) {
         (found, Format::Json) => {
             let fields = json!({ "found": found.is_some() });
-            Done::from_data(line(&object(
+            CommandOutput::from_data(line(&object(
                 "raft-lock/1",
                 fields,
                 found.as_ref().map(pair_json).into(),
             )))
         }
-        (Some(found), _) => Done::from_data(bare_value(&found.value, context)),
-        (None, _) => Done { note: Some(format!("{} is free", quoted(&name))), ..Done::default() },
+        (Some(found), _) => CommandOutput::from_data(bare_value(&found.value, context)),
+        (None, _) => CommandOutput {
+            note: Some(format!("{} is free", quoted(&name))),
+            ..CommandOutput::default()
+        },
     };
-    Ok(Done { code, ..done })
+    Ok(CommandOutput { code, ..done })
 }

@@ -3,7 +3,7 @@
 use super::address::{NewMember, node_id};
 use super::get_config::GetConfig;
 use super::set_config::{ChangeOptions, SetConfig};
-use super::{Context, Done, Failure};
+use super::{CommandOutput, Context, Failure};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum MemberCommand {
@@ -69,7 +69,7 @@ impl MemberCommand {
         }
     }
 
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let defaults = SetConfig::default();
         let command = match self {
             Self::List(command) => return command.run(context).await,
@@ -99,7 +99,7 @@ impl ConfigCommand {
         }
     }
 
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         match self {
             Self::Get(command) => command.run(context).await,
             Self::Set(command) => command.run(context).await,

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::format::{Format, line};
 use super::survey::{Survey, name};
-use super::{Context, Done, Failure};
+use super::{CommandOutput, Context, Failure};
 
 /// The quota usage, in percent, at which `status` starts to mention it.
 const QUOTA_WARN_PERCENT: u64 = 90;
@@ -110,7 +110,7 @@ fn percent(part: u64, whole: u64) -> u64 {
 }
 
 /// Shows a breakdown of each node's memory usage.
-pub(super) async fn run(context: &Context) -> Result<Done, Failure> {
+pub(super) async fn run(context: &Context) -> Result<CommandOutput, Failure> {
     let mut survey = Survey::prepare(context).await;
     survey.sort();
     let data = match context.format {
@@ -130,7 +130,7 @@ pub(super) async fn run(context: &Context) -> Result<Done, Failure> {
             table(COLUMNS, rows).into_bytes()
         }
     };
-    Ok(Done { code: survey.verdict().health.code(), ..Done::from_data(data) })
+    Ok(CommandOutput { code: survey.verdict().health.code(), ..CommandOutput::from_data(data) })
 }
 
 #[cfg(test)]

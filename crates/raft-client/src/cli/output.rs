@@ -14,7 +14,7 @@ use super::terminal::Terminal;
 
 /// The result of a command.
 #[derive(Debug, Default)]
-pub(crate) struct Done {
+pub(crate) struct CommandOutput {
     /// Data for standard output.
     pub(crate) data: Vec<u8>,
     /// A message for standard error.
@@ -26,7 +26,7 @@ pub(crate) struct Done {
     pub(crate) may_have_changed: bool,
 }
 
-impl Done {
+impl CommandOutput {
     pub(crate) fn from_data(data: impl Into<Vec<u8>>) -> Self {
         Self { data: data.into(), ..Self::default() }
     }
@@ -113,7 +113,7 @@ pub(crate) fn print_message(format: Format, level: &str, line: &str) {
 
 /// Prints a command's output or error, and waits briefly for standard error to be flushed. Returns
 /// the exit code.
-pub(crate) fn finish(outcome: Result<Done, Failure>, format: Format) -> u8 {
+pub(crate) fn finish(outcome: Result<CommandOutput, Failure>, format: Format) -> u8 {
     let written = outcome.and_then(|done| match emit(&done.data) {
         Err(failure) if done.may_have_changed => Err(failure.after_change()),
         written => written.map(|_is_open| done),

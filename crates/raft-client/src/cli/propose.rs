@@ -8,7 +8,7 @@ use raft_sdk::{ClientError, Consistency, Receipt};
 use serde_json::json;
 
 use super::format::{Format, bytes_json, cell, line, object, receipt_json, render_write};
-use super::{Context, Done, Failure, bare_value, read_value};
+use super::{CommandOutput, Context, Failure, bare_value, read_value};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = r#"Examples:
@@ -25,7 +25,7 @@ pub(crate) struct Propose {
 }
 
 impl Propose {
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let data = read_value(self.data, context)?;
         if self.raw {
             let done = context.client.propose(data).await.map_err(to_failure("command"))?;
@@ -40,7 +40,13 @@ impl Propose {
         let text =
             format!("index {} term {} leader n{}\n", receipt.index, receipt.term, receipt.leader);
         let fields = json!({ "count": done.value });
-        Ok(Done::from_data(render_write(context.format, "propose", &receipt, text, fields)))
+        Ok(CommandOutput::from_data(render_write(
+            context.format,
+            "propose",
+            &receipt,
+            text,
+            fields,
+        )))
     }
 }
 
@@ -56,7 +62,7 @@ pub(crate) struct Query {
 }
 
 impl Query {
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let query = read_value(self.data, context)?;
         let consistency = if self.stale { Consistency::Stale } else { Consistency::Linearizable };
         let found = context.client.query(query, consistency).await.map_err(to_failure("query"))?;
@@ -72,8 +78,8 @@ fn to_failure(kind: &str) -> impl Fn(ClientError) -> Failure {
 }
 
 /// The state machine's result in the requested format.
-fn result(schema: &str, result: &Bytes, receipt: &Receipt, context: &Context) -> Done {
-    Done::from_data(match context.format {
+fn result(schema: &str, result: &Bytes, receipt: &Receipt, context: &Context) -> CommandOutput {
+    CommandOutput::from_data(match context.format {
         Format::Text => bare_value(result, context),
         Format::Raw => result.to_vec(),
         Format::Table => {

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::format::{bytes_json, render_write};
 use super::lease::lease_id;
-use super::{Context, Done, Failure, into_bytes, quoted, read_value};
+use super::{CommandOutput, Context, Failure, into_bytes, quoted, read_value};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Put {
@@ -22,7 +22,7 @@ pub(crate) struct Put {
 }
 
 impl Put {
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let key = into_bytes(self.key);
         let error_prefix = format!("could not put {}", quoted(&key));
         let mut fields = json!({ "key": bytes_json(&key) });
@@ -40,6 +40,6 @@ impl Put {
             done.receipt
         };
         let text = format!("index {} term {}\n", receipt.index, receipt.term);
-        Ok(Done::from_data(render_write(context.format, "put", &receipt, text, fields)))
+        Ok(CommandOutput::from_data(render_write(context.format, "put", &receipt, text, fields)))
     }
 }

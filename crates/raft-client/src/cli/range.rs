@@ -9,7 +9,7 @@ use raft_sdk::{Consistency, KeyValue, Keys, Read};
 use serde_json::{Value, json};
 
 use super::format::{Format, bytes_json, cell, line, object, pair_json};
-use super::{Context, Done, Failure, emit, into_bytes};
+use super::{CommandOutput, Context, Failure, emit, into_bytes};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Range {
@@ -65,12 +65,16 @@ impl Selection {
     }
 
     /// Reads the keys at a single revision and prints them.
-    pub(super) async fn print(&self, keys: Keys, context: &Context) -> Result<Done, Failure> {
+    pub(super) async fn print(
+        &self,
+        keys: Keys,
+        context: &Context,
+    ) -> Result<CommandOutput, Failure> {
         let failed = |error| Failure::from(error).context("could not read the keys");
         if self.count {
             let found = context.client.read(self.read(keys).limit(0)).await.map_err(failed)?;
             let fields = json!({ "count": found.count, "revision": found.revision });
-            return Ok(Done::from_data(match context.format {
+            return Ok(CommandOutput::from_data(match context.format {
                 Format::Json => line(&object("raft-count/1", fields, Value::Null)),
                 Format::Table => table(["COUNT"], [[found.count.to_string()]]).into(),
                 Format::Text | Format::Raw => format!("{}\n", found.count).into(),
@@ -85,7 +89,7 @@ impl Selection {
         loop {
             let page = match pages.next().await {
                 Ok(Some(page)) => page,
-                Ok(None) => return Ok(Done::from_data(printer.finish(rows == count))),
+                Ok(None) => return Ok(CommandOutput::from_data(printer.finish(rows == count))),
                 Err(error) => {
                     emit(&printer.finish(false))?;
                     return Err(failed(error));
@@ -96,7 +100,7 @@ impl Selection {
             printer.revision = Some(page.revision);
             let row = |pair: &KeyValue| printer.row(&pair.key, &pair.value, || pair_json(pair));
             if !emit(&page.pairs.iter().flat_map(row).collect::<Vec<_>>())? {
-                return Ok(Done::default());
+                return Ok(CommandOutput::default());
             }
         }
     }
@@ -106,7 +110,7 @@ impl Range {
     /// Reads the keys page by page. Unless an option requires revisions, this uses the basic range
     /// query that every server version supports. Each page is then consistent, but writes may
     /// happen between pages.
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let Selection { limit, keys_only, count, revision, .. } = self.selection;
         let consistency = self.selection.consistency();
         let (mut start, end) = match self.prefix {
@@ -157,7 +161,7 @@ impl Range {
                 }
             }
         }
-        Ok(Done::from_data(printer.finish(complete)))
+        Ok(CommandOutput::from_data(printer.finish(complete)))
     }
 }
 

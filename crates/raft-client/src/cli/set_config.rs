@@ -23,7 +23,7 @@ use tokio::time::Instant;
 use super::address::{NewMember, NodeAddrs, node_id};
 use super::format::Format;
 use super::target::ClusterTarget;
-use super::{Context, Done, Failure, emit, print_message};
+use super::{CommandOutput, Context, Failure, emit, print_message};
 
 use failed::{
     failed, lagging_learner_hint, lost_disk_hint, plan_failure, unreachable_node_hint,
@@ -146,7 +146,7 @@ impl SetConfig {
         if self.reconcile_options.is_enabled() { self.file.as_deref() } else { None }
     }
 
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         if let Some(file) = self.reconciled_file() {
             let should_wait = self.change_options.wait;
             return Reconciler::new(context, &self.reconcile_options, file, should_wait)?

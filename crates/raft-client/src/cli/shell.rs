@@ -17,7 +17,7 @@ use rustyline::{Config, Editor, Helper};
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::format;
-use super::{Command, Context, Done, Failure, emit, finish};
+use super::{Command, CommandOutput, Context, Failure, emit, finish};
 
 /// Number of lines that the history keeps.
 const HISTORY_MAX: usize = 1000;
@@ -51,7 +51,7 @@ fn parser() -> clap::Command {
 type LineEditor = Editor<CommandCompleter, FileHistory>;
 
 impl ShellCommand {
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let is_interactive = io::stdin().is_terminal();
         let history =
             if is_interactive { self.history.or_else(default_history_path) } else { None };
@@ -90,7 +90,10 @@ impl ShellCommand {
         if let Some(path) = history {
             save_history(&mut editor, &path);
         }
-        Ok(Done { exit_code: (!is_interactive).then_some(code), ..Done::default() })
+        Ok(CommandOutput {
+            exit_code: (!is_interactive).then_some(code),
+            ..CommandOutput::default()
+        })
     }
 }
 
@@ -187,7 +190,8 @@ async fn execute(words: &[String], context: &Context) -> Result<u8, Failure> {
         _ = interrupts.recv() => {
             let suffix = if is_write { ": the change may have taken effect" } else { "" };
             let note = Some(format!("interrupted{suffix}"));
-            Ok(finish(Ok(Done { note, code: ProgramExit::Interrupted, ..Done::default() }), format))
+            let code = ProgramExit::Interrupted;
+            Ok(finish(Ok(CommandOutput { note, code, ..CommandOutput::default() }), format))
         }
     }
 }

@@ -18,7 +18,7 @@ use tokio::time::sleep;
 use super::format::{Format, line};
 use super::status::role;
 use super::survey::{Survey, name};
-use super::{Context, Done, Failure};
+use super::{CommandOutput, Context, Failure};
 
 /// Number of empty requests. Their median is the round-trip time.
 const PINGS: usize = 200;
@@ -45,7 +45,7 @@ struct StageMedians {
     stages: Vec<(&'static str, u64)>,
 }
 
-pub(super) async fn run(context: &Context, window: Duration) -> Result<Done, Failure> {
+pub(super) async fn run(context: &Context, window: Duration) -> Result<CommandOutput, Failure> {
     let mut survey = Survey::prepare(context).await;
     let addrs = survey.addrs();
     let client = &context.client;
@@ -69,7 +69,7 @@ pub(super) async fn run(context: &Context, window: Duration) -> Result<Done, Fai
         Format::Table | Format::Raw => rows(&samples).into_bytes(),
         Format::Text => text(&samples, medians.as_ref()).into_bytes(),
     };
-    Ok(Done { code: survey.verdict().health.code(), ..Done::from_data(data) })
+    Ok(CommandOutput { code: survey.verdict().health.code(), ..CommandOutput::from_data(data) })
 }
 
 /// Subtracts a node's earlier histograms from its current ones. If the node restarted in between,

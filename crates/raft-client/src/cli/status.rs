@@ -17,7 +17,7 @@ use super::failure::no_cluster_hint;
 use super::format::{Format, line};
 use super::survey::{ClusterVerdict, Health, Survey, name, stale_membership_note};
 use super::terminal::Terminal;
-use super::{Context, Done, Failure, emit, memory, parse_timeout, stages};
+use super::{CommandOutput, Context, Failure, emit, memory, parse_timeout, stages};
 
 use nodes::table;
 use page::StatusPage;
@@ -53,7 +53,7 @@ pub(crate) struct StatusCommand {
 const DEFAULT_WINDOW: Duration = Duration::from_secs(5);
 
 impl StatusCommand {
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         if self.stages {
             return stages::run(context, self.window.map_or(DEFAULT_WINDOW, |window| window.0))
                 .await;
@@ -67,11 +67,11 @@ impl StatusCommand {
             let verdict = survey.verdict();
             let found_no_cluster =
                 context.target.is_default && verdict.health == Health::Unreachable;
-            return Ok(Done {
+            return Ok(CommandOutput {
                 data: render(&survey, &verdict, context.format, terminal, None),
                 note: found_no_cluster.then(|| format!("hint: {}", no_cluster_hint())),
                 code: verdict.health.code(),
-                ..Done::default()
+                ..CommandOutput::default()
             });
         };
         let mut leader_seen_at = None;
@@ -92,7 +92,7 @@ impl StatusCommand {
                 };
             }
             if !emit(&data)? {
-                return Ok(Done::default());
+                return Ok(CommandOutput::default());
             }
             sleep_until(next).await;
         }

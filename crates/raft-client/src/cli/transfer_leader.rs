@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::address::node_id;
 use super::format::{Format, line};
-use super::{Context, Done, Failure};
+use super::{CommandOutput, Context, Failure};
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -25,7 +25,7 @@ pub(crate) struct TransferLeader {
 }
 
 impl TransferLeader {
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let client = &context.client;
         let timeout = client.options().operation_timeout;
         let done = match client.transfer_leadership(self.to, timeout).await {
@@ -54,10 +54,10 @@ impl TransferLeader {
                     "to": leader(&done.to),
                     "elapsed_us": micros(done.took),
                 });
-                return Ok(Done::from_data(line(&report)));
+                return Ok(CommandOutput::from_data(line(&report)));
             }
         };
-        Ok(Done::from_data(text))
+        Ok(CommandOutput::from_data(text))
     }
 }
 

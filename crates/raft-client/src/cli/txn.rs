@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::format::{Format, cell, line, object, pair_json, receipt_json};
 use super::lease::lease_id;
-use super::{Context, Done, Failure, into_bytes, read_value};
+use super::{CommandOutput, Context, Failure, into_bytes, read_value};
 
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = "\
@@ -83,7 +83,7 @@ const OPERATIONS: &str = "use `put KEY VALUE [--lease ID]`, `get [--prefix] KEY`
      quotes around a value with spaces: 'put KEY \"two words\"'";
 
 impl TxnCommand {
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let mut inputs = 0;
         let mut value = |word: OsString| {
             inputs += usize::from(word == "-");
@@ -129,7 +129,7 @@ impl TxnCommand {
         };
         let code = if result.succeeded { ProgramExit::Done } else { ProgramExit::NotFound };
         let may_have_changed = !self.otherwise.is_empty();
-        Ok(Done { note, code, may_have_changed, ..Done::from_data(data) })
+        Ok(CommandOutput { note, code, may_have_changed, ..CommandOutput::from_data(data) })
     }
 }
 

@@ -6,7 +6,7 @@ use raft_sdk::{Client, ClientError, NodeIdentity, UpgradeError, Upgraded};
 use serde_json::json;
 
 use super::format::{Format, line};
-use super::{Context, Done, Failure};
+use super::{CommandOutput, Context, Failure};
 
 const DETAILS: &str = "\
 During a rolling upgrade, the cluster keeps its old WAL and snapshot formats, so \
@@ -23,7 +23,7 @@ Exit code 4: not all members are running the new version.";
 pub(crate) struct Upgrade {}
 
 impl Upgrade {
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let timeout = context.client.options().operation_timeout;
         let Upgraded { level, level_before, rules, rules_before, .. } =
             context.client.upgrade(timeout).await.map_err(to_failure)?;
@@ -33,7 +33,7 @@ impl Upgrade {
             check_leader_is_newest(&context.client, level, rules).await?;
         }
         if context.format == Format::Json {
-            return Ok(Done::from_data(line(&json!({
+            return Ok(CommandOutput::from_data(line(&json!({
                 "schema": "raft-upgrade/1",
                 "changed": changed,
                 "level": level,
@@ -51,7 +51,7 @@ impl Upgrade {
         let text: String = raised.into_iter().chain(changed_rules).collect();
         let nothing =
             || format!("nothing to do: the cluster is already at format version {level}\n");
-        Ok(Done::from_data(if changed { text } else { nothing() }))
+        Ok(CommandOutput::from_data(if changed { text } else { nothing() }))
     }
 }
 

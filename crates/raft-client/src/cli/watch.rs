@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::format::{Format, bytes_json, cell, line, object, pair_json};
 use super::range::keys_to_read;
-use super::{Context, Done, Failure, emit, into_bytes, print_message, quoted};
+use super::{CommandOutput, Context, Failure, emit, into_bytes, print_message, quoted};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct WatchCommand {
@@ -29,7 +29,7 @@ pub(crate) struct WatchCommand {
 }
 
 impl WatchCommand {
-    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let key = into_bytes(self.key);
         let error_prefix = format!("could not watch {}", quoted(&key));
         let failed = |error: StoreError| Failure::from(error).context(&error_prefix);
@@ -52,7 +52,7 @@ impl WatchCommand {
             while let Some(page) = pages.next().await.map_err(failed)? {
                 from = Some(page.revision + 1);
                 if !print(page.pairs.into_iter().map(Event::Put).collect())? {
-                    return Ok(Done::default());
+                    return Ok(CommandOutput::default());
                 }
             }
         }
@@ -67,7 +67,7 @@ impl WatchCommand {
             match watch.next().await {
                 Ok(events) => {
                     if !print(events)? {
-                        return Ok(Done::default());
+                        return Ok(CommandOutput::default());
                     }
                 }
                 Err(error) if !error.is_transient() => return Err(failed(error)),

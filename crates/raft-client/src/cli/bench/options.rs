@@ -424,7 +424,7 @@ impl BenchArguments {
             ClientError::Failed(failed) if is_out_of_descriptors(failed) => {
                 Failure::from(error).with_final_hint("raise `ulimit -n`, or lower --connections")
             }
-            ClientError::Failed(failed) if self.is_for_etcd() => {
+            ClientError::Failed(failed) if self.targets_etcd() => {
                 let hint = etcd_hint(failed);
                 Failure::from(error).with_final_hint(hint)
             }
@@ -437,12 +437,12 @@ impl BenchArguments {
     }
 
     /// Whether the target is etcd, to which the cluster file's certificates do not apply.
-    pub(crate) fn is_for_etcd(&self) -> bool {
+    pub(crate) fn targets_etcd(&self) -> bool {
         self.system == System::Etcd
     }
 
     /// Whether external client processes send the requests, so that no cluster is required.
-    pub(crate) fn has_clients(&self) -> bool {
+    pub(crate) fn uses_external_clients(&self) -> bool {
         !self.client.is_empty()
     }
 
@@ -477,7 +477,7 @@ impl BenchArguments {
     /// The path of the `chaos-ctl` event log, which records the faults injected into the target.
     fn events(&self, target: &ClusterTarget) -> Option<PathBuf> {
         match self.system {
-            System::Raft if !self.has_clients() => target.events.clone(),
+            System::Raft if !self.uses_external_clients() => target.events.clone(),
             System::Raft | System::Etcd => {
                 std::env::var_os(chaos_files::progress::EVENTS_VARIABLE).map(PathBuf::from)
             }

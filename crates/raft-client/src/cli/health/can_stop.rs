@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::super::cluster_view::{ClusterView, POLL_TIMEOUT, WaitReporter};
 use super::super::format::{Format, line};
 use super::super::target::ClusterTarget;
-use super::super::{Done, Failure, print_message};
+use super::super::{CommandOutput, Failure, print_message};
 
 /// Default for `--timeout`.
 const DEFAULT_TIMEOUT: Duration = Duration::from_mins(1);
@@ -69,7 +69,7 @@ impl StopRequest {
         format: Format,
         limit: Option<Duration>,
         connect: impl Fn() -> Result<ClusterTarget, Failure>,
-    ) -> Result<Done, Failure> {
+    ) -> Result<CommandOutput, Failure> {
         let id = self.id;
         let mut wait_reason = "the nodes did not respond in time".to_owned();
         let waiting = Box::pin(self.wait(format, connect, &mut wait_reason));
@@ -82,7 +82,7 @@ impl StopRequest {
             ));
         };
         let reason = reason?;
-        Ok(Done::from_data(match format {
+        Ok(CommandOutput::from_data(match format {
             Format::Json => {
                 line(&json!({ "schema": "raft-can-stop/1", "node": id, "reason": reason }))
             }

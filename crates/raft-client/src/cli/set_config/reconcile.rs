@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::super::cluster_view::{ClusterView, NodeResponse, POLL_TIMEOUT, WaitReporter};
 use super::super::format::{Format, line};
-use super::super::{Context, Done, Failure, print_message};
+use super::super::{CommandOutput, Context, Failure, print_message};
 use super::failed::plan_failure;
 use super::history::MemberHistory;
 use super::next_step::{NextStep, is_unused, next_step};
@@ -116,7 +116,7 @@ impl<'a> Reconciler<'a> {
         })
     }
 
-    pub(super) async fn run(mut self) -> Result<Done, Failure> {
+    pub(super) async fn run(mut self) -> Result<CommandOutput, Failure> {
         if self.options.watch {
             // PID 1 in a container ignores signals that it has no handler for.
             let mut terminate = signal(SignalKind::terminate())
@@ -125,7 +125,7 @@ impl<'a> Reconciler<'a> {
                 () = self.watch() => (),
                 _ = terminate.recv() => (),
             }
-            return Ok(Done::default());
+            return Ok(CommandOutput::default());
         }
         let limit = self.context.timeout.unwrap_or(TIMEOUT);
         let Ok(finished) = timeout(limit, self.until_finished()).await else {
@@ -332,7 +332,7 @@ impl<'a> Reconciler<'a> {
         Progress::Changed
     }
 
-    fn report(&self, view: &ClusterView) -> Done {
+    fn report(&self, view: &ClusterView) -> CommandOutput {
         let members = view.leader.as_ref().map(|leader| &leader.configuration.members);
         for reason in
             members.into_iter().flatten().filter_map(|member| view.response_from(member).err())
@@ -343,9 +343,9 @@ impl<'a> Reconciler<'a> {
             let members =
                 members.map(|members| members.iter().map(member_json).collect::<Vec<_>>());
             let report = json!({ "schema": "raft-reconcile/1", "changed": self.has_changed, "members": members });
-            return Done::from_data(line(&report));
+            return CommandOutput::from_data(line(&report));
         }
-        Done::from_data(match members {
+        CommandOutput::from_data(match members {
             Some(members) if self.has_changed => {
                 format!("the members are {}\n", names(members.iter().map(|member| member.id)))
             }

@@ -4,7 +4,7 @@ use raft_console::numbers::micros;
 use raft_sdk::{Changed, Configuration, Difference, Member, MemberRole, MembershipChange};
 use serde_json::json;
 
-use super::super::Done;
+use super::super::CommandOutput;
 use super::super::format::{Format, line};
 use super::super::get_config::member_table;
 
@@ -71,10 +71,10 @@ pub(super) struct Report<'a> {
 }
 
 impl Report<'_> {
-    pub(super) fn render(&self, format: Format) -> Done {
+    pub(super) fn render(&self, format: Format) -> CommandOutput {
         match format {
-            Format::Json => Done::from_data(line(&self.json())),
-            Format::Text | Format::Table | Format::Raw => Done::from_data(self.text()),
+            Format::Json => CommandOutput::from_data(line(&self.json())),
+            Format::Text | Format::Table | Format::Raw => CommandOutput::from_data(self.text()),
         }
     }
 

@@ -99,7 +99,7 @@ impl BenchArguments {
         if !self.autoscales_clients() {
             return self.first_number.or(self.concurrency).map_or(DEFAULT_CLIENTS, usize::from);
         }
-        if self.has_clients() {
+        if self.uses_external_clients() {
             return RATE_PROCESSES_MAX;
         }
         let operations = RATE_OPERATIONS_MAX.min(RATE_BYTES_MAX / self.value_size.max.max(1));
@@ -144,7 +144,7 @@ impl BenchArguments {
             Kind::Put
         };
         let mix = self.mix.clone().unwrap_or_else(|| Mix::only(fallback));
-        let is_list = self.has_clients() && mix.has(Kind::Append);
+        let is_list = self.uses_external_clients() && mix.has(Kind::Append);
         Shape {
             mix,
             sizes: if is_list { LIST_VALUES } else { self.value_size },
