@@ -89,7 +89,7 @@ impl Lease {
 
     /// The deadline for a renewal, at 80% of the TTL. After it, the lease is considered lost. See
     /// [`KeepAlive`].
-    fn lost_at(&self) -> Instant {
+    fn loss_deadline(&self) -> Instant {
         self.sent_at + self.ttl / 5 * 4
     }
 }
@@ -105,7 +105,7 @@ impl Client {
             return Err(StoreError::from_refusal(Refusal::TtlTooLong));
         }
         // The client chooses the ID, so that a retry does not create a second lease.
-        let id = (crate::random::number() >> 1).max(1).cast_signed();
+        let id = (crate::random::next_u64() >> 1).max(1).cast_signed();
         let id = LeaseId::from_wire(id).expect("the number is positive");
         match self.call(&EtcdRequest::Grant(LeaseGrantRequest { ttl, id: id.0.get() })).await? {
             EtcdReply::Rejected(Refusal::LeaseExists) => self.renew_lease(id).await,
@@ -192,15 +192,15 @@ impl KeepAlive {
     pub fn is_lost(&self) -> bool {
         // The clock is read during the borrow, so that no later renewal can revive the lease.
         let lease = self.lease.borrow();
-        lease.lost_at() <= Instant::now()
+        lease.loss_deadline() <= Instant::now()
     }
 
     /// Completes when the lease is lost.
     pub async fn lost(&self) {
         let mut changes = self.lease.subscribe();
         while !self.is_lost() {
-            let lost_at = changes.borrow_and_update().lost_at();
-            drop(timeout_at(lost_at, changes.changed()).await);
+            let loss_deadline = changes.borrow_and_update().loss_deadline();
+            drop(timeout_at(loss_deadline, changes.changed()).await);
         }
     }
 
@@ -224,12 +224,12 @@ async fn renew_until_lost(client: Client, lease: watch::Sender<Lease>) {
     loop {
         let last = *lease.borrow();
         sleep_until(last.renewal_due()).await;
-        if last.lost_at() <= Instant::now() {
+        if last.loss_deadline() <= Instant::now() {
             return;
         }
-        match timeout_at(last.lost_at(), client.renew_lease(last.id)).await {
+        match timeout_at(last.loss_deadline(), client.renew_lease(last.id)).await {
             Ok(Ok(renewed)) => lease.send_modify(|lease| {
-                if Instant::now() < lease.lost_at() {
+                if Instant::now() < lease.loss_deadline() {
                     *lease = renewed;
                 }
             }),
