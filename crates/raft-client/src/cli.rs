@@ -96,8 +96,8 @@ struct Arguments {
     ///
     /// Defaults to `RAFT_CONFIG`, then ./cluster.yaml, then ./configs/cluster.yaml. A running
     /// cluster that `chaos-ctl up` generated in this directory takes precedence over both default
-    /// files, unless their cluster is running too. If nothing is found, the client tries
-    /// 127.0.0.1:7101 to 7103.
+    /// files, unless `chaos-ctl` is also running their cluster. If nothing is found, the client
+    /// tries 127.0.0.1:7101 to 7103.
     #[arg(short = 'f', long, global = true, value_name = "FILE", help_heading = CLUSTER_HEADING)]
     config: Option<PathBuf>,
 
