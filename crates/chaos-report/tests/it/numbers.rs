@@ -109,6 +109,6 @@ fn final_reads_are_counted_separately() {
     results["registers"]["ok"] = 126.into();
     crate::support::set_results(dir.path(), &results);
     let page = report(dir.path());
-    assert!(page.contains("and 3 final reads of all keys"), "one for each key");
+    assert!(page.contains("plus 3 final reads of all keys"), "one for each key");
     assert!(!page.contains("but the clients report 126"));
 }
