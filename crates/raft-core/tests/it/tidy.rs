@@ -162,6 +162,19 @@ fn source_files_stay_within_the_line_limit() {
     }
 }
 
+/// Stable rustfmt does not wrap comments. Code blocks are exempt, as they may quote long lines.
+#[test]
+fn comments_wrap_at_100_columns() {
+    for path in sources(&root().join("crates")) {
+        let source = std::fs::read_to_string(&path).expect("readable");
+        let mut is_in_code_block = false;
+        for line in source.lines().filter(|line| line.trim_start().starts_with("//")) {
+            is_in_code_block ^= line.contains("```");
+            assert!(is_in_code_block || line.chars().count() <= 100, "{}: {line}", path.display());
+        }
+    }
+}
+
 /// A library without unit tests or doctests disables those targets to save build time. Cargo would
 /// then silently skip any that are added later.
 #[test]
