@@ -11,7 +11,7 @@
 //! there, the node falls back to the IP address that the member last connected from, which is kept
 //! as a [`ObservedAddress`].
 
-mod sightings;
+mod observed;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -23,8 +23,8 @@ use raft_core::{Incarnation, Membership, NodeId, Place};
 use tokio::sync::{Mutex, watch};
 use tokio::task::spawn_blocking;
 
-pub(crate) use self::sightings::ObservedAddress;
-use self::sightings::{ObservedAddresses, name_and_port};
+pub(crate) use self::observed::ObservedAddress;
+use self::observed::{ObservedAddresses, name_and_port};
 use crate::process::clock::wall_ms;
 
 /// The addresses of all known nodes. Entries are never deleted, because a removed member may have
@@ -231,9 +231,9 @@ impl SharedAddressBook {
     /// Loads the peer IP addresses observed by the previous process, and persists every change. I/O
     /// runs on a blocking thread, because the disk may be slow.
     pub(crate) async fn persist_observed_addresses(&self) {
-        let path = self.data_dir.join(sightings::FILE);
+        let path = self.data_dir.join(observed::FILE);
         let from = path.clone();
-        let read = spawn_blocking(move || sightings::read(&from, wall_ms())).await;
+        let read = spawn_blocking(move || observed::read(&from, wall_ms())).await;
         let mut stored = read.unwrap_or_default();
         self.current.send_if_modified(|address_book| {
             for (&id, &observed) in &stored {
@@ -247,7 +247,7 @@ impl SharedAddressBook {
             let Ok(seen) = changed.map(|current| current.seen.clone()) else { return };
             stored.clone_from(&seen);
             let to = path.clone();
-            if spawn_blocking(move || sightings::write(&to, &seen, wall_ms())).await.is_err() {
+            if spawn_blocking(move || observed::write(&to, &seen, wall_ms())).await.is_err() {
                 return; // The node is stopping.
             }
         }

@@ -55,9 +55,9 @@ pub(super) fn read(path: &Path, now_ms: u64) -> ObservedAddresses {
 }
 
 /// Writes the file without fsync. If it is lost, the next process merely waits for DNS.
-pub(super) fn write(path: &Path, sightings: &ObservedAddresses, now_ms: u64) {
+pub(super) fn write(path: &Path, observed: &ObservedAddresses, now_ms: u64) {
     let peer = |(id, seen): (&NodeId, &ObservedAddress)| json!({ "id": id.0, "ip": seen.ip.to_string(), "incarnation": seen.incarnation.0 });
-    let peers: Vec<Value> = sightings.iter().map(peer).collect();
+    let peers: Vec<Value> = observed.iter().map(peer).collect();
     let file = json!({ "written_ms": now_ms, "peers": peers });
     if let Err(error) = fs::write(path, format!("{file}\n")) {
         tracing::debug!(path = %path.display(), %error, "could not store peer addresses");
@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sightings_file_must_be_recent_and_intact() {
+    fn address_file_must_be_recent_and_intact() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join(FILE);
         let now = 1 << 40;
