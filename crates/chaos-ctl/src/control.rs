@@ -27,7 +27,7 @@ pub(crate) enum ControlCommand {
     Stop { target: Target },
     /// Starts nodes that are down.
     Start { target: Target },
-    /// Stops nodes with SIGTERM, and restarts them immediately.
+    /// Stops nodes with SIGTERM and restarts them immediately.
     Restart { target: Target },
     /// Pauses nodes.
     Pause {

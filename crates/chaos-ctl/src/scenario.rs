@@ -326,7 +326,7 @@ impl Run {
     }
 }
 
-/// Computes the results, and prints the faults whose cost was not known during the run.
+/// Computes the results and prints the faults whose cost was not known during the run.
 fn conclude(findings: Findings, engine: Engine, dir: &Path) -> FinishedRun {
     let elapsed = findings.errors.is_empty().then_some(engine.elapsed);
     let results = findings.conclude(dir);

@@ -222,7 +222,7 @@ impl Supervisor {
         &self.cluster
     }
 
-    /// Counts an injected random fault, and reports if it was the last one.
+    /// Counts an injected random fault and reports if it was the last one.
     pub(crate) fn count_random_fault(&mut self) -> Result<(), Failure> {
         self.fault_timer.record_fault();
         if self.fault_timer.is_over() {

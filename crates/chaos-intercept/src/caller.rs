@@ -121,7 +121,7 @@ impl<'a> Caller<'a> {
         Ok(pidfd_getfd(owner, fd, PidfdGetfdFlags::empty())?)
     }
 
-    /// Installs a file descriptor in the thread, and returns the reply to its `open`.
+    /// Installs a file descriptor in the thread and returns the reply to its `open`.
     pub(crate) fn add_file(&self, file: BorrowedFd<'_>, open_flags: i32) -> Reply {
         let flags = (open_flags & libc::O_CLOEXEC).cast_unsigned();
         match self.listener.add_file(self.call.id, file, flags) {

@@ -76,7 +76,7 @@ impl Listener {
         unsafe { self.ioctl(libc::SECCOMP_IOCTL_NOTIF_SEND, &mut response) }.map(drop)
     }
 
-    /// Installs a file descriptor in the intercepted process, and returns its number there.
+    /// Installs a file descriptor in the intercepted process and returns its number there.
     pub(crate) fn add_file(&self, id: u64, file: BorrowedFd<'_>, flags: u32) -> io::Result<RawFd> {
         let srcfd = file.as_raw_fd().cast_unsigned();
         let mut add =

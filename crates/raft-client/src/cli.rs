@@ -247,7 +247,7 @@ enum Command {
     GetConfig(get_config::GetConfig),
     /// Add, remove, promote or demote members.
     ///
-    /// Prints a diff, and waits for the change to be committed.
+    /// Prints a diff and waits for the change to be committed.
     SetConfig(Box<set_config::SetConfig>),
     /// List, add, remove, promote or demote members.
     #[command(subcommand, hide = true)]

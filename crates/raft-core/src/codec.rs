@@ -52,8 +52,8 @@ pub fn put_entry(out: &mut Vec<u8>, entry: &Entry) {
     out.extend_from_slice(command);
 }
 
-/// Appends an entry's header, and returns the command that must follow it. This lets the caller
-/// copy the command directly to another buffer.
+/// Appends an entry's header and returns the command that must follow it. This lets the caller copy
+/// the command directly to another buffer.
 pub fn put_entry_head<'a>(out: &mut Vec<u8>, entry: &'a Entry) -> &'a [u8] {
     let start = out.len();
     out.extend_from_slice(&[0; 4]);

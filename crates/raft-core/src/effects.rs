@@ -72,7 +72,7 @@ pub(crate) struct Spare {
 }
 
 impl Spare {
-    /// Takes the buffers from `effects`, and clears them.
+    /// Takes the buffers from `effects` and clears them.
     pub(crate) fn take_from(&mut self, effects: &mut Effects) {
         if let Some(persist) = &mut effects.persist {
             self.messages = core::mem::take(&mut persist.then_send);

@@ -79,7 +79,7 @@ struct BackendState {
 }
 
 impl Backend {
-    /// Creates the backend, and starts its threads.
+    /// Creates the backend and starts its threads.
     pub fn start(node: Arc<dyn Node>, settings: Settings) -> std::io::Result<Self> {
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         let threads = (cores / 2).clamp(1, MEDIUM_THREADS_MAX);
@@ -146,7 +146,7 @@ impl Backend {
         self.run(Freshness::Applied, Instant::now() + DEFAULT_TIMEOUT, function).await
     }
 
-    /// Cancels all pending lock calls, and waits until their keys are deleted. A node calls this
+    /// Cancels all pending lock calls and waits until their keys are deleted. A node calls this
     /// during graceful shutdown, while it can still write.
     pub async fn withdraw_from_locks(&self) {
         self.0.locks_shutdown.cancel();

@@ -194,7 +194,7 @@ impl Flags {
         self.warnings.push(format!("{label} has no effect: {reason}"));
     }
 
-    /// Adds the settings from one source, and returns any errors.
+    /// Adds the settings from one source and returns any errors.
     fn add(&mut self, settings: sources::SettingsByName) -> Vec<Failure> {
         let mut errors = Vec::new();
         for (name, sources::Setting { label, value }) in settings {

@@ -115,7 +115,7 @@ impl Backend {
         }
     }
 
-    /// Makes the gRPC call, and returns the response body as soon as the first message arrives.
+    /// Makes the gRPC call and returns the response body as soon as the first message arrives.
     async fn call(
         &self,
         method: &'static MethodType,
@@ -213,7 +213,7 @@ fn metadata(headers: &HeaderMap) -> HeaderMap {
     metadata
 }
 
-/// Runs `work`, and fails if the caller's deadline passes first.
+/// Runs `work` and fails if the caller's deadline passes first.
 async fn with_deadline<T>(
     deadline: Option<Instant>,
     work: impl Future<Output = Result<T, Status>>,

@@ -73,7 +73,7 @@ impl LockService {
         }
     }
 
-    /// Puts the client's key with this value, and waits until it holds the lock. The server drops
+    /// Puts the client's key with this value and waits until it holds the lock. The server drops
     /// the future at the call's deadline.
     pub(crate) async fn acquire(
         &self,

@@ -107,7 +107,7 @@ impl MemoryNode {
         Response::decode(&self.change(|store| store.apply_bytes(&request.encode()))).unwrap()
     }
 
-    /// Sets a key, and returns the new revision.
+    /// Sets a key and returns the new revision.
     pub(crate) fn put(&self, key: &str, value: &str) -> i64 {
         let key = key.to_owned().into();
         let value = value.to_owned().into();
@@ -153,7 +153,7 @@ impl MemoryNode {
         }
     }
 
-    /// Completes the stalled writes in order, and clears the stall.
+    /// Completes the stalled writes in order and clears the stall.
     pub(crate) fn resume_after(&self, delay: Duration) {
         while self.stalled_writes() > 0 {
             self.finish_write(0, delay);

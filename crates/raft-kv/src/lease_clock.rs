@@ -79,7 +79,7 @@ fn nanos(time: Duration) -> Nanos {
 }
 
 impl LeaseClock {
-    /// Syncs the timers with the store, and returns the expiries to propose. The caller can ignore
+    /// Syncs the timers with the store and returns the expiries to propose. The caller can ignore
     /// their outcome.
     ///
     /// `now` is monotonic, and must be read after the last change to the store. `leader_term` is

@@ -146,7 +146,7 @@ impl Store {
         }
     }
 
-    /// Applies an encoded command, and encodes the reply. Bytes that are not a valid command change
+    /// Applies an encoded command and encodes the reply. Bytes that are not a valid command change
     /// nothing.
     pub fn apply_bytes(&mut self, command: &Bytes) -> Bytes {
         self.apply_encoded(command, None)
@@ -230,7 +230,7 @@ impl Store {
         }
     }
 
-    /// Executes an encoded query, and encodes the response.
+    /// Executes an encoded query and encodes the response.
     pub fn query_bytes(&self, query: &[u8]) -> Result<Bytes, String> {
         let denied = |error| Ok(Response::encode(&Err(error)));
         let (rights, query) = match self.auth.resolve_sender(query) {

@@ -502,7 +502,7 @@ impl Watchers {
         self.ready.insert(id);
     }
 
-    /// Removes a watcher, and sends this last response for it. Does nothing for an unknown watcher.
+    /// Removes a watcher and sends this last response for it. Does nothing for an unknown watcher.
     fn cancel(&mut self, (id, watch_id): WatcherId, response: WatchResponse) {
         let Some(stream) = self.streams.get_mut(&id) else { return };
         let Some(watcher) = stream.watchers.remove(&watch_id) else { return };

@@ -220,7 +220,7 @@ impl Identity {
     }
 }
 
-/// Verifies an identity's checksum, and returns its version if it is supported.
+/// Verifies an identity's checksum and returns its version if it is supported.
 fn verify(bytes: &[u8], checksum: u32) -> Result<u32, Unreadable> {
     match Unreadable::verify(bytes, checksum, VERSION_WITH_LEVEL) {
         Ok(()) => Ok(VERSION_WITH_LEVEL),

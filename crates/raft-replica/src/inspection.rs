@@ -336,7 +336,7 @@ fn inspect_snapshot(store: &SnapshotStore, last: LogId, inspection: &mut Inspect
     inspection.snapshots.push(SnapshotInspection { path, meta, bytes, named, state_hash });
 }
 
-/// Verifies a snapshot, and reads the hash of its state. `None` if the state's format is unknown.
+/// Verifies a snapshot and reads the hash of its state. `None` if the state's format is unknown.
 fn read_state_hash(
     store: &SnapshotStore,
     meta: &SnapshotMeta,

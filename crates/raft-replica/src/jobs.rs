@@ -151,7 +151,7 @@ impl SnapshotStore {
         Ok(SnapshotDone(done))
     }
 
-    /// Loads the state from a snapshot, and verifies the checksum of its payload.
+    /// Loads the state from a snapshot and verifies the checksum of its payload.
     pub(crate) fn load<S: StateMachine>(
         &self,
         meta: &SnapshotMeta,

@@ -253,7 +253,7 @@ struct Contents<S> {
     state: State<S>,
 }
 
-/// Reads the directory, and syncs any directory entries that an earlier process may have left
+/// Reads the directory and syncs any directory entries that an earlier process may have left
 /// unsynced. The syncs run concurrently, because on a slow disk each would delay startup.
 fn read<S: StateMachine>(
     disk: &Arc<dyn Disk>,

@@ -96,7 +96,7 @@ struct CachedResponse {
 /// How to handle a write.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum DedupResult {
-    /// The write has not been applied. Apply it, and store the result with
+    /// The write has not been applied. Apply it and store the result with
     /// [`Sessions::cache_response`].
     New,
     /// The write was already applied, by this entry and with this result.
@@ -167,8 +167,7 @@ impl Sessions {
         id
     }
 
-    /// Checks `client`'s write at `index`, and drops the responses that the client has
-    /// acknowledged.
+    /// Checks `client`'s write at `index` and drops the responses that the client has acknowledged.
     pub(crate) fn check_duplicate(
         &mut self,
         client: &Owner,

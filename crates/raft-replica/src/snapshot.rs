@@ -62,7 +62,7 @@ pub struct Staged {
 }
 
 impl SnapshotStore {
-    /// Opens the snapshots in the data directory `root`, and removes any that were being written
+    /// Opens the snapshots in the data directory `root` and removes any that were being written
     /// when the process exited. A partially received snapshot is kept so that the transfer can
     /// resume, unless its header is corrupt.
     pub fn open(
@@ -425,7 +425,7 @@ impl SnapshotStore {
         Ok(OpenedSnapshot { path, file, head, meta: meta.clone() })
     }
 
-    /// Opens the file of a snapshot, and reads it once to verify it.
+    /// Opens the file of a snapshot and reads it once to verify it.
     fn open_verified(&self, meta: &SnapshotMeta) -> Result<Box<dyn DiskFile>, StorageError> {
         let path = self.path(meta.last);
         let file = self.open_matching(meta)?;
@@ -472,7 +472,7 @@ fn is_kept(last: LogId, newest: &SnapshotMeta, needed: &[LogId]) -> bool {
     newest.last.index <= last.index || needed.contains(&last)
 }
 
-/// Opens a copy of a snapshot file outside a data directory, and verifies its payload. Returns
+/// Opens a copy of a snapshot file outside a data directory and verifies its payload. Returns
 /// `None` if the file is not a snapshot.
 pub(crate) fn open_copy(
     disk: &dyn Disk,

@@ -42,7 +42,7 @@ pub trait StateMachine: Sized + Send + 'static {
     /// other's.
     const NAME: &'static str = "unnamed";
 
-    /// Applies a committed command, and returns its result. For an invalid command, the result must
+    /// Applies a committed command and returns its result. For an invalid command, the result must
     /// describe the error and the state must not change: the log of every replica already contains
     /// the command.
     ///

@@ -116,7 +116,7 @@ impl<M: Message + 'static> CallStream<M> {
         self.start(request, None)
     }
 
-    /// Makes a call, and waits for its response until `deadline`. On timeout, returns the still
+    /// Makes a call and waits for its response until `deadline`. On timeout, returns the still
     /// pending call as the error.
     pub async fn call_until(
         &self,

@@ -244,7 +244,7 @@ impl ServiceContext {
         )
     }
 
-    /// Builds an error header, and returns it with the [`Reason`].
+    /// Builds an error header and returns it with the [`Reason`].
     pub(crate) fn error_header_with_reason(&self, error: RequestError) -> (pb::Header, Reason) {
         let reason = match error {
             RequestError::Denied(reason, _) => reason,

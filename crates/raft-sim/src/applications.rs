@@ -205,7 +205,7 @@ impl Applications {
         self.timers.first_key_value().map(|((at_us, _), _)| *at_us)
     }
 
-    /// Executes the next event, and returns the requests to send.
+    /// Executes the next event and returns the requests to send.
     pub(crate) fn step(&mut self, env: &mut Env, hosts: &Hosts) -> Vec<Dispatch> {
         match self.timers.pop_first().map(|(_, timer)| timer) {
             Some(Timer::Caller(position, step)) if self.callers[position].step() == step => {

@@ -33,10 +33,10 @@ Exit codes:
 struct Arguments {
     #[command(subcommand)]
     command: Option<Command>,
-    /// Run this seed, and show every event.
+    /// Run this seed and show every event.
     #[arg(conflicts_with_all = ["from", "count", "plan"])]
     seed: Option<u64>,
-    /// Run the plan in this file, and show every event.
+    /// Run the plan in this file and show every event.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["from", "count"])]
     plan: Option<PathBuf>,
     /// First seed to search.

@@ -1,4 +1,4 @@
-//! Runs a plan, and checks the resulting history for linearizability.
+//! Runs a plan and checks the resulting history for linearizability.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;

@@ -1,4 +1,4 @@
-//! Runs many seeds on several threads, and reports their results.
+//! Runs many seeds on several threads and reports their results.
 
 use std::io::{self, Write};
 use std::path::Path;

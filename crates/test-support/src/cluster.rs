@@ -262,7 +262,7 @@ impl Cluster {
         self.run_with_stderr(id, command, log.into());
     }
 
-    /// Starts a node with this command, and writes its log to `stderr`.
+    /// Starts a node with this command and writes its log to `stderr`.
     pub fn run_with_stderr(&mut self, id: u64, mut command: Command, stderr: Stdio) {
         self.leader_client.take();
         self.nodes[index_of(id)] = Some(KillOnDrop(command.stderr(stderr).spawn().unwrap()));
@@ -273,13 +273,13 @@ impl Cluster {
         self.ids().filter(|&id| self.nodes[index_of(id)].is_some())
     }
 
-    /// Kills a node with SIGKILL, and waits until it has exited.
+    /// Kills a node with SIGKILL and waits until it has exited.
     pub fn kill(&mut self, id: u64) {
         self.leader_client.take();
         self.nodes[index_of(id)] = None;
     }
 
-    /// Stops a node with SIGTERM, and waits until it has exited.
+    /// Stops a node with SIGTERM and waits until it has exited.
     pub fn stop(&mut self, id: u64) {
         self.signal(id, Signal::SIGTERM);
         wait_for(&format!("n{id} to exit"), || self.has_ended(id));

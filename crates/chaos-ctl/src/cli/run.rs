@@ -296,7 +296,7 @@ impl RunArgs {
         options.into_iter().chain(system.map(|(option, value)| (option, Some(value)))).collect()
     }
 
-    /// Reads the system file, and checks that the other options are compatible with it.
+    /// Reads the system file and checks that the other options are compatible with it.
     fn system(&self) -> Result<SystemFile, Failure> {
         let system = SystemFile::load(&self.system, &self.set)?;
         if self.tls

@@ -38,7 +38,7 @@ impl PrivateListener {
         Ok((Self { listeners: bound.into_iter().flatten().collect() }, SocketGuard(addresses)))
     }
 
-    /// Waits for a connection, and closes any from other users. This method is cancel safe.
+    /// Waits for a connection and closes any from other users. This method is cancel safe.
     pub(crate) async fn accept(&self) -> io::Result<UnixStream> {
         loop {
             let accepts = self.listeners.iter().map(|listener| Box::pin(listener.accept()));

@@ -220,7 +220,7 @@ impl SlowMotion {
         }
     }
 
-    /// Finds each write's entry in the logs, and updates its description.
+    /// Finds each write's entry in the logs and updates its description.
     fn follow_writes(&mut self) {
         // The term and the index of the last entry that belongs to an earlier write.
         let mut taken = (0, 0);

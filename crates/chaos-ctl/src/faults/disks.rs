@@ -186,7 +186,7 @@ impl FaultInjector {
         Ok(DiskFaults { effect, effects, generations, pending_full: None })
     }
 
-    /// Updates the nodes' disk control files, and returns their new generations.
+    /// Updates the nodes' disk control files and returns their new generations.
     fn control_disks(
         &mut self,
         nodes: &BTreeSet<NodeId>,
@@ -275,7 +275,7 @@ impl FaultInjector {
         self.cut_power(nodes, Some(Duration::ZERO), &view).await.map(drop)
     }
 
-    /// Waits briefly for an fsync with more blocks than usual, and makes it hang. Such an fsync
+    /// Waits briefly for an fsync with more blocks than usual and makes it hang. Such an fsync
     /// covers a tree page split or a record that spans blocks, where a torn write does the most
     /// harm.
     pub(super) async fn hang_large_sync(

@@ -181,7 +181,7 @@ impl FaultInjector {
         Ok(Undo::Pause)
     }
 
-    /// Pauses nodes, and waits briefly until the kernel reports them as stopped. Returns the newly
+    /// Pauses nodes and waits briefly until the kernel reports them as stopped. Returns the newly
     /// paused nodes.
     pub(super) async fn suspend(
         &mut self,
@@ -196,7 +196,7 @@ impl FaultInjector {
         Ok(paused)
     }
 
-    /// Resumes paused nodes, and returns a description for the user.
+    /// Resumes paused nodes and returns a description for the user.
     pub(super) fn resume(&mut self, nodes: &BTreeSet<NodeId>) -> Vec<String> {
         let line = |id: &NodeId| {
             let paused = HumanMicros(micros(self.supervisor.resume(*id)?));

@@ -105,7 +105,7 @@ impl SimulatedDisks {
         self.dir.join(node.to_string())
     }
 
-    /// Updates a disk's faults, and returns the generation of the new control file.
+    /// Updates a disk's faults and returns the generation of the new control file.
     pub(crate) fn change_control(
         &mut self,
         node: NodeId,

@@ -118,8 +118,8 @@ impl Scenario {
         Ok(())
     }
 
-    /// Validates the sequences, and checks that all target nodes exist. Otherwise a fault would
-    /// wait for its node, and be skipped.
+    /// Validates the sequences and checks that all target nodes exist. Otherwise a fault would wait
+    /// for its node, and be skipped.
     fn check_steps(&self) -> Result<(), ScenarioError> {
         let has_fixed_nodes = self.faults().all(|fault| fault.membership_change().is_none());
         let random = self.random.iter().flat_map(|random| &random.faults).enumerate();

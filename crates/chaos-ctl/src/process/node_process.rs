@@ -272,8 +272,8 @@ impl Process {
     }
 }
 
-/// Kills the remaining members of these leaders' process groups, and waits for them to exit.
-/// Returns the processes that are still alive after 2 s.
+/// Kills the remaining members of these leaders' process groups and waits for them to exit. Returns
+/// the processes that are still alive after 2 s.
 pub async fn end_groups(leaders: &[ProcessIdentity]) -> Vec<i32> {
     let deadline = Instant::now() + Duration::from_secs(2);
     loop {

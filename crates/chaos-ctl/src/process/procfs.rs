@@ -163,7 +163,7 @@ pub fn file_limit(pid: i32) -> Option<(u64, u64)> {
     Some((number(fields.next()?)?, number(fields.next()?)?))
 }
 
-/// Sets a process's open file limits, and returns the previous ones. The process must belong to the
+/// Sets a process's open file limits and returns the previous ones. The process must belong to the
 /// same user.
 pub fn set_file_limit(pid: i32, (soft, hard): (u64, u64)) -> Option<(u64, u64)> {
     use rustix::process::{Pid, Resource, Rlimit, prlimit};
@@ -173,7 +173,7 @@ pub fn set_file_limit(pid: i32, (soft, hard): (u64, u64)) -> Option<(u64, u64)> 
     Some((old.current.unwrap_or(u64::MAX), old.maximum.unwrap_or(u64::MAX)))
 }
 
-/// Sets a process's soft open file limit, and keeps the hard limit. Returns the previous limits.
+/// Sets a process's soft open file limit and keeps the hard limit. Returns the previous limits.
 pub fn limit_files(pid: i32, soft: u64) -> Option<(u64, u64)> {
     let (_, hard) = file_limit(pid)?;
     set_file_limit(pid, (soft, hard))

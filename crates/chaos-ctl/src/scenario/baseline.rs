@@ -18,7 +18,7 @@ use crate::verdict::baseline::add_baseline;
 use crate::verdict::results::write_results;
 
 impl Run {
-    /// Runs the baseline, and adds it to the main run's results.
+    /// Runs the baseline and adds it to the main run's results.
     pub(super) async fn compare_with_baseline(
         &self,
         chaos: &mut FinishedRun,

@@ -50,7 +50,7 @@ pub(crate) fn scenario(system: &SystemFile) -> Scenario {
 }
 
 impl Run {
-    /// Runs the check, and prints a line for each step.
+    /// Runs the check and prints a line for each step.
     pub(crate) async fn check_system(self) -> Result<ProgramExit, Failure> {
         let mut started = Box::pin(self.start(&self.scenario)).await?;
         let checked = self.check_steps(&mut started).await;

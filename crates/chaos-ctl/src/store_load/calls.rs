@@ -321,7 +321,7 @@ impl<'a> Caller<'a> {
         records.len() - 1
     }
 
-    /// Chooses a member, and records the call.
+    /// Chooses a member and records the call.
     fn begin(&mut self, action: Action) -> (usize, Channel) {
         let (node, channel) = self.member();
         (self.record(node, self.state.now_ns(), action), channel)

@@ -32,7 +32,7 @@ pub(super) fn is_rejection(status: &Status) -> bool {
         || matches!(status.code(), Code::InvalidArgument | Code::NotFound | Code::OutOfRange)
 }
 
-/// Runs a transaction, and returns its result with the node's term. A single operation is sent
+/// Runs a transaction and returns its result with the node's term. A single operation is sent
 /// through its own RPC rather than `Txn`.
 pub(super) async fn transact(channel: Channel, txn: &Txn) -> Result<(TxnResult, u64), Status> {
     let mut client = KvClient::new(channel);

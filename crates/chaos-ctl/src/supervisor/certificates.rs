@@ -9,7 +9,7 @@ use raft_api::cluster::ClusterSpec;
 use super::cluster::server_binary;
 use crate::exit::Failure;
 
-/// Creates any missing certificates, and enables TLS in the cluster file. `ids` is the highest node
+/// Creates any missing certificates and enables TLS in the cluster file. `ids` is the highest node
 /// ID, because nodes that are not in the file may join later.
 pub(crate) fn enable_tls(
     config: &ClusterSpec,

@@ -1,4 +1,4 @@
-//! Starts the nodes of a cluster, and waits until it is ready.
+//! Starts the nodes of a cluster and waits until it is ready.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -78,7 +78,7 @@ impl Supervisor {
         Ok(started.elapsed())
     }
 
-    /// Starts the nodes, and waits until the cluster is ready. Returns any per-node problems.
+    /// Starts the nodes and waits until the cluster is ready. Returns any per-node problems.
     async fn bring_up(&mut self, readiness: ReadyNodes) -> Result<Vec<String>, Failure> {
         let mut problems = Vec::new();
         let observer = Arc::clone(&self.poller.observer);

@@ -261,7 +261,7 @@ struct ListChecks {
 }
 
 impl ListChecks {
-    /// Replaces the checks with the same IDs, and returns the number of lost writes. A state hash
+    /// Replaces the checks with the same IDs and returns the number of lost writes. A state hash
     /// mismatch remains a failure.
     fn replace(self, checks: &mut [Check]) -> Option<u64> {
         for new in self.checks {

@@ -45,7 +45,7 @@ impl CheckedHistory {
     }
 }
 
-/// Checks a run's history, and writes the proof file (a witness linearization) next to it.
+/// Checks a run's history and writes the proof file (a witness linearization) next to it.
 ///
 /// `missing` explains why the history may be incomplete. If the client is a script, its `fail`
 /// responses are not trusted to prove a violation. The history started `offset_us` after the run.
@@ -62,7 +62,7 @@ pub(super) fn evaluate(
     check_history(history, Some(&dir.join("certificate.json")), missing, is_script, offset_us)
 }
 
-/// Moves the workload's history into the run directory, and returns its new path.
+/// Moves the workload's history into the run directory and returns its new path.
 pub(super) fn move_to_run_dir(dir: &Path, missing: Option<&str>) -> Result<PathBuf, String> {
     let written = dir.join("load/history.jsonl");
     let kept = dir.join("history.jsonl");

@@ -37,7 +37,7 @@ const METHODS: [(CheckId, &str); 4] = [
     (CheckId::EqualStates, "each node's list must be a prefix of the longest list"),
 ];
 
-/// Checks a run's history, and writes the proof file next to it. `missing` explains why the history
+/// Checks a run's history and writes the proof file next to it. `missing` explains why the history
 /// may be incomplete.
 pub(super) fn evaluate(dir: &Path, missing: Option<String>) -> ListVerdict {
     match history::move_to_run_dir(dir, missing.as_deref()) {

@@ -31,7 +31,7 @@ fn start_run(cluster: &Cluster, yaml: &str, args: &[&str]) -> Child {
     start(cluster, &[&run, args].concat())
 }
 
-/// Waits for the expected exit code, and returns the output.
+/// Waits for the expected exit code and returns the output.
 fn expect(code: i32, child: Child) -> String {
     let output = finish(child);
     let printed = text(&output.stdout) + &text(&output.stderr);

@@ -43,7 +43,7 @@ fn rejected(dir: &Path, line: &str) -> String {
     text(&output.stderr)
 }
 
-/// Starts a process in the foreground, and waits until its output contains `ready`.
+/// Starts a process in the foreground and waits until its output contains `ready`.
 fn start(dir: &Path, line: &str, ready: &str) -> (KillOnDrop, String) {
     let log = fs::File::create(dir.join("log")).unwrap();
     let child = command(dir, line).stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();

@@ -83,7 +83,7 @@ impl Lab {
         command
     }
 
-    /// Waits for the expected exit code, and returns the output with whitespace collapsed.
+    /// Waits for the expected exit code and returns the output with whitespace collapsed.
     fn expect_command(&self, code: i32, binary: &str, args: &[&str]) -> String {
         let runs_load = args.iter().any(|arg| ["short.yaml", "replay", "search"].contains(arg));
         let _permit = runs_load.then(Permit::load);

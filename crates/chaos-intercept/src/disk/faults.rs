@@ -84,8 +84,8 @@ impl SyncFaults {
         faults
     }
 
-    /// Reads the control file, and writes the ledger if it has changed. A missing or invalid
-    /// control file is ignored.
+    /// Reads the control file and writes the ledger if it has changed. A missing or invalid control
+    /// file is ignored.
     pub(super) fn update(&self) {
         let mut written = self.written.lock();
         let text = fs::read(self.dir.join(CONTROL_FILE)).unwrap_or_default();
@@ -182,7 +182,7 @@ impl SyncFaults {
         }
     }
 
-    /// Waits for running syncs, and writes the final ledger.
+    /// Waits for running syncs and writes the final ledger.
     pub(super) fn finish(&self) {
         let is_running = |state: &mut FaultState| state.ledger.syncs_running > 0;
         self.changed.wait_while_for(&mut self.state.lock(), is_running, SHUTDOWN_TIMEOUT);

@@ -71,7 +71,7 @@ impl Disk {
         Ok(names)
     }
 
-    /// Makes the tree match `names`, and returns the changed paths.
+    /// Makes the tree match `names` and returns the changed paths.
     pub(super) fn restore_names(
         &self,
         tree: &Tree,

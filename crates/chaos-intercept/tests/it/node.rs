@@ -157,7 +157,7 @@ impl TestDisk {
         files.collect::<Vec<_>>().join(" ")
     }
 
-    /// Runs a script, and returns the files that survive a power loss.
+    /// Runs a script and returns the files that survive a power loss.
     #[track_caller]
     pub(crate) fn survivors(&self, script: &str) -> String {
         self.run(script);

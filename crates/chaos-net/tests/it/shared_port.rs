@@ -39,7 +39,7 @@ impl SharedPort {
         std::net::TcpStream::connect(self.proxy).is_err()
     }
 
-    /// Opens a connection from `node`, and sends the node ID.
+    /// Opens a connection from `node` and sends the node ID.
     async fn dial(&self, node: u64) -> TcpStream {
         let socket = TcpSocket::new_v4().unwrap();
         socket.bind((std::net::Ipv4Addr::LOCALHOST, 0).into()).unwrap();

@@ -23,7 +23,7 @@ pub(crate) fn open(browser: &Path, dir: &Path, page: &str) -> BrowserOutput {
     visit(browser, dir, &format!("file://{}", path.display()))
 }
 
-/// Opens an address, and waits until the page has loaded completely.
+/// Opens an address and waits until the page has loaded completely.
 pub(crate) fn visit(browser: &Path, dir: &Path, address: &str) -> BrowserOutput {
     let log = dir.join("net.json");
     let mut command = Command::new(browser);

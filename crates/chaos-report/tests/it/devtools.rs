@@ -45,7 +45,7 @@ impl Browser {
         Self { child: KillOnDrop(child), messages, number: 0, console: Vec::new() }
     }
 
-    /// Sends a command, and waits for its result.
+    /// Sends a command and waits for its result.
     fn command(&mut self, tab: Option<&Tab>, method: &str, params: &Value) -> Value {
         self.number += 1;
         let mut command = json!({"id": self.number, "method": method, "params": params});

@@ -26,7 +26,7 @@ impl Anomaly {
         self.example.get_or_insert_with(example);
     }
 
-    /// Lists the first values, and counts the rest.
+    /// Lists the first values and counts the rest.
     pub fn named(&self) -> String {
         let first: Vec<_> =
             self.values.iter().take(VALUES_SHOWN_MAX).map(|value| format_value(value)).collect();

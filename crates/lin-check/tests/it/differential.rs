@@ -17,7 +17,7 @@ use super::metamorphic::altered;
 struct Store(BTreeMap<String, String>);
 
 impl Store {
-    /// Applies an operation, and returns all correct responses.
+    /// Applies an operation and returns all correct responses.
     fn responses(&mut self, key: &str, input: &Input) -> Vec<Output> {
         let Store(values) = self;
         let before = values.get(key).cloned();

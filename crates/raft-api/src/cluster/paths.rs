@@ -1,4 +1,4 @@
-//! Makes the paths in the file absolute, and rejects suspicious ones.
+//! Makes the paths in the file absolute and rejects suspicious ones.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;

@@ -59,8 +59,7 @@ pub(crate) struct CallSpan {
 }
 
 impl HistoryWriter {
-    /// Creates the file, and replaces an older history. Fails if another run is writing to the
-    /// file.
+    /// Creates the file and replaces an older history. Fails if another run is writing to the file.
     pub(crate) fn create(path: &Path) -> io::Result<Self> {
         let file = File::options().write(true).create(true).truncate(false).open(path)?;
         // Pipes and devices store nothing, so several runs may write to them.

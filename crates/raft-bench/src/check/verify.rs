@@ -258,7 +258,7 @@ mod tests {
         Workload::new(shape, 1, Sharing::Exclusive, 9)
     }
 
-    /// Applies these writes of worker 0, and checks the result for a worker that made 50 writes.
+    /// Applies these writes of worker 0 and checks the result for a worker that made 50 writes.
     fn judged(
         writes: impl IntoIterator<Item = u64>,
         unacked: &[(u64, UnackedOutcome)],

@@ -190,7 +190,7 @@ impl Worker {
         }
     }
 
-    /// Records a successful operation, and checks its result.
+    /// Records a successful operation and checks its result.
     pub(crate) fn record_success(&mut self, workload: &Workload, task: &Task, outcome: &OpResult) {
         if matches!(task.operation, Operation::Delete { .. }) {
             self.deleted.push((task.number, Instant::now()));

@@ -180,8 +180,8 @@ impl KeyCheck<'_> {
         missing
     }
 
-    /// Reads a sample of these keys from every node, and records where they are missing. Skips
-    /// nodes that do not serve reads.
+    /// Reads a sample of these keys from every node and records where they are missing. Skips nodes
+    /// that do not serve reads.
     async fn read_at_every_node(&self, keys: &mut [AcknowledgedWrite]) {
         let Some(scripts) = self.target.scripts() else { return };
         keys.sort_by_key(|key| key.acknowledged);

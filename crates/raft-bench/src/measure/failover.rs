@@ -55,7 +55,7 @@ impl FaultLog {
         Self { path, started, offset: 0, faults: Vec::new() }
     }
 
-    /// Reads the new lines, and returns all faults so far. Skips lines in another format.
+    /// Reads the new lines and returns all faults so far. Skips lines in another format.
     pub(crate) fn read(&mut self) -> &[FaultEvent] {
         let new = self.new_lines().unwrap_or_default();
         let events = new.lines().filter_map(|line| serde_json::from_str::<EventLine>(line).ok());

@@ -16,7 +16,7 @@ use crate::load::operation::Operation;
 use crate::target::scripts::{RETRY_BACKOFF, Scripts, values};
 
 impl RunState {
-    /// Appends the sentinel, and reads each node's list. The history records these operations under
+    /// Appends the sentinel and reads each node's list. The history records these operations under
     /// fresh logical process IDs, starting at `first_process`.
     pub(super) async fn read_lists(&self, scripts: &Scripts, first_process: usize) {
         let sentinel = self.append_sentinel(scripts, first_process).await;
@@ -27,7 +27,7 @@ impl RunState {
         self.stop_read_back.run_until_cancelled(join_all((0..scripts.nodes).map(read))).await;
     }
 
-    /// Appends new values round-robin across the nodes, and returns the first acknowledged one.
+    /// Appends new values round-robin across the nodes and returns the first acknowledged one.
     async fn append_sentinel(&self, scripts: &Scripts, process: usize) -> Option<String> {
         let mut worker = Worker::new(process);
         let deadline = Instant::now() + self.wait;

@@ -89,7 +89,7 @@ impl RunState {
         (verification, LostWriteTimes::default())
     }
 
-    /// Reads every key, and adds these reads to the history. With a built-in client they are
+    /// Reads every key and adds these reads to the history. With a built-in client they are
     /// linearizable, regardless of the configured consistency. They use fresh logical process IDs,
     /// because a worker's last operation may have an unknown outcome, and so may still be in
     /// flight.

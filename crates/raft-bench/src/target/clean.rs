@@ -49,7 +49,7 @@ impl WrittenKeys {
         }
     }
 
-    /// Deletes the keys, and returns their count. Stops at the first error.
+    /// Deletes the keys and returns their count. Stops at the first error.
     pub async fn delete(
         &self,
         system: System,

@@ -186,7 +186,7 @@ impl Failure {
         self.with_hint(format!("`help {command}` explains the command"))
     }
 
-    /// Replaces the hint, and keeps it even if no cluster was specified.
+    /// Replaces the hint and keeps it even if no cluster was specified.
     pub(crate) fn with_final_hint(self, hint: &str) -> Self {
         Self { keeps_hint: true, ..self.with_hint(hint.to_owned()) }
     }

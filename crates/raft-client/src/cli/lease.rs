@@ -13,7 +13,7 @@ use super::{CommandOutput, Context, Failure, parse_timeout};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum LeaseCommand {
-    /// Create a lease, and print its ID for `put --lease`.
+    /// Create a lease and print its ID for `put --lease`.
     Grant {
         /// The TTL, counted from the grant and from each renewal, such as 30s or 1h.
         #[arg(value_parser = parse_ttl)]

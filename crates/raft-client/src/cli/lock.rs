@@ -121,7 +121,7 @@ impl LockCommand {
         }
     }
 
-    /// Runs the command, and returns its exit code once all its processes have exited.
+    /// Runs the command and returns its exit code once all its processes have exited.
     async fn supervise(
         &self,
         name: &[u8],

@@ -1,4 +1,4 @@
-//! Runs the benchmark against real servers, and compares its results with independent counts.
+//! Runs the benchmark against real servers and compares its results with independent counts.
 
 use std::fs::File;
 use std::io::{BufRead as _, BufReader, PipeReader, PipeWriter, Write as _, pipe};

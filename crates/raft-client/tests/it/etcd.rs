@@ -320,7 +320,7 @@ fn a_connection_that_went_silent_is_replaced() {
     assert!(report["errors"]["timed_out"].as_u64().unwrap_or(0) > 0, "{report}");
 }
 
-/// Runs a benchmark with a history, and checks the history.
+/// Runs a benchmark with a history and checks the history.
 fn check_history(addr: &str, arguments: &[&str]) -> (lin_check::History, lin_check::Judgement) {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("history.jsonl");

@@ -4,7 +4,7 @@ use raft_api::cluster::ClusterSpec;
 use raft_client::{Client, Keys, Options};
 use test_support::{Cluster, TIME_LIMIT};
 
-/// Creates a client with a long timeout, and waits until the cluster is serving requests.
+/// Creates a client with a long timeout and waits until the cluster is serving requests.
 pub(crate) async fn library_client(cluster: &Cluster) -> Client {
     let spec = ClusterSpec::load(&cluster.config()).unwrap();
     let options = Options::new(spec.nodes.iter().map(|node| &node.client));

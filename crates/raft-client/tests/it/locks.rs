@@ -19,8 +19,8 @@ async fn until_queue_has(client: &Client, keys: u64) {
     until(&format!("{keys} keys in the queue"), has_keys).await;
 }
 
-/// Starts a script under the lock, and waits for its first line. The output reaches EOF when all
-/// its processes have exited.
+/// Starts a script under the lock and waits for its first line. The output reaches EOF when all its
+/// processes have exited.
 fn hold(real: &Cluster, ttl: &str, script: &str) -> (Child, BufReader<ChildStdout>) {
     let mut command =
         real.client(&["--timeout", "2s", "lock", "job", "--ttl", ttl, "--", "sh", "-c", script]);

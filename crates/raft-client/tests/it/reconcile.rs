@@ -62,7 +62,7 @@ impl Joiners {
         }
     }
 
-    /// Kills the node, and deletes its data directory.
+    /// Kills the node and deletes its data directory.
     fn wipe(&mut self, id: u64) {
         self.cluster.kill(id);
         fs::remove_dir_all(self.cluster.data_dir(id)).unwrap();
@@ -101,7 +101,7 @@ impl Joiners {
         fs::read_to_string(self.cluster.path("messages")).unwrap()
     }
 
-    /// Starts a command, and returns once it reports that it is waiting because of `reason`.
+    /// Starts a command and returns once it reports that it is waiting because of `reason`.
     async fn waiting(&self, line: &str, reason: &str) -> KillOnDrop {
         let mut command = self.spawn(line);
         until(reason, async || {

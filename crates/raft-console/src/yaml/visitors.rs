@@ -17,7 +17,7 @@ pub(super) struct Lint {
     pub(super) hint: &'static str,
 }
 
-/// Returns an error at the first problem, and stores the problem.
+/// Returns an error at the first problem and stores the problem.
 #[derive(Clone, Copy)]
 pub(super) struct Linter<'a>(pub(super) &'a RefCell<Option<Lint>>);
 

@@ -52,7 +52,7 @@ impl Peer {
         Ok(Self { process, requests, responses })
     }
 
-    /// Runs a cell, and returns the nanoseconds per command.
+    /// Runs a cell and returns the nanoseconds per command.
     pub(crate) fn run(&mut self, mode: Mode, cell: Cell) -> Result<f64, String> {
         let failed = |error: String| format!("raft-rs failed on {cell:?}: {error}");
         let Cell { payload, batch, entries } = cell;

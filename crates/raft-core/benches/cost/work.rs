@@ -70,7 +70,7 @@ pub(crate) trait Cluster {
     fn applied(&self) -> [Applied; NODES];
 }
 
-/// Runs a cell on a new cluster, and returns the CPU time per command in nanoseconds.
+/// Runs a cell on a new cluster and returns the CPU time per command in nanoseconds.
 pub(crate) fn run<C: Cluster>(cell: Cell) -> f64 {
     let mut cluster = C::elect();
     let mut proposed = 0_u64;

@@ -292,7 +292,7 @@ impl Cluster {
         }
     }
 
-    /// Completes the first `count` disk writes, and sends the messages that depend on them.
+    /// Completes the first `count` disk writes and sends the messages that depend on them.
     pub(crate) fn persist(&mut self, id: NodeId, count: usize) {
         let disk = self.disks.get_mut(&id).expect("the node has a disk");
         let jobs: Vec<Persist> = disk.queue.drain(..count.min(disk.queue.len())).collect();

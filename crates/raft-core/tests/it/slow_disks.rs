@@ -39,7 +39,7 @@ enum Victim {
 
 #[derive(Clone, Copy, Debug)]
 enum Fault {
-    /// Kills the process, and restarts it after this downtime.
+    /// Kills the process and restarts it after this downtime.
     Kill(Victim, Duration),
     /// Partitions the process from all others for this long.
     Isolate(Victim, Duration),

@@ -144,7 +144,7 @@ pub(crate) enum Verb {
     Heal,
     /// Makes the node's disk complete writes only when the script says so.
     SlowDisk { id: u64 },
-    /// Completes the node's pending writes, and makes its disk instantaneous again.
+    /// Completes the node's pending writes and makes its disk instantaneous again.
     FastDisk { id: u64 },
     /// Completes all of the node's pending writes, or only the first `count`.
     Persist {
@@ -164,7 +164,7 @@ pub(crate) enum Verb {
     Crash { id: u64 },
     /// The node starts from its disk.
     Start { id: u64 },
-    /// Kills the process, and replaces its disk with an empty one.
+    /// Kills the process and replaces its disk with an empty one.
     Wipe { id: u64 },
     /// The node creates a snapshot of the committed state.
     Snapshot { id: u64 },

@@ -63,7 +63,7 @@ pub(super) fn variables(environment: &Environment) -> impl Iterator<Item = (&str
     })
 }
 
-/// Reads the variables of known flags, and adds the other `ETCD_` variables to `ignored`.
+/// Reads the variables of known flags and adds the other `ETCD_` variables to `ignored`.
 pub(super) fn environment(
     environment: &Environment,
     ignored: &mut Vec<String>,

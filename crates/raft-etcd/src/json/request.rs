@@ -64,7 +64,7 @@ struct ObjectSeed<'a> {
 /// Looks up a field by name.
 struct NameSeed(&'static [Field]);
 
-/// Appends a field, and returns whether it has a value.
+/// Appends a field and returns whether it has a value.
 struct ValueSeed<'a> {
     field: &'static Field,
     position: Position,

@@ -35,7 +35,7 @@ async fn start_call(fixture: &Fixture, lease: i64) -> Call {
     call
 }
 
-/// Starts a call, and waits until it has written its key.
+/// Starts a call and waits until it has written its key.
 async fn enqueue_call(fixture: &Fixture, lease: i64) -> Call {
     let before = fixture.node.store().revision();
     let call = start_call(fixture, lease).await;

@@ -79,7 +79,7 @@ impl Grant {
 }
 
 impl Waiter {
-    /// Waits for the lock, and sends the result to `reply`. If the receiver is dropped, the call is
+    /// Waits for the lock and sends the result to `reply`. If the receiver is dropped, the call is
     /// treated as failed.
     pub(super) async fn run(self, mut reply: oneshot::Sender<Result<Grant, Status>>) {
         // A cancellation must not interrupt this write, because the key might then appear later.
@@ -220,7 +220,7 @@ impl Waiter {
         })
     }
 
-    /// Writes with the client's identity, and retries until the outcome is known.
+    /// Writes with the client's identity and retries until the outcome is known.
     async fn write(&self, txn: TxnRequest) -> Result<TxnResponse, CallError> {
         loop {
             let deadline = Instant::now() + WAITER_TIMEOUT;

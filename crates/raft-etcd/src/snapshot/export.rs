@@ -53,7 +53,7 @@ impl<'a> Export<'a> {
         bolt::write_trees(self.buckets(), &mut io::sink()).expect("a sink does not fail")
     }
 
-    /// Writes the database, and returns the checksum that must follow it.
+    /// Writes the database and returns the checksum that must follow it.
     pub(super) fn write(&self, layout: Layout, out: &mut dyn Write) -> io::Result<Bytes> {
         let mut out = HashingWriter { out, checksum: Context::new(&SHA256) };
         bolt::write_head(layout, &mut out)?;

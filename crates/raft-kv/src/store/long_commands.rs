@@ -72,7 +72,7 @@ impl LongCommands {
         }
     }
 
-    /// Applies a fully prepared command, and returns its result. Any other command leaves the store
+    /// Applies a fully prepared command and returns its result. Any other command leaves the store
     /// unchanged. Must be called for every command.
     #[inline]
     pub fn finish(&mut self, store: &mut Store, command: &Bytes) -> Option<Bytes> {

@@ -83,7 +83,7 @@ impl Store {
         Ok(PutResponse { header: ResponseHeader::at(self.revision), prev_kv })
     }
 
-    /// Deletes the first keys of a range, and adds them to `partial`. Returns the response when no
+    /// Deletes the first keys of a range and adds them to `partial`. Returns the response when no
     /// key is left.
     pub(super) fn delete_range(
         &mut self,

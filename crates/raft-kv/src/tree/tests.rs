@@ -1,4 +1,4 @@
-//! Compares the tree with a `BTreeMap`, and checks its shape.
+//! Compares the tree with a `BTreeMap` and checks its shape.
 
 use std::collections::BTreeMap;
 

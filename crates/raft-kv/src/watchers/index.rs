@@ -101,7 +101,7 @@ impl WatcherIndex {
     }
 }
 
-/// Updates an entry's watchers, and removes the entry if it becomes empty.
+/// Updates an entry's watchers and removes the entry if it becomes empty.
 fn update_entry(
     map: &mut BTreeMap<Bytes, Ids>,
     key: &Bytes,

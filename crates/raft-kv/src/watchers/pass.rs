@@ -88,7 +88,7 @@ impl Pass {
 }
 
 impl Batch {
-    /// Drops the events of the last revision, and returns their cost.
+    /// Drops the events of the last revision and returns their cost.
     fn drop_revision(&mut self) -> usize {
         let dropped = self.cost - self.cost_before;
         self.events.truncate(self.events_before);

@@ -180,7 +180,7 @@ impl Inode {
         location.is_unnamed = false;
     }
 
-    /// Runs `work` on the content, and updates the count of unsynced bytes.
+    /// Runs `work` on the content and updates the count of unsynced bytes.
     fn with_content<T>(&self, work: impl FnOnce(&mut Bytes) -> T) -> T {
         let mut bytes = guard(&self.bytes);
         let before = bytes.unsynced();

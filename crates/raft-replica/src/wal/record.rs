@@ -54,7 +54,7 @@ pub(super) fn put_persist(out: &mut Vec<u8>, persist: &Persist) -> u32 {
     count
 }
 
-/// Appends all records of a persist except its entries, and returns their number.
+/// Appends all records of a persist except its entries and returns their number.
 fn put_all_but_entries(out: &mut Vec<u8>, persist: &Persist) -> u32 {
     let mut count = 0;
     if let Some(meta) = &persist.install {

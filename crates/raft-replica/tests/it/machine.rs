@@ -209,7 +209,7 @@ impl<S: StateMachine + Default> SingleNode<S> {
         })
     }
 
-    /// Makes the node leader, and applies all committed entries.
+    /// Makes the node leader and applies all committed entries.
     pub(crate) fn lead(mut self) -> Self {
         for _ in 0..100 {
             if self.replica.node().leader().is_some() {
@@ -243,7 +243,7 @@ impl<S: StateMachine + Default> SingleNode<S> {
         self.settle();
     }
 
-    /// Writes a line without a session, and returns when it is applied.
+    /// Writes a line without a session and returns when it is applied.
     pub(crate) fn write(&mut self, line: &str) {
         let command = Bytes::copy_from_slice(line.as_bytes());
         let outcome = self.request(RequestKind::Command { session: None, command });

@@ -224,7 +224,7 @@ impl Cluster {
         }
     }
 
-    /// Writes a command, and waits for all nodes to apply it. Returns `None` if the leader does not
+    /// Writes a command and waits for all nodes to apply it. Returns `None` if the leader does not
     /// respond.
     pub(crate) fn write(&mut self, leader: u64, command: &'static str) -> Option<Outcome> {
         self.tokens += 1;

@@ -89,7 +89,7 @@ impl<T> FrameFilter<T> {
         }
     }
 
-    /// Returns the approximate number of frames read, and resets the count.
+    /// Returns the approximate number of frames read and resets the count.
     pub(super) fn take_frame_count(&mut self) -> usize {
         std::mem::take(&mut self.frame_count)
     }

@@ -78,7 +78,7 @@ impl Client {
         Err(Some(Box::new((ticket, UnfinishedAttempt { leader, response }))))
     }
 
-    /// Sends a linearizable read on the shared stream, and returns the result if it succeeds
+    /// Sends a linearizable read on the shared stream and returns the result if it succeeds
     /// promptly. A failed read is retried as a unary call, which can wait for memory on the node
     /// and renew a token. The error carries the attempt if it is still in flight.
     pub(super) async fn query_fast(
@@ -119,7 +119,7 @@ impl Client {
     }
 }
 
-/// Waits for a slow streamed read, and retries it as a unary call if it fails.
+/// Waits for a slow streamed read and retries it as a unary call if it fails.
 async fn finish_read(
     link: Arc<Link>,
     query: Bytes,

@@ -130,7 +130,7 @@ impl Directory {
         if has_chosen && !members.is_empty() { members } else { self.options.endpoints.clone() }
     }
 
-    /// Reads the members from any node, and stores their addresses. The client uses the response
+    /// Reads the members from any node and stores their addresses. The client uses the response
     /// with the latest term. After the first response, it waits only briefly for the other nodes.
     /// The timeouts are those of [`Directory::discover_leader`].
     pub(crate) async fn configuration(

@@ -204,7 +204,7 @@ pub(crate) struct WatchStream {
 }
 
 impl WatchStream {
-    /// Opens the stream, and waits until the node has created the watcher.
+    /// Opens the stream and waits until the node has created the watcher.
     pub(super) async fn open(
         channel: &Channel,
         create: WatchCreateRequest,

@@ -1,4 +1,4 @@
-//! Reads the configuration, and waits for members to catch up.
+//! Reads the configuration and waits for members to catch up.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

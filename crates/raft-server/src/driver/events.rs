@@ -76,7 +76,7 @@ impl Reporter {
         }
     }
 
-    /// Logs the events of a node whose log ends with `last`, and returns the updated view.
+    /// Logs the events of a node whose log ends with `last` and returns the updated view.
     pub(super) fn report(
         &mut self,
         mut view: NodeView,

@@ -65,7 +65,7 @@ impl BackupSender {
         Self { slot: Arc::new(Semaphore::new(1)), waiting, stop }
     }
 
-    /// Starts a backup, and returns the responses for the client.
+    /// Starts a backup and returns the responses for the client.
     pub(super) fn send(
         &self,
         context: ServiceContext,

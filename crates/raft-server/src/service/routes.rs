@@ -152,7 +152,7 @@ fn client_options(
     }
 }
 
-/// Builds the routes for the tonic services, and spawns their background tasks.
+/// Builds the routes for the tonic services and spawns their background tasks.
 fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
     const COMPILED: &str = "the descriptors are compiled into this binary";
     let ClientServices { forwarder, etcd, stop } = services;

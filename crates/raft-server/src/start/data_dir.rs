@@ -1,4 +1,4 @@
-//! Opens the data directory at startup, and logs what was found.
+//! Opens the data directory at startup and logs what was found.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Starts the disk threads, and stops them with the node.
+//! Starts the disk threads and stops them with the node.
 
 use std::sync::Arc;
 use std::thread;

@@ -65,7 +65,7 @@ fn step_error(step: impl Display, error: impl Display) -> ClusterError {
 }
 
 impl<S: StateMachine + Default> Cluster<S> {
-    /// Starts a new cluster with this many nodes, and waits until all of them follow a leader.
+    /// Starts a new cluster with this many nodes and waits until all of them follow a leader.
     pub async fn start(nodes: u64) -> Result<Self, ClusterError> {
         let cluster = Self { nodes: Nodes::prepare(nodes)?, machine: PhantomData };
         for id in 1..=nodes {
@@ -262,7 +262,7 @@ impl Nodes {
         })
     }
 
-    /// Starts a node, and waits until it is serving.
+    /// Starts a node and waits until it is serving.
     async fn start<S: StateMachine + Default>(&self, id: u64) -> Result<(), ClusterError> {
         if self.spec.node(NodeId(id)).is_none() {
             return Err(ClusterError(format!("the cluster has no node {id}")));

@@ -74,7 +74,7 @@ impl Node {
         self.kill()
     }
 
-    /// Kills the node without notifying its peers, and waits for it to release its directory.
+    /// Kills the node without notifying its peers and waits for it to release its directory.
     /// Returns its error if it had already failed.
     pub(super) fn kill(self) -> Result<(), ServerError> {
         self.kill.cancel();

@@ -148,7 +148,7 @@ impl Listener {
     }
 
     /// Assigns the slot to the waiting connection, or closes it if there is none. Returns a
-    /// plaintext connection directly, and passes any other to the handshake thread.
+    /// plaintext connection directly and passes any other to the handshake thread.
     fn assign_slot(&mut self, slot: Option<ConnectionSlot>) -> io::Result<Option<Socket>> {
         let Some(NewConnection { stream, address, is_plain }) = self.waiting.take() else {
             return Ok(None);

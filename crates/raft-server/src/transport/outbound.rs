@@ -279,7 +279,7 @@ impl Dialer {
         self.logged_errors.insert(self.address.clone(), reason.clone());
     }
 
-    /// Opens a stream, and uses it until it ends.
+    /// Opens a stream and uses it until it ends.
     async fn stream(&mut self) -> StreamEnd {
         self.outbox.clear_refused();
         let (mut stream, process, fence_guard) = match self.handshake(&self.address).await {
@@ -367,7 +367,7 @@ impl Dialer {
         2 * self.me.connect_timeout
     }
 
-    /// Opens a stream on a new connection, and waits for the peer's hello message.
+    /// Opens a stream on a new connection and waits for the peer's hello message.
     async fn read_greeting(
         &self,
         stream: TcpStream,

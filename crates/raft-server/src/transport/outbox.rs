@@ -109,7 +109,7 @@ impl Outbox {
         true
     }
 
-    /// Starts a new connection. Drops the previous connection's messages, and accepts none until
+    /// Starts a new connection. Drops the previous connection's messages and accepts none until
     /// [`Outbox::open`].
     pub(crate) fn begin(self: &Arc<Self>) -> Batches {
         let generation = self.reset();
@@ -207,7 +207,7 @@ impl Outbox {
         self.dropped.load(Ordering::Relaxed)
     }
 
-    /// Closes the current connection, and returns the next generation.
+    /// Closes the current connection and returns the next generation.
     fn reset(&self) -> u64 {
         let mut state = self.state.lock();
         let generation = state.generation + 1;

@@ -104,7 +104,7 @@ async fn the_store_cannot_join_the_counter() {
     assert_eq!(cluster.status(3).await.last_index, 0);
 }
 
-/// Runs the counter in this directory, and returns all its output.
+/// Runs the counter in this directory and returns all its output.
 fn output(dir: &Path, arguments: &[&str]) -> String {
     let mut command = Command::new(example("counter"));
     // Only the key-value store takes etcd's variables as its command line.

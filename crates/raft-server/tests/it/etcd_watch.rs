@@ -68,7 +68,7 @@ fn revisions(response: &WatchResponse) -> Vec<i64> {
     response.events.iter().map(|event| event.kv.as_ref().unwrap().mod_revision).collect()
 }
 
-/// Puts a key several times, and returns the revisions.
+/// Puts a key several times and returns the revisions.
 async fn put(channel: &Channel, key: &'static str, len: usize, count: usize) -> Vec<i64> {
     let mut client = KvClient::new(channel.clone());
     let mut revisions = Vec::new();

@@ -232,7 +232,7 @@ fn a_wrong_directory_is_not_changed() {
     assert_eq!(all_files(&wrong).len(), 1);
 }
 
-/// Writes keys sequentially, and stops mid-write. Returns the node's status at that point.
+/// Writes keys sequentially and stops mid-write. Returns the node's status at that point.
 async fn load(cluster: &Cluster, node: u64, written: &AtomicU64) -> pb::StatusResponse {
     let load = async {
         loop {

@@ -178,7 +178,7 @@ async fn shutdown_closes_streams() {
     assert!(cluster.ended(1).await.success());
 }
 
-/// Reads these keys over one stream, and returns the responses.
+/// Reads these keys over one stream and returns the responses.
 async fn read_in_stream(
     cluster: &Cluster,
     id: u64,

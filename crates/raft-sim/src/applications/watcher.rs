@@ -205,7 +205,7 @@ impl Watcher {
         }
     }
 
-    /// Drops the stream, and records its watches.
+    /// Drops the stream and records its watches.
     pub(super) fn stop(&mut self, env: &mut Env, shared: &mut SharedState) {
         let Some(connection) = self.connection.take() else { return };
         for subscription in &mut self.subscriptions {

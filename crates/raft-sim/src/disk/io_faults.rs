@@ -51,7 +51,7 @@ impl IoFaults {
             Self { skips_sync: self.skips_sync, free_bytes: self.free_bytes, ..Self::default() };
     }
 
-    /// Counts a change, and fails it if it is due to fail.
+    /// Counts a change and fails it if it is due to fail.
     pub(super) fn change(&mut self) -> io::Result<()> {
         match &mut self.changes_until_power_loss {
             Some(0) => {
@@ -64,7 +64,7 @@ impl IoFaults {
         Self::count_down(&mut self.change, &mut self.first_failure)
     }
 
-    /// Counts a read, and fails it if it is due to fail.
+    /// Counts a read and fails it if it is due to fail.
     pub(super) fn read(&mut self) -> io::Result<()> {
         Self::count_down(&mut self.read, &mut self.first_failure)
     }

@@ -12,7 +12,7 @@ use super::dead_messages::Campaigns;
 use super::search::Search;
 use super::tables::{Number, Tables};
 
-/// Tests all assumptions, and returns how many were tested.
+/// Tests all assumptions and returns how many were tested.
 pub(super) fn audit(search: &mut Search) -> Result<u64, Violation> {
     let tables = &mut search.tables;
     let machines = 0..Number::try_from(tables.machine_count()).expect("the state count fits");

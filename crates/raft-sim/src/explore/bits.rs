@@ -66,7 +66,7 @@ impl BitSet {
         self.trim();
     }
 
-    /// Removes the smallest number, and returns it.
+    /// Removes the smallest number and returns it.
     pub(super) fn pop(&mut self) -> Option<Number> {
         let word = self.0.iter().position(|&word| word != 0)?;
         let bit = self.0[word].trailing_zeros();

@@ -321,7 +321,7 @@ impl Disk {
         Some(persist.then_send.clone())
     }
 
-    /// Makes the oldest write durable, and returns the messages waiting for it.
+    /// Makes the oldest write durable and returns the messages waiting for it.
     fn sync(&mut self) -> Option<Vec<Message>> {
         let persist = self.writing.pop_front()?;
         self.synced.push_back(Synced { seq: persist.seq });

@@ -524,7 +524,7 @@ impl Search {
         Ok(after)
     }
 
-    /// Records a state's view, and checks the cluster-wide invariants.
+    /// Records a state's view and checks the cluster-wide invariants.
     fn check(&mut self, state: &ClusterState) -> Result<(), Violation> {
         let node_views = state.machines[..self.nodes()].iter();
         let node_views: Vec<&NodeView> = node_views.map(|&number| self.view(number)).collect();

@@ -38,7 +38,7 @@ impl World {
         }
     }
 
-    /// Kills the process on a copied disk, and deletes the copy.
+    /// Kills the process on a copied disk and deletes the copy.
     pub(super) fn remove_copy(&mut self, at: NodeId) {
         self.on_host(at, |host, env| {
             if host.replica().is_some() {

@@ -10,7 +10,7 @@ use crate::invariants::Violation;
 use crate::scenario::CONVERGENCE_TIMEOUT_US;
 
 impl World {
-    /// Executes the next application event, and sends the resulting requests.
+    /// Executes the next application event and sends the resulting requests.
     pub(super) fn step_applications(&mut self) {
         let Some(applications) = &mut self.applications else { return };
         for Dispatch { origin, to, ask, delay_us } in applications.step(&mut self.env, &self.hosts)

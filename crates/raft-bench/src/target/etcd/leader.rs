@@ -96,7 +96,7 @@ impl Endpoint {
 }
 
 impl Etcd {
-    /// Finds the leader, and opens all connections that the workload needs.
+    /// Finds the leader and opens all connections that the workload needs.
     pub(crate) async fn ready(&self, timeout: Duration) -> Result<Cluster, ClientError> {
         let mut cluster = self.discover(timeout).await?;
         let endpoint = &self.shared.endpoints[self.current()];

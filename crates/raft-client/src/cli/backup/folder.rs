@@ -35,7 +35,7 @@ pub(super) fn publish(file: UnfinishedFile, dir: &Path, cluster: &str) -> io::Re
     }
 }
 
-/// Deletes all but the `keep` newest backups in the directory of `newest`, and returns the deleted
+/// Deletes all but the `keep` newest backups in the directory of `newest` and returns the deleted
 /// paths. Only files whose name and header match this cluster are considered.
 pub(super) fn delete_old(newest: &Path, cluster: &str, keep: u64) -> io::Result<Vec<PathBuf>> {
     let dir = newest.parent().unwrap_or(Path::new("."));

@@ -84,7 +84,7 @@ pub(crate) struct BenchArguments {
     #[arg(long, value_name = "TYPES", group = "workload")]
     mix: Option<Mix>,
 
-    /// Read all writes back, and report lost writes
+    /// Read all writes back and report lost writes
     ///
     /// Also detects duplicate writes and validates the result of each get. The --keys are split
     /// evenly between the clients. The default --mix becomes append, which detects the most

@@ -53,7 +53,7 @@ impl Cluster {
         self.step(id, Input::Tick);
     }
 
-    /// Executes a node's effects immediately, and returns its messages.
+    /// Executes a node's effects immediately and returns its messages.
     fn execute(&mut self, id: u64) -> Vec<Message> {
         let node = self.nodes.get_mut(&id).expect("the node exists");
         let Effects { send: mut messages, persist, apply, .. } = node.take_effects();

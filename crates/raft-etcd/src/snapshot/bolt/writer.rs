@@ -77,7 +77,7 @@ pub(in crate::snapshot) fn write_trees(
 }
 
 impl PageWriter<'_> {
-    /// Writes a tree whose elements have these flags, and returns its root page.
+    /// Writes a tree whose elements have these flags and returns its root page.
     fn write_tree(&mut self, pairs: impl Iterator<Item = Pair>, flags: u32) -> io::Result<u64> {
         let mut level = Vec::new();
         let mut leaf = Vec::new();
@@ -135,7 +135,7 @@ impl PageWriter<'_> {
         Ok(Child { first_key, page: self.write_node(BRANCH, children.len(), &[&table, &keys])? })
     }
 
-    /// Writes a node header followed by `content`, and returns the node's first page.
+    /// Writes a node header followed by `content` and returns the node's first page.
     fn write_node(&mut self, kind: u16, elements: usize, content: &[&[u8]]) -> io::Result<u64> {
         let used = HEADER_BYTES + content.iter().map(|part| part.len()).sum::<usize>();
         let page = self.next_page;

@@ -85,7 +85,7 @@ impl Directory {
         self.staged.push((name.to_owned(), content));
     }
 
-    /// Writes the staged files, and returns their paths. Only private keys that match a certificate
+    /// Writes the staged files and returns their paths. Only private keys that match a certificate
     /// in `own` may be replaced.
     pub(super) fn commit(self, own: &[StoredCertificate]) -> Result<Vec<PathBuf>, IssueError> {
         let paths: Vec<PathBuf> = self.staged.iter().map(|(name, _)| self.path(name)).collect();

@@ -187,7 +187,7 @@ impl NodeTls {
         }
     }
 
-    /// Records the reload error, and logs it if it is new. `error` is empty on success.
+    /// Records the reload error and logs it if it is new. `error` is empty on success.
     fn set_reload_error(&self, error: String) {
         let mut last_error = self.reload_error.lock();
         if !error.is_empty() && *last_error != error {

@@ -52,7 +52,7 @@ pub(super) enum Ending {
     Close,
 }
 
-/// Sends bytes on a new connection, and returns all that arrives before the node closes it.
+/// Sends bytes on a new connection and returns all that arrives before the node closes it.
 pub(super) async fn exchange(cluster: &Cluster, request: &[u8], ending: Ending) -> String {
     let mut socket = TcpStream::connect(cluster.client_address(1)).await.unwrap();
     // The node may reset the connection at any time.

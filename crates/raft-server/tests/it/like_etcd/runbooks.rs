@@ -19,7 +19,7 @@ async fn written() -> Cluster {
     cluster
 }
 
-/// Stops all members, and removes the directories of the `lost` members.
+/// Stops all members and removes the directories of the `lost` members.
 fn lose(cluster: &mut Cluster, lost: &[u64]) {
     for id in cluster.ids() {
         cluster.kill(id);

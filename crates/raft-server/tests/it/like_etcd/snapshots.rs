@@ -112,7 +112,7 @@ impl Hosts {
         self.start(2, service);
     }
 
-    /// Saves a snapshot, and returns the output of `snapshot status`.
+    /// Saves a snapshot and returns the output of `snapshot status`.
     fn save_for_etcd(&self) -> String {
         self.run(1, &command("Migrate back to etcd", "snapshot save"));
         self.run(1, &command("Migrate back to etcd", "snapshot status"))

@@ -120,7 +120,7 @@ async fn put(channel: Channel, key: &'static str) -> Result<(), Code> {
     KvClient::new(channel).put(request).await.map(drop).map_err(|status| status.code())
 }
 
-/// Sends one message, and returns the responses.
+/// Sends one message and returns the responses.
 async fn call<A: prost::Message + Default + 'static>(
     channel: Channel,
     path: &str,

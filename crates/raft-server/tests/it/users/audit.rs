@@ -5,7 +5,7 @@ use crate::scrape::Scrape;
 
 const MISPLACED: &str = "m1spl4ced";
 
-/// Waits for a line with all these parts, and returns the number of such lines.
+/// Waits for a line with all these parts and returns the number of such lines.
 async fn lines_with(cluster: &Cluster, id: u64, parts: &[&str]) -> usize {
     let count = || {
         cluster.log(id).lines().filter(|line| parts.iter().all(|part| line.contains(part))).count()

@@ -107,7 +107,7 @@ fn add_row<'a>(table: &mut String, cells: impl Iterator<Item = &'a str>) {
     writeln!(table, "{}", row.trim_end()).unwrap();
 }
 
-/// Adds the users, and returns each kind of token.
+/// Adds the users and returns each kind of token.
 async fn tokens(root: &Caller) -> [(&'static str, Option<String>); 6] {
     root.add_user("web").await;
     root.add_user("gone").await;

@@ -1,4 +1,4 @@
-//! Validates a system file, and reports the location of any error.
+//! Validates a system file and reports the location of any error.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
