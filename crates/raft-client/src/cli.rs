@@ -94,10 +94,9 @@ const HEADINGS: [Heading; 4] = [
 struct Arguments {
     /// Cluster file with the nodes' addresses.
     ///
-    /// Defaults to `RAFT_CONFIG`, then ./cluster.yaml, then ./configs/cluster.yaml. A running
-    /// cluster that `chaos-ctl up` generated in this directory takes precedence over both default
-    /// files, unless `chaos-ctl` is also running their cluster. If nothing is found, the client
-    /// tries 127.0.0.1:7101 to 7103.
+    /// Defaults to `RAFT_CONFIG`, then ./cluster.yaml, then ./configs/cluster.yaml, and finally to
+    /// the nodes at 127.0.0.1:7101 to 7103. If the only cluster that `chaos-ctl` is running in this
+    /// directory is one that it generated, the client uses that cluster instead of those two files.
     #[arg(short = 'f', long, global = true, value_name = "FILE", help_heading = CLUSTER_HEADING)]
     config: Option<PathBuf>,
 

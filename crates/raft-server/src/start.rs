@@ -347,7 +347,7 @@ fn rejoin_commands(config: &ClusterSpec, node: &NodeConfig) -> String {
     let list =
         if config.node(id).is_some() { String::new() } else { format!("add {id} to {file}, ") };
     format!(
-        "{list}if the node has data, move {dir} away and start the node with --join. Then run `raft-client \
-         set-config --file {file} --reconcile`"
+        "{list}move {dir} aside unless it is empty, and start the node with --join. Then run \
+         `raft-client set-config --file {file} --reconcile`"
     )
 }

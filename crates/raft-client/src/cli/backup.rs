@@ -76,7 +76,7 @@ impl Backup {
         let is_dir = !is_pipe && self.path.is_dir();
         if !is_dir && self.keep.is_some() {
             let message = format!("{} is not a directory", self.path.display());
-            let hint = "--keep deletes old backups in an existing directory";
+            let hint = "--keep requires an existing directory: create it first";
             return Err(Failure::usage(message, Some(hint)));
         }
         if !is_dir && !is_pipe {

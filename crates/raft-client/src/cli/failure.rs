@@ -348,6 +348,7 @@ fn etcdctl_hint(error: &clap::Error) -> Option<&'static str> {
     match arg.to_string().as_str() {
         "elect" => Some("`lock NAME --value VALUE -- COMMAND` runs a command as the leader"),
         "--consistency" => Some("reads are linearizable unless you pass `--stale`"),
+        "move-leader" => Some("`transfer-leader` moves the leadership"),
         "compact" | "compaction" => Some("the nodes compact their history automatically"),
         _ => None,
     }

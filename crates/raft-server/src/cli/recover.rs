@@ -216,7 +216,7 @@ pub(super) fn next_steps(node: NodeId, config: &ClusterSpec) -> String {
         ""
     };
     format!(
-        "{security}Next, start {node}. Reset and start every other node in the file:\n  \
+        "{security}Next, start {node}. Start the other nodes too, once you have reset them:\n  \
          {program} reset --id N --config {file}\n\
          Then add these nodes to the cluster:\n  \
          raft-client set-config --file {file} --reconcile\n"

@@ -92,7 +92,7 @@ async fn corrupt_disk_gets_rejoin_commands() {
     let dir = cluster.data_dir(1);
     let config = cluster.config();
     for command in [
-        format!("move {} away and start the node with --join", dir.display()),
+        format!("move {} aside unless it is empty, and start the node with --join", dir.display()),
         format!("`raft-client set-config --file {} --reconcile`", config.display()),
     ] {
         assert!(hint.contains(&command), "{hint}");

@@ -164,8 +164,8 @@ pub(crate) fn hint_for(error: &BackupError) -> Option<&'static str> {
     let storage = match error {
         BackupError::NotABackup { .. } => {
             return Some(
-                "create backups with `raft-client backup`. For a data directory, use `raft-server \
-                 recover`",
+                "create backups with `raft-client backup`. To create a cluster from a data directory \
+                 instead, see `raft-server recover`",
             );
         }
         BackupError::SameCluster { .. } => {
