@@ -19,7 +19,7 @@ pub(super) struct ResolvedLimits {
     requested_quota: u64,
 }
 
-/// The settings that determine an [`ResolvedLimits`].
+/// The settings that determine the [`ResolvedLimits`].
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct LimitPolicy {
     pub(super) settings: MemoryLimits,

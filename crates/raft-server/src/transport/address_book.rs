@@ -9,7 +9,7 @@
 //!
 //! A host name may resolve to a stale IP address, or not at all. If the member does not respond
 //! there, the node falls back to the IP address that the member last connected from, which is kept
-//! as a [`ObservedAddress`].
+//! as an [`ObservedAddress`].
 
 mod observed;
 
