@@ -245,11 +245,14 @@ fn benchmark_stops_on_time_without_responses() {
     let addr = fakes.addr(1);
     fakes.script(1, [Act::Hang; 1000]);
     let long_timeouts = ["-t", "10m", "--op-deadline", "10m", "--give-up", "10m"];
-    let bench = ["--endpoints", &*addr, "bench", "-c", "3", "-z", "100ms"];
+    let bench = ["--endpoints", &*addr, "bench", "-c", "3", "-z", "100ms", "-o", "json"];
     let output = run(&[&bench[..], &long_timeouts].concat());
     assert_eq!(output.status.code(), Some(4), "{}", stderr(&output));
-    assert!(stdout(&output).contains("0 of 3 (3 with unknown outcome)"), "{}", stdout(&output));
-    assert!(!stdout(&output).contains("ended early"), "{}", stdout(&output));
+    let report: serde_json::Value = serde_json::from_str(stdout(&output)).unwrap();
+    for (field, count) in [("ok", 0), ("failed", 0), ("unknown", 3), ("dropped", 0)] {
+        assert_eq!(report[field], count, "{field}: {report}");
+    }
+    assert_eq!(report["gave_up"], false, "{report}");
 }
 
 /// During an outage, the progress line reports the unresponsive node instead of calling it the
