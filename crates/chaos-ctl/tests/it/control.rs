@@ -380,7 +380,7 @@ fn random_faults_wait_for_manual_faults() {
     let output = finish(child);
     let stdout = text(&output.stdout);
     assert!([0, 8].contains(&code(&output)), "{stdout}{}", text(&output.stderr));
-    assert!(stdout.contains("next fault in"), "{stdout}");
+    assert!(stdout.contains("0 unexpected exits") && stdout.contains("next fault in"), "{stdout}");
     let pids: Vec<i32> = of_kind(&seen(), "start")
         .iter()
         .filter_map(|event| i32::try_from(event["pid"].as_i64()?).ok())

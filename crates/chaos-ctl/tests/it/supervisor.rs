@@ -112,6 +112,7 @@ fn second_supervisor_is_rejected() {
 
     let down = cluster.run_chaos_ctl(&["down"]);
     assert_eq!(code(&down), 0, "{down:?}");
+    assert!(text(&down.stdout).contains("all processes exited"), "{down:?}");
     assert_eq!(code(&finish(child)), 130);
     wait_until_gone(&pids);
     assert!(text(&cluster.run_chaos_ctl(&["down"]).stdout).contains("cluster test is not running"));

@@ -230,6 +230,7 @@ async fn another_cluster_at_the_same_addresses_is_not_used() {
     let ClientError::Failed(failed) = error else { panic!("{error}") };
     let kinds: Vec<_> = failed.reasons.iter().map(|(_, fault)| fault.kind).collect();
     assert_eq!(kinds, [FaultKind::OtherCluster; 2]);
+    assert!(failed.to_string().contains("it serves 'fake', not 'mine'"), "{failed}");
     let members = client("mine").configuration().await;
     assert!(members.is_err(), "{members:?}");
     for addrs in [fakes.addrs(), vec![fakes.addrs()[0].clone()]] {
