@@ -25,6 +25,8 @@ mod backup;
 mod bytes_io;
 mod check;
 pub mod disk;
+#[doc(hidden)]
+pub mod driver;
 mod envelope;
 mod error;
 mod force_new_cluster;

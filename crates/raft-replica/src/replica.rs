@@ -74,7 +74,7 @@ pub(crate) struct Policy {
 }
 
 /// The token for the replica's internal proposals. It is never assigned to a client.
-const INTERNAL_TOKEN: Token = Token(u64::MAX);
+pub(crate) const INTERNAL_TOKEN: Token = Token(u64::MAX);
 
 /// The work that the driver must do after a turn, in field order.
 #[derive(Debug)]
@@ -422,7 +422,7 @@ impl<S: StateMachine> Replica<S> {
         &self.state.machine
     }
 
-    fn is_leader(&self) -> bool {
+    pub(crate) fn is_leader(&self) -> bool {
         self.node.leader() == Some(self.node.id())
     }
 

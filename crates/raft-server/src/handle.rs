@@ -24,7 +24,11 @@ use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
 use raft_core::{Index, MembershipChange, Node, NodeId, RoleName, Term};
-use raft_replica::{Backup, Consistency, Refused, Status};
+use raft_replica::driver::REQUEST_OVERHEAD_BYTES;
+pub(crate) use raft_replica::driver::{
+    DELAY_MAX_DEFAULT, Operation, SMALL_REQUEST_BYTES_MAX, Write,
+};
+use raft_replica::{Backup, Consistency, LEVEL_MAX, Refused, Status};
 use raft_rpc::server::Responder;
 use raft_rpc::{Limit, LimitedSemaphore};
 use tokio::sync::mpsc::error::TrySendError;
@@ -33,8 +37,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch};
 pub(crate) use self::batch::{BatchReplies, StreamResults};
 pub(crate) use self::inspections::{SharedInspection, StoreSignals};
 pub(crate) use self::request::{
-    ClientRequest, DELAY_MAX_DEFAULT, Operation, OperationKind, ReplyChannel, ReplyMessage,
-    RequestError, RequestResult, Write,
+    OperationKind, QueuedRequest, ReplyChannel, ReplyMessage, RequestError, RequestResult,
 };
 pub(crate) use self::responses::ResponseCounters;
 use crate::latency::WriteLatency;
@@ -42,7 +45,7 @@ use crate::latency::WriteLatency;
 /// Passes requests from the services to the driver. It is cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct Handle {
-    requests: mpsc::Sender<ClientRequest>,
+    requests: mpsc::Sender<QueuedRequest>,
     queries: mpsc::Sender<DriverQuery>,
     view: watch::Receiver<NodeView>,
     signals: Arc<StoreSignals>,
@@ -105,7 +108,7 @@ pub(crate) struct NodeView {
 /// The driver's ends of the channels to a [`Handle`].
 #[derive(Debug)]
 pub(crate) struct DriverChannels {
-    pub(crate) requests: mpsc::Receiver<ClientRequest>,
+    pub(crate) requests: mpsc::Receiver<QueuedRequest>,
     pub(crate) queries: mpsc::Receiver<DriverQuery>,
     pub(crate) view: watch::Sender<NodeView>,
     pub(crate) signals: Arc<StoreSignals>,
@@ -123,12 +126,6 @@ const BYTES_MAX: usize = 240 << 20;
 
 /// Additional memory reserved for small requests, so that large ones cannot starve them.
 const SMALL_RESERVE_BYTES_MAX: usize = 16 << 20;
-
-/// The maximum size of a small request.
-pub(crate) const SMALL_REQUEST_BYTES_MAX: usize = 4 << 10;
-
-/// The memory overhead per request, on top of its payload.
-const REQUEST_OVERHEAD_BYTES: usize = 256;
 
 impl NodeView {
     /// Creates the view of this node.
@@ -219,8 +216,7 @@ impl Handle {
 
     /// Appends a command to the log and waits for its result.
     pub(crate) async fn propose(&self, write: Write) -> RequestResult {
-        // If the response is lost, the outcome is unknown.
-        self.send(write.into(), RequestError::Replica(Refused::OutcomeUnknown))?.await
+        self.send(write.into(), OperationKind::Write)?.await
     }
 
     /// Submits a batch to the driver, or rejects it. Batches from the same stream stay in order.
@@ -235,12 +231,8 @@ impl Handle {
         let reply_channel = ReplyChannel::Batch(replies);
         let enqueued = match batch {
             Ok(batch) if queue_slots.is_some() => {
-                let request = ClientRequest::new(batch, reply_channel);
-                self.enqueue(ClientRequest {
-                    stream: Some(stream),
-                    _queue_slots: queue_slots,
-                    ..request
-                })
+                let request = QueuedRequest::new(batch, reply_channel);
+                self.enqueue(QueuedRequest { stream: Some(stream), queue_slots, ..request })
             }
             Ok(_) => Err((RequestError::Replica(Refused::Overloaded), reply_channel)),
             Err(error) => Err((error, reply_channel)),
@@ -275,7 +267,7 @@ impl Handle {
 
     /// Reads the state machine.
     pub(crate) async fn query(&self, query: Bytes, consistency: Consistency) -> RequestResult {
-        self.send(Operation::query(query, consistency), RequestError::Stopping)?.await
+        self.send(Operation::query(query, consistency), OperationKind::Read)?.await
     }
 
     /// Runs a read-only closure against the key-value store, on the driver's task.
@@ -285,13 +277,12 @@ impl Handle {
         consistency: Consistency,
         kind: OperationKind,
     ) -> RequestResult {
-        let operation = Operation::Inspect { inspection, consistency, kind };
-        self.send(operation, RequestError::Stopping)?.await
+        self.send_with(Operation::Inspect(consistency), kind, Some(inspection))?.await
     }
 
     /// See [`Operation::LearnCommit`]. The outcome is a read with the applied index.
     pub(crate) async fn learn_commit(&self, index: Index, term: Term) -> RequestResult {
-        self.send(Operation::LearnCommit { index, term }, RequestError::Stopping)?.await
+        self.send(Operation::LearnCommit { index, term }, OperationKind::Internal)?.await
     }
 
     /// The state that the driver publishes to the etcd services.
@@ -301,26 +292,23 @@ impl Handle {
 
     /// Changes the membership.
     pub(crate) async fn change_membership(&self, change: MembershipChange) -> RequestResult {
-        let error_if_lost = RequestError::Replica(Refused::OutcomeUnknown);
-        self.send(Operation::ChangeMembership(Box::new(change)), error_if_lost)?.await
+        self.send(Operation::ChangeMembership(Box::new(change)), OperationKind::Admin)?.await
     }
 
     /// Transfers leadership.
     pub(crate) async fn transfer(&self, to: Option<NodeId>) -> RequestResult {
-        let error_if_lost = RequestError::Replica(Refused::OutcomeUnknown);
-        self.send(Operation::Transfer { to }, error_if_lost)?.await
+        self.send(Operation::Transfer { to }, OperationKind::Admin)?.await
     }
 
     /// Raises the cluster's format version, if all members support the new one.
     pub(crate) async fn upgrade(&self) -> RequestResult {
-        let error_if_lost = RequestError::Replica(Refused::OutcomeUnknown);
-        self.send(Operation::Upgrade, error_if_lost)?.await
+        self.send(Operation::Upgrade { level: LEVEL_MAX }, OperationKind::Admin)?.await
     }
 
     /// Requests a snapshot that includes every write acknowledged before this call. This can take a
     /// long time.
     pub(crate) fn back_up(&self, backup: Backup) -> Result<Pending, RequestError> {
-        self.send(Operation::BackUp(backup), RequestError::Stopping)
+        self.send(Operation::BackUp(backup), OperationKind::Admin)
     }
 
     /// Returns the node's status, or `None` if the node is stopping.
@@ -385,18 +373,23 @@ impl Handle {
         self.view.clone()
     }
 
-    /// Submits an operation to the driver. It fails with `error_if_lost` if the driver exits
-    /// without responding.
-    fn send(
+    /// Submits an operation to the driver. Metrics count it as `kind`.
+    fn send(&self, operation: Operation, kind: OperationKind) -> Result<Pending, RequestError> {
+        self.send_with(operation, kind, None)
+    }
+
+    fn send_with(
         &self,
         operation: Operation,
-        error_if_lost: RequestError,
+        kind: OperationKind,
+        inspection: Option<SharedInspection>,
     ) -> Result<Pending, RequestError> {
-        let kind = operation.kind();
+        let error_if_lost = RequestError::if_lost(&operation);
         let (sender, receiver) = oneshot::channel();
         let enqueued = self.check_size(operation.bytes()).and_then(|()| {
-            let request = ClientRequest::new(operation, ReplyChannel::Task(sender));
-            self.enqueue(request).map_err(|(error, _reply_channel)| error)
+            let request = QueuedRequest::new(operation, ReplyChannel::Task(sender));
+            self.enqueue(QueuedRequest { inspection, ..request })
+                .map_err(|(error, _reply_channel)| error)
         });
         let permit = enqueued.inspect_err(|error| self.responses.count(kind, Some(error)))?;
         let stages = Arc::clone(&self.stages);
@@ -414,7 +407,7 @@ impl Handle {
         let bytes = operation.bytes();
         let reply_channel = ReplyChannel::Call(responder);
         let enqueued = match self.check_size(bytes) {
-            Ok(()) => self.enqueue(ClientRequest::new(operation, reply_channel)),
+            Ok(()) => self.enqueue(QueuedRequest::new(operation, reply_channel)),
             Err(error) => Err((error, reply_channel)),
         };
         enqueued.map_err(|(error, reply_channel)| reply_channel.send_reply(Err(error))).ok()
@@ -424,7 +417,7 @@ impl Handle {
     /// channel so that the caller can send the error.
     fn enqueue(
         &self,
-        request: ClientRequest,
+        request: QueuedRequest,
     ) -> Result<OwnedSemaphorePermit, (RequestError, ReplyChannel)> {
         let (cost, is_small) =
             cost(request.reply_channel.pending_count(), request.operation.bytes());
@@ -434,10 +427,10 @@ impl Handle {
         };
         match self.requests.try_send(request) {
             Ok(()) => Ok(permit),
-            Err(TrySendError::Full(ClientRequest { reply_channel, .. })) => {
+            Err(TrySendError::Full(QueuedRequest { reply_channel, .. })) => {
                 Err((RequestError::Replica(Refused::Overloaded), reply_channel))
             }
-            Err(TrySendError::Closed(ClientRequest { reply_channel, .. })) => {
+            Err(TrySendError::Closed(QueuedRequest { reply_channel, .. })) => {
                 Err((RequestError::Stopping, reply_channel))
             }
         }

@@ -34,6 +34,7 @@ use raft_api::cluster::ClusterSpec;
 use raft_api::{NodeAddresses, pb};
 use raft_core::{Body, ClusterId, Incarnation, Message, NodeId};
 use raft_replica::Reachability;
+use raft_replica::driver::INFLIGHT_BYTES_MAX;
 use raft_rpc::KeepAlive;
 
 use tokio::sync::{mpsc, watch};
@@ -97,10 +98,6 @@ pub(crate) struct LocalNode {
 /// The flow-control windows: how many bytes may be in flight on one stream, and on one connection.
 pub(crate) const STREAM_WINDOW: u32 = 4 << 20;
 pub(crate) const CONNECTION_WINDOW: u32 = 8 << 20;
-
-/// The maximum entry or snapshot bytes in flight to a peer: the bandwidth-delay product of a 1
-/// Gbit/s link with a 250 ms round trip.
-pub(crate) const INFLIGHT_BYTES_MAX: usize = 32 << 20;
 
 /// The connect timeout, unless the election timeout is longer.
 const CONNECT_TIMEOUT_MIN: Duration = Duration::from_secs(1);

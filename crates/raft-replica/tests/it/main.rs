@@ -6,6 +6,8 @@ mod backup;
 mod bootstrap;
 mod check;
 mod data_dir;
+#[cfg(feature = "kv")]
+mod driver;
 mod force_new_cluster;
 mod full_disk;
 mod golden;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use raft_core::{DropReason, ElectionCause, Event, Incarnation, LogId, NodeId, RoleName, Term};
+use raft_replica::driver::{DiskEvent, DiskKind, STALL_THRESHOLD, Space};
 
 use crate::handle::NodeView;
 use crate::logging::throttle::LogThrottle;
@@ -133,6 +134,37 @@ impl Reporter {
             );
         }
         self.unreachable_voters = unreachable;
+    }
+
+    /// Logs that a disk has stalled or recovered.
+    pub(super) fn log_disk_events(&self, events: &[DiskEvent]) {
+        let node = self.me;
+        for event in events {
+            let (DiskEvent::Stalled(kind) | DiskEvent::Recovered(kind, _)) = event;
+            let disk = match kind {
+                DiskKind::Wal => "the disk",
+                DiskKind::Snapshot => "the snapshot disk",
+            };
+            if let DiskEvent::Recovered(_, stall) = event {
+                tracing::info!(%node, seconds = stall.as_secs(), "{disk} has recovered");
+            } else {
+                let seconds = STALL_THRESHOLD.as_secs();
+                tracing::warn!(
+                    %node,
+                    "{disk} has not finished a write in {seconds} s: the node is not ready until \
+                     it does"
+                );
+            }
+        }
+    }
+
+    /// Logs a change in free WAL space.
+    pub(super) fn log_space(&self, space: Space) {
+        if space == Space::Enough {
+            tracing::info!(node = %self.me, "accepting writes again");
+        } else {
+            tracing::warn!(node = %self.me, "rejecting writes: the disk is full");
+        }
     }
 
     /// Logs a role or leader change in a single line, even if several events caused it.

@@ -2,16 +2,14 @@
 
 use std::time::Duration;
 
-use raft_core::{Body, DropReason, Event, Index, Message, NodeId};
+use raft_core::{Body, DropReason, Event, Index, Instant, Message, NodeId};
 use raft_replica::{Consistency, Reachability, StateMachine, Status};
 use tokio::sync::oneshot;
 
-use super::Driver;
+use super::EventLoop;
 use super::inspections::StoreGauges;
 use super::requests::send_reply;
-use crate::handle::{
-    ClientRequest, NodeView, Operation, OperationKind, ReplyChannel, ReplyMessage, SharedInspection,
-};
+use crate::handle::{NodeView, Operation, QueuedRequest, ReplyChannel, ReplyMessage};
 use crate::transport::PeerLink;
 
 /// A health check's request to the driver.
@@ -102,30 +100,28 @@ impl LeaderCommit {
     }
 }
 
-impl<S: StateMachine> Driver<S> {
-    pub(super) fn on_health_query(&mut self, query: HealthQuery) {
+impl<S: StateMachine> EventLoop<S> {
+    pub(super) fn on_health_query(&mut self, now: Instant, query: HealthQuery) {
         match query {
-            HealthQuery::State(reply) => send_reply(reply, self.health()),
+            HealthQuery::State(reply) => send_reply(reply, self.health(now)),
             HealthQuery::Read(reply) => {
-                let read = Operation::Inspect {
-                    inspection: SharedInspection::default(),
-                    consistency: Consistency::Linearizable,
-                    kind: OperationKind::Internal,
-                };
-                self.submit(ClientRequest::new(read, ReplyChannel::Task(reply)));
+                let read = Operation::Inspect(Consistency::Linearizable);
+                let request = QueuedRequest::new(read, ReplyChannel::Task(reply));
+                let request = self.outputs.requests.register(request, self.clock);
+                self.driver.submit(now, request, &self.outputs);
             }
         }
     }
 
-    fn health(&mut self) -> NodeHealth {
-        let status = self.replica.status(self.clock.now());
+    fn health(&mut self, now: Instant) -> NodeHealth {
+        let status = self.driver.status(now);
         let is_leader = status.leader == Some(self.me);
         let is_connected =
             |leader| self.outputs.peers.reachability(leader) == Reachability::Connected;
         let is_following = self.leader_commit.heartbeats >= HEARTBEATS_MIN
             && status.leader.is_some_and(is_connected);
         // A new leader commits its whole log with the first entry of its term.
-        let node = self.replica.node();
+        let node = self.driver.replica().node();
         let is_new_leader =
             is_leader && node.id_at(status.commit).is_none_or(|id| id.term < node.term());
         let commit = if is_new_leader { node.last().index } else { status.commit };
@@ -133,16 +129,14 @@ impl<S: StateMachine> Driver<S> {
         // Every leader appends an entry, so an empty state is never up to date.
         let committed_min = if status.leader.is_some() { Index(1) } else { Index(0) };
         NodeHealth {
-            stopping: self.stopping.is_some(),
+            stopping: self.driver.is_stopping(),
             is_member,
             is_excluded_from_majority: has_lost_data
                 || (is_member && self.leader_commit.is_ignored()),
             has_leader: is_leader || is_following,
             committed: commit.max(self.leader_commit.committed).max(committed_min),
-            disk_wait: self.watchdog.waited().max(self.snapshot_watchdog.waited()),
-            requests_waiting: self.requests.len()
-                + self.delayed.len()
-                + self.inbox.channels.requests.len(),
+            disk_wait: self.driver.disk_wait(),
+            requests_waiting: self.outputs.requests.len() + self.inbox.channels.requests.len(),
             links: self.outputs.peers.links(),
             status,
             store: self.store_gauges(),

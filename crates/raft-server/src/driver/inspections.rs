@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering;
 use raft_kv::Store;
 use raft_replica::{Answer, KvStore, Outcome, StateMachine};
 
-use super::Driver;
+use super::EventLoop;
 use crate::security::audit;
 
 /// Key-value store gauges. All are 0 for other state machines.
@@ -19,14 +19,14 @@ pub(crate) struct StoreGauges {
     pub(crate) leases: usize,
 }
 
-impl<S: StateMachine> Driver<S> {
+impl<S: StateMachine> EventLoop<S> {
     /// Runs the inspection waiting for this response, if any.
     pub(super) fn inspect(&mut self, response: &Answer) {
         if matches!(response.outcome, Outcome::Read { .. })
-            && let Some(inspection) = self.requests.take_inspection(response.token)
+            && let Some(inspection) = self.outputs.requests.take_inspection(response.token)
         {
             let store = self.store().expect("the replica serves reads only when it has its state");
-            let awaits_rules = self.replica.awaits_rules();
+            let awaits_rules = self.driver.replica().awaits_rules();
             self.inbox.channels.signals.awaits_rules.store(awaits_rules, Ordering::Relaxed);
             inspection(store);
         }
@@ -34,7 +34,7 @@ impl<S: StateMachine> Driver<S> {
 
     /// Retains the history that watchers need. Must be called after a turn's inspections.
     pub(super) fn retain_watched_history(&mut self) {
-        self.replica.keep_history_from(
+        self.driver.replica_mut().keep_history_from(
             self.inbox.channels.signals.required_revision_min.load(Ordering::Relaxed),
         );
     }
@@ -43,7 +43,8 @@ impl<S: StateMachine> Driver<S> {
     /// Must be called before the node serves its first request.
     pub(crate) fn publish_initial_state(&self) {
         self.publish_applied();
-        let has_kept_users = self.store().is_some() && !self.replica.has_unapplied_rights();
+        let has_kept_users =
+            self.store().is_some() && !self.driver.replica().has_unapplied_rights();
         if self.store().is_some() && !has_kept_users {
             tracing::info!(node = %self.me, "the users may have changed since the last snapshot: clients must wait until there is a leader");
         }
@@ -58,13 +59,13 @@ impl<S: StateMachine> Driver<S> {
         {
             signals.auth.send_replace(Arc::clone(auth));
         }
-        let has_subscribers = signals.publish_applied(self.replica.applied().0);
+        let has_subscribers = signals.publish_applied(self.driver.replica().applied().0);
         self.outputs.identity.set_has_watchers(has_subscribers);
     }
 
     /// Logs the last turn's user and role changes.
     pub(super) fn log_user_changes(&self) {
-        for (index, command, result) in self.replica.rights_changes() {
+        for (index, command, result) in self.driver.replica().rights_changes() {
             audit::log_change(
                 self.me,
                 *index,
@@ -90,10 +91,10 @@ impl<S: StateMachine> Driver<S> {
     /// The key-value store. `None` for another state machine, and while a snapshot is replacing the
     /// state.
     fn store(&self) -> Option<&Store> {
-        if self.replica.is_loading() {
+        if self.driver.replica().is_loading() {
             return None;
         }
-        let machine: &dyn Any = self.replica.machine();
+        let machine: &dyn Any = self.driver.replica().machine();
         machine.downcast_ref().map(KvStore::store)
     }
 }

@@ -14,9 +14,8 @@ use super::NodeView;
 
 /// A read-only closure that the driver runs against the store at most once.
 ///
-/// The caller keeps a clone to retry after a rejection. The default is a no-op, and therefore works
-/// with any state machine.
-#[derive(Clone, Default)]
+/// The caller keeps a clone to retry after a rejection.
+#[derive(Clone)]
 pub(crate) struct SharedInspection(Arc<Mutex<Option<Inspection>>>);
 
 /// State shared between the driver and the etcd services.

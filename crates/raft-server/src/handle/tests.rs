@@ -23,7 +23,7 @@ fn command(cost: usize) -> RequestKind {
 }
 
 fn submit(handle: &Handle, kind: RequestKind) -> Result<Pending, RequestError> {
-    handle.send(Operation::write(kind, Owner::ANONYMOUS), RequestError::Stopping)
+    handle.send(Operation::write(kind, Owner::ANONYMOUS), OperationKind::Write)
 }
 
 fn is_rejected(request: &Result<Pending, RequestError>) -> bool {

@@ -22,6 +22,11 @@ impl Clock {
         Instant::default().after(self.start.elapsed())
     }
 
+    /// Converts a reading of the system's monotonic clock.
+    pub(crate) fn at(self, instant: std::time::Instant) -> Instant {
+        Instant::default().after(instant.saturating_duration_since(self.start.into_std()))
+    }
+
     /// Converts an instant for use with tokio's timer.
     pub(crate) fn timer(self, at: Instant) -> tokio::time::Instant {
         /// Later deadlines are clamped to this limit, because the largest instants would overflow

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::thread;
 
 use raft_replica::disk::DirLock;
+use raft_replica::driver::WAL_JOBS_MAX;
 use raft_replica::{SnapshotJob, SnapshotStore, StateMachine, Wal};
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::task::TaskTracker;
@@ -55,7 +56,7 @@ impl<S: StateMachine> DiskThreads<S> {
         tracker: &TaskTracker,
     ) -> Result<Self, ServerError> {
         let queues = Queues {
-            log: Arc::new(Queue::new(writer::JOBS_MAX)),
+            log: Arc::new(Queue::new(WAL_JOBS_MAX)),
             snapshots: Arc::new(Queue::new(snapshots::JOBS_MAX)),
         };
         let preparations = Arc::new(Queue::new(1));

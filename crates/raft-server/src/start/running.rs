@@ -21,7 +21,7 @@ use tokio_util::sync::CancellationToken;
 use super::disk_threads::DiskThreads;
 use super::preflight::token_key;
 use super::{ServerBuilder, rejoin_commands};
-use crate::driver::{Counters, Driver, HealthQuery, Inbox, Outputs};
+use crate::driver::{Counters, EventLoop, HealthQuery, Inbox, Outputs, Requests};
 use crate::error::ServerError;
 use crate::handle::{Handle, NodeView};
 use crate::latency::WriteLatency;
@@ -124,6 +124,7 @@ impl Running {
             health_queries,
         };
         let outputs = Outputs {
+            requests: Requests::default(),
             peers: peers.clone(),
             jobs: Arc::clone(&disk.queues.log),
             snapshots: Arc::clone(&disk.queues.snapshots),
@@ -157,7 +158,7 @@ impl Running {
         let context = ServiceContext { handle, node: Arc::new(info) };
         let services = ClientServices::start(&context, token_key(config)?, stop_serving.clone())
             .map_err(ServerError::Thread)?;
-        let driver = Driver::new(replica, inbox, outputs, clock, counters, rejoin, stop_serving);
+        let driver = EventLoop::new(replica, inbox, outputs, clock, counters, rejoin, stop_serving);
         Ok(Self {
             services,
             context,
@@ -262,7 +263,7 @@ impl Running {
     }
 }
 
-fn box_driver<S: StateMachine>(driver: Driver<S>) -> StartDriver {
+fn box_driver<S: StateMachine>(driver: EventLoop<S>) -> StartDriver {
     Box::new(move |stop| {
         driver.publish_initial_state();
         Box::pin(driver.run(stop))

@@ -17,6 +17,7 @@ use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
 use std::time::Duration;
 
 use raft_core::{Entry, Persist};
+pub(crate) use raft_replica::driver::Space;
 use raft_replica::{Durable, PrepareJob, Prepared, StateMachine, Wal};
 use tokio::sync::mpsc;
 
@@ -66,22 +67,6 @@ pub(crate) struct Writer<S: StateMachine> {
     pub(crate) entries_arrived_at: Vec<StdInstant>,
     /// The last state that was reported to the driver.
     pub(crate) space: Space,
-}
-
-/// The maximum number of queued jobs. The driver stops accepting requests and messages long before
-/// this limit.
-pub(crate) const JOBS_MAX: usize = 1 << 16;
-
-/// How much disk space the WAL has.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Space {
-    /// Enough, as far as is known.
-    #[default]
-    Enough,
-    /// Only enough for small writes such as votes.
-    Short,
-    /// None. The writer is waiting for free space.
-    Out,
 }
 
 /// A batch is closed once it reaches this size. If one batch held all pending large values, all

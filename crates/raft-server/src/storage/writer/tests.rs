@@ -2,6 +2,7 @@ use std::sync::atomic::AtomicBool;
 
 use raft_core::{ClusterId, Entry, HardState, Incarnation, Index, LogId, NodeId, Payload, Term};
 use raft_replica::disk::{FaultInjector, VolatileDisk};
+use raft_replica::driver::WAL_JOBS_MAX;
 use raft_replica::{Disk, KvStore, RealDisk, WalOptions};
 
 use super::*;
@@ -41,7 +42,7 @@ fn jobs_keep_their_order_on_a_full_disk() {
     let (wal, ..) = Wal::open(Arc::clone(&disk), dir.path(), &options).unwrap();
     has_room.store(false, Ordering::Relaxed);
 
-    let jobs = Arc::new(Queue::new(JOBS_MAX));
+    let jobs = Arc::new(Queue::new(WAL_JOBS_MAX));
     let (completions, mut completed) = mpsc::channel(64);
     let writer: Writer<KvStore> = Writer {
         wal,

@@ -7,10 +7,13 @@
 use std::collections::VecDeque;
 
 use raft_core::{Body, Entry, Instant, Message};
-use raft_replica::StateMachine;
 
-use super::Driver;
-use crate::transport::INFLIGHT_BYTES_MAX;
+use super::{Capacity, Driver};
+use crate::StateMachine;
+
+/// The maximum entry or snapshot bytes in flight to a peer: the bandwidth-delay product of a 1
+/// Gbit/s link with a 250 ms round trip.
+pub const INFLIGHT_BYTES_MAX: usize = 32 << 20;
 
 /// Held AppendEntries messages, in arrival order.
 #[derive(Debug, Default)]
@@ -18,6 +21,8 @@ pub(super) struct HeldAppends {
     messages: VecDeque<Message>,
     /// The size of their entries.
     bytes: usize,
+    /// The memory that they may use.
+    bytes_max: usize,
     /// How many bytes appends may add to the replica in this turn.
     capacity: u64,
 }
@@ -30,10 +35,10 @@ fn entry_bytes(message: &Message) -> usize {
 }
 
 impl HeldAppends {
-    /// Queues a message, or drops it if the queue has reached `memory` bytes or the leader's
+    /// Queues a message, or drops it if the queue has reached its memory limit or the leader's
     /// in-flight limit. The leader retransmits dropped appends.
-    fn push(&mut self, message: Message, memory: usize) {
-        if self.bytes < INFLIGHT_BYTES_MAX.min(memory) {
+    fn push(&mut self, message: Message) {
+        if self.bytes < INFLIGHT_BYTES_MAX.min(self.bytes_max) {
             self.bytes += entry_bytes(&message);
             self.messages.push_back(message);
         }
@@ -52,27 +57,24 @@ impl HeldAppends {
 }
 
 impl<S: StateMachine> Driver<S> {
-    /// Refreshes the capacity for the next turn's appends.
-    pub(super) fn refresh_append_capacity(&mut self) {
-        // Appends of any size may use the full capacity, including the small-write reserve.
-        self.held_appends.capacity = self.outputs.budget.small_write_capacity();
-    }
-
     /// Delivers a non-empty AppendEntries to the replica, or holds it back.
     pub(super) fn on_entries(&mut self, now: Instant, message: Message) {
         if self.held_appends.is_empty() && self.held_appends.capacity != 0 {
             self.receive_entries(now, message);
         } else {
-            self.held_appends.push(message, self.outputs.budget.buffer_bytes_max());
+            self.held_appends.push(message);
         }
     }
 
     /// Delivers held appends while the log has capacity.
-    pub(super) fn receive_held(&mut self) {
+    pub(super) fn receive_held(&mut self, now: Instant, capacity: Capacity) {
+        // Appends of any size may use the full capacity, including the small-write reserve.
+        self.held_appends.capacity = capacity.small_writes;
+        self.held_appends.bytes_max = capacity.buffer;
         while self.held_appends.capacity != 0
             && let Some(message) = self.held_appends.pop()
         {
-            self.receive_entries(self.clock.now(), message);
+            self.receive_entries(now, message);
         }
     }
 
@@ -110,8 +112,8 @@ mod tests {
     /// Held appends stay in order and use bounded memory.
     #[test]
     fn held_appends_are_bounded() {
-        let mut held = HeldAppends::default();
-        (1..100).for_each(|index| held.push(append(index), usize::MAX));
+        let mut held = HeldAppends { bytes_max: usize::MAX, ..HeldAppends::default() };
+        (1..100).for_each(|index| held.push(append(index)));
         for index in 1..=32 {
             assert_eq!(held.pop(), Some(append(index)));
         }

@@ -9,12 +9,10 @@ mod window;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use raft_core::Instant;
-use raft_replica::Refused;
+use raft_core::{Instant, Token};
 
 use self::window::LargeWindow;
-use crate::handle::{ClientRequest, Operation, RequestError, SMALL_REQUEST_BYTES_MAX};
-use crate::memory::budget::MemoryBudget;
+use super::{Capacity, ClientRequest, SMALL_REQUEST_BYTES_MAX};
 
 /// The byte limit for large writes per turn. The next turn follows immediately. This pipelines a
 /// burst: the followers and the disk start on the first writes while the leader is still processing
@@ -71,26 +69,15 @@ impl Default for DelayedWrites {
     }
 }
 
-/// The size of a large write, or 0 for other requests.
-pub(super) fn large_bytes(operation: &Operation) -> usize {
-    match operation {
-        Operation::Propose(writes) if writes[0].bytes() > SMALL_REQUEST_BYTES_MAX => {
-            writes[0].bytes()
-        }
-        _ => 0,
-    }
-}
-
 impl DelayedWrites {
     /// Updates the limits for a new turn. `in_flight` is the total size of in-flight large
     /// writes.
-    pub(super) fn begin_turn(&mut self, now: Instant, budget: &MemoryBudget, in_flight: usize) {
+    pub(super) fn begin_turn(&mut self, now: Instant, capacity: Capacity, in_flight: usize) {
         self.now = now;
         self.large_bytes_in_turn = 0;
-        self.small_write_capacity = budget.small_write_capacity();
-        self.large_write_capacity = budget.large_write_capacity();
-        self.window_max = budget.buffer_bytes_max();
-        self.expire(now);
+        self.small_write_capacity = capacity.small_writes;
+        self.large_write_capacity = capacity.large_writes;
+        self.window_max = capacity.buffer;
         self.window.record_load(now, in_flight, self.large.len());
     }
 
@@ -115,17 +102,17 @@ impl DelayedWrites {
         if self.follows_large(request) {
             return true;
         }
-        if large_bytes(&request.operation) == 0 {
+        if request.operation.large_bytes() == 0 {
             return !self.small.is_empty() || self.small_write_capacity == 0;
         }
         !self.large.is_empty() || !self.has_capacity_for_large(in_flight)
     }
 
     /// Queues a write.
-    pub(super) fn push(&mut self, now: Instant, request: ClientRequest) {
-        let is_large = self.follows_large(&request) || large_bytes(&request.operation) != 0;
-        let delay_max = request.operation.delay_max().saturating_sub(request.since.elapsed());
-        let delayed = DelayedWrite { deadline: now.after(delay_max), request };
+    pub(super) fn push(&mut self, request: ClientRequest) {
+        let is_large = self.follows_large(&request) || request.operation.large_bytes() != 0;
+        let deadline = request.arrived_at.after(request.operation.delay_max());
+        let delayed = DelayedWrite { deadline, request };
         if is_large {
             if let Some(stream) = delayed.request.stream {
                 *self.streams.entry(stream).or_default() += 1;
@@ -151,32 +138,25 @@ impl DelayedWrites {
         self.small.pop_front().map(|delayed| delayed.request).or_else(|| self.take_large())
     }
 
-    /// Rejects expired writes and drops abandoned ones. An abandoned write must not linger, because
-    /// its memory no longer counts towards the global request limit.
-    fn expire(&mut self, now: Instant) {
+    /// Removes and returns expired and abandoned writes. An abandoned write must not linger,
+    /// because its memory no longer counts towards the global request limit.
+    pub(super) fn expire(
+        &mut self,
+        now: Instant,
+        is_cancelled: impl Fn(Token) -> bool,
+    ) -> Vec<Token> {
         if now.since(self.swept_at) < SWEEP_INTERVAL {
-            return;
+            return Vec::new();
         }
         self.swept_at = now;
         let is_expired =
-            |write: &DelayedWrite| write.deadline <= now || write.request.reply_channel.is_closed();
+            |write: &DelayedWrite| write.deadline <= now || is_cancelled(write.request.token);
         let small = remove_all(&mut self.small, is_expired);
         let large = remove_all(&mut self.large, is_expired);
         for delayed in &large {
             self.decrement_stream_count(&delayed.request);
         }
-        for DelayedWrite { request, .. } in small.into_iter().chain(large) {
-            request.reply_channel.send_reply(Err(RequestError::Replica(Refused::Overloaded)));
-        }
-    }
-
-    /// The number of queued writes.
-    pub(super) fn len(&self) -> usize {
-        self.small
-            .iter()
-            .chain(&self.large)
-            .map(|write| write.request.reply_channel.pending_count())
-            .sum()
+        small.iter().chain(&large).map(|write| write.request.token).collect()
     }
 
     /// Whether no writes are queued.
@@ -230,26 +210,15 @@ fn remove_all(
 
 #[cfg(test)]
 mod tests {
-    use bytes::Bytes;
-    use raft_replica::{Owner, RequestKind};
-    use tokio::sync::oneshot;
-
     use super::*;
-    use crate::handle::{DELAY_MAX_DEFAULT, ReplyChannel, ReplyMessage, Write};
+    use crate::driver::Operation;
 
     fn write(len: usize, stream: Option<u64>) -> ClientRequest {
-        ClientRequest { stream, ..write_with_delay_max(len, DELAY_MAX_DEFAULT).0 }
+        ClientRequest { stream, ..ClientRequest::write(1, len) }
     }
 
-    fn write_with_delay_max(
-        len: usize,
-        delay_max: Duration,
-    ) -> (ClientRequest, oneshot::Receiver<ReplyMessage>) {
-        let (sender, receiver) = oneshot::channel();
-        let kind = RequestKind::Command { session: None, command: Bytes::from(vec![0; len]) };
-        let write = Write { client: Owner::ANONYMOUS, kind, delay_max };
-        (ClientRequest::new(write.into(), ReplyChannel::Task(sender)), receiver)
-    }
+    const UNLIMITED: Capacity =
+        Capacity { small_writes: u64::MAX, large_writes: u64::MAX, buffer: usize::MAX };
 
     const FULL: usize = usize::MAX;
 
@@ -263,7 +232,7 @@ mod tests {
         for &(len, stream) in all {
             let request = write(len, stream);
             if writes.must_delay(&request, in_flight) {
-                writes.push(Instant(0), request);
+                writes.push(request);
             } else {
                 appended.push(len);
             }
@@ -299,14 +268,13 @@ mod tests {
     /// A burst of large writes is spread over several turns.
     #[test]
     fn a_turn_has_few_large_writes() {
-        let budget = MemoryBudget::new(u64::MAX, u64::MAX);
         let mut writes = DelayedWrites::default();
         for _ in 0..5 {
-            writes.push(Instant(0), write(LARGE_BYTES_PER_TURN_MAX / 2, None));
+            writes.push(write(LARGE_BYTES_PER_TURN_MAX / 2, None));
         }
         let mut turns = Vec::new();
         while !writes.is_empty() {
-            writes.begin_turn(Instant(0), &budget, 0);
+            writes.begin_turn(Instant(0), UNLIMITED, 0);
             let sizes = std::iter::from_fn(|| {
                 let bytes = writes.take(0)?.operation.bytes();
                 writes.record_appended(bytes, 0);
@@ -339,18 +307,17 @@ mod tests {
         let hours = Duration::from_hours;
         for len in [1, 10_000] {
             let mut writes = DelayedWrites::default();
-            let [mut long_wait, mut short_wait, peer_exits] = [4, 2, 4].map(|delay_max| {
-                let (request, receiver) = write_with_delay_max(len, hours(delay_max));
-                writes.push(Instant(0), ClientRequest { stream: Some(1), ..request });
-                receiver
-            });
-            drop(peer_exits);
-            writes.expire(Instant(0).after(hours(1)));
-            assert_eq!(writes.len(), 2);
-            writes.expire(Instant(0).after(hours(3)));
-            let refused = Err(RequestError::Replica(Refused::Overloaded));
-            assert_eq!(short_wait.try_recv().unwrap().result, refused);
-            assert!(long_wait.try_recv().is_err());
+            for (token, delay_max) in [(1, 4), (2, 2), (3, 4)] {
+                let mut request = ClientRequest { token: Token(token), ..write(len, Some(1)) };
+                let Operation::Propose(batch) = &mut request.operation else {
+                    panic!("not a write")
+                };
+                batch[0].delay_max = hours(delay_max);
+                writes.push(request);
+            }
+            let is_cancelled = |token| token == Token(3);
+            assert_eq!(writes.expire(Instant(0).after(hours(1)), is_cancelled), [Token(3)]);
+            assert_eq!(writes.expire(Instant(0).after(hours(3)), is_cancelled), [Token(2)]);
             assert_eq!(take_all(&mut writes, 0), [len]);
             assert!(writes.streams.is_empty());
         }
@@ -358,11 +325,11 @@ mod tests {
 
     #[test]
     fn large_writes_in_progress_stay_within_the_memory() {
-        let budget = MemoryBudget::new(16 << 20, u64::MAX);
+        let capacity = Capacity { buffer: 2 << 20, ..UNLIMITED };
         let mut writes = DelayedWrites::default();
         writes.record_commit_time(Duration::from_secs(1));
-        writes.begin_turn(Instant(0), &budget, 0);
-        assert_eq!(send(&mut writes, budget.buffer_bytes_max() - 1, &[(10_000, None)]), [10_000]);
-        assert!(send(&mut writes, budget.buffer_bytes_max(), &[(10_000, None)]).is_empty());
+        writes.begin_turn(Instant(0), capacity, 0);
+        assert_eq!(send(&mut writes, capacity.buffer - 1, &[(10_000, None)]), [10_000]);
+        assert!(send(&mut writes, capacity.buffer, &[(10_000, None)]).is_empty());
     }
 }

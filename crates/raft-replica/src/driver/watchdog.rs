@@ -11,10 +11,41 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use raft_core::{Body, Instant};
-use raft_replica::StateMachine;
 
-use super::{BACKLOG_MAX, Driver};
-use crate::storage::writer;
+use super::{Driver, Limits};
+use crate::StateMachine;
+
+/// The capacity that the WAL writer's queue needs. The driver stops accepting requests and messages
+/// long before this limit.
+pub const WAL_JOBS_MAX: usize = 1 << 16;
+
+/// How much disk space the WAL has.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Space {
+    /// Enough, as far as the writer knows.
+    #[default]
+    Enough,
+    /// Only enough for small records, such as votes.
+    Short,
+    /// None. The writer is waiting for space.
+    Out,
+}
+
+/// The disks of a node, which may be the same device.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DiskKind {
+    Wal,
+    Snapshot,
+}
+
+/// A change in a disk's health.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DiskEvent {
+    /// A write has been pending for [`STALL_THRESHOLD`].
+    Stalled(DiskKind),
+    /// The write has finished after this long.
+    Recovered(DiskKind, Duration),
+}
 
 /// Measures how long the WAL writer or the snapshot thread has been working on its oldest job.
 ///
@@ -31,7 +62,7 @@ pub(super) struct Watchdog {
 }
 
 /// A disk is considered stalled once a job has taken this long. This does not fail any request.
-pub(crate) const STALL_THRESHOLD: Duration = Duration::from_secs(5);
+pub const STALL_THRESHOLD: Duration = Duration::from_secs(5);
 
 /// The interval between checks while the writer has jobs. If a check comes much later than that,
 /// the process was suspended, and the additional time does not count.
@@ -47,7 +78,7 @@ impl Watchdog {
     }
 
     /// Marks all jobs up to `seq` as finished. If this ends a stall, returns its duration.
-    pub(super) fn record_finished(&mut self, now: Instant, seq: u64) -> Option<Duration> {
+    fn record_finished(&mut self, now: Instant, seq: u64) -> Option<Duration> {
         let before = self.pending_jobs.len();
         while self.pending_jobs.front().is_some_and(|&first| first <= seq) {
             self.pending_jobs.pop_front();
@@ -61,7 +92,7 @@ impl Watchdog {
     }
 
     /// Pauses the timer while the writer is waiting for free space rather than for the disk.
-    pub(super) fn pause(&mut self, now: Instant, paused: bool) {
+    fn pause(&mut self, now: Instant, paused: bool) {
         self.paused = paused;
         self.restart(now);
     }
@@ -82,11 +113,6 @@ impl Watchdog {
         !was_stalled && STALL_THRESHOLD <= self.waited
     }
 
-    /// How long the oldest job has been running.
-    pub(super) fn waited(&self) -> Duration {
-        self.waited
-    }
-
     /// Number of jobs the writer has not finished.
     pub(super) fn backlog(&self) -> usize {
         self.pending_jobs.len()
@@ -94,12 +120,14 @@ impl Watchdog {
 
     /// Whether the writer's queue has capacity for the job that a peer message may cause. Peers
     /// retransmit dropped messages.
-    pub(super) fn admits(&self, message: &Body) -> bool {
+    pub(super) fn admits(&self, message: &Body, limits: Limits) -> bool {
         let backlog_max = match message {
             // Responses to these messages wait for the disk.
-            Body::Append(_) | Body::PreVote(_) | Body::Vote(_) => 4 * BACKLOG_MAX,
+            Body::Append(_) | Body::PreVote(_) | Body::Vote(_) => {
+                limits.wal_backlog.saturating_mul(4)
+            }
             // Heartbeats must continue, and they rarely cause a job.
-            _ => writer::JOBS_MAX / 2,
+            _ => WAL_JOBS_MAX / 2,
         };
         self.backlog() < backlog_max
     }
@@ -112,22 +140,36 @@ impl Watchdog {
 }
 
 impl<S: StateMachine> Driver<S> {
-    /// Reports a stall.
-    pub(super) fn watch_disk(&mut self, now: Instant) {
-        if self.watchdog.check(now) {
-            let seconds = STALL_THRESHOLD.as_secs();
-            tracing::warn!(node = %self.me, "the disk has not finished a write in {seconds} s: the node is not ready until it \
-                 does");
+    /// Reports that the WAL writer has finished all jobs up to `seq`.
+    pub fn persisted(&mut self, now: Instant, seq: u64) {
+        if let Some(stall) = self.wal_watchdog.record_finished(now, seq) {
+            self.disk_events.push(DiskEvent::Recovered(DiskKind::Wal, stall));
         }
-        self.watch_snapshots(now);
+        self.replica.persisted(now, seq);
     }
 
-    /// Reports a stall of the snapshot disk, which may differ from the WAL disk. Without snapshots
-    /// the log fills memory, so a leader must transfer leadership.
-    fn watch_snapshots(&mut self, now: Instant) {
-        let (finished, in_flight) = self.outputs.snapshot_steps.progress();
+    /// Reports a change in free WAL space. A leader that is low on space transfers leadership.
+    /// Followers continue until the disk is full, and do not acknowledge entries that they cannot
+    /// store.
+    pub fn set_space(&mut self, now: Instant, space: Space) {
+        self.wal_watchdog.pause(now, space == Space::Out);
+        self.replica.set_short_of_space(space != Space::Enough);
+    }
+
+    /// How long the oldest job of the WAL writer or the snapshot worker has been running.
+    pub fn disk_wait(&self) -> Duration {
+        self.wal_watchdog.waited.max(self.snapshot_watchdog.waited)
+    }
+
+    /// Reports stalls. Without snapshots the log fills memory, so a leader whose snapshot disk has
+    /// stalled must transfer leadership.
+    pub(super) fn watch_disks(&mut self, now: Instant, snapshot_progress: (u64, Option<u64>)) {
+        if self.wal_watchdog.check(now) {
+            self.disk_events.push(DiskEvent::Stalled(DiskKind::Wal));
+        }
+        let (finished, in_flight) = snapshot_progress;
         if let Some(stall) = self.snapshot_watchdog.record_finished(now, finished) {
-            tracing::info!(node = %self.me, seconds = stall.as_secs(), "the snapshot disk has recovered");
+            self.disk_events.push(DiskEvent::Recovered(DiskKind::Snapshot, stall));
             self.replica.set_snapshots_stalled(false);
         }
         if let Some(step) = in_flight
@@ -136,19 +178,9 @@ impl<S: StateMachine> Driver<S> {
             self.snapshot_watchdog.record_started(now, step);
         }
         if self.snapshot_watchdog.check(now) {
-            let seconds = STALL_THRESHOLD.as_secs();
-            tracing::warn!(node = %self.me, "the snapshot disk has not finished a write in {seconds} s: the node is not ready \
-                 until it does");
+            self.disk_events.push(DiskEvent::Stalled(DiskKind::Snapshot));
             self.replica.set_snapshots_stalled(true);
         }
-    }
-
-    /// Records that the writer has finished all jobs up to `seq`.
-    pub(super) fn on_persisted(&mut self, now: Instant, seq: u64) {
-        if let Some(stall) = self.watchdog.record_finished(now, seq) {
-            tracing::info!(node = %self.me, seconds = stall.as_secs(), "the disk has recovered");
-        }
-        self.replica.persisted(now, seq);
     }
 }
 
@@ -178,7 +210,7 @@ mod tests {
         assert_eq!(alarms(&mut watchdog, 15..27), [19]);
         assert_eq!(watchdog.record_finished(at(26), 2), Some(Duration::from_secs(12)));
         assert!(alarms(&mut watchdog, 27..100).is_empty());
-        assert_eq!((watchdog.waited(), watchdog.next_deadline()), (Duration::ZERO, None));
+        assert_eq!((watchdog.waited, watchdog.next_deadline()), (Duration::ZERO, None));
     }
 
     /// A full disk is not a stalled disk, regardless of how long it is full.
@@ -211,14 +243,14 @@ mod tests {
             handed_over: false,
         });
         let mut watchdog = Watchdog::default();
-        let mut seqs = 1..=writer::JOBS_MAX as u64;
+        let mut seqs = 1..=WAL_JOBS_MAX as u64;
         for message in [&pre_vote, &Body::TimeoutNow] {
-            assert!(watchdog.admits(message));
-            while watchdog.admits(message) {
+            assert!(watchdog.admits(message, Limits::default()));
+            while watchdog.admits(message, Limits::default()) {
                 watchdog.record_started(at(10), seqs.next().expect("the queue is not full"));
             }
         }
         watchdog.record_finished(at(20), u64::MAX);
-        assert!(watchdog.admits(&pre_vote));
+        assert!(watchdog.admits(&pre_vote, Limits::default()));
     }
 }

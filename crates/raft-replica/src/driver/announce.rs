@@ -5,26 +5,25 @@
 
 use std::time::Duration;
 
-use raft_core::Instant;
-use raft_replica::StateMachine;
+use raft_core::{Instant, Message};
 
-use super::Driver;
+use super::{Driver, Environment};
+use crate::StateMachine;
 
 /// The maximum delay before other followers are notified of a commit.
 const ANNOUNCE_DELAY: Duration = Duration::from_millis(5);
 
 impl<S: StateMachine> Driver<S> {
-    /// Sends the announcements that are due after a turn.
-    pub(super) fn announce_commit(&mut self, now: Instant) {
+    /// Adds the announcements that are due to the messages of a turn.
+    pub(super) fn announce_commit(
+        &mut self,
+        now: Instant,
+        send: &mut Vec<Message>,
+        env: &impl Environment<S>,
+    ) {
         if self.replica.has_unannounced_commit() {
             let is_due = *self.announce_at.get_or_insert(now.after(ANNOUNCE_DELAY)) <= now;
-            let identity = &self.outputs.identity;
-            let messages =
-                self.replica.announce_commit(|to| is_due || identity.peer_has_watchers(to));
-            if let Some(trace) = &mut self.trace {
-                trace.record_sent(&messages);
-            }
-            self.outputs.peers.send(messages);
+            send.extend(self.replica.announce_commit(|to| is_due || env.has_watchers(to)));
         }
         if !self.replica.has_unannounced_commit() {
             self.announce_at = None;

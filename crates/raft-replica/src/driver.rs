@@ -1,0 +1,277 @@
+//! The driver: a sans-I/O state machine that decides when requests and messages reach the replica.
+//! Internal.
+//!
+//! The server and the simulator both run it, from event loops that only move data. Each time an
+//! event loop wakes up, it does the following:
+//!
+//! 1. It calls [`Driver::wake`], and passes in a batch of inputs.
+//! 2. It runs a *turn*: it calls [`Driver::step`] and [`Driver::take`], and executes the
+//!    [`Effects`].
+//! 3. It runs another turn for as long as [`Driver::resume`] returns true.
+//! 4. It sleeps until the next input or [`Driver::next_deadline`].
+//!
+//! # Invariants
+//!
+//! * Every request completes exactly once, unless the process exits first. A request that the
+//!   driver rejects has had no effect.
+//! * Every queue is bounded, including the WAL writer's.
+//! * A leader with a stalled disk transfers leadership. Disk I/O never times out.
+
+mod announce;
+mod delayed;
+mod held_appends;
+mod in_flight;
+mod parked;
+mod peers;
+mod request;
+mod shutdown;
+mod submission;
+mod watchdog;
+
+use std::mem;
+use std::time::Duration;
+
+use raft_core::{Instant, Membership, Message, NodeId, Token};
+
+use self::delayed::DelayedWrites;
+use self::held_appends::HeldAppends;
+pub use self::held_appends::INFLIGHT_BYTES_MAX;
+use self::in_flight::InFlight;
+pub use self::parked::PARK_TIMEOUT;
+use self::parked::ParkedRequests;
+pub use self::request::{
+    ClientRequest, DELAY_MAX_DEFAULT, Operation, REQUEST_OVERHEAD_BYTES, Rejection,
+    SMALL_REQUEST_BYTES_MAX, Write, Writes,
+};
+use self::shutdown::Shutdown;
+use self::watchdog::Watchdog;
+pub use self::watchdog::{DiskEvent, DiskKind, STALL_THRESHOLD, Space, WAL_JOBS_MAX};
+use crate::{Owner, Replica, Request, SnapshotDone, StateMachine, Status, Turn};
+
+/// Owns a replica, and applies admission control and backpressure to its inputs.
+#[derive(Debug)]
+pub struct Driver<S: StateMachine> {
+    replica: Replica<S>,
+    limits: Limits,
+    /// The leader as of the last turn.
+    leader: Option<NodeId>,
+    /// Whether a leadership transfer was in progress after the last turn.
+    is_transferring: bool,
+    parked: ParkedRequests,
+    delayed: DelayedWrites,
+    in_flight: InFlight,
+    /// This turn's proposals, appended to the log as one batch.
+    proposals: Vec<(Owner, Request)>,
+    held_appends: HeldAppends,
+    /// The latest PreVote request and its arrival time. See [`Driver::peer_exited`].
+    pre_vote: Option<(Instant, Message)>,
+    /// When to announce the commit index to all followers that have not seen it.
+    announce_at: Option<Instant>,
+    wal_watchdog: Watchdog,
+    snapshot_watchdog: Watchdog,
+    shutdown: Option<Shutdown>,
+    /// See [`Driver::set_time_offset`].
+    time_offset_ms: u64,
+    submitted: Vec<Token>,
+    rejected: Vec<(Token, Rejection)>,
+    disk_events: Vec<DiskEvent>,
+}
+
+/// The facts that a driver needs from the rest of its process.
+pub trait Environment<S: StateMachine> {
+    /// Milliseconds since the Unix epoch.
+    fn wall_ms(&self) -> u64;
+
+    /// The memory that is currently available.
+    fn capacity(&self) -> Capacity;
+
+    /// Whether the sender of a queued request has stopped waiting.
+    fn is_cancelled(&self, token: Token) -> bool;
+
+    /// Whether a peer has clients that are waiting for commits.
+    fn has_watchers(&self, peer: NodeId) -> bool;
+
+    /// The numbers of the snapshot worker's last finished step, and of its step in progress.
+    fn snapshot_progress(&self) -> (u64, Option<u64>);
+
+    /// Why this leader must not upgrade the cluster yet, such as a peer with an older binary.
+    fn upgrade_blocker(&self, _leader: &Replica<S>) -> Option<String> {
+        None
+    }
+
+    /// Fills in the contact details that a requested membership omits.
+    fn complete_contacts(&self, _target: &mut Membership, _current: &Membership) {}
+}
+
+/// The available memory, in bytes.
+#[derive(Clone, Copy, Debug)]
+pub struct Capacity {
+    /// How much small writes, or a leader's entries, may add to the replica.
+    pub small_writes: u64,
+    /// How much large writes may add to the replica.
+    pub large_writes: u64,
+    /// The limit for in-flight large writes, and for held appends.
+    pub buffer: usize,
+}
+
+/// The limits that the simulator lowers in order to reach them. The server uses the defaults.
+#[derive(Clone, Copy, Debug)]
+pub struct Limits {
+    /// With this many pending WAL jobs, the driver delays writes and rejects admin requests. Reads
+    /// continue, and peer messages have higher limits.
+    pub wal_backlog: usize,
+    /// The memory for parked requests. Beyond it, requests are rejected as overloaded.
+    pub parked_bytes: usize,
+}
+
+impl Default for Limits {
+    fn default() -> Self {
+        Self { wal_backlog: 1024, parked_bytes: 64 << 20 }
+    }
+}
+
+/// The output of a turn. The first token of a batch stands for all of its requests.
+#[derive(Debug)]
+pub struct Effects<S: StateMachine> {
+    /// The requests that have reached the replica. This turn or a later one has their responses.
+    pub submitted: Vec<Token>,
+    /// The requests that will never reach the replica.
+    pub rejected: Vec<(Token, Rejection)>,
+    /// The replica's output, including commit announcements.
+    pub turn: Turn<S>,
+    /// The disks that have stalled or recovered.
+    pub disk_events: Vec<DiskEvent>,
+}
+
+/// How often to check whether the log has capacity for delayed writes and appends.
+const CAPACITY_POLL_INTERVAL: Duration = Duration::from_millis(5);
+
+impl<S: StateMachine> Driver<S> {
+    /// Creates the driver of a newly opened replica.
+    pub fn new(replica: Replica<S>, limits: Limits) -> Self {
+        Self {
+            leader: replica.node().leader(),
+            replica,
+            limits,
+            is_transferring: false,
+            parked: ParkedRequests::new(limits.parked_bytes),
+            delayed: DelayedWrites::default(),
+            in_flight: InFlight::default(),
+            proposals: Vec::new(),
+            held_appends: HeldAppends::default(),
+            pre_vote: None,
+            announce_at: None,
+            wal_watchdog: Watchdog::default(),
+            snapshot_watchdog: Watchdog::default(),
+            shutdown: None,
+            time_offset_ms: 0,
+            submitted: Vec::new(),
+            rejected: Vec::new(),
+            disk_events: Vec::new(),
+        }
+    }
+
+    /// The replica.
+    pub fn replica(&self) -> &Replica<S> {
+        &self.replica
+    }
+
+    /// The replica, for changing its settings. Inputs must go through the driver.
+    pub fn replica_mut(&mut self) -> &mut Replica<S> {
+        &mut self.replica
+    }
+
+    /// The replica's status.
+    pub fn status(&self, now: Instant) -> Status {
+        self.replica.status(now)
+    }
+
+    /// Keeps log time this many milliseconds ahead of the wall clock. Only used by tests.
+    pub fn set_time_offset(&mut self, ms: u64) {
+        self.time_offset_ms = ms;
+    }
+
+    /// Starts a batch of inputs. Queued writes and appends come first, if the log has capacity.
+    pub fn wake(&mut self, now: Instant, env: &impl Environment<S>) {
+        let capacity = env.capacity();
+        self.submit_delayed(now, capacity, env);
+        self.receive_held(now, capacity);
+    }
+
+    /// Handles the result of a snapshot job.
+    pub fn snapshot_done(&mut self, now: Instant, done: SnapshotDone<S>) {
+        self.replica.snapshot_done(now, done);
+    }
+
+    /// Handles timeouts, and appends the writes that were submitted since the last turn.
+    pub fn step(&mut self, now: Instant, env: &impl Environment<S>) {
+        self.expire_parked(now);
+        self.watch_disks(now, env.snapshot_progress());
+        if !self.proposals.is_empty() {
+            let wall_ms = env.wall_ms();
+            if self.time_offset_ms > 0 {
+                self.replica.skip_time(now, wall_ms.saturating_add(self.time_offset_ms));
+            }
+            self.replica.propose_for(now, wall_ms, mem::take(&mut self.proposals));
+        }
+        if self.replica.next_deadline() <= now {
+            self.replica.tick(now);
+        }
+    }
+
+    /// Applies the committed entries, and takes the effects since the last turn.
+    pub fn take(&mut self, now: Instant, env: &impl Environment<S>) -> Effects<S> {
+        let mut turn = self.replica.take();
+        self.announce_commit(now, &mut turn.send, env);
+        if let Some(persist) = &turn.persist {
+            self.wal_watchdog.record_started(now, persist.seq);
+        }
+        for response in &turn.answers {
+            if let Some(commit_time) = self.in_flight.complete(now, response) {
+                self.delayed.record_commit_time(commit_time);
+            }
+        }
+        self.leader = self.replica.node().leader();
+        self.is_transferring = self.replica.node().successor().is_some();
+        Effects {
+            submitted: mem::take(&mut self.submitted),
+            rejected: mem::take(&mut self.rejected),
+            turn,
+            disk_events: mem::take(&mut self.disk_events),
+        }
+    }
+
+    /// Continues the work that the last turn has unblocked, by electing a leader or freeing
+    /// capacity. Returns whether another turn is needed.
+    pub fn resume(&mut self, now: Instant, env: &impl Environment<S>) -> bool {
+        if !self.delayed.is_empty() || !self.parked.is_empty() {
+            self.submit_delayed(now, env.capacity(), env);
+            self.submit_parked(now, env);
+        }
+        let has_requested_transfer = self.advance_shutdown(now);
+        has_requested_transfer || !self.submitted.is_empty() || !self.rejected.is_empty()
+    }
+
+    /// When the driver must wake up if no input arrives.
+    pub fn next_deadline(&self, now: Instant) -> Instant {
+        let awaits_capacity = !self.delayed.is_empty() || !self.held_appends.is_empty();
+        let deadlines = [
+            self.parked.next_deadline(),
+            self.wal_watchdog.next_deadline(),
+            self.shutdown.map(Shutdown::next_deadline),
+            awaits_capacity.then(|| now.after(CAPACITY_POLL_INTERVAL)),
+            self.announce_at,
+        ];
+        deadlines.into_iter().flatten().fold(self.replica.next_deadline(), Instant::min)
+    }
+
+    /// Whether this node was the leader after the last turn.
+    fn is_leader(&self) -> bool {
+        self.leader == Some(self.replica.node().id())
+    }
+
+    /// An upper bound on the memory for an entry of this size, in the log and the state combined.
+    fn entry_memory_max(&self, bytes: usize) -> u64 {
+        2 * bytes as u64 + self.replica.entry_overhead_max()
+    }
+}

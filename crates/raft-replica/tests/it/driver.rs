@@ -1,0 +1,203 @@
+//! The driver's decisions on a single node. The simulator's drills check them in whole clusters.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use raft_core::{
+    Body, Heartbeat, Incarnation, Index, Instant, LogId, Membership, Message, NodeId, Persist, Term,
+    Token, VoteRequest,
+};
+use raft_replica::driver::{
+    Capacity, ClientRequest, Driver, Effects, Environment, Limits, Operation, Rejection,
+};
+use raft_replica::{
+    Consistency, Disk, KvStore, LEVEL_MAX, Opened, Options, Outcome, Owner, Refused, RequestKind, Wal,
+};
+
+use crate::machine::options;
+use crate::mem_disk::MemDisk;
+use crate::support::root;
+
+/// A process with unlimited memory and patient clients.
+struct Unlimited;
+
+impl Environment<KvStore> for Unlimited {
+    fn wall_ms(&self) -> u64 {
+        1
+    }
+
+    fn capacity(&self) -> Capacity {
+        Capacity { small_writes: u64::MAX, large_writes: u64::MAX, buffer: usize::MAX }
+    }
+
+    fn is_cancelled(&self, _token: Token) -> bool {
+        false
+    }
+
+    fn has_watchers(&self, _peer: NodeId) -> bool {
+        false
+    }
+
+    fn snapshot_progress(&self) -> (u64, Option<u64>) {
+        (0, None)
+    }
+}
+
+/// Node 1, and the effects of its turns so far.
+struct Node {
+    driver: Driver<KvStore>,
+    wal: Wal,
+    now: Instant,
+    last_token: u64,
+    unsynced: Vec<Persist>,
+    sent: Vec<Message>,
+    submitted: Vec<Token>,
+    results: BTreeMap<Token, Result<Outcome, Rejection>>,
+}
+
+impl Node {
+    fn open(disk: &MemDisk, voters: u64) -> Self {
+        let disk: Arc<dyn Disk> = Arc::new(disk.clone());
+        let bootstrap = Membership::of_voters((1..=voters).map(NodeId));
+        let options = Options { bootstrap, ..options() };
+        let now = Instant(0);
+        let Opened { replica, wal, .. } =
+            raft_replica::open(&disk, root(), options, KvStore::default, now).unwrap();
+        Self {
+            driver: Driver::new(replica, Limits::default()),
+            wal,
+            now,
+            last_token: 0,
+            unsynced: Vec::new(),
+            sent: Vec::new(),
+            submitted: Vec::new(),
+            results: BTreeMap::new(),
+        }
+    }
+
+    /// Starts a single-node cluster. The first entry of the leader's term is not yet durable.
+    fn new_leader(disk: &MemDisk) -> Self {
+        let mut node = Self::open(disk, 1);
+        node.run();
+        while node.driver.replica().node().leader().is_none() {
+            node.sync();
+        }
+        node
+    }
+
+    /// Starts one of three nodes, which follows node 3.
+    fn follower() -> Self {
+        let mut node = Self::open(&MemDisk::new(), 3);
+        let heartbeat = Heartbeat { round: 1, commit: Index(0), met: BTreeMap::new() };
+        node.receive(3, 1, Body::Heartbeat(heartbeat));
+        node.sync();
+        node
+    }
+
+    fn run(&mut self) {
+        self.driver.wake(self.now, &Unlimited);
+        loop {
+            self.driver.step(self.now, &Unlimited);
+            let Effects { submitted, rejected, turn, .. } = self.driver.take(self.now, &Unlimited);
+            self.submitted.extend(submitted);
+            self.results.extend(rejected.into_iter().map(|(token, reason)| (token, Err(reason))));
+            self.results.extend(turn.answers.into_iter().map(|answer| (answer.token, Ok(answer.outcome))));
+            self.sent.extend(turn.send);
+            self.unsynced.extend(turn.persist);
+            if !self.driver.resume(self.now, &Unlimited) {
+                return;
+            }
+        }
+    }
+
+    fn sync(&mut self) {
+        let durable = self.wal.run(std::mem::take(&mut self.unsynced)).unwrap();
+        self.sent.extend(durable.then_send);
+        self.driver.persisted(self.now, durable.seq);
+        self.run();
+    }
+
+    fn request(&mut self, operation: Operation) -> Token {
+        self.last_token += 1;
+        let token = Token(self.last_token);
+        let request = ClientRequest { token, operation, arrived_at: self.now, stream: None };
+        self.driver.request(self.now, request, &Unlimited);
+        self.run();
+        token
+    }
+
+    fn receive(&mut self, from: u64, term: u64, body: Body) {
+        let message = Message {
+            cluster: options().cluster,
+            from: NodeId(from),
+            incarnation: Incarnation(from),
+            to: NodeId(1),
+            term: Term(term),
+            body,
+        };
+        self.driver.wake(self.now, &Unlimited);
+        self.driver.receive(self.now, message);
+        self.run();
+    }
+}
+
+fn put() -> Operation {
+    let command = raft_kv::Command::Put { key: "key".into(), value: "x".into() }.encode();
+    Operation::write(RequestKind::Command { session: None, command }, Owner::ANONYMOUS)
+}
+
+#[test]
+fn a_leader_whose_disk_is_far_behind_delays_writes_and_serves_reads() {
+    let mut node = Node::new_leader(&MemDisk::new());
+    node.sync();
+    while node.unsynced.len() < Limits::default().wal_backlog {
+        node.request(put());
+    }
+    let write = node.request(put());
+    let query = raft_kv::Query::Get { key: "key".into() }.encode();
+    let read = node.request(Operation::query(query, Consistency::Stale));
+    let upgrade = node.request(Operation::Upgrade { level: LEVEL_MAX });
+    assert!(matches!(node.results[&read], Ok(Outcome::Read { .. })));
+    assert_eq!(node.results[&upgrade], Err(Rejection::Refused(Refused::Overloaded)));
+    assert!(!node.submitted.contains(&write) && !node.results.contains_key(&write));
+    node.sync();
+    assert!(node.submitted.contains(&write));
+}
+
+/// After a restart, the leader's state is empty, and the key is only in its log. It delays a write
+/// that may exceed the quota, and appends any other write immediately.
+#[test]
+fn new_leader_applies_its_log_before_rejecting_a_write() {
+    let disk = MemDisk::new();
+    for (quota, is_delayed) in [(u64::MAX, false), (1, true), (1 << 20, false)] {
+        let mut node = Node::new_leader(&disk);
+        node.driver.replica_mut().set_quota(quota);
+        let write = node.request(put());
+        assert_eq!(node.submitted.is_empty(), is_delayed, "quota {quota}");
+        while !node.unsynced.is_empty() {
+            node.sync();
+        }
+        let result = &node.results[&write];
+        assert!(matches!(result, Ok(Outcome::Applied { .. })), "quota {quota}: {result:?}");
+    }
+}
+
+/// A follower rejects a PreVote while it has a leader. If it then learns that the leader has
+/// exited, it reconsiders a recent request.
+#[test]
+fn a_follower_grants_a_pre_vote_when_its_leader_exits() {
+    for (age_ms, expected) in [(49, &[false, true][..]), (50, &[false])] {
+        let mut node = Node::follower();
+        let request = VoteRequest { last: LogId::ZERO, since: LogId::ZERO, yours: LogId::ZERO, handed_over: false };
+        node.receive(2, 2, Body::PreVote(request));
+        node.now = node.now.after(Duration::from_millis(age_ms));
+        node.driver.peer_exited(node.now, NodeId(3));
+        node.run();
+        let responses = node.sent.iter().filter_map(|sent| match &sent.body {
+            Body::PreVoteReply(reply) => Some(reply.granted),
+            _ => None,
+        });
+        assert_eq!(responses.collect::<Vec<_>>(), expected);
+    }
+}

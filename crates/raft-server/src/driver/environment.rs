@@ -1,0 +1,50 @@
+//! Answers the driver's queries about the rest of the process.
+
+use raft_api::contact::keep_details;
+use raft_core::{Membership, NodeId, Token};
+use raft_replica::driver::{Capacity, Environment};
+use raft_replica::{Replica, StateMachine};
+
+use super::Outputs;
+use crate::identity::active_versions;
+use crate::process::clock::wall_ms;
+
+impl<S: StateMachine> Environment<S> for Outputs<S> {
+    fn wall_ms(&self) -> u64 {
+        wall_ms()
+    }
+
+    fn capacity(&self) -> Capacity {
+        Capacity {
+            small_writes: self.budget.small_write_capacity(),
+            large_writes: self.budget.large_write_capacity(),
+            buffer: self.budget.buffer_bytes_max(),
+        }
+    }
+
+    fn is_cancelled(&self, token: Token) -> bool {
+        self.requests.is_cancelled(token)
+    }
+
+    fn has_watchers(&self, peer: NodeId) -> bool {
+        self.identity.peer_has_watchers(peer)
+    }
+
+    fn snapshot_progress(&self) -> (u64, Option<u64>) {
+        self.snapshot_steps.progress()
+    }
+
+    fn upgrade_blocker(&self, leader: &Replica<S>) -> Option<String> {
+        let target = self.identity.supported();
+        if active_versions(leader).covers(target) {
+            return None;
+        }
+        let node = leader.node();
+        let others = node.membership().members().into_iter().filter(|&id| id != node.id());
+        self.identity.upgrade_blocker(target, others)
+    }
+
+    fn complete_contacts(&self, target: &mut Membership, current: &Membership) {
+        keep_details(target, current);
+    }
+}
