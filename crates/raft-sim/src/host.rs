@@ -1,29 +1,26 @@
 //! A simulated machine, with its disk and process.
 //!
-//! Like a server, the process has a replica that runs in *turns* (event loop iterations), a WAL
+//! The process has the server's driver, which runs in *turns* (event loop iterations), a WAL
 //! writer, and a worker for snapshot files and segments. Each takes simulated time, and a crash can
 //! interrupt any of them.
 
 mod disk_copies;
 mod log_length;
-mod names;
 mod note;
 mod process;
+mod requests;
 mod store;
+mod turn;
 mod work;
 
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use raft_core::{
-    ClusterId, Event as CoreEvent, Incarnation, Index, Instant, Membership, Node, NodeId, RoleName,
-    Term,
-};
-use raft_replica::{Answer, Disk, Opened, Reachability, Replica, Turn, open_at_level};
+use raft_core::{ClusterId, Incarnation, Index, Instant, Membership, Node, NodeId, RoleName, Term};
+use raft_replica::{Disk, Opened, Reachability, Replica, open_at_level};
 
 use crate::agenda::{Arrival, Env, Event, Life, Party, Sender};
-use crate::client::Ask;
 use crate::disk::SimDisk;
 use crate::invariants::{View, Violation};
 use crate::machine::SimStore;
@@ -34,9 +31,6 @@ use process::Process;
 
 /// The directory for a node's data.
 const ROOT: &str = "/";
-
-/// The memory budget of a node, as a multiple of its quota.
-const BUDGET_IN_QUOTAS: u64 = 4;
 
 /// A machine.
 pub struct Host {
@@ -176,7 +170,10 @@ impl Host {
     /// Tells the replica which peers accept or refuse connections.
     pub fn note_reachability(&mut self, peers: &BTreeMap<NodeId, Reachability>) {
         if let Some(process) = &mut self.process {
-            process.replica.note_reachability(|id| peers.get(&id).copied().unwrap_or_default());
+            process
+                .driver
+                .replica_mut()
+                .note_reachability(|id| peers.get(&id).copied().unwrap_or_default());
         }
     }
 
@@ -187,7 +184,7 @@ impl Host {
 
     /// The replica, if the process is running.
     pub fn replica(&self) -> Option<&Replica<SimStore>> {
-        self.process.as_ref().map(|process| &process.replica)
+        self.process.as_ref().map(Process::replica)
     }
 
     /// The process, as other machines see it.
@@ -284,7 +281,7 @@ impl Host {
         let view = View { id: self.id, life: self.life, replica };
         env.witness.on_start(&view, report)?;
         env.witness.on_turn(&view)?;
-        self.process = Some(Process::new(opened));
+        self.process = Some(Process::new(opened, &env.scenario));
         self.wake_at = None;
         self.last_leader = None;
         self.end_before_truncation = None;
@@ -410,102 +407,6 @@ impl Host {
         self.stalled_until = 0;
         self.slowdown = 1;
         self.slowdown_min = 1;
-    }
-
-    /// Delivers an input to the process. Without a process, the input is lost.
-    pub fn arrive(&mut self, env: &mut Env, arrival: Arrival) {
-        let Some(process) = &mut self.process else { return };
-        if let Arrival::Ask(token, Ask::Read(_)) = &arrival {
-            env.witness.on_read(*token);
-        }
-        if let Arrival::Ask(token, _) = &arrival {
-            env.witness.pending.asked(*token, self.id, self.life);
-        }
-        process.inbox.push_back(arrival);
-        // Inputs that arrive close together are batched into one turn.
-        let batch_delay = self.latency_rng.within((0, 60));
-        self.schedule_wake(env, env.now_us + batch_delay);
-    }
-
-    fn schedule_wake(&mut self, env: &mut Env, at_us: u64) {
-        let at_us = at_us.max(self.paused_until).max(env.now_us);
-        if self.wake_at.is_none_or(|planned| at_us < planned) {
-            self.wake_at = Some(at_us);
-            env.at(at_us, Event::Wake(self.at, self.life));
-        }
-    }
-
-    /// Runs one turn of the process.
-    pub fn wake(&mut self, env: &mut Env) -> Result<(), Violation> {
-        if self.wake_at != Some(env.now_us) {
-            return Ok(()); // Superseded by an earlier turn.
-        }
-        self.wake_at = None;
-        if env.now_us < self.paused_until {
-            self.schedule_wake(env, self.paused_until);
-            return Ok(());
-        }
-
-        let now = self.clock.local(env.now_us);
-        let wall_ms = self.clock.wall_ms + env.now_us / 1_000;
-        let Some(process) = &mut self.process else { return Ok(()) };
-        let has_late_reads = self.paused_as_leader_in.take().is_some() && process.has_reads();
-        env.witness.sometimes.add(Mark::ReadsAfterPause, u64::from(has_late_reads));
-        // After the fault phase, writes of any size must be possible.
-        let quota = if env.faulty { env.scenario.quota } else { u64::MAX };
-        process.replica.set_quota(quota);
-        process.replica.set_memory_budget(env.scenario.quota.saturating_mul(BUDGET_IN_QUOTAS));
-
-        let before = process.before();
-        process.drain_inbox(now, wall_ms, &env.scenario);
-        let checked = process.replica.checked();
-        let Turn { send, persist, answers, snapshots, events } = process.replica.take();
-
-        if let Some(divergence) = process.replica.divergence() {
-            let description = format!("{}: {divergence}", self.id);
-            return Err(Violation::named("replicas hold the same state")(description));
-        }
-        let data = process.replica.memory_use().state;
-        if quota < data {
-            let description = format!("{} has {data} bytes of data, more than {quota}", self.id);
-            return Err(Violation::named("the data stays within its quota")(description));
-        }
-        process.log_length.on_turn(
-            &process.replica,
-            &snapshots,
-            env.scenario.snapshot_entries(),
-        )?;
-        let compared = checked < process.replica.checked();
-        env.witness.sometimes.add(Mark::StatesCompared, u64::from(compared));
-        let view = View { id: self.id, life: self.life, replica: &process.replica };
-        env.witness.on_turn(&view)?;
-        let changes_membership =
-            |event: &CoreEvent| matches!(event, CoreEvent::MembershipChanged { .. });
-        if events.iter().any(changes_membership) {
-            env.witness.on_membership(&view)?;
-        }
-
-        let deadline = process.replica.next_deadline();
-        self.record_events(env, &before, &events)?;
-        env.send(self.sender(), send)?;
-        self.announce_commit(env)?;
-        self.queue_work(env, persist, snapshots);
-        self.send_responses(env, answers)?;
-        let has_deadline = deadline != Instant(u64::MAX);
-        if has_deadline {
-            self.schedule_wake(env, self.clock.global(deadline));
-        }
-        Ok(())
-    }
-
-    fn send_responses(&mut self, env: &mut Env, answers: Vec<Answer>) -> Result<(), Violation> {
-        for answer in names::without_intruder(answers)? {
-            env.witness.on_answer(self.id, &answer)?;
-            self.record_response(env, answer.token, &answer.outcome);
-            let delay = self.latency_rng.within(env.scenario.delay_us);
-            env.after(delay, Event::Answer(self.party, answer.token, answer.outcome));
-        }
-        Ok(())
     }
 }
 

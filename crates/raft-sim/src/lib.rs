@@ -1,7 +1,7 @@
 //! Deterministic simulation testing of whole clusters.
 //!
-//! Runs the real consensus core, WAL, snapshots and sessions on a simulated clock, network and
-//! disks, in a single thread. The same seed produces the same run, byte for byte.
+//! Runs the real driver, consensus core, WAL, snapshots and sessions on a simulated clock, network
+//! and disks, in a single thread. The same seed produces the same run, byte for byte.
 //!
 //! A [`Plan`] is generated from the seed. It contains a [`Scenario`] and the fault schedule.
 //! [`run()`] executes the plan in a [`world`] of nodes and clients: first with faults, then

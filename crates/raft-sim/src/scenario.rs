@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_core::{ClusterId, Config, Incarnation, Membership, NodeId};
+use raft_replica::driver::Limits;
 use raft_replica::{KvStore, LEVEL_MAX, Options, StateMachine as _};
 
 use crate::rng::Rng;
@@ -196,6 +197,10 @@ pub struct Scenario {
     pub has_names: bool,
     /// The applications that use transactions, watches and leases.
     pub(crate) workload: Workload,
+    /// The limits of the driver's queues.
+    pub(crate) driver_limits: Limits,
+    /// The memory for in-flight large writes, and for held appends.
+    pub(crate) buffer_bytes: usize,
     template: Options,
 }
 
@@ -237,6 +242,7 @@ impl Scenario {
             ..plain
         };
         scenario.draw_limits(rng);
+        scenario.draw_driver_limits();
         scenario.draw_quota();
         scenario.draw_slow_machine();
         scenario.draw_format_version();
@@ -348,6 +354,15 @@ impl Scenario {
         self.template.check_entries = rng.pick(&[0, 1, 5, 20, 60]);
     }
 
+    /// Picks driver limits that some seeds reach.
+    fn draw_driver_limits(&mut self) {
+        let mut rng = Rng::stream(self.seed, "driver limits");
+        let limits = &mut self.driver_limits;
+        limits.wal_backlog = rng.pick(&[4, 16, limits.wal_backlog, limits.wal_backlog]);
+        limits.parked_bytes = rng.pick(&[1 << 10, limits.parked_bytes, limits.parked_bytes]);
+        self.buffer_bytes = rng.pick(&[256, self.buffer_bytes]);
+    }
+
     /// Whether a message can hold more than a few entries. If not, many clients send more requests
     /// than the cluster can process before they time out, and the overload never clears.
     fn can_serve_many_clients(&self) -> bool {
@@ -385,6 +400,8 @@ impl Scenario {
             level: LEVEL_MAX,
             has_names: false,
             workload: Workload::default(),
+            driver_limits: Limits::default(),
+            buffer_bytes: usize::MAX,
             template: options(),
         };
         plain.update_derived();

@@ -130,7 +130,7 @@ impl Host {
     pub(super) fn record_response(&mut self, env: &mut Env, token: Token, outcome: &Outcome) {
         let Some(process) = &mut self.process else { return };
         let read_term = process.reads.remove(&token);
-        let node = process.replica.node();
+        let node = process.replica().node();
         match outcome {
             Outcome::Refused(refused) => {
                 let is_still_leader =

@@ -1,25 +1,21 @@
-//! A simulated server process: the replica, the WAL and its writer, and their queues.
+//! A simulated server process: the driver, the WAL and its writer, and their queues.
 
 use std::collections::{BTreeMap, VecDeque};
 
-use raft_core::{
-    Body, Index, Instant, LogId, MembershipChange, Message, Persist, RoleName, Term, Token,
-};
+use raft_core::{Index, Instant, LogId, NodeId, Persist, RoleName, Term, Token};
 use raft_replica::disk::DirLock;
-use raft_replica::{
-    Consistency, LEVEL_MAX, Opened, PrepareJob, Replica, Request, SnapshotJob, SnapshotStore, Wal,
-};
+use raft_replica::driver::{Capacity, Driver, Environment, Space};
+use raft_replica::{Opened, PrepareJob, Replica, SnapshotJob, SnapshotStore, Wal};
 
 use super::log_length::LogLength;
-use super::names::with_names;
-use super::work::Space;
+use super::requests::{client_request, operation};
 use crate::agenda::Arrival;
 use crate::client::Ask;
 use crate::machine::SimStore;
 use crate::scenario::Scenario;
 
 pub(super) struct Process {
-    pub(super) replica: Replica<SimStore>,
+    pub(super) driver: Driver<SimStore>,
     pub(super) wal: Wal,
     pub(super) snapshots: SnapshotStore,
     /// Held for the lifetime of the process.
@@ -34,6 +30,7 @@ pub(super) struct Process {
     pub(super) space: Space,
     known_space: Space,
     pub(super) snapshot_jobs: VecDeque<SnapshotJob<SimStore>>,
+    pub(super) finished_snapshot_jobs: u64,
     /// Snapshot jobs back off until this time, because the disk was full.
     pub(super) snapshot_backoff_until: u64,
     pub(super) preparation: Option<PrepareJob>,
@@ -51,15 +48,42 @@ pub(super) struct LogBeforeTurn {
     pub(super) tail: Vec<LogId>,
 }
 
-fn has_entries(message: &Message) -> bool {
-    matches!(&message.body, Body::Append(append) if !append.entries.is_empty())
+/// What the driver learns about the rest of the process.
+pub(super) struct Facts {
+    wall_ms: u64,
+    capacity: Capacity,
+    has_watchers: bool,
+    snapshot_progress: (u64, Option<u64>),
+}
+
+impl Environment<SimStore> for Facts {
+    fn wall_ms(&self) -> u64 {
+        self.wall_ms
+    }
+
+    fn capacity(&self) -> Capacity {
+        self.capacity
+    }
+
+    fn is_cancelled(&self, _token: Token) -> bool {
+        false
+    }
+
+    /// If the run has watchers, every second node reports some.
+    fn has_watchers(&self, peer: NodeId) -> bool {
+        self.has_watchers && peer.0.is_multiple_of(2)
+    }
+
+    fn snapshot_progress(&self) -> (u64, Option<u64>) {
+        self.snapshot_progress
+    }
 }
 
 impl Process {
-    pub(super) fn new(opened: Opened<SimStore>) -> Self {
+    pub(super) fn new(opened: Opened<SimStore>, scenario: &Scenario) -> Self {
         let Opened { replica, wal, snapshots, lock, report: _ } = opened;
         Self {
-            replica,
+            driver: Driver::new(replica, scenario.driver_limits),
             wal,
             snapshots,
             _lock: lock,
@@ -70,6 +94,7 @@ impl Process {
             space: Space::default(),
             known_space: Space::default(),
             snapshot_jobs: VecDeque::new(),
+            finished_snapshot_jobs: 0,
             snapshot_backoff_until: 0,
             preparation: None,
             reads: BTreeMap::new(),
@@ -78,9 +103,13 @@ impl Process {
         }
     }
 
+    pub(super) fn replica(&self) -> &Replica<SimStore> {
+        self.driver.replica()
+    }
+
     /// The node's state before it processes its pending inputs.
     pub(super) fn before(&self) -> LogBeforeTurn {
-        let node = self.replica.node();
+        let node = self.replica().node();
         let staged = self.inbox.iter().any(|arrival| matches!(arrival, Arrival::Snapshot(_)));
         let end = if staged { node.last().index } else { node.commit_index() };
         let tail = node.commit_index().next().0..=end.0;
@@ -93,59 +122,52 @@ impl Process {
         self.inbox.iter().any(|arrival| matches!(arrival, Arrival::Ask(_, Ask::Read(_))))
     }
 
-    /// Passes all pending inputs to the replica.
-    pub(super) fn drain_inbox(&mut self, now: Instant, wall_ms: u64, scenario: &Scenario) {
-        let mut requests = Vec::new();
-        for arrival in std::mem::take(&mut self.inbox) {
-            match arrival {
-                // Under backpressure, a server queues AppendEntries messages, and drops them if the
-                // queue is full. The simulator always drops them.
-                Arrival::Message(message) if has_entries(&message) && self.replica.room() == 0 => {}
-                Arrival::Message(message) => self.replica.receive(now, message),
-                Arrival::Persisted(seq) => self.replica.persisted(now, seq),
-                Arrival::Space => self.on_space(),
-                Arrival::Snapshot(done) => {
-                    self.log_length.on_done(&done);
-                    self.replica.snapshot_done(now, done);
-                }
-                Arrival::PeerDown(peer) => self.replica.peer_down(now, peer),
-                Arrival::Ask(token, Ask::Write(kind)) => requests.push(Request { token, kind }),
-                Arrival::Ask(token, Ask::Read(query)) => {
-                    let node = self.replica.node();
-                    if node.role() == RoleName::Leader {
-                        self.reads.insert(token, node.term());
-                    }
-                    self.replica.query(now, token, query, Consistency::Linearizable);
-                }
-                Arrival::Ask(token, Ask::Change(target, from, force)) => {
-                    let change = MembershipChange { token, target, from, force };
-                    self.replica.change_membership(now, change);
-                }
-                Arrival::Ask(token, Ask::Transfer(to)) => self.replica.transfer(now, token, to),
-                Arrival::Ask(token, Ask::Upgrade) => {
-                    // Half of the upgrades come from a binary that is only one format version
-                    // ahead.
-                    let next = LEVEL_MAX.min(self.replica.level() + 1);
-                    let level = if token.0.is_multiple_of(2) { next } else { LEVEL_MAX };
-                    self.replica.upgrade(now, token, level);
-                }
-            }
-        }
-        if !requests.is_empty() && scenario.has_names {
-            self.replica.propose_for(now, wall_ms, with_names(requests, self.replica.level()));
-        } else if !requests.is_empty() {
-            self.replica.propose(now, wall_ms, requests);
-        }
-        if self.replica.next_deadline() <= now {
-            self.replica.tick(now);
+    /// The current facts.
+    pub(super) fn facts(&self, wall_ms: u64, scenario: &Scenario) -> Facts {
+        let free = self.replica().room();
+        let finished = self.finished_snapshot_jobs;
+        Facts {
+            wall_ms,
+            capacity: Capacity {
+                small_writes: free,
+                large_writes: free,
+                buffer: scenario.buffer_bytes,
+            },
+            has_watchers: scenario.workload.watchers > 0,
+            snapshot_progress: (finished, self.snapshot_jobs.front().map(|_| finished + 1)),
         }
     }
 
-    /// Reports the free space to the replica. A leader that is short of space rejects client
-    /// requests and transfers leadership.
-    fn on_space(&mut self) {
-        self.known_space = self.space;
-        self.replica.set_short_of_space(self.space != Space::Enough);
+    /// Passes all pending inputs to the driver.
+    pub(super) fn drain_inbox(&mut self, now: Instant, facts: &Facts, scenario: &Scenario) {
+        self.driver.wake(now, facts);
+        for arrival in std::mem::take(&mut self.inbox) {
+            self.on_arrival(now, arrival, facts, scenario);
+        }
+    }
+
+    fn on_arrival(&mut self, now: Instant, arrival: Arrival, facts: &Facts, scenario: &Scenario) {
+        match arrival {
+            Arrival::Message(message) => self.driver.receive(now, message),
+            Arrival::Persisted(seq) => self.driver.persisted(now, seq),
+            Arrival::Space => {
+                self.known_space = self.space;
+                self.driver.set_space(now, self.space);
+            }
+            Arrival::Snapshot(done) => {
+                self.log_length.on_done(&done);
+                self.driver.snapshot_done(now, done);
+            }
+            Arrival::PeerDown(peer) => self.driver.peer_exited(now, peer),
+            Arrival::Ask(token, ask) => {
+                let node = self.driver.replica().node();
+                if matches!(ask, Ask::Read(_)) && node.role() == RoleName::Leader {
+                    self.reads.insert(token, node.term());
+                }
+                let operation = operation(token, ask, self.replica().level(), scenario.has_names);
+                self.driver.request(now, client_request(now, token, operation), facts);
+            }
+        }
     }
 
     /// Whether the replica knows that there is not enough space.

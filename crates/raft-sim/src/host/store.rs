@@ -7,7 +7,6 @@ use raft_replica::Replica;
 
 use super::Host;
 use crate::agenda::Env;
-use crate::invariants::Violation;
 use crate::machine::SimStore;
 use crate::rng::Rng;
 use crate::scenario::Scenario;
@@ -31,17 +30,5 @@ impl Host {
         let mut rng = Rng::stream(scenario.seed, &format!("history {} {}", self.at, self.life));
         let bytes = rng.pick(&[0, WINDOW_BYTES * 3 / 2, WINDOW_BYTES * 4]);
         replica.set_history_limits(bytes, rng.pick(&[0, 0, WINDOW_BYTES * 5 / 4]));
-    }
-
-    /// Makes a leader announce its commit index after some turns, as it does for watchers.
-    pub(super) fn announce_commit(&mut self, env: &mut Env) -> Result<(), Violation> {
-        let sender = self.sender();
-        let Some(process) = &mut self.process else { return Ok(()) };
-        let is_due =
-            env.scenario.workload.has_revisions && process.replica.has_unannounced_commit();
-        if is_due && self.latency_rng.chance(100) {
-            env.send(sender, process.replica.announce_commit(|_| true))?;
-        }
-        Ok(())
     }
 }

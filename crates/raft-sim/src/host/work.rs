@@ -2,6 +2,7 @@
 //! preallocation.
 
 use raft_core::Persist;
+use raft_replica::driver::Space;
 use raft_replica::{DiskError, Durable, SnapshotJob, StorageError};
 
 use super::Host;
@@ -13,18 +14,6 @@ use crate::sometimes::Mark;
 
 /// How often the writer probes a full disk for space.
 const SPACE_PROBE_INTERVAL_US: u64 = 250_000;
-
-/// The free space available to the WAL.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Space {
-    /// As much as the WAL needs, as far as the writer knows.
-    #[default]
-    Enough,
-    /// Only enough for small records, such as votes.
-    Short,
-    /// None. The WAL writer is waiting for space.
-    Out,
-}
 
 impl Host {
     /// Queues the work that a turn has produced.
@@ -194,6 +183,7 @@ impl Host {
         if resumed < process.snapshots.resumed_bytes() {
             env.witness.sometimes.hit(Mark::SnapshotResumed);
         }
+        process.finished_snapshot_jobs += 1;
         let has_more = !process.snapshot_jobs.is_empty();
         let mut delay = self.latency_rng.within(env.scenario.notice_us);
         if done.full().is_some() {

@@ -2,6 +2,7 @@
 //! and persist until the end of a run.
 
 use raft_core::Config;
+use raft_replica::driver::Limits;
 
 use super::Scenario;
 use crate::network::JITTER_MAX_US;
@@ -66,6 +67,8 @@ impl Scenario {
         self.write_us = (slowness_us / 10 * 9, slowness_us + FAST_US);
         self.notice_us = (1, FAST_US);
         self.delay_us = (1, 1);
+        self.driver_limits = Limits::default();
+        self.buffer_bytes = usize::MAX;
         self.quota = u64::MAX;
         self.template.snapshot_entries = SNAPSHOT_ENTRIES;
         let drawn = &self.template.core;

@@ -85,6 +85,9 @@ impl Scenario {
             ("watchers", &mut self.workload.watchers),
             ("holders", &mut self.workload.holders),
             ("users", &mut self.workload.has_users),
+            ("wal_backlog", &mut self.driver_limits.wal_backlog),
+            ("parked_bytes", &mut self.driver_limits.parked_bytes),
+            ("buffer_bytes", &mut self.buffer_bytes),
             ("heartbeat", &mut core.heartbeat),
             ("election_timeout", &mut core.election_timeout),
             ("election_jitter", &mut core.election_jitter),
@@ -157,6 +160,9 @@ impl Scenario {
         }
         if self.clients.is_empty() || self.keys == 0 || self.think_us == 0 {
             return Err("clients, keys and think_us must not be 0".to_owned());
+        }
+        if self.driver_limits.wal_backlog == 0 || self.buffer_bytes == 0 {
+            return Err("wal_backlog and buffer_bytes must not be 0".to_owned());
         }
         if self.wipes_initial_members && self.conditions.is_enabled() {
             return Err("empty_founders cannot be combined with lasting conditions".to_owned());
