@@ -9,7 +9,8 @@
 //! A client cannot renew its lease while there is no leader, so a node extends its timers when it
 //! sees a new leader. Each timer is extended only once, or frequent elections could keep a lease
 //! alive forever. An extended timer runs only while there is a leader, so a second outage does not
-//! use up the extension.
+//! use up the extension. A pause of the node itself is an outage too, even if it causes no
+//! election.
 
 use std::time::Duration;
 
@@ -25,6 +26,9 @@ pub const RETRY: Duration = Duration::from_secs(1);
 
 /// The grace period for renewing a lease after an election, unless its TTL is shorter.
 pub const GRACE_MAX: Duration = Duration::from_secs(10);
+
+/// A longer interval between two ticks means that the process was paused.
+const TICK_GAP_MAX: Duration = Duration::from_millis(500);
 
 /// A tick returns at most this many expiries.
 pub const EXPIRIES_MAX: usize = 1000;
@@ -49,11 +53,11 @@ pub struct LeaseClock {
     serial: u64,
     /// The ID at which the sweep for revoked leases resumes.
     sweep_from: i64,
-    /// The latest leader's term, and when this node learned of it.
+    /// The latest leader's term, and when this node learned of it or resumed from a pause.
     election: Option<(u64, Duration)>,
     /// The time of the last tick.
     last_tick: Nanos,
-    /// The total time that this node has spent without a known leader.
+    /// The total time that this node has spent paused or without a known leader.
     leaderless_time: Nanos,
     is_behind: bool,
 }
@@ -104,6 +108,19 @@ impl LeaseClock {
         self.start_timers(now, store);
         self.sweep(store);
         self.expire(nanos(now), store, capacity)
+    }
+
+    /// Treats the time since the last tick as an outage if the process was paused. Must be called
+    /// before each tick.
+    pub fn check_for_pause(&mut self, now: Duration) {
+        let gap = nanos(now).saturating_sub(self.last_tick);
+        if nanos(TICK_GAP_MAX) < gap
+            && let Some((_, available_since)) = &mut self.election
+        {
+            *available_since = now;
+            self.leaderless_time += gap - nanos(TICK);
+            self.last_tick = nanos(now);
+        }
     }
 
     /// Whether some grants or renewals still have no timer, so that the next tick should run

@@ -58,7 +58,10 @@ pub(crate) async fn run(backend: Backend) {
         // later than every renewal that the store has applied.
         let tick = move |store: &Store| {
             let SharedClock { clock, epoch } = shared.lease_clock();
-            clock.lock().tick(epoch.elapsed(), store, term, capacity)
+            let now = epoch.elapsed();
+            let mut clock = clock.lock();
+            clock.check_for_pause(now);
+            clock.tick(now, store, term, capacity)
         };
         let is_behind = match backend.peek(tick).await {
             Ok(expiries) => {

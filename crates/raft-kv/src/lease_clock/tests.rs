@@ -90,6 +90,17 @@ fn second_outage_does_not_use_up_the_time_for_a_renewal() {
 }
 
 #[test]
+fn pauses_leave_time_for_a_renewal() {
+    let (store, mut clock) = one_lease(5);
+    let mut ticks = (200..210).chain(400..1000);
+    let end = ticks.find(|&at| {
+        clock.check_for_pause(ms(at * 100));
+        !clock.tick(ms(at * 100), &store, Some(1), 1).is_empty()
+    });
+    assert_eq!(end, Some(440), "the lease gets 1 s between the pauses, and 4 s after them");
+}
+
+#[test]
 fn endless_elections_extend_a_lease_only_once() {
     let (store, mut clock) = one_lease(5);
     let mut ticks = 1..1000;

@@ -91,6 +91,7 @@ impl Services {
         let Some(store) = host.store() else { return Vec::new() };
         let node = replica.node();
         let expiries_max = if node.role() == RoleName::Leader { EXPIRIES_MAX } else { 0 };
+        self.leases.check_for_pause(now);
         self.leases.tick(now, store, node.leader().map(|_| node.term().0), expiries_max)
     }
 }
