@@ -194,8 +194,8 @@ impl Node {
             self.reject_input(input);
             return;
         }
-        // Handle deadlines first. A node that was paused must check the time before it trusts
-        // queued messages.
+        // Handle deadlines first, so that a late message cannot cancel a timeout that has already
+        // expired.
         self.handle_timeouts();
         match input {
             Input::Tick => (),

@@ -16,8 +16,10 @@
 //!   driver rejects has had no effect.
 //! * Every queue is bounded, including the WAL writer's.
 //! * A leader with a stalled disk transfers leadership. Disk I/O never times out.
+//! * The timeouts of peers and disks exclude this process's own pauses. Those of clients do not.
 
 mod announce;
+mod clock;
 mod delayed;
 mod held_appends;
 mod in_flight;
@@ -33,6 +35,7 @@ use std::time::Duration;
 
 use raft_core::{Instant, Membership, Message, NodeId, Token};
 
+use self::clock::Pauses;
 use self::delayed::DelayedWrites;
 use self::held_appends::HeldAppends;
 pub use self::held_appends::INFLIGHT_BYTES_MAX;
@@ -53,6 +56,7 @@ use crate::{Owner, Replica, Request, SnapshotDone, StateMachine, Status, Turn};
 pub struct Driver<S: StateMachine> {
     replica: Replica<S>,
     limits: Limits,
+    pauses: Pauses,
     /// The leader as of the last turn.
     leader: Option<NodeId>,
     /// Whether a leadership transfer was in progress after the last turn.
@@ -153,6 +157,7 @@ impl<S: StateMachine> Driver<S> {
             leader: replica.node().leader(),
             replica,
             limits,
+            pauses: Pauses::default(),
             is_transferring: false,
             parked: ParkedRequests::new(limits.parked_bytes),
             delayed: DelayedWrites::default(),
@@ -183,7 +188,7 @@ impl<S: StateMachine> Driver<S> {
 
     /// The replica's status.
     pub fn status(&self, now: Instant) -> Status {
-        self.replica.status(now)
+        self.replica.status(self.replica_time(now))
     }
 
     /// Keeps log time this many milliseconds ahead of the wall clock. Only used by tests.
@@ -195,17 +200,20 @@ impl<S: StateMachine> Driver<S> {
     pub fn wake(&mut self, now: Instant, env: &impl Environment<S>) {
         let capacity = env.capacity();
         self.submit_delayed(now, capacity, env);
+        let now = self.advance_clock(now);
         self.receive_held(now, capacity);
     }
 
     /// Handles the result of a snapshot job.
     pub fn snapshot_done(&mut self, now: Instant, done: SnapshotDone<S>) {
+        let now = self.advance_clock(now);
         self.replica.snapshot_done(now, done);
     }
 
     /// Handles timeouts, and appends the writes that were submitted since the last turn.
     pub fn step(&mut self, now: Instant, env: &impl Environment<S>) {
         self.expire_parked(now);
+        let now = self.advance_clock(now);
         self.watch_disks(now, env.snapshot_progress());
         if !self.proposals.is_empty() {
             let wall_ms = env.wall_ms();
@@ -224,7 +232,7 @@ impl<S: StateMachine> Driver<S> {
         let mut turn = self.replica.take();
         self.announce_commit(now, &mut turn.send, env);
         if let Some(persist) = &turn.persist {
-            self.wal_watchdog.record_started(now, persist.seq);
+            self.wal_watchdog.record_started(self.replica_time(now), persist.seq);
         }
         for response in &turn.answers {
             if let Some(commit_time) = self.in_flight.complete(now, response) {
@@ -252,17 +260,24 @@ impl<S: StateMachine> Driver<S> {
         has_requested_transfer || !self.submitted.is_empty() || !self.rejected.is_empty()
     }
 
-    /// When the driver must wake up if no input arrives.
-    pub fn next_deadline(&self, now: Instant) -> Instant {
+    /// When the driver must wake up if no input arrives. Any later time counts as a pause.
+    pub fn next_deadline(&mut self, now: Instant) -> Instant {
+        self.advance_clock(now);
+        let watchdogs = [&self.wal_watchdog, &self.snapshot_watchdog].map(Watchdog::next_deadline);
+        let replica_deadline =
+            watchdogs.into_iter().flatten().fold(self.replica.next_deadline(), Instant::min);
         let awaits_capacity = !self.delayed.is_empty() || !self.held_appends.is_empty();
         let deadlines = [
             self.parked.next_deadline(),
-            self.wal_watchdog.next_deadline(),
+            self.next_pause_check(now),
             self.shutdown.map(Shutdown::next_deadline),
             awaits_capacity.then(|| now.after(CAPACITY_POLL_INTERVAL)),
             self.announce_at,
         ];
-        deadlines.into_iter().flatten().fold(self.replica.next_deadline(), Instant::min)
+        let deadline =
+            deadlines.into_iter().flatten().fold(self.real_time(replica_deadline), Instant::min);
+        self.pauses.sleep_until(deadline);
+        deadline
     }
 
     /// Whether this node was the leader after the last turn.

@@ -7,6 +7,8 @@
 //!
 //! Log time stops while no replica is running, so sessions survive a full cluster restart.
 
+use std::time::Duration;
+
 use raft_core::Instant;
 
 /// A replica's view of log time.
@@ -23,6 +25,13 @@ impl LogTime {
     pub(crate) fn now(&self, now: Instant) -> Option<u64> {
         let elapsed = u64::try_from(now.since(self.at).as_millis()).unwrap_or(u64::MAX);
         (self.ms != 0).then(|| self.ms.saturating_add(elapsed))
+    }
+
+    /// Adds time that the replica's clock has not counted.
+    pub(crate) fn add(&mut self, time: Duration) {
+        if self.ms != 0 {
+            self.ms = self.ms.saturating_add(u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
+        }
     }
 
     /// Sets the time after a follower has applied an entry. The leader's clock is authoritative:
@@ -42,8 +51,6 @@ impl LogTime {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
 
     #[test]

@@ -22,6 +22,9 @@ pub struct KeepAlive {
     pub patience: Duration,
 }
 
+/// How late a timer can fire in a process that is running normally.
+const TIMER_LATENESS_MAX: Duration = Duration::from_millis(100);
+
 /// Whether the other end has sent or read data since the last call of [`Progress::take`].
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Progress(Arc<AtomicBool>);
@@ -84,7 +87,9 @@ impl Pinger {
     fn poll_pong_timeout(&mut self, context: &mut Context<'_>) -> Poll<()> {
         loop {
             ready!(self.timer.as_mut().poll(context));
-            if !self.progress.take() {
+            // If the timer is this late, the process was paused, and could not receive the ack.
+            let was_paused = TIMER_LATENESS_MAX < self.timer.deadline().elapsed();
+            if !self.progress.take() && !was_paused {
                 return Poll::Ready(());
             }
             self.timer.as_mut().reset(Instant::now() + self.settings.patience);
@@ -105,8 +110,8 @@ mod tests {
         pinger.poll_timeout(&mut Context::from_waker(Waker::noop())).is_ready()
     }
 
-    #[tokio::test]
-    async fn connection_with_progress_survives_a_late_ack() {
+    #[tokio::test(start_paused = true)]
+    async fn progress_or_a_pause_excuses_a_late_ack() {
         let (near, _far) = tokio::io::duplex(1024);
         let (_requests, mut connection) = h2::client::handshake(near).await.unwrap();
         let hour = Duration::from_hours(1);
@@ -118,6 +123,8 @@ mod tests {
             progress.record();
             assert!(!times_out_when_fired(&mut pinger).await);
         }
+        tokio::time::advance(2 * hour).await;
+        assert!(pinger.poll_timeout(&mut Context::from_waker(Waker::noop())).is_pending());
         assert!(times_out_when_fired(&mut pinger).await);
     }
 }

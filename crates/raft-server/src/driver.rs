@@ -329,7 +329,7 @@ impl<S: StateMachine> EventLoop<S> {
                 format_args!("{divergence}; {}", divergence.hint(self.me)),
             );
         }
-        self.trace.take_if(|trace| trace.ends_at < now);
+        self.trace.take_if(|trace| trace.ends_at < self.driver.replica_time(now));
         if let Some(trace) = &mut self.trace {
             trace.record_turn(replica.node(), &events);
             trace.record_sent(&send);
@@ -385,6 +385,7 @@ impl<S: StateMachine> EventLoop<S> {
                 DriverQuery::Trace { all, reply } => {
                     let trace = self.trace.get_or_insert_default();
                     trace.records_all = all;
+                    let now = self.driver.replica_time(now);
                     send_reply(reply, trace.read(self.driver.replica().node(), now));
                 }
                 DriverQuery::TimeOffset(ms, reply) => {

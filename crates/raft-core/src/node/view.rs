@@ -3,6 +3,7 @@
 use alloc::vec::Vec;
 
 use super::Node;
+use crate::config::Config;
 use crate::effects::RoleName;
 use crate::membership::{MemberId, Membership};
 use crate::role::Role;
@@ -12,6 +13,12 @@ impl Node {
     /// The node's ID.
     pub fn id(&self) -> NodeId {
         self.config.id
+    }
+
+    /// The node's settings. Internal.
+    #[doc(hidden)]
+    pub fn config(&self) -> &Config {
+        &self.config
     }
 
     /// The node's cluster. Internal.

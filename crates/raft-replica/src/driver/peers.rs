@@ -17,7 +17,11 @@ impl<S: StateMachine> Driver<S> {
         if !self.wal_watchdog.admits(&message.body, self.limits) {
             return;
         }
+        let may_be_stale = self.pauses.may_be_stale(now);
+        let now = self.advance_clock(now);
         match &message.body {
+            // The leader may have abandoned this transfer. If not, it repeats the message.
+            Body::TimeoutNow if may_be_stale => (),
             Body::Append(append) if !append.entries.is_empty() => self.on_entries(now, message),
             Body::PreVote(_) => {
                 self.pre_vote = Some((now, message.clone()));
@@ -30,6 +34,7 @@ impl<S: StateMachine> Driver<S> {
     /// Reports that a peer's process has exited. The peer's queued messages must be passed in
     /// first, or they would later be taken as a sign that it is alive.
     pub fn peer_exited(&mut self, now: Instant, peer: NodeId) {
+        let now = self.advance_clock(now);
         let was_leader = self.replica.node().leader() == Some(peer);
         self.replica.peer_down(now, peer);
         // Another follower may have detected the exit slightly earlier, and had its PreVote

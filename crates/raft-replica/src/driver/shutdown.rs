@@ -106,6 +106,7 @@ impl<S: StateMachine> Driver<S> {
         if !may_transfer || self.is_transferring {
             return false;
         }
+        let now = self.advance_clock(now);
         self.replica.transfer(now, INTERNAL_TOKEN, None);
         true
     }

@@ -143,6 +143,7 @@ impl<S: StateMachine> Driver<S> {
         }
         self.in_flight.add(now, token, &operation);
         self.submitted.push(token);
+        let now = self.advance_clock(now);
         match operation {
             Operation::Propose(writes) => {
                 for (token, write) in (token.0..).map(Token).zip(writes) {

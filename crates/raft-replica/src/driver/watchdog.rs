@@ -49,7 +49,7 @@ pub enum DiskEvent {
 
 /// Measures how long the WAL writer or the snapshot thread has been working on its oldest job.
 ///
-/// Time spent suspended does not count, because it does not indicate a disk problem.
+/// It uses the replica's clock, so time spent suspended does not count.
 #[derive(Debug, Default)]
 pub(super) struct Watchdog {
     /// The sequence numbers of the pending jobs.
@@ -64,8 +64,7 @@ pub(super) struct Watchdog {
 /// A disk is considered stalled once a job has taken this long. This does not fail any request.
 pub const STALL_THRESHOLD: Duration = Duration::from_secs(5);
 
-/// The interval between checks while the writer has jobs. If a check comes much later than that,
-/// the process was suspended, and the additional time does not count.
+/// The interval between checks while the writer has jobs.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Watchdog {
@@ -108,7 +107,7 @@ impl Watchdog {
             return false;
         }
         let was_stalled = STALL_THRESHOLD <= self.waited;
-        self.waited += now.since(self.checked_at).min(CHECK_INTERVAL + CHECK_INTERVAL / 2);
+        self.waited += now.since(self.checked_at);
         self.checked_at = now;
         !was_stalled && STALL_THRESHOLD <= self.waited
     }
@@ -142,6 +141,7 @@ impl Watchdog {
 impl<S: StateMachine> Driver<S> {
     /// Reports that the WAL writer has finished all jobs up to `seq`.
     pub fn persisted(&mut self, now: Instant, seq: u64) {
+        let now = self.advance_clock(now);
         if let Some(stall) = self.wal_watchdog.record_finished(now, seq) {
             self.disk_events.push(DiskEvent::Recovered(DiskKind::Wal, stall));
         }
@@ -152,6 +152,7 @@ impl<S: StateMachine> Driver<S> {
     /// Followers continue until the disk is full, and do not acknowledge entries that they cannot
     /// store.
     pub fn set_space(&mut self, now: Instant, space: Space) {
+        let now = self.advance_clock(now);
         self.wal_watchdog.pause(now, space == Space::Out);
         self.replica.set_short_of_space(space != Space::Enough);
     }
@@ -223,14 +224,6 @@ mod tests {
         assert_eq!(watchdog.next_deadline(), None);
         watchdog.pause(at(100), false);
         assert_eq!(alarms(&mut watchdog, 101..106), [105]);
-    }
-
-    /// The watchdog does not count the time during which the process was suspended.
-    #[test]
-    fn watchdog_ignores_a_suspension() {
-        let mut watchdog = Watchdog::default();
-        watchdog.record_started(at(10), 1);
-        assert!(alarms(&mut watchdog, 3600..3602).is_empty());
     }
 
     /// A leaderless node keeps receiving vote requests while its disk is stalled.

@@ -1,5 +1,7 @@
 //! What a leader adds to the log on its own: the format version, log time, and its state hash.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use raft_core::{Index, Input, Instant, Message, Node, NodeId, Payload, Proposal, Term, Token};
 
@@ -232,6 +234,11 @@ impl<S: StateMachine> Replica<S> {
     #[doc(hidden)]
     pub fn skip_time(&mut self, now: Instant, ms: u64) {
         self.log_time.advance_to(now, ms);
+    }
+
+    /// Keeps log time in step with real time, although the replica's clock stops during a pause.
+    pub(crate) fn add_pause_to_log_time(&mut self, pause: Duration) {
+        self.log_time.add(pause);
     }
 
     /// Updates log time after an entry has been applied.

@@ -5,14 +5,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raft_core::{
-    Body, Heartbeat, Incarnation, Index, Instant, LogId, Membership, Message, NodeId, Persist, Term,
-    Token, VoteRequest,
+    Body, Heartbeat, Incarnation, Index, Instant, LogId, Membership, Message, NodeId, Persist,
+    Term, Token, VoteRequest,
 };
 use raft_replica::driver::{
     Capacity, ClientRequest, Driver, Effects, Environment, Limits, Operation, Rejection,
+    STALL_THRESHOLD,
 };
 use raft_replica::{
-    Consistency, Disk, KvStore, LEVEL_MAX, Opened, Options, Outcome, Owner, Refused, RequestKind, Wal,
+    Consistency, Disk, KvStore, LEVEL_MAX, Opened, Options, Outcome, Owner, Refused, RequestKind,
+    Wal,
 };
 
 use crate::machine::options;
@@ -80,7 +82,7 @@ impl Node {
     fn new_leader(disk: &MemDisk) -> Self {
         let mut node = Self::open(disk, 1);
         node.run();
-        while node.driver.replica().node().leader().is_none() {
+        while node.leader().is_none() {
             node.sync();
         }
         node
@@ -102,13 +104,34 @@ impl Node {
             let Effects { submitted, rejected, turn, .. } = self.driver.take(self.now, &Unlimited);
             self.submitted.extend(submitted);
             self.results.extend(rejected.into_iter().map(|(token, reason)| (token, Err(reason))));
-            self.results.extend(turn.answers.into_iter().map(|answer| (answer.token, Ok(answer.outcome))));
+            self.results
+                .extend(turn.answers.into_iter().map(|answer| (answer.token, Ok(answer.outcome))));
             self.sent.extend(turn.send);
             self.unsynced.extend(turn.persist);
             if !self.driver.resume(self.now, &Unlimited) {
                 return;
             }
         }
+    }
+
+    /// Lets time pass, and wakes the driver whenever it asks to.
+    fn sleep(&mut self, duration: Duration) {
+        let end = self.now.after(duration);
+        while self.now < end {
+            self.now = self.driver.next_deadline(self.now).clamp(self.now, end);
+            self.run();
+        }
+    }
+
+    /// Lets time pass without waking the driver.
+    fn pause(&mut self, duration: Duration) {
+        self.driver.next_deadline(self.now);
+        self.now = self.now.after(duration);
+        self.run();
+    }
+
+    fn leader(&self) -> Option<NodeId> {
+        self.driver.replica().node().leader()
     }
 
     fn sync(&mut self) {
@@ -189,9 +212,14 @@ fn new_leader_applies_its_log_before_rejecting_a_write() {
 fn a_follower_grants_a_pre_vote_when_its_leader_exits() {
     for (age_ms, expected) in [(49, &[false, true][..]), (50, &[false])] {
         let mut node = Node::follower();
-        let request = VoteRequest { last: LogId::ZERO, since: LogId::ZERO, yours: LogId::ZERO, handed_over: false };
+        let request = VoteRequest {
+            last: LogId::ZERO,
+            since: LogId::ZERO,
+            yours: LogId::ZERO,
+            handed_over: false,
+        };
         node.receive(2, 2, Body::PreVote(request));
-        node.now = node.now.after(Duration::from_millis(age_ms));
+        node.sleep(Duration::from_millis(age_ms));
         node.driver.peer_exited(node.now, NodeId(3));
         node.run();
         let responses = node.sent.iter().filter_map(|sent| match &sent.body {
@@ -200,4 +228,36 @@ fn a_follower_grants_a_pre_vote_when_its_leader_exits() {
         });
         assert_eq!(responses.collect::<Vec<_>>(), expected);
     }
+}
+
+#[test]
+fn a_pause_does_not_count_towards_the_election_timeout() {
+    let mut node = Node::follower();
+    node.pause(Duration::from_hours(1));
+    assert_eq!(node.leader(), Some(NodeId(3)));
+    node.sleep(options().core.election_timeout);
+    assert_eq!(node.leader(), None);
+}
+
+#[test]
+fn a_pause_is_not_a_disk_stall() {
+    let mut node = Node::new_leader(&MemDisk::new());
+    node.pause(Duration::from_hours(1));
+    assert!(node.driver.disk_wait() < STALL_THRESHOLD);
+    node.sleep(STALL_THRESHOLD);
+    assert!(STALL_THRESHOLD <= node.driver.disk_wait());
+}
+
+/// State machines use log time as a wall clock, so it must not fall behind.
+#[test]
+fn log_time_includes_pauses() {
+    let mut node = Node::new_leader(&MemDisk::new());
+    node.sync();
+    let open = node.request(Operation::write(RequestKind::OpenSession, Owner::ANONYMOUS));
+    node.sync();
+    assert!(matches!(node.results[&open], Ok(Outcome::SessionOpened { .. })));
+    node.pause(Duration::from_millis(2 * options().session_ttl_ms));
+    node.request(put());
+    node.sync();
+    assert_eq!(node.driver.status(node.now).sessions, 0);
 }
