@@ -3967,8 +3967,8 @@ pub mod peer_rpc_client {
             self
         }
         /// Each member keeps a stream open to every peer, and sends its messages as requests.
-        /// The only responses are an initial notice and possibly a rejection. The stream
-        /// delivers each entry once and in order.
+        /// The only responses are an initial notice, empty notices while a frame is arriving
+        /// slowly, and possibly a rejection. The stream delivers each entry once and in order.
         pub async fn stream(
             &mut self,
             request: impl tonic::IntoStreamingRequest<Message = super::PeerFrame>,
@@ -4012,8 +4012,8 @@ pub mod peer_rpc_server {
             + std::marker::Send
             + 'static;
         /// Each member keeps a stream open to every peer, and sends its messages as requests.
-        /// The only responses are an initial notice and possibly a rejection. The stream
-        /// delivers each entry once and in order.
+        /// The only responses are an initial notice, empty notices while a frame is arriving
+        /// slowly, and possibly a rejection. The stream delivers each entry once and in order.
         async fn stream(
             &self,
             request: tonic::Request<tonic::Streaming<super::PeerFrame>>,

@@ -69,6 +69,8 @@ pub struct Driver<S: StateMachine> {
     held_appends: HeldAppends,
     /// The latest PreVote request and its arrival time. See [`Driver::peer_exited`].
     pre_vote: Option<(Instant, Message)>,
+    /// The leader's latest heartbeat, and when it was last delivered.
+    heartbeat: Option<(Instant, Message)>,
     /// When to announce the commit index to all followers that have not seen it.
     announce_at: Option<Instant>,
     wal_watchdog: Watchdog,
@@ -165,6 +167,7 @@ impl<S: StateMachine> Driver<S> {
             proposals: Vec::new(),
             held_appends: HeldAppends::default(),
             pre_vote: None,
+            heartbeat: None,
             announce_at: None,
             wal_watchdog: Watchdog::default(),
             snapshot_watchdog: Watchdog::default(),
@@ -225,6 +228,7 @@ impl<S: StateMachine> Driver<S> {
         if self.replica.next_deadline() <= now {
             self.replica.tick(now);
         }
+        self.send_first_heartbeat(now);
     }
 
     /// Applies the committed entries, and takes the effects since the last turn.

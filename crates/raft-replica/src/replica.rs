@@ -73,7 +73,7 @@ pub(crate) struct Policy {
     pub(crate) check: CheckPolicy,
 }
 
-/// The token for the replica's internal proposals. It is never assigned to a client.
+/// The token for the replica's internal requests. It is never assigned to a client.
 pub(crate) const INTERNAL_TOKEN: Token = Token(u64::MAX);
 
 /// The work that the driver must do after a turn, in field order.
@@ -312,7 +312,7 @@ impl<S: StateMachine> Replica<S> {
         self.prepare_to_lead(self.node.now());
         self.propose_check();
         self.transfer_if_disk_unhealthy();
-        let Effects { send, persist, apply, reads, done, refused, snapshots, events } =
+        let Effects { send, persist, apply, mut reads, done, refused, snapshots, events } =
             self.node.take_effects();
 
         // Pass on the messages and the write.
@@ -338,6 +338,7 @@ impl<S: StateMachine> Replica<S> {
         self.reload_if_due();
 
         // Respond to reads, and to requests that the core has completed or rejected.
+        reads.retain(|read| read.token != INTERNAL_TOKEN);
         self.reads.record_read_indexes(reads);
         self.serve_ready_reads();
         self.reject_stranded_reads();

@@ -63,6 +63,7 @@ use crate::storage::writer;
 use crate::storage::writer::JobTimes;
 use crate::transport::Peers;
 use crate::transport::address_book::SharedAddressBook;
+use crate::transport::inbound::PeerInput;
 
 /// Connects the driver to the node's channels and timers.
 pub(crate) struct EventLoop<S: StateMachine> {
@@ -104,7 +105,7 @@ pub(crate) struct Inbox<S: StateMachine> {
     pub(crate) channels: DriverChannels,
     /// Batches of messages from peers. If the channel is full, the node stops reading the peer's
     /// stream, and the flow-control window fills.
-    pub(crate) peers: mpsc::Receiver<Vec<Message>>,
+    pub(crate) peers: mpsc::Receiver<PeerInput>,
     /// Results from the disk threads. If the channel is full, the thread blocks.
     pub(crate) completions: mpsc::Receiver<Completion<S>>,
     /// Peers whose processes have exited. If the channel is full, the report is dropped.
@@ -131,7 +132,7 @@ pub(crate) struct Outputs<S: StateMachine> {
 enum Wakeup<S: StateMachine> {
     Stop,
     Completion(Completion<S>),
-    Messages(Vec<Message>),
+    Peer(PeerInput),
     PeerExit(NodeId),
     Health(HealthQuery),
     Query(DriverQuery),
@@ -243,7 +244,7 @@ impl<S: StateMachine> EventLoop<S> {
             biased;
             () = stop.cancelled(), if !self.driver.is_stopping() => Wakeup::Stop,
             Some(done) = inbox.completions.recv() => Wakeup::Completion(done),
-            Some(batch) = inbox.peers.recv() => Wakeup::Messages(batch),
+            Some(input) = inbox.peers.recv() => Wakeup::Peer(input),
             Some(peer) = inbox.peer_exits.recv() => Wakeup::PeerExit(peer),
             Some(query) = inbox.health_queries.recv() => Wakeup::Health(query),
             Some(query) = inbox.channels.queries.recv() => Wakeup::Query(query),
@@ -256,10 +257,10 @@ impl<S: StateMachine> EventLoop<S> {
         match wakeup {
             Wakeup::Stop => self.driver.stop(now),
             Wakeup::Completion(done) => self.on_completion(now, done),
-            Wakeup::Messages(batch) => self.on_messages(now, batch),
+            Wakeup::Peer(input) => self.on_peer_input(now, input),
             Wakeup::PeerExit(peer) => {
-                while let Ok(batch) = self.inbox.peers.try_recv() {
-                    self.on_messages(now, batch);
+                while let Ok(input) = self.inbox.peers.try_recv() {
+                    self.on_peer_input(now, input);
                 }
                 self.driver.peer_exited(now, peer);
             }
@@ -277,8 +278,8 @@ impl<S: StateMachine> EventLoop<S> {
             self.on_completion(now, done);
         }
         for _ in 0..EVENTS_PER_TURN_MAX {
-            let Ok(batch) = self.inbox.peers.try_recv() else { break };
-            self.on_messages(now, batch);
+            let Ok(input) = self.inbox.peers.try_recv() else { break };
+            self.on_peer_input(now, input);
         }
         while let Ok(query) = self.inbox.health_queries.try_recv() {
             self.on_health_query(now, query);
@@ -510,6 +511,13 @@ impl<S: StateMachine> EventLoop<S> {
     /// it.
     fn update_reachability(&mut self) {
         self.driver.replica_mut().note_reachability(|peer| self.outputs.peers.reachability(peer));
+    }
+
+    fn on_peer_input(&mut self, now: Instant, input: PeerInput) {
+        match input {
+            PeerInput::Messages(batch) => self.on_messages(now, batch),
+            PeerInput::Partial(from) => self.driver.receive_partial(now, from),
+        }
     }
 
     fn on_messages(&mut self, now: Instant, batch: Vec<Message>) {

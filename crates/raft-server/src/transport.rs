@@ -41,7 +41,7 @@ use tokio::sync::{mpsc, watch};
 
 use self::address_book::SharedAddressBook;
 use self::fence::PeerFence;
-use self::inbound::Inbound;
+use self::inbound::{Inbound, PeerInput};
 use self::outbound::DialerManager;
 use self::outbox::Outbox;
 use self::security::Security;
@@ -132,7 +132,7 @@ impl Network {
         address_book: Arc<SharedAddressBook>,
         peers: Peers,
         frame_bytes_max: usize,
-        driver: mpsc::Sender<Vec<Message>>,
+        driver: mpsc::Sender<PeerInput>,
         peer_exits: mpsc::Sender<NodeId>,
     ) -> Self {
         let fence = PeerFence::default();

@@ -74,6 +74,11 @@ impl<S: StateMachine> Replica<S> {
         self.announcer.announce(&self.node, wanted)
     }
 
+    /// Makes a leader send heartbeats in this turn, as it does for any read.
+    pub(crate) fn start_heartbeat_round(&mut self, now: Instant) {
+        self.node.step(now, Input::Read(INTERNAL_TOKEN));
+    }
+
     /// Sets the random number source for session and cluster IDs. Use a cryptographic generator,
     /// because anyone who guesses a session ID can write in that session. By default, the numbers
     /// derive from [`raft_core::Config::seed`], which must then differ on every start.

@@ -261,3 +261,23 @@ fn log_time_includes_pauses() {
     node.sync();
     assert_eq!(node.driver.status(node.now).sessions, 0);
 }
+
+/// A response with a later round would confirm reads that the follower knows nothing about.
+#[test]
+fn only_the_leaders_bytes_repeat_its_last_heartbeat() {
+    for (from, is_kept) in [(3, true), (2, false)] {
+        let mut node = Node::follower();
+        node.sent.clear();
+        for _ in 0..10 {
+            node.sleep(Duration::from_millis(100));
+            node.driver.receive_partial(node.now, NodeId(from));
+            node.run();
+        }
+        let rounds = node.sent.iter().filter_map(|sent| match &sent.body {
+            Body::HeartbeatReply(reply) => Some(reply.round),
+            _ => None,
+        });
+        assert_eq!(rounds.collect::<Vec<_>>(), vec![1; if is_kept { 10 } else { 0 }]);
+        assert_eq!(node.leader().is_some(), is_kept);
+    }
+}

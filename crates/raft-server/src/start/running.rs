@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use raft_api::cluster::NodeConfig;
-use raft_core::{Message, NodeId};
+use raft_core::NodeId;
 use raft_etcd::Backend;
 use raft_replica::disk::DirLock;
 use raft_replica::{Opened, StateMachine, take_unfinished_entry};
@@ -35,6 +35,7 @@ use crate::service::routes::{self, ClientServices};
 use crate::service::{NodeInfo, ServiceContext, Services};
 use crate::transport::accept::LimitedPort;
 use crate::transport::address_book::SharedAddressBook;
+use crate::transport::inbound::PeerInput;
 use crate::transport::{LocalNode, Network, Peers, frame_bytes_max};
 
 /// The capacity of the peer message channel, in batches. If it is full, the streams wait.
@@ -278,7 +279,7 @@ fn create_network(
     address_book: &Arc<SharedAddressBook>,
     peers: &Peers,
     command_bytes_max: usize,
-) -> (Network, mpsc::Receiver<Vec<Message>>, mpsc::Receiver<NodeId>) {
+) -> (Network, mpsc::Receiver<PeerInput>, mpsc::Receiver<NodeId>) {
     let (exit_sender, peer_exits) = mpsc::channel(PEER_EXITS_MAX);
     let (batch_sender, batches) = mpsc::channel(PEER_BATCHES_MAX);
     let network = Network::new(

@@ -287,7 +287,7 @@ async fn admit(
     if is_handshake {
         slot.record_handshake();
     } else if tls.is_optional() {
-        let remote = Remote { address, certificate: None, role, generation };
+        let remote = Remote { address, role, generation, ..Remote::default() };
         return Ok(AdmittedConnection {
             stream: stream.into_std()?,
             tls: None,
@@ -304,7 +304,8 @@ async fn admit(
     if certificate.is_some() {
         slot.mark_active();
     }
-    let remote = Remote { address, certificate: certificate.map(Arc::new), role, generation };
+    let certificate = certificate.map(Arc::new);
+    let remote = Remote { address, certificate, role, generation, ..Remote::default() };
     let stream = secured.get_mut().detach()?;
     Ok(AdmittedConnection { stream, tls: Some(Box::new(secured)), remote, slot, generation })
 }

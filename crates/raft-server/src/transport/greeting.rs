@@ -1,7 +1,8 @@
 //! The peer handshake: opens streams, and identifies the process at an address.
 //!
-//! The dialled node sends at most two `PeerNotice` messages on a stream: a hello message (the
-//! *greeting*) that identifies it, and a rejection if it does not accept the caller.
+//! The dialled node sends `PeerNotice` messages on a stream: a hello message (the *greeting*) that
+//! identifies it, empty ones while a frame is arriving slowly, and a rejection if it does not
+//! accept the caller.
 
 use std::error::Error;
 use std::future::poll_fn;

@@ -5,6 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use bytes::Bytes;
+use futures_util::FutureExt as _;
 use prost::Message as _;
 use raft_api::convert::from_frame;
 use raft_api::pb;
@@ -13,7 +15,7 @@ use raft_core::pack::BytesArena;
 use raft_core::{Incarnation, Message, NodeId, Place, ProcessId, Speaker, Verdict};
 use raft_rpc::BidiStream;
 use tokio::sync::mpsc;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
@@ -30,6 +32,17 @@ use crate::program;
 /// The timeout for a peer's first frame.
 const FIRST_FRAME_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// The minimum interval between progress reports for an incomplete frame.
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(10);
+
+/// What a peer's stream passes to the driver.
+#[derive(Debug)]
+pub(crate) enum PeerInput {
+    Messages(Vec<Message>),
+    /// More bytes of an incomplete frame have arrived from this peer.
+    Partial(NodeId),
+}
+
 /// Receives untrusted messages from peers.
 ///
 /// A stream is closed if a frame is not from another node in this cluster, or not addressed to this
@@ -40,7 +53,7 @@ pub(crate) struct Inbound {
     address_book: Arc<SharedAddressBook>,
     peers: Peers,
     fence: PeerFence,
-    driver: mpsc::Sender<Vec<Message>>,
+    driver: mpsc::Sender<PeerInput>,
     counters: Arc<InboundCounters>,
     /// Rate-limits logging of rejected streams.
     log_throttle: Arc<LogThrottle<(Option<IpAddr>, Option<NodeId>)>>,
@@ -75,7 +88,7 @@ impl Inbound {
         address_book: Arc<SharedAddressBook>,
         peers: Peers,
         fence: PeerFence,
-        driver: mpsc::Sender<Vec<Message>>,
+        driver: mpsc::Sender<PeerInput>,
     ) -> Self {
         Self {
             me,
@@ -163,7 +176,7 @@ impl Inbound {
             match from_frame(frame, &mut arena) {
                 Ok(messages) if messages.is_empty() => (),
                 // If the channel is closed, the node is stopping.
-                Ok(messages) => self.driver.send(messages).await.ok()?,
+                Ok(messages) => self.driver.send(PeerInput::Messages(messages)).await.ok()?,
                 Err(error) => {
                     let before = self.counters.unreadable.fetch_add(1, Ordering::Relaxed);
                     if before == 0 {
@@ -171,9 +184,38 @@ impl Inbound {
                     }
                 }
             }
-            next = stream.message().await;
+            next = self.next_frame(stream, from, remote).await;
         }
         None
+    }
+
+    /// Waits for the next frame, and reports its progress if it arrives slowly. The driver then
+    /// knows that the peer is alive. The peer gets an empty notice, because its keepalive ping is
+    /// queued behind the frame.
+    async fn next_frame(
+        &self,
+        stream: &mut BidiStream,
+        from: NodeId,
+        remote: &Remote,
+    ) -> Option<Result<Bytes, Status>> {
+        let mut reported_at = None;
+        loop {
+            tokio::select! {
+                biased;
+                frame = stream.message() => return frame,
+                () = remote.bulk_reads.next() => (),
+            }
+            let now = Instant::now();
+            if PROGRESS_INTERVAL <= now - *reported_at.get_or_insert(now) {
+                reported_at = Some(now);
+                // Neither report may block the stream. If one is dropped, the next replaces it.
+                drop(self.driver.try_send(PeerInput::Partial(from)));
+                if stream.unsent() == 0 {
+                    stream.put(&pb::PeerNotice::default());
+                }
+                stream.flush().now_or_never();
+            }
+        }
     }
 
     /// Decides whether a frame is accepted. The first frame of a stream sets its `caller`.

@@ -520,8 +520,8 @@ impl AnnouncedState {
 }
 
 impl OutboundStream {
-    /// Sends messages until the stream closes. After its hello message, the peer only ever sends a
-    /// rejection.
+    /// Sends messages until the stream closes. After its hello message, the peer only sends empty
+    /// notices or a rejection.
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<StreamEnd> {
         loop {
             while self.stream.unsent() < UNSENT_BYTES_MAX

@@ -22,7 +22,7 @@ use tokio_stream::wrappers::WatchStream;
 use self::in_use::Naming;
 pub(crate) use self::node_tls::NodeTls;
 use super::address_book::SharedAddressBook;
-use super::socket::Socket;
+use super::socket::{BulkReads, Socket};
 use crate::security::access::Access;
 use crate::security::certificates::node::CertificatesError;
 use crate::security::presented::PresentedCertificate;
@@ -49,6 +49,7 @@ pub(crate) struct Remote {
     pub(crate) role: PortRole,
     /// The value of [`NodeTls::generation`] when the certificate was verified.
     pub(crate) generation: u64,
+    pub(crate) bulk_reads: BulkReads,
 }
 
 /// What a certificate proves about the sender of a stream.

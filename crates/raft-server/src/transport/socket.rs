@@ -15,6 +15,7 @@ use rustix::io::Errno;
 use rustix::net::sockopt;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
+use tokio::sync::Notify;
 use tokio::time::{Timeout, timeout};
 use tokio_util::either::Either;
 use tokio_util::sync::WaitForCancellationFutureOwned;
@@ -44,6 +45,27 @@ pub(crate) struct Socket {
 pub(crate) struct Traffic {
     pub(crate) received: AtomicU64,
     pub(crate) sent: AtomicU64,
+}
+
+/// Signals that a connection is receiving bulk data. It works below TLS and HTTP/2, which hold back
+/// data until a record or a frame is complete.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct BulkReads(Arc<Notify>);
+
+/// The minimum size of a bulk read. A full TCP segment is larger, and a keepalive ping is smaller.
+const BULK_READ_BYTES_MIN: usize = 512;
+
+impl BulkReads {
+    fn record(&self, bytes: usize) {
+        if BULK_READ_BYTES_MIN <= bytes {
+            self.0.notify_waiters();
+        }
+    }
+
+    /// Waits for the next bulk read.
+    pub(crate) async fn next(&self) {
+        self.0.notified().await;
+    }
 }
 
 /// A plaintext or TLS stream.
@@ -91,7 +113,7 @@ impl Socket {
     /// Prepares a stream for a TLS connection.
     pub(crate) fn prepared(stream: TcpStream) -> io::Result<MovableStream> {
         ignore_unsupported(sockopt::set_tcp_nodelay(&stream, true))?;
-        Ok(MovableStream(Some(stream)))
+        Ok(MovableStream { stream: Some(stream), bulk_reads: BulkReads::default() })
     }
 
     /// Creates a socket from a TLS connection.
@@ -118,10 +140,13 @@ impl Socket {
     /// Finishes setting up an inbound socket.
     pub(crate) fn accepted(
         self,
-        remote: Remote,
+        mut remote: Remote,
         slot: ConnectionSlot,
         thread: Option<ConnectionThread>,
     ) -> Self {
+        if let Either::Right(stream) = &self.stream {
+            remote.bulk_reads = stream.get_ref().bulk_reads.clone();
+        }
         let expiry = Box::pin(timeout(PREFACE_TIMEOUT, slot.evicted()));
         let preface = Some(Preface { missing: PREFACE, expiry });
         let counted = self.counted(&slot.limit().traffic);
@@ -162,6 +187,9 @@ impl AsyncRead for Socket {
         let before = buffer.filled().len();
         let polled = Pin::new(&mut self.stream).poll_read(context, buffer);
         let count = buffer.filled().len() - before;
+        if matches!(self.stream, Either::Left(_)) {
+            self.remote.bulk_reads.record(count);
+        }
         if count > 0
             && let Some(traffic) = &self.traffic
         {
@@ -210,28 +238,31 @@ impl AsyncWrite for Socket {
 
 /// A TCP stream that can move to another runtime.
 #[derive(Debug)]
-pub(crate) struct MovableStream(Option<TcpStream>);
+pub(crate) struct MovableStream {
+    stream: Option<TcpStream>,
+    bulk_reads: BulkReads,
+}
 
 const MOVING: &str = "the stream is not used while detached";
 
 impl MovableStream {
     /// Deregisters the stream from the current runtime.
     pub(crate) fn detach(&mut self) -> io::Result<std::net::TcpStream> {
-        self.0.take().expect(MOVING).into_std()
+        self.stream.take().expect(MOVING).into_std()
     }
 
     /// Registers the stream with the current runtime.
     pub(crate) fn attach(&mut self, stream: std::net::TcpStream) -> io::Result<()> {
-        self.0 = Some(TcpStream::from_std(stream)?);
+        self.stream = Some(TcpStream::from_std(stream)?);
         Ok(())
     }
 
     fn peer_addr(&self) -> io::Result<SocketAddr> {
-        self.0.as_ref().expect(MOVING).peer_addr()
+        self.stream.as_ref().expect(MOVING).peer_addr()
     }
 
     fn stream(&mut self) -> Pin<&mut TcpStream> {
-        Pin::new(self.0.as_mut().expect(MOVING))
+        Pin::new(self.stream.as_mut().expect(MOVING))
     }
 }
 
@@ -241,7 +272,10 @@ impl AsyncRead for MovableStream {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        self.stream().poll_read(context, buffer)
+        let before = buffer.filled().len();
+        let polled = self.stream().poll_read(context, buffer);
+        self.bulk_reads.record(buffer.filled().len() - before);
+        polled
     }
 }
 
