@@ -196,8 +196,9 @@ impl Env {
             self.sabotage(&mut message);
             let to = message.to;
             let link = (by.at, to);
+            let sent_us = self.network.transmit(self.now_us, link, &message);
             let sometimes = &mut self.witness.sometimes;
-            for at_us in self.network.arrivals(self.now_us, link, sometimes) {
+            for at_us in self.network.arrivals(sent_us, link, sometimes) {
                 self.at(at_us, Event::Deliver(to, by, message.clone()));
             }
         }

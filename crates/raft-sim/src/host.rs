@@ -4,6 +4,7 @@
 //! writer, and a worker for snapshot files and segments. Each takes simulated time, and a crash can
 //! interrupt any of them.
 
+mod controls;
 mod disk_copies;
 mod log_length;
 mod note;

@@ -1,9 +1,9 @@
-//! The simulated network. Each direction of a link has independent latency, loss and randomness,
-//! and can be cut.
+//! The simulated network. Each direction of a link has independent bandwidth, latency, loss and
+//! randomness, and can be cut.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use raft_core::NodeId;
+use raft_core::{Body, Entry, Message, NodeId};
 
 use crate::rng::Rng;
 use crate::scenario::{Fault, Scenario};
@@ -18,6 +18,12 @@ pub(crate) const JITTER_MAX_US: u64 = 400;
 /// Some messages take up to this multiple of the usual maximum delay.
 const LATE_FACTOR: u64 = 4;
 
+/// The approximate size of a message without entries and snapshot chunks.
+const MESSAGE_OVERHEAD: usize = 64;
+
+/// The interval at which a recipient notices the progress of an incomplete message.
+const PROGRESS_INTERVAL_US: usize = 10_000;
+
 /// All links.
 pub struct Network {
     seed: u64,
@@ -29,6 +35,10 @@ pub struct Network {
     delay_us: (u64, u64),
     /// The latency added to every message.
     latency_us: u64,
+    /// Bytes per second on each link, or 0 for no limit.
+    bandwidth: u64,
+    /// When parts of incomplete messages arrive, and on which links.
+    partial: BTreeSet<(u64, Path)>,
     loss_permille: u64,
     reorders: bool,
 }
@@ -37,11 +47,13 @@ struct Link {
     rng: Rng,
     /// The arrival time of the last message.
     last_us: u64,
+    /// When the last queued byte leaves the sender.
+    busy_until_us: u64,
 }
 
 impl Link {
     fn new(seed: u64, (from, to): Path) -> Self {
-        Self { rng: Rng::stream(seed, &format!("link {from} {to}")), last_us: 0 }
+        Self { rng: Rng::stream(seed, &format!("link {from} {to}")), last_us: 0, busy_until_us: 0 }
     }
 }
 
@@ -60,9 +72,41 @@ impl Network {
             clogged_until: BTreeMap::new(),
             delay_us: scenario.delay_us,
             latency_us: 0,
+            bandwidth: scenario.bandwidth,
+            partial: BTreeSet::new(),
             loss_permille: if scenario.has(Fault::Loss) { scenario.loss_permille } else { 0 },
             reorders: scenario.has(Fault::Reorder),
         }
+    }
+
+    /// Queues a message behind those that the link is still transmitting. Returns when its last
+    /// byte leaves the sender.
+    pub(crate) fn transmit(&mut self, now_us: u64, path: Path, message: &Message) -> u64 {
+        if self.bandwidth == 0 || self.cut.contains_key(&path) {
+            return now_us;
+        }
+        let payload = match &message.body {
+            Body::Append(append) => append.entries.iter().map(Entry::size).sum(),
+            Body::SnapshotChunk(chunk) => chunk.data.len(),
+            _ => 0,
+        };
+        let link = self.links.entry(path).or_insert_with(|| Link::new(self.seed, path));
+        let start_us = now_us.max(link.busy_until_us);
+        let duration_us = (MESSAGE_OVERHEAD + payload) as u64 * 1_000_000 / self.bandwidth;
+        link.busy_until_us = start_us + duration_us;
+        let parts = (start_us..link.busy_until_us).step_by(PROGRESS_INTERVAL_US).skip(1);
+        self.partial.extend(parts.map(|sent_us| (sent_us + self.latency_us, path)));
+        link.busy_until_us
+    }
+
+    /// When the next part of an incomplete message arrives.
+    pub(crate) fn partial_due_us(&self) -> Option<u64> {
+        self.partial.first().map(|(at_us, _)| *at_us)
+    }
+
+    /// Removes that part, and returns its link.
+    pub(crate) fn pop_partial(&mut self) -> Option<Path> {
+        self.partial.pop_first().map(|(_, path)| path)
     }
 
     /// The arrival times of a message sent now: none, one or two.
@@ -148,10 +192,16 @@ impl Network {
         self.delay_us = (1, JITTER_MAX_US / LATE_FACTOR);
     }
 
+    /// Limits each link to this many bytes per second.
+    pub(crate) fn set_bandwidth(&mut self, bandwidth: u64) {
+        self.bandwidth = bandwidth;
+    }
+
     /// Clears all faults: messages are no longer lost, delayed or reordered.
     pub fn heal(&mut self) {
         self.cut.clear();
         self.clogged_until.clear();
+        self.bandwidth = 0;
         self.loss_permille = 0;
         self.reorders = false;
     }

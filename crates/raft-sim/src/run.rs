@@ -46,7 +46,8 @@ pub fn run(plan: Plan, out: Option<Box<dyn io::Write>>) -> Report {
         world.run()?;
         check_history(&mut world)?;
         world.serve_under_conditions()?;
-        world.wipe_initial_members()
+        world.wipe_initial_members()?;
+        world.run_drill()
     }));
     let violation = match outcome {
         Ok(result) => result.err(),

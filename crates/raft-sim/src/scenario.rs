@@ -4,6 +4,7 @@
 //! a fault that is always present can mask other bugs.
 
 pub(crate) mod conditions;
+pub(crate) mod drill;
 mod settings;
 mod workload;
 
@@ -16,6 +17,7 @@ use raft_replica::{KvStore, LEVEL_MAX, Options, StateMachine as _};
 
 use crate::rng::Rng;
 use conditions::Conditions;
+use drill::Drill;
 pub(crate) use workload::Workload;
 
 /// The time within which all members must converge once faults and client operations have stopped.
@@ -179,6 +181,10 @@ pub struct Scenario {
     pub(crate) wipes_initial_members: bool,
     /// The WAN and disk latency under which the cluster must stay available at the end.
     pub(crate) conditions: Conditions,
+    /// The drill with which the run ends.
+    pub(crate) drill: Option<Drill>,
+    /// The bandwidth of each link during the fault phase in bytes per second, or 0 for no limit.
+    pub(crate) bandwidth: u64,
     /// The maximum client think time between operations.
     pub think_us: u64,
     /// The minimum and maximum message latency.
@@ -239,6 +245,8 @@ impl Scenario {
             loss_permille: rng.pick(&[10, 50, 200]),
             write_us: rng.pick(&[(50, 400), (500, 5_000), (5_000, 30_000)]),
             notice_us: (1, rng.pick(&[100, 3_000, 50_000])),
+            drill: Drill::for_seed(seed),
+            bandwidth: Rng::stream(seed, "bandwidth").pick(&[0, 0, 0, 0, 20_000, 500_000]),
             ..plain
         };
         scenario.draw_limits(rng);
@@ -391,6 +399,8 @@ impl Scenario {
             slow_machine: 0,
             wipes_initial_members: false,
             conditions: Conditions::default(),
+            drill: None,
+            bandwidth: 0,
             think_us: 20_000,
             delay_us: (100, 300),
             loss_permille: 0,

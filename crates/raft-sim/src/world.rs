@@ -2,6 +2,7 @@
 //! discrete-event loop that drives them.
 
 mod arrivals;
+mod drills;
 mod empty_founders;
 mod faults;
 mod forced_recovery;
@@ -40,7 +41,7 @@ enum Requester {
     Upgrader,
     /// An application, or a node acting on its behalf.
     Application(Origin),
-    /// The availability check under sustained WAN latency or slow disks.
+    /// A drill, or the availability check under sustained WAN latency or slow disks.
     Probe,
 }
 
@@ -84,9 +85,14 @@ const EVENTS_MAX: u64 = 3_000_000;
 impl World {
     /// Creates the initial world, and schedules a start for every machine.
     pub fn new(plan: Plan, trace: Trace) -> Self {
+        Self::starting_at(0, plan, trace)
+    }
+
+    fn starting_at(now_us: u64, plan: Plan, trace: Trace) -> Self {
         let Plan { scenario, acts, recovery } = plan;
         let witness = Witness::new(&scenario, trace);
         let mut env = Env::new(scenario, witness);
+        env.now_us = now_us;
         let scenario = env.scenario.clone();
         let hosts = scenario.ids().into_iter().map(|id| (id, Host::new(&scenario, id))).collect();
         for id in scenario.ids() {
@@ -99,7 +105,7 @@ impl World {
             env.after(scenario.think_us, Event::Client(position, 0));
         }
         for (position, planned) in acts.iter().enumerate() {
-            env.at(planned.at.0, Event::Act(position));
+            env.after(planned.at.0, Event::Act(position));
         }
         env.after(scenario.habits.gap_us, Event::Operator);
 
@@ -148,7 +154,9 @@ impl World {
         is_done: impl Fn(&Self) -> bool,
     ) -> Result<bool, Violation> {
         while !is_done(self) {
-            let due_us = self.applications.as_ref().and_then(Applications::due_us);
+            let partial_us = self.env.network.partial_due_us();
+            let applications_us = self.applications.as_ref().and_then(Applications::due_us);
+            let due_us = partial_us.into_iter().chain(applications_us).min();
             let due_us = due_us.filter(|&due_us| due_us <= deadline_us);
             if let Some(event) = self.env.next(due_us.unwrap_or(deadline_us)) {
                 self.handle_event(event)?;
@@ -157,7 +165,11 @@ impl World {
                 if due_us.is_none() {
                     return Ok(false);
                 }
-                self.step_applications();
+                if due_us == applications_us {
+                    self.step_applications();
+                } else if let Some((from, to)) = self.env.network.pop_partial() {
+                    self.on_host(to, |host, env| host.receive_partial(env, from));
+                }
             }
             self.event_count += 1;
             if self.event_count > EVENTS_MAX {

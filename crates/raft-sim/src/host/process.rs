@@ -1,18 +1,18 @@
 //! A simulated server process: the driver, the WAL and its writer, and their queues.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use raft_core::{Index, Instant, LogId, NodeId, Persist, RoleName, Term, Token};
 use raft_replica::disk::DirLock;
-use raft_replica::driver::{Capacity, Driver, Environment, Space};
+use raft_replica::driver::{Capacity, ClientRequest, Driver, Environment, Operation, Space};
 use raft_replica::{Opened, PrepareJob, Replica, SnapshotJob, SnapshotStore, Wal};
 
 use super::log_length::LogLength;
-use super::requests::{client_request, operation};
+use super::requests::{client_request, client_token, operation};
 use crate::agenda::Arrival;
 use crate::client::Ask;
 use crate::machine::SimStore;
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, Workload};
 
 pub(super) struct Process {
     pub(super) driver: Driver<SimStore>,
@@ -20,7 +20,9 @@ pub(super) struct Process {
     pub(super) snapshots: SnapshotStore,
     /// Held for the lifetime of the process.
     _lock: Box<dyn DirLock>,
-    pub(super) inbox: VecDeque<Arrival>,
+    pub(super) inbox: VecDeque<Input>,
+    /// The requests whose senders have stopped waiting.
+    pub(super) cancelled: BTreeSet<Token>,
     /// The queued writes, and whether the writer is busy.
     pub(super) writes: Vec<Persist>,
     pub(super) writing: bool,
@@ -41,6 +43,14 @@ pub(super) struct Process {
     pub(super) log_length: LogLength,
 }
 
+/// An input to the driver.
+pub(super) enum Input {
+    Arrival(Arrival),
+    Request { token: Token, operation: Operation, stream: Option<u64> },
+    Partial(NodeId),
+    Stop,
+}
+
 /// The state of a node before a turn.
 pub(super) struct LogBeforeTurn {
     pub(super) last: LogId,
@@ -52,7 +62,8 @@ pub(super) struct LogBeforeTurn {
 pub(super) struct Facts {
     wall_ms: u64,
     capacity: Capacity,
-    has_watchers: bool,
+    cancelled: BTreeSet<Token>,
+    workload: Workload,
     snapshot_progress: (u64, Option<u64>),
 }
 
@@ -65,13 +76,12 @@ impl Environment<SimStore> for Facts {
         self.capacity
     }
 
-    fn is_cancelled(&self, _token: Token) -> bool {
-        false
+    fn is_cancelled(&self, token: Token) -> bool {
+        self.cancelled.contains(&client_token(token))
     }
 
-    /// If the run has watchers, every second node reports some.
     fn has_watchers(&self, peer: NodeId) -> bool {
-        self.has_watchers && peer.0.is_multiple_of(2)
+        self.workload.reports_watchers(peer)
     }
 
     fn snapshot_progress(&self) -> (u64, Option<u64>) {
@@ -88,6 +98,7 @@ impl Process {
             snapshots,
             _lock: lock,
             inbox: VecDeque::new(),
+            cancelled: BTreeSet::new(),
             writes: Vec::new(),
             writing: false,
             idle_periods: 0,
@@ -110,7 +121,8 @@ impl Process {
     /// The node's state before it processes its pending inputs.
     pub(super) fn before(&self) -> LogBeforeTurn {
         let node = self.replica().node();
-        let staged = self.inbox.iter().any(|arrival| matches!(arrival, Arrival::Snapshot(_)));
+        let staged =
+            self.inbox.iter().any(|input| matches!(input, Input::Arrival(Arrival::Snapshot(_))));
         let end = if staged { node.last().index } else { node.commit_index() };
         let tail = node.commit_index().next().0..=end.0;
         let tail = tail.filter_map(|index| node.id_at(Index(index))).collect();
@@ -119,7 +131,9 @@ impl Process {
 
     /// Whether the pending inputs include reads.
     pub(super) fn has_reads(&self) -> bool {
-        self.inbox.iter().any(|arrival| matches!(arrival, Arrival::Ask(_, Ask::Read(_))))
+        self.inbox
+            .iter()
+            .any(|input| matches!(input, Input::Arrival(Arrival::Ask(_, Ask::Read(_)))))
     }
 
     /// The current facts.
@@ -133,7 +147,8 @@ impl Process {
                 large_writes: free,
                 buffer: scenario.buffer_bytes,
             },
-            has_watchers: scenario.workload.watchers > 0,
+            cancelled: self.cancelled.clone(),
+            workload: scenario.workload,
             snapshot_progress: (finished, self.snapshot_jobs.front().map(|_| finished + 1)),
         }
     }
@@ -141,8 +156,16 @@ impl Process {
     /// Passes all pending inputs to the driver.
     pub(super) fn drain_inbox(&mut self, now: Instant, facts: &Facts, scenario: &Scenario) {
         self.driver.wake(now, facts);
-        for arrival in std::mem::take(&mut self.inbox) {
-            self.on_arrival(now, arrival, facts, scenario);
+        for input in std::mem::take(&mut self.inbox) {
+            match input {
+                Input::Arrival(arrival) => self.on_arrival(now, arrival, facts, scenario),
+                Input::Request { token, operation, stream } => {
+                    let request = ClientRequest { stream, ..client_request(now, token, operation) };
+                    self.driver.request(now, request, facts);
+                }
+                Input::Partial(from) => self.driver.receive_partial(now, from),
+                Input::Stop => self.driver.stop(now),
+            }
         }
     }
 

@@ -1,13 +1,13 @@
 //! The simulated event loop: passes inputs to the driver, checks each turn, and executes its
 //! effects.
 
-use raft_core::{Event as CoreEvent, Index, Instant};
+use raft_core::{Event as CoreEvent, Index, Instant, NodeId};
 use raft_replica::driver::{Effects, Environment as _};
 use raft_replica::{Answer, EntryInspection, Turn};
 
-use super::Host;
-use super::process::{Facts, LogBeforeTurn};
+use super::process::{Facts, Input, LogBeforeTurn};
 use super::requests::client_responses;
+use super::{End, Host};
 use crate::agenda::{Arrival, Env, Event};
 use crate::client::Ask;
 use crate::invariants::{View, Violation};
@@ -20,14 +20,26 @@ const BUDGET_IN_QUOTAS: u64 = 4;
 impl Host {
     /// Delivers an input to the process. Without a process, the input is lost.
     pub fn arrive(&mut self, env: &mut Env, arrival: Arrival) {
-        let Some(process) = &mut self.process else { return };
+        if self.process.is_none() {
+            return;
+        }
         if let Arrival::Ask(token, Ask::Read(_)) = &arrival {
             env.witness.on_read(*token);
         }
         if let Arrival::Ask(token, _) = &arrival {
             env.witness.pending.asked(*token, self.id, self.life);
         }
-        process.inbox.push_back(arrival);
+        self.push_input(env, Input::Arrival(arrival));
+    }
+
+    /// Delivers part of a message from another machine.
+    pub(crate) fn receive_partial(&mut self, env: &mut Env, from: NodeId) {
+        self.push_input(env, Input::Partial(from));
+    }
+
+    pub(super) fn push_input(&mut self, env: &mut Env, input: Input) {
+        let Some(process) = &mut self.process else { return };
+        process.inbox.push_back(input);
         // Inputs that arrive close together are batched into one turn.
         let batch_delay = self.latency_rng.within((0, 60));
         self.schedule_wake(env, env.now_us + batch_delay);
@@ -73,6 +85,10 @@ impl Host {
                 break &mut process.driver;
             }
         };
+        if driver.is_stopped(now) {
+            self.end(env, End::Kill);
+            return Ok(());
+        }
         let deadline = driver.next_deadline(now);
         if deadline != Instant(u64::MAX) {
             self.schedule_wake(env, self.clock.global(deadline));
@@ -80,7 +96,13 @@ impl Host {
         Ok(())
     }
 
-    fn turn(&mut self, env: &mut Env, now: Instant, before: &LogBeforeTurn, facts: &Facts) -> Result<(), Violation> {
+    fn turn(
+        &mut self,
+        env: &mut Env,
+        now: Instant,
+        before: &LogBeforeTurn,
+        facts: &Facts,
+    ) -> Result<(), Violation> {
         let Some(process) = &mut self.process else { return Ok(()) };
         process.driver.step(now, facts);
         let checked = process.replica().checked();
@@ -112,7 +134,12 @@ impl Host {
 
     /// Checks the invariants after a turn. `checked` is the last index at which the replica had
     /// compared its state before the turn.
-    fn check_turn(&mut self, env: &mut Env, checked: Index, turn: &Turn<SimStore>) -> Result<(), Violation> {
+    fn check_turn(
+        &mut self,
+        env: &mut Env,
+        checked: Index,
+        turn: &Turn<SimStore>,
+    ) -> Result<(), Violation> {
         let Some(process) = &mut self.process else { return Ok(()) };
         let replica = process.driver.replica();
         if let Some(divergence) = replica.divergence() {

@@ -37,6 +37,7 @@ impl Plan {
         draw_faults(&scenario, &mut nemesis, &mut acts);
         draw_operator_commands(&scenario, &mut acts);
         draw_singular_faults(&scenario, &mut acts);
+        draw_shared_pause(&scenario, &mut acts);
         draw_upgrades(&scenario, &mut acts);
         acts.sort_by_key(|planned| planned.at);
         let recovery = if nemesis.chance(500) {
@@ -159,6 +160,17 @@ fn draw_singular_faults(scenario: &Scenario, acts: &mut Vec<Planned>) {
         let lasts = Span(rng.between(0, 1_000_000));
         let since = Span(at.0.saturating_sub(lasts.0));
         acts.push(Planned { at: since, act: Act::CutOff { who, lasts } });
+    }
+}
+
+/// Pauses all nodes together, as on a shared machine.
+fn draw_shared_pause(scenario: &Scenario, acts: &mut Vec<Planned>) {
+    let mut rng = Rng::stream(scenario.seed, "shared pause");
+    if scenario.has(Fault::Pause) && rng.chance(500) {
+        let at = Span(rng.between(0, scenario.faults_us));
+        let lasts = Span(rng.between(10_000, 1_500_000));
+        let pause = |id| Planned { at, act: Act::Pause { who: Who::Node(id), lasts } };
+        acts.extend(scenario.ids().into_iter().map(pause));
     }
 }
 

@@ -69,6 +69,8 @@ impl Scenario {
             ("empty_founders", &mut self.wipes_initial_members),
             ("lasting_distance_us", &mut self.conditions.distance_us),
             ("lasting_slowness_us", &mut self.conditions.slowness_us),
+            ("drill", &mut self.drill),
+            ("bandwidth", &mut self.bandwidth),
             ("slow_machine", &mut self.slow_machine),
             ("think_us", &mut self.think_us),
             ("delay_us", &mut self.delay_us),

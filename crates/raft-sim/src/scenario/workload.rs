@@ -1,5 +1,6 @@
 //! Workload settings for runs in which the store has MVCC revisions.
 
+use raft_core::NodeId;
 use raft_replica::{KvStore, StateMachine as _};
 
 use super::Scenario;
@@ -28,6 +29,14 @@ pub(crate) struct Workload {
     pub(crate) holders: u64,
     /// Whether an application changes user permissions.
     pub(crate) has_users: bool,
+}
+
+impl Workload {
+    /// Whether a node tells its leader that it has watchers. Only every second node does, so that
+    /// both kinds of commit announcement occur.
+    pub(crate) fn reports_watchers(self, id: NodeId) -> bool {
+        self.watchers > 0 && id.0.is_multiple_of(2)
+    }
 }
 
 impl Scenario {

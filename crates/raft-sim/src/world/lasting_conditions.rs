@@ -122,7 +122,10 @@ impl World {
 
     /// Checks that these members elect a leader, and that each then serves a read. Returns the
     /// leader.
-    fn check_election(&mut self, members: &BTreeSet<NodeId>) -> Result<NodeId, Violation> {
+    pub(super) fn check_election(
+        &mut self,
+        members: &BTreeSet<NodeId>,
+    ) -> Result<NodeId, Violation> {
         let since_us = self.env.now_us;
         loop {
             let leadership = self.leadership();
@@ -163,12 +166,14 @@ impl World {
         Err(self.timeout_violation(&format!("{at} did not serve a read"), bound))
     }
 
-    /// Sends writes to the leader and reads to all members, and checks that each succeeds in time.
+    /// Sends writes to the leader and reads to all members, and checks that each succeeds in time
+    /// and without an election.
     fn check_first_attempts(
         &mut self,
         leader: NodeId,
         members: &BTreeSet<NodeId>,
     ) -> Result<(), Violation> {
+        let leadership = self.leadership();
         let interval_us = self.env.scenario.conditions.round_trip_us() / WRITES;
         let mut probes = Vec::new();
         for number in 0..WRITES {
@@ -204,7 +209,12 @@ impl World {
         }
         // Gives the leader time to write its last snapshot.
         self.run_until(self.env.now_us + 2 * self.duration_us(WRITE), |_| false)?;
-        Ok(())
+        if self.leadership() == leadership { Ok(()) } else { Err(self.needless_election()) }
+    }
+
+    pub(super) fn needless_election(&self) -> Violation {
+        let description = format!("a node campaigned or stepped down; {}", self.describe_nodes());
+        Violation::named("harmless conditions cause no election")(description)
     }
 
     /// Sends a request that reaches a node after `delay_us`.

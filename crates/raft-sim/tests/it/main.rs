@@ -4,6 +4,7 @@
 
 mod conditions;
 mod disk;
+mod drills;
 mod explore;
 mod opening;
 mod plan;

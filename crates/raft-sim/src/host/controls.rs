@@ -1,0 +1,57 @@
+//! The inputs and observations that only drills need.
+
+use raft_core::Token;
+use raft_replica::Relief;
+use raft_replica::driver::{Operation, STALL_THRESHOLD};
+
+use super::Host;
+use super::process::{Input, Process};
+use crate::agenda::Env;
+
+impl Host {
+    /// Delivers a request, on a client stream or on its own.
+    pub(crate) fn request(
+        &mut self,
+        env: &mut Env,
+        token: Token,
+        operation: Operation,
+        stream: Option<u64>,
+    ) {
+        env.witness.pending.asked(token, self.id, self.life);
+        self.push_input(env, Input::Request { token, operation, stream });
+    }
+
+    /// Records that the sender of a request has stopped waiting.
+    pub(crate) fn cancel(&mut self, token: Token) {
+        self.running().cancelled.insert(token);
+    }
+
+    /// Starts a graceful shutdown.
+    pub(crate) fn stop(&mut self, env: &mut Env) {
+        self.push_input(env, Input::Stop);
+    }
+
+    /// Sets the memory pressure, without waking the driver.
+    pub(crate) fn set_relief(&mut self, relief: Relief) {
+        self.running().driver.replica_mut().set_relief(relief);
+    }
+
+    /// Stalls the snapshot jobs, but not the WAL, until this time.
+    pub(crate) fn stall_snapshots(&mut self, until_us: u64) {
+        self.running().snapshot_backoff_until = until_us;
+    }
+
+    /// The length of the WAL writer's queue.
+    pub(crate) fn queued_writes(&mut self) -> usize {
+        self.running().writes.len()
+    }
+
+    /// Whether health checks would report a stalled disk.
+    pub(crate) fn reports_stall(&mut self) -> bool {
+        STALL_THRESHOLD <= self.running().driver.disk_wait()
+    }
+
+    fn running(&mut self) -> &mut Process {
+        self.process.as_mut().expect("the drill has not stopped this node")
+    }
+}

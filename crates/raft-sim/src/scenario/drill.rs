@@ -1,0 +1,82 @@
+//! The drills: scripted situations with exact expectations. Each run ends with one.
+
+use super::Scenario;
+use crate::rng::Rng;
+use crate::word::{Word, named};
+
+/// A situation that a fresh, otherwise healthy cluster must handle.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Drill {
+    LeaderExit,
+    LeaderPause,
+    Isolation,
+    Shutdown,
+    Announcements,
+    FullMemory,
+    LargeWrites,
+    WalStall,
+    SnapshotStall,
+    BulkWrite,
+    BulkBacklog,
+    BulkCatchUp,
+    SharedPauses,
+    StaleTransfer,
+}
+
+impl Drill {
+    const ALL: &[Self] = &[
+        Self::LeaderExit,
+        Self::LeaderPause,
+        Self::Isolation,
+        Self::Shutdown,
+        Self::Announcements,
+        Self::FullMemory,
+        Self::LargeWrites,
+        Self::WalStall,
+        Self::SnapshotStall,
+        Self::BulkWrite,
+        Self::BulkBacklog,
+        Self::BulkCatchUp,
+        Self::SharedPauses,
+        Self::StaleTransfer,
+    ];
+
+    /// The drill for a seed. Consecutive seeds cycle through all drills.
+    pub(super) fn for_seed(seed: u64) -> Option<Self> {
+        Self::ALL.get(usize::try_from(seed % Self::ALL.len() as u64).ok()?).copied()
+    }
+
+    /// The drill's cluster. It has the server's default timeouts, and limits that the drill
+    /// reaches.
+    pub(crate) fn scenario(self, seed: u64) -> Scenario {
+        let mut rng = Rng::stream(seed, "drill scenario");
+        let nodes = rng.pick(&[3, 5]);
+        let mut scenario = Scenario { seed, nodes, hints_permille: 1_000, ..Scenario::plain() };
+        match self {
+            Self::LeaderExit => scenario.nodes = 3,
+            Self::Isolation => scenario.driver_limits.parked_bytes = 4 << 10,
+            Self::Announcements => scenario.workload.watchers = 1,
+            Self::LargeWrites => scenario.buffer_bytes = 16 << 10,
+            Self::WalStall => scenario.driver_limits.wal_backlog = 8,
+            Self::SnapshotStall => scenario.template.snapshot_entries = 10,
+            Self::BulkCatchUp => {
+                scenario.nodes = 3;
+                scenario.template.snapshot_entries = rng.pick(&[10, 10_000]);
+                scenario.template.core.trailing_entries = 0;
+            }
+            _ => (),
+        }
+        scenario.update_derived();
+        scenario
+    }
+}
+
+impl Word for Option<Drill> {
+    fn show(&self) -> String {
+        self.map_or("-".to_owned(), |drill| format!("{drill:?}"))
+    }
+
+    fn read(word: &str) -> Result<Self, String> {
+        if word == "-" { Ok(None) } else { named(Drill::ALL, word).map(Some) }
+    }
+}

@@ -1,0 +1,214 @@
+//! Runs a [`Drill`] after all other checks, on a fresh cluster.
+//!
+//! Under random faults, clients retry, which hides a request that was delayed or rejected without
+//! need. A drill creates one known situation, so it can require the first attempt to succeed in
+//! time. The seed still determines the cluster size and all timing, and all invariants still apply.
+
+mod backpressure;
+mod bulk_data;
+mod leadership;
+mod pauses;
+
+use std::mem;
+use std::time::Duration;
+
+use raft_core::{Index, NodeId, Token};
+use raft_kv::{Command, Query};
+use raft_replica::driver::{Operation, Write};
+use raft_replica::{Consistency, Outcome, Owner, Refused, RequestKind};
+
+use super::{Requester, World};
+use crate::host::Host;
+use crate::invariants::Violation;
+use crate::plan::{Plan, Recovery};
+use crate::rng::Rng;
+use crate::scenario::drill::Drill;
+use crate::sometimes::Mark;
+use crate::trace::Trace;
+
+const MS: u64 = 1_000;
+const SECOND: u64 = 1_000_000;
+
+/// The time for a commit and its response, if neither waits for a timer.
+const COMMIT_US: u64 = 5 * MS;
+
+/// A drill's cluster.
+struct Cluster<'a> {
+    world: &'a mut World,
+    /// The property that the drill checks.
+    property: &'static str,
+    rng: Rng,
+    /// The leader at the start of the drill.
+    leader: NodeId,
+    /// The other nodes, in ID order.
+    followers: Vec<NodeId>,
+}
+
+type Checked<T = ()> = Result<T, Violation>;
+
+type Script = fn(&mut Cluster<'_>) -> Checked;
+
+/// A drill's property and its script.
+fn script(drill: Drill) -> (&'static str, Script) {
+    match drill {
+        Drill::LeaderExit => ("requests wait for the next leader", leadership::leader_exit),
+        Drill::LeaderPause => ("a paused leader is replaced in time", pauses::leader_pause),
+        Drill::Isolation => ("an isolated node turns clients away", leadership::isolation),
+        Drill::Shutdown => ("a graceful shutdown loses no request", leadership::shutdown),
+        Drill::Announcements => ("followers learn of commits", leadership::announcements),
+        Drill::FullMemory => ("writes wait for memory", backpressure::full_memory),
+        Drill::LargeWrites => ("large writes take turns", backpressure::large_writes),
+        Drill::WalStall => ("a stalled WAL causes backpressure", backpressure::wal_stall),
+        Drill::SnapshotStall => ("a leader can take snapshots", backpressure::snapshot_stall),
+        Drill::BulkWrite => ("narrow links carry bulk data", bulk_data::large_write),
+        Drill::BulkBacklog => ("narrow links carry bulk data", bulk_data::backlog),
+        Drill::BulkCatchUp => ("narrow links carry bulk data", bulk_data::catch_up),
+        Drill::SharedPauses => ("nodes continue after a pause", pauses::shared_pauses),
+        Drill::StaleTransfer => ("nodes continue after a pause", pauses::stale_transfer),
+    }
+}
+
+impl World {
+    /// Replaces the cluster, and runs the scenario's drill, if it has one.
+    pub(crate) fn run_drill(&mut self) -> Checked {
+        let Some(drill) = self.env.scenario.drill else { return Ok(()) };
+        let seed = self.env.scenario.seed;
+        let mut trace = mem::replace(&mut self.env.witness.trace, Trace::new(None));
+        trace.note(self.env.now_us, format_args!("drill {drill:?} starts a new cluster"));
+        let sometimes = mem::take(&mut self.env.witness.sometimes);
+        let plan =
+            Plan { scenario: drill.scenario(seed), acts: Vec::new(), recovery: Recovery::All };
+        *self = Self::starting_at(self.env.now_us, plan, trace);
+        self.env.witness.sometimes = sometimes;
+        self.env.faulty = false;
+        self.open = false;
+
+        let (property, script) = script(drill);
+        let mut followers = self.env.scenario.ids();
+        for &id in &followers {
+            self.try_on_host(id, Host::start)?;
+        }
+        let leader = self.check_election(&followers.iter().copied().collect())?;
+        followers.retain(|&id| id != leader);
+        let mut rng = Rng::stream(seed, "drill");
+        let idle_us = rng.between(200 * MS, 300 * MS);
+        let mut cluster = Cluster { world: self, property, rng, leader, followers };
+        cluster.commit(1)?;
+        cluster.sleep(idle_us)?;
+        script(&mut cluster)
+    }
+}
+
+impl Cluster<'_> {
+    fn now_us(&self) -> u64 {
+        self.world.env.now_us
+    }
+
+    fn host(&mut self, id: NodeId) -> &mut Host {
+        self.world.hosts.get_mut(&id).expect("drills use only their own nodes")
+    }
+
+    fn sleep(&mut self, duration_us: u64) -> Checked {
+        self.world.run_until(self.now_us() + duration_us, |_| false).map(drop)
+    }
+
+    fn violation(&self, description: &str) -> Violation {
+        Violation::named(self.property)(format!("{description}; {}", self.world.describe_nodes()))
+    }
+
+    fn ensure(&self, holds: bool, otherwise: &str) -> Checked {
+        if holds { Ok(()) } else { Err(self.violation(otherwise)) }
+    }
+
+    /// Runs `script`, during which no node may campaign or step down. An election is reported in
+    /// preference to the failed requests that it causes.
+    fn without_election(&mut self, script: impl FnOnce(&mut Self) -> Checked) -> Checked {
+        let count = |cluster: &Self| {
+            [Mark::CampaignTimeout, Mark::CampaignLost, Mark::CampaignTransfer, Mark::QuorumLost]
+                .map(|mark| cluster.world.env.witness.sometimes.count(mark))
+        };
+        let before = count(self);
+        let result = script(self);
+        if count(self) == before { result } else { Err(self.world.needless_election()) }
+    }
+
+    /// Waits for a leader other than the first.
+    fn expect_successor(&mut self, within_us: u64) -> Checked<NodeId> {
+        let former = self.leader;
+        let successor = |world: &World| world.leader().filter(|&id| id != former);
+        self.world.run_until(self.now_us() + within_us, |world| successor(world).is_some())?;
+        successor(self.world).ok_or_else(|| self.violation(&format!("{former} has no successor")))
+    }
+
+    fn send(&mut self, to: NodeId, operation: impl Into<Operation>) -> Token {
+        self.send_on(None, to, operation.into())
+    }
+
+    fn send_on(&mut self, stream: Option<u64>, to: NodeId, operation: Operation) -> Token {
+        let token = self.world.next_token();
+        self.world.tokens.insert(token, Requester::Probe);
+        self.world.on_host(to, |host, env| host.request(env, token, operation, stream));
+        token
+    }
+
+    /// Sends writes to the leader, far enough apart that each has its own turn.
+    fn send_spaced(&mut self, count: usize, write: impl Fn() -> Write) -> Checked<Vec<Token>> {
+        let mut tokens = Vec::new();
+        for _ in 0..count {
+            tokens.push(self.send(self.leader, write()));
+            self.sleep(MS / 5)?;
+        }
+        Ok(tokens)
+    }
+
+    /// Waits for a response.
+    fn outcome(&mut self, token: Token, within_us: u64) -> Checked<Outcome> {
+        let deadline_us = self.now_us() + within_us;
+        self.world.run_until(deadline_us, |world| world.probe_responses.contains_key(&token))?;
+        match self.world.probe_responses.remove(&token) {
+            Some((_, outcome)) => Ok(outcome),
+            None => Err(self.violation(&format!("{token:?} got no response in {within_us} µs"))),
+        }
+    }
+
+    /// Waits for a read or write to succeed, and returns its index.
+    fn expect_success(&mut self, token: Token, within_us: u64) -> Checked<Index> {
+        match self.outcome(token, within_us)? {
+            Outcome::Applied { id, .. } => Ok(id.index),
+            Outcome::Read { applied, .. } => Ok(applied),
+            outcome => Err(self.violation(&format!("{token:?} failed with {outcome:?}"))),
+        }
+    }
+
+    fn expect_rejection(&mut self, token: Token, within_us: u64, expected: Refused) -> Checked {
+        let outcome = self.outcome(token, within_us)?;
+        let description = format!("{token:?} got {outcome:?} instead of {expected:?}");
+        self.ensure(outcome == Outcome::Refused(expected), &description)
+    }
+
+    /// Writes a value of this size, and returns its index.
+    fn commit(&mut self, bytes: usize) -> Checked<Index> {
+        let token = self.send(self.leader, put(bytes));
+        self.expect_success(token, COMMIT_US)
+    }
+
+    fn stall_disks(&mut self, duration_us: u64) {
+        let until_us = self.now_us() + duration_us;
+        self.world.hosts.values_mut().for_each(|host| host.stall(until_us));
+    }
+}
+
+/// A write whose sender waits longer than any drill takes. Each size has its own key.
+fn put(bytes: usize) -> Write {
+    let put = Command::Put { key: bytes.to_string().into(), value: vec![b'v'; bytes].into() };
+    let kind = RequestKind::Command { session: None, command: put.encode() };
+    Write { client: Owner::ANONYMOUS, kind, delay_max: Duration::from_hours(1) }
+}
+
+fn get(consistency: Consistency) -> Operation {
+    Operation::query(Query::Get { key: "1".into() }.encode(), consistency)
+}
+
+fn micros(duration: Duration) -> u64 {
+    u64::try_from(duration.as_micros()).unwrap_or(u64::MAX)
+}
