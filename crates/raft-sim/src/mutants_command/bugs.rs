@@ -71,8 +71,17 @@ impl fmt::Display for Finder {
 }
 
 /// The definition files, in the order in which their mutants run.
-const FILES: [&str; 8] =
-    ["elections", "replication", "clients", "reads", "members", "storage", "revisions", "users"];
+const FILES: [&str; 9] = [
+    "elections",
+    "replication",
+    "clients",
+    "reads",
+    "members",
+    "storage",
+    "revisions",
+    "users",
+    "driver",
+];
 
 /// All mutants.
 pub(super) fn all() -> io::Result<Vec<Mutant>> {
