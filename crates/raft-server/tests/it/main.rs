@@ -53,6 +53,7 @@ mod scrape;
 mod single;
 mod slow_disk;
 mod snapshot;
+mod stable_leader;
 mod stages;
 mod start;
 mod stream;
