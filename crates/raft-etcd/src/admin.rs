@@ -199,7 +199,8 @@ impl Maintenance for AdminService {
             return Err(etcd_error(Code::FailedPrecondition, "bad leader transferee"));
         }
         if target != local_id {
-            self.0.confirm_admin(&Caller::from_request(&request)).await?;
+            let caller = Caller::from_request(&request, self.0.settings().election_timeout);
+            self.0.confirm_admin(&caller).await?;
             node.transfer_leadership(target)
                 .await
                 .map_err(|reason| etcd_error(Code::Unavailable, reason))?;

@@ -36,7 +36,7 @@ use crate::caller::Caller;
 use crate::errors::CallError;
 use crate::kv::CALL_BYTES;
 use crate::lease::UNEXPECTED_RESPONSE;
-use crate::{Backend, Freshness, NodeError};
+use crate::{Backend, Freshness, NodeError, WriteDeadline};
 
 /// Returns the auth token from a call's headers, if there is one.
 pub fn token_of(headers: &HeaderMap) -> Option<&HeaderValue> {
@@ -119,7 +119,7 @@ impl Backend {
         &self,
         identity: &Identity,
         change: &AuthChange,
-        deadline: Instant,
+        deadline: WriteDeadline,
     ) -> Result<i64, CallError> {
         let result = self.node().write(identity.change(change), deadline).await?;
         if let Some(denial) = StoreError::denial_in(&result) {

@@ -27,7 +27,7 @@ use crate::metrics::CallCounters;
 use crate::services::MESSAGE_SLACK;
 use crate::snapshot::SnapshotSender;
 use crate::worker::Worker;
-use crate::{Freshness, Node, NodeError, Settings, View};
+use crate::{Freshness, Node, NodeError, Settings, View, WriteDeadline};
 
 /// Calls with etcd's `hasleader` (require-leader) metadata fail once the node has been leaderless
 /// for this many election timeouts. The delay lets them survive a short election.
@@ -246,7 +246,7 @@ impl Backend {
         &self,
         request: &tonic::Request<T>,
     ) -> impl Future<Output = Result<Caller, NodeError>> + Send + use<'_, T> {
-        let caller = Caller::from_request(request);
+        let caller = Caller::from_request(request, self.settings().election_timeout);
         async move {
             if caller.requires_leader {
                 self.require_leader(caller.deadline).await?;
@@ -312,7 +312,7 @@ impl Backend {
         &self,
         identity: &Identity,
         request: &Request,
-        deadline: Instant,
+        deadline: WriteDeadline,
     ) -> Result<Response, CallError> {
         let result = self.write_encoded(identity, request, deadline).await?;
         Ok(Response::decode(&result).ok_or(NodeError::TimedOut)??)
@@ -323,7 +323,7 @@ impl Backend {
         &self,
         identity: &Identity,
         request: &Request,
-        deadline: Instant,
+        deadline: WriteDeadline,
     ) -> Result<Bytes, CallError> {
         request.check(self.settings().operations_max)?;
         if let Identity::Listed(permissions) = identity
@@ -336,7 +336,7 @@ impl Backend {
         if command.len() - 1 > self.settings().request_bytes_max {
             return Err(NodeError::TooLarge.into());
         }
-        self.require_upgrade(deadline).await?;
+        self.require_upgrade(deadline.send).await?;
         let command = self.auth().command_for(identity, command)?;
         let result = self.node().write(command, deadline).await;
         Ok(result.inspect_err(|_| self.counters().count_failed_write())?)

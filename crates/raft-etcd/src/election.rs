@@ -51,7 +51,7 @@ impl Election for LockService {
         // would succeed for a client that is not the leader.
         let txn = Claim { revision: claim.revision.max(1), ..claim }.proclaim(lease, value);
         let response =
-            write_txn(&self.backend, &caller.client.identity, txn, caller.deadline).await?;
+            write_txn(&self.backend, &caller.client.identity, txn, caller.write_deadline).await?;
         if !response.succeeded {
             return Err(Status::unknown("election: not leader"));
         }
@@ -94,9 +94,13 @@ impl Election for LockService {
     ) -> Result<Response<ResignResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
         let (claim, _lease) = parse_leader_key(request.into_inner().leader)?;
-        let response =
-            write_txn(&self.backend, &caller.client.identity, claim.release(), caller.deadline)
-                .await?;
+        let response = write_txn(
+            &self.backend,
+            &caller.client.identity,
+            claim.release(),
+            caller.write_deadline,
+        )
+        .await?;
         Ok(Response::new(ResignResponse { header: response.header }))
     }
 }

@@ -126,7 +126,8 @@ impl Backend {
     ) -> Result<Body, Status> {
         if let Some(kv) = KvMethod::from_path(&method.path) {
             let client = call.extensions().get::<Client>().ok_or(NodeError::Stopped)?;
-            let response = self.kv_call(kv, call.headers(), &client.identity);
+            let response =
+                self.kv_call(kv, call.headers(), &client.identity, client.admission_delay);
             let response = response.serve(call.into_body().slice(PREFIX_BYTES..), budget).await?;
             return message_body(method.response, response.slice(PREFIX_BYTES..));
         }

@@ -4,6 +4,7 @@
 mod tests;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use prost::{Message, encoding};
@@ -21,7 +22,7 @@ use tokio::time::{Instant, timeout_at};
 use tonic::codegen::http::HeaderMap;
 use tonic::{Code, Status};
 
-use crate::caller::{requires_leader, time_limit};
+use crate::caller::{WriteDeadline, requires_leader, send_timeout, time_limit};
 use crate::errors::CallError;
 use crate::services::MESSAGE_SLACK;
 use crate::{Backend, Freshness, NodeError};
@@ -53,6 +54,7 @@ pub(crate) struct StartedCall {
     identity: Identity,
     started_at: Instant,
     deadline: Instant,
+    send_timeout: Option<Duration>,
     requires_leader: bool,
     /// The consistency level used when this client sets `serializable`.
     serializable_freshness: Freshness,
@@ -63,7 +65,7 @@ pub(crate) struct StartedCall {
 struct KvCall {
     encoder: Encoder,
     identity: Identity,
-    deadline: Instant,
+    deadline: WriteDeadline,
     requires_leader: bool,
     /// The consistency level used when this client sets `serializable`.
     serializable_freshness: Freshness,
@@ -104,8 +106,9 @@ impl Backend {
         path: &str,
         headers: &HeaderMap,
         identity: &Identity,
+        admission_delay: Duration,
     ) -> Option<UnaryHandler> {
-        let call = self.kv_call(KvMethod::from_path(path)?, headers, identity);
+        let call = self.kv_call(KvMethod::from_path(path)?, headers, identity, admission_delay);
         let message_max = self.settings().request_bytes_max + MESSAGE_SLACK;
         Some(UnaryHandler::new(message_max, |message, connection| call.serve(message, connection)))
     }
@@ -115,6 +118,7 @@ impl Backend {
         method: KvMethod,
         headers: &HeaderMap,
         identity: &Identity,
+        admission_delay: Duration,
     ) -> StartedCall {
         let started_at = Instant::now();
         // This project's own clients use `serializable` for stale reads, which do not require a
@@ -127,6 +131,7 @@ impl Backend {
             identity: identity.clone(),
             started_at,
             deadline: started_at + time_limit(headers),
+            send_timeout: send_timeout(headers, self.settings().election_timeout, admission_delay),
             requires_leader: requires_leader(headers),
             serializable_freshness,
         }
@@ -146,9 +151,11 @@ impl StartedCall {
             identity,
             started_at,
             deadline,
+            send_timeout,
             requires_leader,
             serializable_freshness,
         } = self;
+        let deadline = WriteDeadline::new(deadline, send_timeout);
         let encoder = Encoder { backend, connection, reserved: None };
         let call = KvCall { encoder, identity, deadline, requires_leader, serializable_freshness };
         let response = call.serve(method, message).await.map_err(Status::from);
@@ -165,7 +172,7 @@ impl KvCall {
         // Box the leader wait and the read paths, so that they do not enlarge the future of every
         // write.
         if self.requires_leader && backend.view().leader.is_err() {
-            Box::pin(backend.require_leader(self.deadline)).await?;
+            Box::pin(backend.require_leader(self.deadline.response)).await?;
         }
         let request = match method {
             KvMethod::Range => return Box::pin(self.range(decode(message)?)).await,
@@ -232,7 +239,12 @@ impl KvCall {
             let attempt = move |store: &Store, budget| {
                 read(store, &store.rights(&identity)?, budget, &encoder)
             };
-            encoder = match self.encoder.backend.read(freshness, self.deadline, attempt).await? {
+            encoder = match self
+                .encoder
+                .backend
+                .read(freshness, self.deadline.response, attempt)
+                .await?
+            {
                 Ok(message) => return Ok(message),
                 // Reserve an eighth extra, because the response may grow before the next attempt.
                 Err(bytes) => self.reserve(bytes, bytes / 8).await?,
@@ -272,7 +284,8 @@ impl KvCall {
     /// Waits to reserve `bytes` for a response, plus an extra `margin` bytes.
     async fn reserve(&self, bytes: usize, margin: usize) -> Result<Encoder, NodeError> {
         let reserving = self.encoder.budget_for(bytes).take(bytes + margin);
-        let reserved = timeout_at(self.deadline, reserving).await.or(Err(NodeError::TimedOut))?;
+        let reserved =
+            timeout_at(self.deadline.response, reserving).await.or(Err(NodeError::TimedOut))?;
         Ok(Encoder { reserved: Some(reserved), ..self.encoder.clone() })
     }
 }

@@ -21,10 +21,9 @@ use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep};
 use tonic::{Request, Response, Status, Streaming};
 
-use crate::caller::DEFAULT_TIMEOUT;
 use crate::errors::CallError;
 use crate::responses::{ResponseSender, Responses};
-use crate::{Backend, Client, Freshness, LeaderQuery, NodeError, check_admin};
+use crate::{Backend, Client, Freshness, LeaderQuery, NodeError, WriteDeadline, check_admin};
 
 /// The maximum number of renewals per stream that are in flight or have an unsent response.
 const STREAM_RENEWALS_MAX: usize = 128;
@@ -88,23 +87,23 @@ impl LeaseService {
     ) -> Result<LeaseKeepAliveResponse, CallError> {
         let _permit = self.renewals.acquire().await.expect("the semaphore is never closed");
         let backend = &self.backend;
-        let deadline = Instant::now() + DEFAULT_TIMEOUT;
+        let deadline = WriteDeadline::for_stream(backend.settings().election_timeout);
         let request = request::Request::Renew(LeaseKeepAliveRequest { id });
-        let mut response =
-            match retry_on_overload(deadline, || backend.write(identity, &request, deadline)).await
-            {
-                Ok(request::Response::Renew(response)) => response,
-                Ok(_) => return Err(UNEXPECTED_RESPONSE),
-                Err(CallError::Store(StoreError::LeaseNotFound)) => {
-                    let revision =
-                        backend.inspect(Freshness::Serializable, deadline, Store::revision).await?;
-                    // A TTL of 0 tells the client that the lease is gone.
-                    LeaseKeepAliveResponse { header: Some(backend.header(revision)), id, ttl: 0 }
-                }
-                // Only a stream with `hasleader` fails with "no leader".
-                Err(CallError::Node(NodeError::NoLeader)) => return Err(NodeError::TimedOut.into()),
-                Err(error) => return Err(error),
-            };
+        let write = || backend.write(identity, &request, deadline);
+        let mut response = match retry_on_overload(deadline.send, write).await {
+            Ok(request::Response::Renew(response)) => response,
+            Ok(_) => return Err(UNEXPECTED_RESPONSE),
+            Err(CallError::Store(StoreError::LeaseNotFound)) => {
+                let revision = backend
+                    .inspect(Freshness::Serializable, deadline.response, Store::revision)
+                    .await?;
+                // A TTL of 0 tells the client that the lease is gone.
+                LeaseKeepAliveResponse { header: Some(backend.header(revision)), id, ttl: 0 }
+            }
+            // Only a stream with `hasleader` fails with "no leader".
+            Err(CallError::Node(NodeError::NoLeader)) => return Err(NodeError::TimedOut.into()),
+            Err(error) => return Err(error),
+        };
         backend.fill_header(&mut response.header);
         Ok(response)
     }
@@ -136,7 +135,7 @@ pub(crate) async fn grant(
     backend: &Backend,
     identity: &Identity,
     LeaseGrantRequest { ttl, id }: LeaseGrantRequest,
-    deadline: Instant,
+    deadline: WriteDeadline,
 ) -> Result<LeaseGrantResponse, CallError> {
     let ttl_min = (backend.settings().election_timeout * 3 / 2).as_millis().div_ceil(1000);
     let ttl = ttl.max(ttl_min.try_into().unwrap_or(i64::MAX));
@@ -161,9 +160,13 @@ impl Lease for LeaseService {
         request: Request<LeaseGrantRequest>,
     ) -> Result<Response<LeaseGrantResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
-        let mut response =
-            grant(&self.backend, &caller.client.identity, request.into_inner(), caller.deadline)
-                .await?;
+        let mut response = grant(
+            &self.backend,
+            &caller.client.identity,
+            request.into_inner(),
+            caller.write_deadline,
+        )
+        .await?;
         self.backend.fill_header(&mut response.header);
         Ok(Response::new(response))
     }
@@ -174,7 +177,8 @@ impl Lease for LeaseService {
     ) -> Result<Response<LeaseRevokeResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
         let revoke = request::Request::Revoke(Revoke::new(request.get_ref().id));
-        let result = self.backend.write(&caller.client.identity, &revoke, caller.deadline).await?;
+        let result =
+            self.backend.write(&caller.client.identity, &revoke, caller.write_deadline).await?;
         let request::Response::Revoke(mut response) = result else {
             return Err(UNEXPECTED_RESPONSE.into());
         };

@@ -35,7 +35,7 @@ pub use self::admin::{VERSION, unsupported};
 pub use self::auth::root::{RootState, read_root_password};
 pub use self::auth::{SigningKey, TokenHash, TokenState, Tokens, check_admin, token_of};
 pub use self::backend::Backend;
-pub use self::caller::{Client, time_limit, until_of};
+pub use self::caller::{Client, WriteDeadline, send_timeout, time_limit, until_of};
 pub use self::errors::{count_denial, denials, status_of};
 pub use self::json::json_error;
 pub use self::leader::{LeaderAnswer, LeaderQuery};

@@ -20,7 +20,7 @@ use raft_kv::{KEY_BYTES_MAX, ReadBudget, Store};
 use raft_rpc::LimitedSemaphore;
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout_at};
 use tonic::{Request, Response, Status};
 
 use self::waiter::{Grant, Waiter};
@@ -28,7 +28,7 @@ use crate::caller::Caller;
 use crate::errors::CallError;
 use crate::lease::{UNEXPECTED_RESPONSE, grant};
 use crate::watch::Watches;
-use crate::{Backend, Freshness, NodeError};
+use crate::{Backend, Freshness, NodeError, WriteDeadline};
 
 /// The TTL of the implicit lease for a call that specifies none, as in etcd.
 const DEFAULT_TTL: i64 = 60;
@@ -91,13 +91,13 @@ impl LockService {
             biased;
             () = self.backend.locks_shutdown().cancelled() => Err(NodeError::Stopped.into()),
             error = self.backend.interrupted(&caller, is_allowed) => Err(error.into()),
-            acquired = self.contend(&caller.client.identity, request, value) => acquired,
+            acquired = self.contend(&caller, request, value) => acquired,
         }
     }
 
     async fn contend(
         &self,
-        identity: &Identity,
+        caller: &Caller,
         request: LockRequest,
         shared_value: Bytes,
     ) -> Result<HeldLock, Status> {
@@ -107,16 +107,20 @@ impl LockService {
         let bytes = u32::try_from(bytes).or(Err(NodeError::TooLarge))?;
         let memory = Arc::clone(self.memory.current()).try_acquire_many_owned(bytes);
         let memory = memory.or(Err(NodeError::Overloaded))?;
-        let lease = match request.lease {
-            0 => self.new_lease(identity, &request.name).await?,
-            lease => lease,
-        };
         // Wait for a leader here, where cancellation is still immediate. After its first write, the
         // call's task must stay alive to remove the key, and such tasks would pile up during an
         // outage.
         if self.backend.view().leader.is_err() {
-            read_with_retries(&self.backend, |_, _| Ok(())).await?;
+            let elected = read_with_retries(&self.backend, |_, _| Ok(()));
+            timeout_at(caller.write_deadline.send, elected)
+                .await
+                .or(Err(NodeError::NoLeader))??;
         }
+        let identity = &caller.client.identity;
+        let lease = match request.lease {
+            0 => self.new_lease(identity, &request.name).await?,
+            lease => lease,
+        };
 
         let waiter = Waiter {
             backend: self.backend.clone(),
@@ -152,7 +156,8 @@ impl LockService {
             return Err(StoreError::PermissionDenied.into());
         }
         let request = LeaseGrantRequest { ttl: DEFAULT_TTL, id: 0 };
-        Ok(grant(&self.backend, identity, request, Instant::now() + WAITER_TIMEOUT).await?.id)
+        let deadline = Instant::now() + WAITER_TIMEOUT;
+        Ok(grant(&self.backend, identity, request, deadline.into()).await?.id)
     }
 }
 
@@ -161,7 +166,7 @@ pub(crate) async fn write_txn(
     backend: &Backend,
     identity: &Identity,
     txn: TxnRequest,
-    deadline: Instant,
+    deadline: WriteDeadline,
 ) -> Result<TxnResponse, CallError> {
     match backend.write(identity, &request::Request::Txn(txn), deadline).await? {
         request::Response::Txn(mut response) => {
@@ -203,7 +208,8 @@ impl Lock for LockService {
         let caller = self.backend.admit(&request).await?;
         let delete = DeleteRangeRequest { key: request.into_inner().key, ..Default::default() };
         let delete = request::Request::DeleteRange(delete);
-        let result = self.backend.write(&caller.client.identity, &delete, caller.deadline).await?;
+        let result =
+            self.backend.write(&caller.client.identity, &delete, caller.write_deadline).await?;
         let request::Response::DeleteRange(mut response) = result else {
             return Err(UNEXPECTED_RESPONSE.into());
         };

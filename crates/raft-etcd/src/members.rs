@@ -185,7 +185,7 @@ impl MemberService {
         // A node running an older version could become leader and would drop the member names.
         self.0.require_upgrade(caller.deadline).await?;
         let change = MemberChange::new(kind, id, record);
-        Ok(self.0.node().change_members(change, caller.deadline).await?)
+        Ok(self.0.node().change_members(change, caller.write_deadline).await?)
     }
 
     /// etcd omits the revision from this service's responses.

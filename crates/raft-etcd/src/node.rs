@@ -15,14 +15,16 @@ use raft_rpc::Limit;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use crate::{ChangedMembers, LeaderAnswer, LeaderQuery, MemberChange, MemberError, SigningKey};
+use crate::{
+    ChangedMembers, LeaderAnswer, LeaderQuery, MemberChange, MemberError, SigningKey, WriteDeadline,
+};
 
 /// A node of the cluster, with the key-value store as its state machine.
 #[tonic::async_trait]
 pub trait Node: Debug + Send + Sync + 'static {
     /// Appends a command to the leader's log, and returns its result. The node retries until
     /// `deadline`, and the cluster applies the command at most once.
-    async fn write(&self, command: Bytes, deadline: Instant) -> Result<Bytes, NodeError>;
+    async fn write(&self, command: Bytes, deadline: WriteDeadline) -> Result<Bytes, NodeError>;
 
     /// Appends a command once, if this node is the leader, and waits until it is applied or
     /// rejected. Used for the leader's own decisions. It does not need a session, so it works even
@@ -102,7 +104,7 @@ pub trait Node: Debug + Send + Sync + 'static {
     async fn change_members(
         &self,
         change: MemberChange,
-        deadline: Instant,
+        deadline: WriteDeadline,
     ) -> Result<ChangedMembers, MemberError>;
 
     /// Transfers leadership to another voter. The error is human-readable.

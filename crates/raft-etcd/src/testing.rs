@@ -21,7 +21,7 @@ use tonic::service::Routes;
 use crate::{
     Backend, ChangedMembers, Client, Freshness, Inspection, LeaderAnswer, LeaderQuery,
     MemberChange, MemberError, Node, NodeError, NodeStatus, QuotaUse, Settings, SigningKey, View,
-    add_services,
+    WriteDeadline, add_services,
 };
 
 /// The member and cluster IDs.
@@ -170,14 +170,14 @@ impl MemoryNode {
 
 #[tonic::async_trait]
 impl Node for MemoryNode {
-    async fn write(&self, command: Bytes, deadline: Instant) -> Result<Bytes, NodeError> {
-        self.leader(deadline).await?;
+    async fn write(&self, command: Bytes, deadline: WriteDeadline) -> Result<Bytes, NodeError> {
+        self.leader(deadline.send).await?;
         if let Some(rejection) = self.write_errors.lock().pop_front() {
             return Err(rejection);
         }
         let (result, finished) = oneshot::channel();
         if let Some(stalled) = &mut *self.stalled.lock() {
-            stalled.push(StalledWrite { command, deadline, result });
+            stalled.push(StalledWrite { command, deadline: deadline.response, result });
         } else {
             return Ok(self.change(|store| store.apply_bytes(&command)));
         }
@@ -185,7 +185,7 @@ impl Node for MemoryNode {
     }
 
     async fn propose(&self, command: Bytes) -> Result<(), NodeError> {
-        self.write(command, Instant::now()).await.map(drop)
+        self.write(command, Instant::now().into()).await.map(drop)
     }
 
     async fn inspect(
@@ -283,7 +283,7 @@ impl Node for MemoryNode {
     async fn change_members(
         &self,
         _change: MemberChange,
-        _until: Instant,
+        _deadline: WriteDeadline,
     ) -> Result<ChangedMembers, MemberError> {
         Err(MemberError::NotFound)
     }

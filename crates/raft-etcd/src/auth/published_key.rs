@@ -73,8 +73,8 @@ impl Backend {
         let Some(key) = self.unpublished_key() else { return Ok(()) };
         let deadline = Instant::now() + PUBLISH_TIMEOUT;
         let change = AuthChange::new(ChangeKind::AddTokenKey, "", "");
-        self.change_auth(&Identity::Node, &AuthChange { token_key: Some(key), ..change }, deadline)
-            .await?;
+        let change = AuthChange { token_key: Some(key), ..change };
+        self.change_auth(&Identity::Node, &change, deadline.into()).await?;
         // Wait until this node has applied the entry, so that the next login finds the key.
         Ok(self.run(crate::Freshness::Serializable, deadline, |_| ()).await?)
     }

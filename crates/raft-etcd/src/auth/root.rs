@@ -153,7 +153,7 @@ async fn set_up_root(
     let hash = Some(backend.passwords().hash(password).await?);
     let change = AuthChange::new(ChangeKind::SetUpRoot, ROOT, ROOT);
     let change = AuthChange { hash, revision: auth.revision(), ..change };
-    backend.change_auth(&Identity::Node, &change, deadline).await?;
+    backend.change_auth(&Identity::Node, &change, deadline.into()).await?;
     tracing::info!("set the root password from its file; clients must now authenticate");
     Ok(RootState::Settled)
 }

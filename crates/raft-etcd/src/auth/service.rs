@@ -52,7 +52,7 @@ impl AuthService {
         let caller = self.0.admit(request).await?;
         let read = |store: &Store| (store.auth().is_supported(), store.revision());
         let (is_supported, revision) =
-            self.0.inspect(Freshness::Linearizable, caller.deadline, read).await?;
+            self.0.inspect(Freshness::Linearizable, caller.write_deadline.send, read).await?;
         if !is_supported {
             // Authentication is already disabled in a cluster that does not support users.
             if change.kind() == ChangeKind::Disable {
@@ -61,7 +61,7 @@ impl AuthService {
             return Err(AuthError::NotUpgraded.into());
         }
         let revision =
-            self.0.change_auth(&caller.client.identity, &change, caller.deadline).await?;
+            self.0.change_auth(&caller.client.identity, &change, caller.write_deadline).await?;
         Ok(Some(self.0.header(revision)))
     }
 

@@ -26,7 +26,7 @@ fn call(fixture: &Fixture) -> KvCall {
     KvCall {
         encoder,
         identity: Identity::Node,
-        deadline,
+        deadline: deadline.into(),
         requires_leader: false,
         serializable_freshness: Freshness::Serializable,
     }
@@ -159,7 +159,8 @@ async fn long_read_runs_on_its_thread_within_the_budget() {
         let read = move |store: &Store, budget| {
             store.range(&prefix(key), budget).map(|_| std::thread::current())
         };
-        let thread = fixture.backend.read(Freshness::Applied, call.deadline, read).await.unwrap();
+        let thread =
+            fixture.backend.read(Freshness::Applied, call.deadline.response, read).await.unwrap();
         assert_eq!(thread.name() == Some("reads"), is_long);
     }
 }
@@ -183,8 +184,10 @@ async fn medium_read_does_not_wait_for_a_long_read() {
         call.send(KvMethod::Range, &prefix("large")).await.unwrap();
         release.send(()).unwrap();
     };
-    let (long, ()) =
-        tokio::join!(fixture.backend.read(Freshness::Applied, call.deadline, long), medium);
+    let (long, ()) = tokio::join!(
+        fixture.backend.read(Freshness::Applied, call.deadline.response, long),
+        medium
+    );
     long.unwrap().unwrap();
 }
 
@@ -212,7 +215,7 @@ async fn response_waits_for_memory() {
 async fn only_serializable_reads_work_without_a_leader() {
     let fixture = Fixture::start();
     fixture.node.set_leader(None);
-    let call = KvCall { deadline: Instant::now(), ..call(&fixture) };
+    let call = KvCall { deadline: Instant::now().into(), ..call(&fixture) };
     let strict = prefix("a");
     let weak = RangeRequest { serializable: true, ..prefix("a") };
     let txn_of = |ranges: &[&RangeRequest]| {
@@ -242,7 +245,7 @@ async fn call_with_hasleader_survives_only_a_short_election() {
     let call = KvCall { requires_leader: true, ..call(&fixture) };
     fixture.node.set_leader(None);
     assert_eq!(call.send(KvMethod::Range, &weak).await, Err(NodeError::NoLeader.into()));
-    assert!(Instant::now() < call.deadline);
+    assert!(Instant::now() < call.deadline.response);
 }
 
 #[tokio::test]

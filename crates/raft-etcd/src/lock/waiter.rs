@@ -224,7 +224,7 @@ impl Waiter {
     async fn write(&self, txn: TxnRequest) -> Result<TxnResponse, CallError> {
         loop {
             let deadline = Instant::now() + WAITER_TIMEOUT;
-            match write_txn(&self.backend, &self.identity, txn.clone(), deadline).await {
+            match write_txn(&self.backend, &self.identity, txn.clone(), deadline.into()).await {
                 Err(CallError::Node(NodeError::TimedOut | NodeError::NoLeader)) => {
                     sleep(RETRY_DELAY).await;
                 }
@@ -244,7 +244,7 @@ impl Waiter {
             // Write as the node: the client may have lost its permissions, but its key must still
             // be removed.
             let deadline = Instant::now() + WAITER_TIMEOUT;
-            match write_txn(&self.backend, &Identity::Node, txn.clone(), deadline).await {
+            match write_txn(&self.backend, &Identity::Node, txn.clone(), deadline.into()).await {
                 Err(CallError::Node(error))
                     if error.is_temporary() || error == NodeError::NoSpace =>
                 {

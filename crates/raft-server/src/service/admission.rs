@@ -4,8 +4,11 @@
 //! catches up with the leader, and then tries again.
 
 use std::sync::{Arc, LazyLock};
+use std::time::Duration;
 
-use raft_etcd::{Backend, RootState, TokenState, time_limit, token_of};
+use raft_etcd::{
+    Backend, RootState, TokenState, WriteDeadline, send_timeout, time_limit, token_of,
+};
 use raft_kv::auth::{Auth, Identity};
 use raft_rpc::server::{Admission, is_ours};
 use tokio::time::Instant;
@@ -47,7 +50,8 @@ impl Calls {
             Decision::CatchUp(_) => {
                 let etcd = etcd.expect("without users, the gate decides immediately").clone();
                 let lacks_leader = etcd.lacks_leader(headers);
-                let deadline = Instant::now() + time_limit(headers);
+                let received_at = Instant::now();
+                let deadline = self.admission_deadline(&call, headers);
                 let admission = self.clone().admit_later(
                     etcd,
                     call,
@@ -56,14 +60,25 @@ impl Calls {
                     is_ours(headers),
                 );
                 Admission::Later(Box::pin(async move {
-                    tokio::select! {
+                    let admitted = tokio::select! {
                         biased;
                         admitted = admission => admitted,
                         error = lacks_leader => Err(error.into()),
-                    }
+                    }?;
+                    Ok(Self { admission_delay: received_at.elapsed(), ..admitted })
                 }))
             }
         }
+    }
+
+    /// A write only waits for as long as it may still be sent to a leader.
+    fn admission_deadline(&self, call: &Call, headers: &HeaderMap) -> Instant {
+        let deadline = Instant::now() + time_limit(headers);
+        if !matches!(call.requirement, Requirement::SomeWrite | Requirement::Writes(_)) {
+            return deadline;
+        }
+        let election_timeout = self.connection.context.election_timeout();
+        WriteDeadline::new(deadline, send_timeout(headers, election_timeout, Duration::ZERO)).send
     }
 
     /// Obtains whatever the gate is missing until it admits or rejects the call.
@@ -129,7 +144,7 @@ impl Calls {
     fn with_identity(&self, identity: Identity, call: &Call) -> Self {
         let token =
             if let TokenState::Signed { hash, .. } = call.token { Some(hash) } else { None };
-        Self { connection: Arc::clone(&self.connection), identity, token }
+        Self { connection: Arc::clone(&self.connection), identity, token, ..*self }
     }
 
     fn status_of(&self, denial: GateError, call: &Call) -> Status {

@@ -40,6 +40,8 @@ pub(crate) struct Calls {
     pub(super) connection: Arc<ClientConnection>,
     pub(super) identity: Identity,
     pub(super) token: Option<TokenHash>,
+    /// How long the call waited to be authorized.
+    pub(super) admission_delay: Duration,
 }
 
 /// State shared by all calls on a connection.
@@ -100,7 +102,12 @@ impl Handler for Calls {
     }
 
     fn unary_handler(&self, path: &str, headers: &HeaderMap) -> Option<UnaryHandler> {
-        self.connection.etcd.as_ref()?.kv_handler(path, headers, &self.identity)
+        self.connection.etcd.as_ref()?.kv_handler(
+            path,
+            headers,
+            &self.identity,
+            self.admission_delay,
+        )
     }
 
     fn http_handler(&self) -> Option<HttpHandler> {
@@ -217,7 +224,12 @@ impl ClientConnection {
 impl Calls {
     pub(crate) fn new(connection: ClientConnection) -> Self {
         let identity = connection.identity();
-        Self { connection: Arc::new(connection), identity, token: None }
+        Self {
+            connection: Arc::new(connection),
+            identity,
+            token: None,
+            admission_delay: Duration::ZERO,
+        }
     }
 
     /// Serves a request stream until the node stops or the client's identity becomes invalid.
@@ -249,6 +261,7 @@ impl Calls {
             token: self.token,
             address: self.connection.remote.address,
             stop: self.connection.stop.clone(),
+            admission_delay: self.admission_delay,
         }
     }
 

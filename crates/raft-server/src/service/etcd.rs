@@ -11,7 +11,7 @@ use raft_api::pb;
 use raft_core::{NodeId, Term};
 use raft_etcd::{
     Backend, ChangedMembers, Freshness, Inspection, LeaderAnswer, LeaderQuery, MemberChange,
-    MemberError, Node, NodeError, NodeStatus, QuotaUse, Settings, SigningKey, View,
+    MemberError, Node, NodeError, NodeStatus, QuotaUse, Settings, SigningKey, View, WriteDeadline,
 };
 use raft_kv::auth::Auth;
 use raft_replica::{Consistency, Outcome, Refused, RequestKind};
@@ -114,14 +114,14 @@ fn settings(context: &ServiceContext, token_key: SigningKey) -> Settings {
 
 #[tonic::async_trait]
 impl Node for EtcdNode {
-    async fn write(&self, command: Bytes, deadline: Instant) -> Result<Bytes, NodeError> {
+    async fn write(&self, command: Bytes, deadline: WriteDeadline) -> Result<Bytes, NodeError> {
         let written = self
             .forwarder
             .write(command, None, INTERNAL_OWNER, deadline)
             .await
             .map_err(to_node_error)?;
         if let Some(term) = written.leader_term {
-            let applied = Box::pin(timeout_at(deadline, self.apply(&written, term)));
+            let applied = Box::pin(timeout_at(deadline.response, self.apply(&written, term)));
             applied.await.or(Err(NodeError::TimedOut))??;
         }
         Ok(written.result)
@@ -247,14 +247,14 @@ impl Node for EtcdNode {
     async fn change_members(
         &self,
         change: MemberChange,
-        deadline: Instant,
+        deadline: WriteDeadline,
     ) -> Result<ChangedMembers, MemberError> {
         let changed = members::change(&self.context, &change, deadline).await?;
         // Clients expect to see the change in this node's next member list, which is served
         // locally.
         if changed.members.iter().any(|member| member.id == self.context.node.id.0) {
             let limit = CATCH_UP_TIMEOUT.max(self.context.election_timeout());
-            let deadline = deadline.min(Instant::now() + limit);
+            let deadline = deadline.response.min(Instant::now() + limit);
             _ = self.inspect(Freshness::Linearizable, deadline, Box::new(|_store| ())).await;
         }
         Ok(changed)

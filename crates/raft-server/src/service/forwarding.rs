@@ -5,16 +5,17 @@
 //!
 //! A follower forwards writes to the leader, and serves reads itself. A request is retried until
 //! its outcome is known or its deadline expires. All attempts of a write carry the same session and
-//! sequence number, so it is applied once, however many of them reach a leader.
+//! sequence number, so it is applied once, however many of them reach a leader. No attempt starts
+//! after [`WriteDeadline::send`].
 //!
 //! Each request first reserves memory, and is rejected immediately if none is available. If a busy
 //! leader delays or rejects the request, it keeps its reservation and waits.
 
+mod attempt;
 mod error;
 
 use std::error::Error as _;
 use std::pin::pin;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -25,6 +26,7 @@ use parking_lot::Mutex;
 use raft_api::pb;
 use raft_api::reason::{ProposeAnswer, Reason};
 use raft_core::{Index, NodeId, Term};
+use raft_etcd::WriteDeadline;
 use raft_replica::{Consistency, Outcome, Owner, Refused, RequestKind};
 use raft_rpc::client::Broken;
 use raft_rpc::{LimitedSemaphore, Loss, Reservation, ResponseBudget};
@@ -34,6 +36,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
+use self::attempt::Attempt;
 pub(super) use self::error::ForwardError;
 use super::leader_channel::{LeaderChannel, LeaderConnection};
 use super::owners::{ForwardedRequest, INTERNAL_OWNER};
@@ -127,7 +130,7 @@ impl Forwarder {
         command: Bytes,
         session: Option<pb::Session>,
         client: Owner,
-        deadline: Instant,
+        deadline: WriteDeadline,
     ) -> Result<ServedRequest, ForwardError> {
         let bytes = command.len();
         let max = self.context.handle.command_bytes_max();
@@ -143,7 +146,7 @@ impl Forwarder {
             // Boxing the rare paths keeps the future small.
             let ticket = match self.sessions.ticket(bytes) {
                 Some(ticket) => ticket,
-                None => Box::pin(self.ticket(bytes, deadline)).await?,
+                None => Box::pin(self.ticket(bytes, deadline.send)).await?,
             };
             let session = ticket.header();
             let task = Task::Write { command: command.clone(), session, client: INTERNAL_OWNER };
@@ -151,7 +154,7 @@ impl Forwarder {
                 // The session has expired or was evicted. The write had no effect.
                 Err(ForwardError { header, maybe_applied: false, .. })
                     if header.refusal() == pb::Refusal::SessionUnknown
-                        && !self.is_expired(deadline) =>
+                        && !self.is_expired(deadline.send) =>
                 {
                     self.sessions.remove(session.id);
                 }
@@ -173,7 +176,7 @@ impl Forwarder {
         let task = Task::Read { query, consistency };
         let mut reservation: Option<Reservation> = None;
         loop {
-            let served = self.execute(&task, deadline).await?;
+            let served = self.execute(&task, deadline.into()).await?;
             let Some(budget) = &budget else { return Ok((served, None)) };
             let bytes = served.result.len();
             reservation = reservation
@@ -196,7 +199,7 @@ impl Forwarder {
         client: Owner,
         deadline: Instant,
     ) -> Result<(Index, u64), ForwardError> {
-        let opened = self.execute(&Task::OpenSession { client }, deadline).await;
+        let opened = self.execute(&Task::OpenSession { client }, deadline.into()).await;
         // An unused session does no harm, so the outcome does not matter.
         let opened = opened.map_err(|failure| self.to_definite_failure(failure))?;
         Ok((opened.index, opened.session))
@@ -274,23 +277,27 @@ impl Forwarder {
     }
 
     /// Retries the request until the outcome is known or the deadline expires.
-    async fn execute(&self, task: &Task, deadline: Instant) -> Result<ServedRequest, ForwardError> {
+    async fn execute(
+        &self,
+        task: &Task,
+        deadline: WriteDeadline,
+    ) -> Result<ServedRequest, ForwardError> {
         let started_at = Instant::now();
         // The leader must append or reject a write early enough for its response to arrive.
         // Otherwise the client would see an unknown outcome instead of a definite failure.
         let round_trip = self.context.election_timeout() / 3;
-        let append_deadline =
-            deadline - round_trip.min(deadline.saturating_duration_since(started_at) / 10);
+        let timeout = deadline.response.saturating_duration_since(started_at);
+        let append_deadline = deadline.response - round_trip.min(timeout / 10);
 
         let mut maybe_applied = false;
         let mut backoff = BACKOFF_MIN;
         loop {
             let view = self.context.handle.view();
-            let is_sent = AtomicBool::new(false);
+            let attempt = Attempt::new(deadline.send, append_deadline);
             let result = tokio::select! {
                 biased;
-                result = self.attempt(task, append_deadline, &is_sent) => result,
-                () = self.expired(deadline) => Err(self.timeout_error(&is_sent)),
+                result = self.attempt(task, &attempt) => result,
+                error = self.timed_out(&attempt, deadline) => Err(error),
             };
             let failure = match result {
                 Ok(served) => return Ok(served),
@@ -311,14 +318,14 @@ impl Forwarder {
                 pb::Refusal::DiskFull if failure.reason == Reason::OverQuota => maybe_applied,
                 // A leader with a full disk transfers leadership, so a retry may succeed.
                 pb::Refusal::DiskFull => {
-                    maybe_applied || self.should_wait_for_space(started_at, deadline)
+                    maybe_applied || self.should_wait_for_space(started_at, deadline.send)
                 }
                 _ => false,
             };
             if should_retry {
-                Box::pin(self.backoff(backoff, view, deadline)).await;
+                Box::pin(self.backoff(backoff, view, deadline.send)).await;
             }
-            if !should_retry || self.is_expired(deadline) {
+            if !should_retry || self.is_expired(deadline.send) {
                 return Err(ForwardError { maybe_applied, ..failure });
             }
             backoff = BACKOFF_MAX.min(backoff * 2);
@@ -342,15 +349,7 @@ impl Forwarder {
     }
 
     /// Makes one attempt. Writes and linearizable reads first wait until a leader is known.
-    ///
-    /// `is_sent` is set when a write is handed to the leader, after which it may take effect. The
-    /// leader may delay the write until `append_deadline`.
-    async fn attempt(
-        &self,
-        task: &Task,
-        append_deadline: Instant,
-        is_sent: &AtomicBool,
-    ) -> Result<ServedRequest, ForwardError> {
+    async fn attempt(&self, task: &Task, attempt: &Attempt) -> Result<ServedRequest, ForwardError> {
         let (kind, client) = match task {
             Task::Read { query, consistency } => {
                 if *consistency == Consistency::Linearizable {
@@ -367,11 +366,10 @@ impl Forwarder {
         };
         match self.leader().await? {
             Some(leader) if leader != self.context.node.id => {
-                Box::pin(self.forward(leader, task, client, append_deadline, is_sent)).await
+                Box::pin(self.forward(leader, task, client, attempt)).await
             }
             Some(_) | None => {
-                is_sent.store(true, Ordering::Relaxed);
-                let delay_max = append_deadline.saturating_duration_since(Instant::now());
+                let delay_max = attempt.start_sending().ok_or_else(|| self.not_sent_error())?;
                 let write = Write { client: client.clone(), kind, delay_max };
                 self.convert_result(self.context.handle.propose(write).await)
             }
@@ -419,8 +417,7 @@ impl Forwarder {
         leader: NodeId,
         task: &Task,
         client: &Owner,
-        append_deadline: Instant,
-        is_sent: &AtomicBool,
+        attempt: &Attempt,
     ) -> Result<ServedRequest, ForwardError> {
         let mut view = self.context.handle.watch();
         // An error means that this node is exiting. The leader can still respond.
@@ -444,8 +441,7 @@ impl Forwarder {
         let connection =
             connection.map_err(|message| self.failure(pb::Refusal::NotLeader, message))?;
 
-        is_sent.store(true, Ordering::Relaxed);
-        let delay_max = append_deadline.saturating_duration_since(Instant::now());
+        let delay_max = attempt.start_sending().ok_or_else(|| self.not_sent_error())?;
         let response = tokio::select! {
             biased;
             response = self.send_to_leader(&connection, task, client, delay_max) => response,
@@ -542,14 +538,15 @@ impl Forwarder {
         }
     }
 
-    /// The error for an attempt that timed out. A write that reached a leader may take effect even
-    /// if that node has since lost leadership.
-    fn timeout_error(&self, is_sent: &AtomicBool) -> ForwardError {
-        if is_sent.load(Ordering::Relaxed) {
-            let message = "the leader did not respond in time".to_owned();
-            return self.failure(pb::Refusal::OutcomeUnknown, message);
+    /// Waits until an attempt times out. A write that reached a leader may take effect even if that
+    /// node has since lost leadership.
+    async fn timed_out(&self, attempt: &Attempt, deadline: WriteDeadline) -> ForwardError {
+        self.expired(deadline.send).await;
+        if !attempt.is_sent() {
+            return self.not_sent_error();
         }
-        self.not_sent_error()
+        self.expired(deadline.response).await;
+        self.failure(pb::Refusal::OutcomeUnknown, "the leader did not respond in time".to_owned())
     }
 
     /// The error for a request that timed out before reaching a leader.

@@ -7,12 +7,11 @@ use prost::Message;
 use raft_api::pb;
 use raft_api::pb::kv_server::Kv;
 use raft_core::Index;
-use raft_etcd::until_of;
+use raft_etcd::{WriteDeadline, until_of};
 use raft_kv::auth::Identity;
 use raft_kv::{Answer, Command, Query, Reply};
 use raft_replica::Owner;
 use raft_rpc::{Reservation, ResponseBudget};
-use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 use super::forwarding::Forwarder;
@@ -28,17 +27,7 @@ pub(crate) struct KvService(pub(crate) Arc<Forwarder>);
 struct KvCall {
     identity: Identity,
     client: Owner,
-    deadline: Instant,
-}
-
-impl KvCall {
-    fn from_request<T>(request: &Request<T>) -> Self {
-        Self {
-            identity: identity_of(request),
-            client: owners::from_call(request),
-            deadline: until_of(request),
-        }
-    }
+    deadline: WriteDeadline,
 }
 
 #[tonic::async_trait]
@@ -57,7 +46,7 @@ impl Kv for KvService {
         &self,
         request: Request<pb::PutRequest>,
     ) -> Result<Response<pb::PutResponse>, Status> {
-        let call = KvCall::from_request(&request);
+        let call = self.call(&request);
         let pb::PutRequest { key, value, session } = request.into_inner();
         let (header, reply) = self.write(&Command::Put { key, value }, session, call).await?;
         let Reply::Put { replaced } = reply else { return Err(reply_mismatch(&reply)) };
@@ -68,7 +57,7 @@ impl Kv for KvService {
         &self,
         request: Request<pb::GetRequest>,
     ) -> Result<Response<pb::GetResponse>, Status> {
-        let call = KvCall::from_request(&request);
+        let call = self.call(&request);
         let budget = response_budget_of(&request);
         let pb::GetRequest { key, consistency } = request.into_inner();
         let query = Query::Get { key };
@@ -82,7 +71,7 @@ impl Kv for KvService {
         &self,
         request: Request<pb::DeleteRequest>,
     ) -> Result<Response<pb::DeleteResponse>, Status> {
-        let call = KvCall::from_request(&request);
+        let call = self.call(&request);
         let pb::DeleteRequest { key, session } = request.into_inner();
         let (header, reply) = self.write(&Command::Delete { key }, session, call).await?;
         let Reply::Deleted { existed } = reply else { return Err(reply_mismatch(&reply)) };
@@ -93,9 +82,9 @@ impl Kv for KvService {
         &self,
         request: Request<pb::CasRequest>,
     ) -> Result<Response<pb::CasResponse>, Status> {
-        let call = KvCall::from_request(&request);
+        let call = self.call(&request);
         let budget = response_budget_of(&request);
-        let deadline = call.deadline;
+        let deadline = call.deadline.response;
         let pb::CasRequest { key, expected, value, session } = request.into_inner();
         let command = Command::Cas { key, expected, value };
         let (header, reply) = self.write(&command, session, call).await?;
@@ -119,7 +108,7 @@ impl Kv for KvService {
         &self,
         request: Request<pb::RangeRequest>,
     ) -> Result<Response<pb::RangeResponse>, Status> {
-        let call = KvCall::from_request(&request);
+        let call = self.call(&request);
         let budget = response_budget_of(&request);
         let pb::RangeRequest { start, end, limit, consistency } = request.into_inner();
         let query = Query::Range { start, end, limit };
@@ -131,6 +120,14 @@ impl Kv for KvService {
 }
 
 impl KvService {
+    fn call<T>(&self, request: &Request<T>) -> KvCall {
+        KvCall {
+            identity: identity_of(request),
+            client: owners::from_call(request),
+            deadline: WriteDeadline::from_request(request, self.0.context.election_timeout()),
+        }
+    }
+
     async fn write(
         &self,
         change: &Command,
@@ -139,11 +136,11 @@ impl KvService {
     ) -> Result<(pb::Header, Reply), Status> {
         let command = self.0.context.command_for(&identity, change.encode())?;
         let written = self.0.write(command, session, client, deadline).await;
-        let written = written.map_err(|failure| failure.into_status(deadline))?;
+        let written = written.map_err(|failure| failure.into_status(deadline.send))?;
         self.0.context.check_result(&written.result)?;
         match Reply::decode(&written.result).map_err(|error| decode_error(&error))? {
             Reply::Invalid(reason) => {
-                Err(self.0.invalid_request_error(&reason).into_status(deadline))
+                Err(self.0.invalid_request_error(&reason).into_status(deadline.response))
             }
             reply => Ok((self.header(written.index), reply)),
         }
@@ -156,6 +153,7 @@ impl KvService {
         KvCall { identity, deadline, .. }: KvCall,
         budget: Option<ResponseBudget>,
     ) -> Result<(pb::Header, Answer, Option<Reservation>), Status> {
+        let deadline = deadline.response;
         let query = self.0.context.query_for(&identity, query.encode())?;
         let read = self.0.read(query, consistency(wire), deadline, budget).await;
         let (read, reservation) = read.map_err(|failure| failure.into_status(deadline))?;

@@ -213,6 +213,9 @@ async fn connect(
         context.node.address_book.watch().borrow().tls_verify_address(leader, address);
     let connecting = context.node.security.connect(address, Some((leader, &tls_verify_address)));
     let socket = connecting.await.map_err(|error| error.to_string())?;
+    // Otherwise the kernel would keep retransmitting after a keepalive timeout, and deliver
+    // abandoned writes when the network recovers.
+    socket.reset_on_close().map_err(|error| error.to_string())?;
     let authority = Authority::try_from(address).map_err(|error| error.to_string())?;
     let options = client::Options {
         stream_window: STREAM_WINDOW,

@@ -15,7 +15,7 @@ use prost::Message as _;
 use raft_api::contact::MemberRecord;
 use raft_api::etcd::Member;
 use raft_core::{Index, Membership, MembershipChange, MembershipRefusal, NodeId, RoleName, Token};
-use raft_etcd::{ChangedMembers, MemberChange, MemberError};
+use raft_etcd::{ChangedMembers, MemberChange, MemberError, WriteDeadline};
 use raft_replica::{Consistency, PeerStatus, Refused, Status};
 use raft_rpc::BidiStream;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
@@ -87,7 +87,7 @@ pub(super) fn list(context: &ServiceContext, membership: &Membership) -> Vec<Mem
 pub(crate) async fn change(
     context: &ServiceContext,
     change: &MemberChange,
-    deadline: Instant,
+    deadline: WriteDeadline,
 ) -> Result<ChangedMembers, MemberError> {
     plan::check(change)?;
     let mut view = context.handle.watch();
@@ -95,16 +95,17 @@ pub(crate) async fn change(
         let current_view = *view.borrow_and_update();
         let attempt = async {
             match current_view.leader {
+                Some(_) if deadline.send <= Instant::now() => Err(MemberError::TimedOut),
                 Some(leader) if leader == context.node.id => {
                     change_as_leader(context, change).await
                 }
-                Some(leader) => forward(context, leader, change).await,
+                Some(leader) => forward(context, leader, change, deadline.send).await,
                 None if current_view.removed => Err(MemberError::Stopped),
                 None => Err(MemberError::NoLeader),
             }
         };
-        match timeout_at(deadline, Box::pin(attempt)).await {
-            Ok(Err(MemberError::NoLeader)) if Instant::now() + RETRY_DELAY < deadline => {
+        match timeout_at(deadline.response, Box::pin(attempt)).await {
+            Ok(Err(MemberError::NoLeader)) if Instant::now() + RETRY_DELAY < deadline.send => {
                 drop(timeout(RETRY_DELAY, view.changed()).await);
             }
             Ok(Err(MemberError::NoLeader)) if current_view.leader.is_some() => {
@@ -120,9 +121,11 @@ async fn forward(
     context: &ServiceContext,
     leader: NodeId,
     change: &MemberChange,
+    send_deadline: Instant,
 ) -> Result<ChangedMembers, MemberError> {
     // On a fresh connection, a failure shows whether the leader may have received the change.
-    let channel = leader_channel::connect_to_peer_port(context, leader).await;
+    let connecting = leader_channel::connect_to_peer_port(context, leader);
+    let channel = timeout_at(send_deadline, connecting).await.or(Err(MemberError::TimedOut))?;
     let channel = channel.ok_or(MemberError::NoLeader)?;
     let path = PathAndQuery::from_static(peer::CHANGE_MEMBERS);
     let response: ChangeResponse =

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use raft_api::pb;
 use raft_api::reason::ProposeAnswer;
-use raft_etcd::until_of;
+use raft_etcd::{WriteDeadline, until_of};
 use tonic::Request;
 
 use super::forwarding::{Forwarder, ServedRequest};
@@ -43,7 +43,7 @@ pub(super) async fn propose(
     request: Request<pb::ProposeRequest>,
 ) -> Result<ProposeAnswer, RbacError> {
     let client = owners::from_call(&request);
-    let deadline = until_of(&request);
+    let deadline = WriteDeadline::from_request(&request, forwarder.context.election_timeout());
     let pb::ProposeRequest { data, session } = request.into_inner();
     Ok(match forwarder.write(data, session, client, deadline).await {
         Ok(ServedRequest { index, result, duplicate, .. }) => {

@@ -80,7 +80,8 @@ async fn publish(context: ServiceContext, own_record: MemberRecord, announces: b
             && members::published(&status.membership, id, &change.record) != recorded
         {
             let deadline = Instant::now() + members::CHANGE_TIMEOUT;
-            if members::change(&context, &change, deadline).await == Err(MemberError::InvalidUrls) {
+            let changed = members::change(&context, &change, deadline.into()).await;
+            if changed == Err(MemberError::InvalidUrls) {
                 tracing::error!(node = %id, "this member's name and URLs are too long for the Raft log");
                 return;
             }

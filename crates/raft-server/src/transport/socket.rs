@@ -169,6 +169,16 @@ impl Socket {
         stream.alpn().map(|name| if name == b"h2" { Version::HTTP_2 } else { Version::HTTP_11 })
     }
 
+    /// Makes closing the socket reset the connection, which discards all undelivered data.
+    pub(crate) fn reset_on_close(&self) -> io::Result<()> {
+        match &self.stream {
+            Either::Left(stream) => stream.set_zero_linger(),
+            Either::Right(stream) => {
+                stream.get_ref().stream.as_ref().expect(MOVING).set_zero_linger()
+            }
+        }
+    }
+
     /// The remote address.
     pub(crate) fn peer_addr(&self) -> io::Result<SocketAddr> {
         match &self.stream {
