@@ -338,7 +338,12 @@ impl Backend {
         }
         self.require_upgrade(deadline.send).await?;
         let command = self.auth().command_for(identity, command)?;
-        let result = self.node().write(command, deadline).await;
+        let result = match request {
+            // A renewal changes nothing that a local read can see, and the lease could expire
+            // before a lagging follower applies it.
+            Request::Renew(_) => self.node().commit(command, deadline).await,
+            _ => self.node().write(command, deadline).await,
+        };
         Ok(result.inspect_err(|_| self.counters().count_failed_write())?)
     }
 

@@ -94,9 +94,7 @@ impl LeaseService {
             Ok(request::Response::Renew(response)) => response,
             Ok(_) => return Err(UNEXPECTED_RESPONSE),
             Err(CallError::Store(StoreError::LeaseNotFound)) => {
-                let revision = backend
-                    .inspect(Freshness::Serializable, deadline.response, Store::revision)
-                    .await?;
+                let revision = self.local_revision().await;
                 // A TTL of 0 tells the client that the lease is gone.
                 LeaseKeepAliveResponse { header: Some(backend.header(revision)), id, ttl: 0 }
             }
@@ -106,6 +104,13 @@ impl LeaseService {
         };
         backend.fill_header(&mut response.header);
         Ok(response)
+    }
+
+    /// This node's revision, or 0 (unset) if the node must first catch up or load a snapshot. That
+    /// would block the stream's other renewals.
+    async fn local_revision(&self) -> i64 {
+        let deadline = Instant::now() + self.backend.settings().election_timeout;
+        self.backend.run(Freshness::Serializable, deadline, Store::revision).await.unwrap_or(0)
     }
 }
 

@@ -24,6 +24,9 @@ use crate::{
 pub trait Node: Debug + Send + Sync + 'static {
     /// Appends a command to the leader's log, and returns its result. The node retries until
     /// `deadline`, and the cluster applies the command at most once.
+    async fn commit(&self, command: Bytes, deadline: WriteDeadline) -> Result<Bytes, NodeError>;
+
+    /// Like [`Node::commit`], but also waits until this node has applied the command.
     async fn write(&self, command: Bytes, deadline: WriteDeadline) -> Result<Bytes, NodeError>;
 
     /// Appends a command once, if this node is the leader, and waits until it is applied or

@@ -170,6 +170,10 @@ impl MemoryNode {
 
 #[tonic::async_trait]
 impl Node for MemoryNode {
+    async fn commit(&self, command: Bytes, deadline: WriteDeadline) -> Result<Bytes, NodeError> {
+        self.write(command, deadline).await
+    }
+
     async fn write(&self, command: Bytes, deadline: WriteDeadline) -> Result<Bytes, NodeError> {
         self.leader(deadline.send).await?;
         if let Some(rejection) = self.write_errors.lock().pop_front() {

@@ -74,6 +74,14 @@ async fn keep_alive_responds_in_order_despite_overload() {
 }
 
 #[tokio::test]
+async fn missing_lease_does_not_fail_the_stream_of_a_node_that_cannot_read() {
+    let fixture = Fixture::start();
+    fixture.lease_with(1, 60, &[]);
+    fixture.node.read_errors.lock().push_back(NodeError::TimedOut);
+    assert_eq!(fixture.renewals(Rights::All, vec![2, 1]).await.unwrap(), [(2, 0), (1, 60)]);
+}
+
+#[tokio::test]
 async fn renewal_with_unknown_outcome_is_not_confirmed() {
     let fixture = Fixture::start();
     fixture.lease_with(1, 60, &[]);

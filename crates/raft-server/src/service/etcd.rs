@@ -114,6 +114,11 @@ fn settings(context: &ServiceContext, token_key: SigningKey) -> Settings {
 
 #[tonic::async_trait]
 impl Node for EtcdNode {
+    async fn commit(&self, command: Bytes, deadline: WriteDeadline) -> Result<Bytes, NodeError> {
+        let written = self.forwarder.write(command, None, INTERNAL_OWNER, deadline).await;
+        written.map(|written| written.result).map_err(to_node_error)
+    }
+
     async fn write(&self, command: Bytes, deadline: WriteDeadline) -> Result<Bytes, NodeError> {
         let written = self
             .forwarder

@@ -2,9 +2,11 @@
 //! read-your-writes.
 
 use futures_util::future::join_all;
+use futures_util::stream;
 use nix::sys::signal::Signal;
 use raft_api::etcd::kv_client::KvClient;
-use raft_api::etcd::{PutRequest, RangeRequest};
+use raft_api::etcd::lease_client::LeaseClient;
+use raft_api::etcd::{LeaseGrantRequest, LeaseKeepAliveRequest, PutRequest, RangeRequest};
 use raft_api::pb;
 use serde_json::json;
 use test_support::{Cluster, TIME_LIMIT, connect, until};
@@ -149,4 +151,29 @@ async fn last_member_serves_the_write_that_it_acknowledged() {
     }
     let read = RangeRequest { serializable: true, ..range_request("answered") };
     assert_eq!(members.client(last).range(read).await.unwrap().get_ref().count, 1);
+}
+
+/// The follower's disk hangs, so the leader eventually stops sending entries to it.
+#[tokio::test]
+async fn lagging_follower_renews_a_lease_that_it_has_not_applied() {
+    let members = Members::start().await;
+    let follower = members.followers[0];
+    let leases = async |id| LeaseClient::new(connect(&members.cluster.client_address(id)).await);
+    members.set_disks(&[follower], 2, true).await;
+    for id in 1..100 {
+        members.put(members.leader, &format!("filler/{id}"), 1 << 20).await.unwrap();
+        leases(members.leader).await.lease_grant(LeaseGrantRequest { ttl: 600, id }).await.unwrap();
+
+        let requests = stream::iter([-1, id].map(|id| LeaseKeepAliveRequest { id }));
+        let mut responses = leases(follower).await.lease_keep_alive(requests).await.unwrap();
+        for ttl in [0, 600] {
+            assert_eq!(responses.get_mut().message().await.unwrap().unwrap().ttl, ttl);
+        }
+
+        let read = RangeRequest { serializable: true, ..range_request("filler/") };
+        if members.client(follower).range(read).await.unwrap().get_ref().count < id {
+            return;
+        }
+    }
+    panic!("the follower never fell behind");
 }
