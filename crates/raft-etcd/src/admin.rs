@@ -201,7 +201,7 @@ impl Maintenance for AdminService {
         if target != local_id {
             let caller = Caller::from_request(&request, self.0.settings().election_timeout);
             self.0.confirm_admin(&caller).await?;
-            node.transfer_leadership(target)
+            node.transfer_leadership(target, caller.deadline)
                 .await
                 .map_err(|reason| etcd_error(Code::Unavailable, reason))?;
         }

@@ -110,8 +110,9 @@ pub trait Node: Debug + Send + Sync + 'static {
         deadline: WriteDeadline,
     ) -> Result<ChangedMembers, MemberError>;
 
-    /// Transfers leadership to another voter. The error is human-readable.
-    async fn transfer_leadership(&self, to: u64) -> Result<(), String>;
+    /// Transfers leadership to another voter, waiting until `deadline` for it to be ready. The
+    /// error is human-readable.
+    async fn transfer_leadership(&self, to: u64, deadline: Instant) -> Result<(), String>;
 }
 
 /// A function that reads the store. It runs on the thread that sends heartbeats, so it must return

@@ -292,7 +292,7 @@ impl Node for MemoryNode {
         Err(MemberError::NotFound)
     }
 
-    async fn transfer_leadership(&self, _to: u64) -> Result<(), String> {
+    async fn transfer_leadership(&self, _to: u64, _deadline: Instant) -> Result<(), String> {
         Err("the cluster has only one member".to_owned())
     }
 }

@@ -2,19 +2,20 @@
 
 use std::time::Duration;
 
-use raft_api::pb::Refusal;
-use tokio::time::Instant;
+use raft_api::pb::{MemberRole, Refusal};
+use tokio::time::{Instant, sleep};
 
 use crate::attempt::LeaderRequest;
 use crate::discover::Leader;
 use crate::retry::RetryState;
-use crate::{Client, ClientError, FailedKind, FaultKind, LeaderInfo};
+use crate::{Client, ClientError, FailedKind, FaultKind, LeaderInfo, Step};
 
 /// The maximum number of transfers to request if the cluster keeps electing a different node.
 const ROUNDS_MAX: u32 = 3;
 
-/// After this time, a transfer that a leader began has either succeeded or failed.
-const TRANSFER_TIMEOUT: Duration = Duration::from_secs(2);
+/// A rejected transfer is not retried this close to the deadline, because a timeout would replace
+/// the leader's reason with an unknown outcome.
+const DEADLINE_MARGIN: Duration = Duration::from_millis(250);
 
 /// The result of a request to transfer leadership.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,6 +60,10 @@ pub enum TransferError {
 impl Client {
     /// Transfers leadership to this node, or to a node that the leader selects. Returns when the
     /// client knows the new leader.
+    ///
+    /// While the target is lagging, unresponsive or slow, or another transfer is in progress, the
+    /// call retries until shortly before the timeout, and then returns the leader's last reason. It
+    /// fails immediately if the target is not a voter, or if there is no other voter.
     pub async fn transfer_leadership(
         &self,
         to: Option<u64>,
@@ -69,7 +74,7 @@ impl Client {
             to,
             retry: RetryState::new(self.options(), timeout),
             from: None,
-            in_doubt_since: None,
+            is_requested: false,
             rounds: 0,
         };
         Box::pin(running.run()).await
@@ -83,9 +88,8 @@ struct RunningTransfer<'a> {
     retry: RetryState,
     /// The first leader that the client found.
     from: Option<LeaderInfo>,
-    /// When the client last sent a request that may have started a transfer, although no response
-    /// arrived.
-    in_doubt_since: Option<Instant>,
+    /// Whether a leader has received a request, or may have.
+    is_requested: bool,
     /// Transfers that elected a different node.
     rounds: u32,
 }
@@ -122,11 +126,11 @@ impl RunningTransfer<'_> {
     }
 
     /// Whether the goal is reached: the target is the leader or, without a target, the leader
-    /// changed after an unanswered request.
+    /// changed after an unanswered or rejected request.
     fn is_complete(&self, current: &LeaderInfo, from: &LeaderInfo) -> bool {
         match self.to {
             Some(to) => to == current.node,
-            None => self.in_doubt_since.is_some() && current.node != from.node,
+            None => self.is_requested && current.node != from.node,
         }
     }
 
@@ -138,9 +142,10 @@ impl RunningTransfer<'_> {
     async fn request_transfer(&mut self, leader: &Leader) -> Result<bool, TransferError> {
         self.retry.attempts += 1;
         let request = LeaderRequest::TransferLeadership(self.to.unwrap_or(0));
+        let sent_at = Instant::now();
         // The attempt may use all the remaining time. A transfer takes several fsyncs, during which
         // the leader would reject a second request.
-        let attempt = self.client.attempt(request, leader, Instant::now(), self.retry.deadline);
+        let attempt = self.client.attempt(request, leader, sent_at, self.retry.deadline);
         let Err(error) = attempt.await else {
             return Ok(true);
         };
@@ -148,17 +153,14 @@ impl RunningTransfer<'_> {
         self.client.tally().fault(kind);
         self.retry.timeouts += u32::from(kind == FaultKind::TimedOut);
         self.retry.reasons.add(leader.link.addr(), error.fault.clone());
-        if kind.may_have_happened() {
-            self.in_doubt_since = Some(Instant::now());
-        }
+        self.is_requested |= kind.may_have_happened();
         if error.refusal == Refusal::Transfer {
-            // The transfer in progress may stem from this client's earlier request.
-            if self.in_doubt_since.is_none_or(|since| since.elapsed() > TRANSFER_TIMEOUT) {
-                let message = error.fault.detail.clone();
-                return Err(TransferError::Refused { by: leader.info(), message });
+            self.is_requested = true;
+            if self.wait_to_retry(leader, sent_at.elapsed()).await {
+                return Ok(false);
             }
-            self.retry.back_off(FailedKind::Unserved).await?;
-            return Ok(false);
+            let message = error.fault.detail.clone();
+            return Err(TransferError::Refused { by: leader.info(), message });
         }
         if let Some(error) = self.retry.final_error(kind) {
             return Err(error.into());
@@ -167,6 +169,37 @@ impl RunningTransfer<'_> {
             self.retry.back_off_after(leader.link.addr()).await?;
         }
         Ok(false)
+    }
+
+    /// Backs off after a rejected attempt. Returns `false` if the rejection is final.
+    async fn wait_to_retry(&mut self, leader: &Leader, attempt_time: Duration) -> bool {
+        if self.is_impossible(leader).await {
+            return false;
+        }
+        // A transfer blocks writes until it is aborted, so give them as much time in between.
+        let blocked_time = attempt_time.min(self.retry.attempt_timeout);
+        let delay = self.retry.backoff.next_delay().max(blocked_time);
+        if self.retry.remaining() < delay + blocked_time + DEADLINE_MARGIN {
+            return false;
+        }
+        self.retry.notify(&Step::Pause(delay));
+        sleep(delay).await;
+        true
+    }
+
+    /// Whether the membership is known to rule out the transfer. The leader uses the same code for
+    /// permanent and transient rejections.
+    async fn is_impossible(&self, leader: &Leader) -> bool {
+        let timeout = self.retry.attempt_deadline().saturating_duration_since(Instant::now());
+        let Ok(response) = self.client.directory().fetch_members(leader, timeout).await else {
+            return false;
+        };
+        let mut voters =
+            response.members.iter().filter(|member| member.role() == MemberRole::Voter);
+        match self.to {
+            Some(to) => voters.all(|voter| voter.id != to),
+            None => voters.all(|voter| voter.id == response.node_id),
+        }
     }
 
     /// Confirms that the node is the leader, and forgets it otherwise.

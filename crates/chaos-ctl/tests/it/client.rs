@@ -1,7 +1,7 @@
 //! `raft-client` against real servers: with one server suspended, and with the commands in
 //! docs/guides/command-line.md.
 
-use std::process::{Child, Output};
+use std::process::Child;
 
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
@@ -45,12 +45,6 @@ impl Drop for SuspendedProcess {
     }
 }
 
-/// Whether the leader rejected a transfer because it has no successor. A single slow fsync can
-/// cause this: the node is then considered slow for ten election timeouts.
-fn finds_no_successor(output: &Output) -> bool {
-    text(&output.stderr).contains("no other voter is up to date")
-}
-
 /// Every command must work while a server accepts connections but never responds. That server is
 /// first a follower and then the leader. The other servers respond, and status commands list the
 /// suspended server with its error.
@@ -76,10 +70,7 @@ fn suspended_server_does_not_block_commands() {
             &["transfer-leader"],
             &["set-config", "--demote", "9", "--dry-run"],
         ] {
-            let output = wait_for("a voter that can take over", || {
-                let output = cluster.run_client(&[&["--timeout", "20s"], command].concat());
-                (!finds_no_successor(&output)).then_some(output)
-            });
+            let output = cluster.run_client(&[&["--timeout", "20s"], command].concat());
             let stderr = text(&output.stderr);
             // The last command is invalid, which only a responsive leader can report.
             let expected = if command[0] == "set-config" { 2 } else { 0 };

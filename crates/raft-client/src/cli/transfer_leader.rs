@@ -14,7 +14,7 @@ Examples:
   raft-client transfer-leader      to the node that the leader chooses
   raft-client transfer-leader n2   to n2
 
-Exit code 4: the node is not a voter, is too far behind, or does not respond.";
+Exit code 4: the node is not a voter, or is still lagging, slow or unresponsive at the timeout.";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]

@@ -39,12 +39,52 @@ async fn transfer_is_retried_after_transient_rejections() {
     let fakes = Fakes::start(3);
     let client = client(&fakes);
     fakes.on_next_transfer(|_, _| Some((Refusal::Transferring, "")));
+    fakes.on_next_transfer(|_, _| Some((Refusal::Transfer, "")));
     fakes.on_next_transfer(|world: &mut World, _| {
         world.elect(2);
         Some((Refusal::NotLeader, ""))
     });
     let done = client.transfer_leadership(Some(3), LONG).await.unwrap();
     assert_eq!((nodes(&done), done.to.term), ((1, 3), 3));
+}
+
+#[tokio::test]
+async fn transfer_reports_the_last_rejection_at_its_timeout() {
+    let fakes = Fakes::start(3);
+    let client = client(&fakes);
+    client.configuration().await.unwrap();
+    fakes.on_next_transfer(|_, _| Some((Refusal::Transfer, "first")));
+    for _ in 0..100 {
+        fakes.on_next_transfer(|_, _| Some((Refusal::Transfer, "last")));
+    }
+    let error = client.transfer_leadership(None, Duration::from_secs(2)).await.unwrap_err();
+    let TransferError::Refused { by, message } = error else { panic!("{error}") };
+    assert_eq!((by.node, &*message), (1, "last"));
+}
+
+#[tokio::test]
+async fn transfer_without_a_suitable_voter_is_not_retried() {
+    let fakes = Fakes::start(2);
+    fakes.world().member_is_learner(2);
+    let client = Client::new(Options { attempt_timeout: LONG, ..Options::new(fakes.addrs()) });
+    for to in [None, Some(2), Some(9)] {
+        fakes.on_next_transfer(|_, _| Some((Refusal::Transfer, "first")));
+        let error = client.transfer_leadership(to, LONG).await.unwrap_err();
+        let TransferError::Refused { message, .. } = error else { panic!("{error}") };
+        assert_eq!(message, "first", "{to:?}");
+    }
+}
+
+/// A second transfer could return the leadership to the node that the operator wants to drain.
+#[tokio::test]
+async fn transfer_to_any_node_completes_if_the_leader_changes_while_it_waits() {
+    let fakes = Fakes::start(3);
+    fakes.on_next_transfer(|world: &mut World, _| {
+        world.elect(2);
+        Some((Refusal::Transfer, ""))
+    });
+    let done = client(&fakes).transfer_leadership(None, LONG).await.unwrap();
+    assert_eq!((nodes(&done), done.to.term), ((1, 2), 2));
 }
 
 /// A transfer without a response succeeds if the leader has changed as requested.

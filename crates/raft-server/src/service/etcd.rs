@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_api::pb;
-use raft_core::{NodeId, Term};
+use raft_core::{NodeId, Term, TransferRefusal};
 use raft_etcd::{
     Backend, ChangedMembers, Freshness, Inspection, LeaderAnswer, LeaderQuery, MemberChange,
     MemberError, Node, NodeError, NodeStatus, QuotaUse, Settings, SigningKey, View, WriteDeadline,
@@ -31,7 +31,8 @@ use crate::handle::{
 /// The delay before retrying a rejected read. A leader change cuts it short.
 const RETRY_DELAY: Duration = Duration::from_millis(10);
 
-/// The interval at which a follower checks whether a committed entry has arrived.
+/// The interval at which a follower checks whether a committed entry has arrived, and a leader
+/// whether a transfer target is ready.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// How long a node waits to apply a committed membership change before responding, unless the
@@ -265,9 +266,30 @@ impl Node for EtcdNode {
         Ok(changed)
     }
 
-    async fn transfer_leadership(&self, to: u64) -> Result<(), String> {
-        let result = self.context.handle.transfer(Some(NodeId(to))).await;
-        result.map(drop).map_err(|error| self.context.error_header(error).message)
+    async fn transfer_leadership(&self, to: u64, deadline: Instant) -> Result<(), String> {
+        let handle = &self.context.handle;
+        let to = Some(NodeId(to));
+        loop {
+            let started_at = Instant::now();
+            let Err(error) = handle.transfer(to).await else { return Ok(()) };
+            let is_transient = match error {
+                // The target was elected while this call was waiting.
+                RequestError::Replica(Refused::NotLeader { leader }) if leader == to => {
+                    return Ok(());
+                }
+                RequestError::Replica(Refused::Transfer(cause)) => {
+                    cause != TransferRefusal::NotAVoter
+                }
+                RequestError::Replica(Refused::Overloaded) => true,
+                _ => false,
+            };
+            // A transfer blocks writes until it is aborted, so give them as much time in between.
+            let delay = POLL_INTERVAL.max(started_at.elapsed());
+            if !is_transient || deadline <= Instant::now() + 2 * delay {
+                return Err(self.context.error_header(error).message);
+            }
+            sleep(delay).await;
+        }
     }
 }
 

@@ -139,8 +139,7 @@ async fn only_the_leader_moves_its_leadership_to_a_voter() {
     };
     assert_error(move_leader(follower, follower).await, Code::FailedPrecondition, "not leader");
     assert_error(move_leader(leader, 9).await, Code::FailedPrecondition, "bad leader transferee");
-    // The leader rejects a transfer target that has not responded yet.
-    until("a successful transfer", || async { move_leader(leader, follower).await.is_ok() }).await;
+    move_leader(leader, follower).await.unwrap();
     assert_eq!(cluster.leader().await, follower);
 }
 
