@@ -22,6 +22,8 @@ mod body;
 mod budget;
 mod call_stream;
 pub mod client;
+#[doc(hidden)]
+pub mod dial;
 mod frame;
 mod headers;
 mod keepalive;

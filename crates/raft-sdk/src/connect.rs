@@ -18,7 +18,6 @@ use tokio::time::timeout;
 use tonic::codegen::http::uri::Authority;
 
 use crate::cause::NodeFault;
-use crate::dial::dial;
 use crate::{ClientCertificate, Fault, FaultCause, FaultKind};
 
 /// Largest command, in bytes. No server can be configured to accept more.
@@ -117,6 +116,17 @@ pub(crate) async fn channel_in_steps(
         .await
         .map_err(|_elapsed| unreachable(&"the HTTP/2 handshake timed out"))?
         .map_err(|error| unreachable(&error))
+}
+
+async fn dial(authority: &Authority, connect_timeout: Duration) -> Result<TcpStream, Fault> {
+    let Some(port) = authority.port_u16() else {
+        return Err(Fault::new(FaultKind::Unreachable, "the address has no port"));
+    };
+    match raft_rpc::dial::dial(&format!("{}:{port}", authority.host()), connect_timeout).await {
+        Ok(stream) => Ok(stream),
+        Err(error) if error.is_refused() => Err(Fault::new(FaultKind::ConnectRefused, "")),
+        Err(error) => Err(Fault::new(FaultKind::Unreachable, error.to_string())),
+    }
 }
 
 /// The protocol spoken at an address, sniffed from the first frame.

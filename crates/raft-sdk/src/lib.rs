@@ -44,7 +44,6 @@ mod client;
 mod connect;
 mod counters;
 mod deprecated;
-mod dial;
 mod discover;
 mod error;
 pub mod health;
