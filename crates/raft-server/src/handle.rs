@@ -91,6 +91,7 @@ type MachineReader = Box<dyn FnOnce(Index, &dyn Any) + Send>;
 
 /// This node's view of the leader and the membership.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "the conditions overlap")]
 pub(crate) struct NodeView {
     pub(crate) role: RoleName,
     pub(crate) term: Term,
@@ -99,6 +100,8 @@ pub(crate) struct NodeView {
     pub(crate) is_member: bool,
     /// Whether this node is listed as a member, but does not have that member's data directory.
     pub(crate) has_lost_data: bool,
+    /// Whether this node was added, but its log does not reach that entry yet.
+    pub(crate) is_joining: bool,
     /// Whether this node was a member and no longer is.
     pub(crate) removed: bool,
     /// The log index of the active configuration.
@@ -136,6 +139,7 @@ impl NodeView {
             leader: node.leader(),
             removed: false,
             is_member: false,
+            is_joining: false,
             has_lost_data: false,
             members_as_of: Index(0),
         };
@@ -148,13 +152,14 @@ impl NodeView {
         // After a restart, a node no longer knows that its removal was committed.
         let is_unlisted = !members.is_empty() && !members.contains(node.id());
         let members_as_of = node.membership_as_of().index;
-        let removed = is_unlisted || node.is_removed();
+        let is_joining = node.is_joining();
+        let removed = (is_unlisted && !is_joining) || node.is_removed();
         let is_member = !removed && members.contains(node.id());
         // Only voters count here. A newly added learner has yet to hear from the leader that the
         // configuration refers to its data directory.
         let is_replacement = !node.is_own_member() && members.is_voter(node.id());
         let has_lost_data = is_member && (is_replacement || node.has_lost_entries());
-        Self { is_member, has_lost_data, removed, members_as_of, ..self }
+        Self { is_member, has_lost_data, is_joining, removed, members_as_of, ..self }
     }
 }
 
@@ -456,3 +461,5 @@ fn try_acquire(limit: &Arc<Semaphore>, count: usize) -> Option<OwnedSemaphorePer
 
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod view_tests;

@@ -132,7 +132,24 @@ impl Node {
         let active = self.members.active();
         let is_absent = !active.is_empty() && !active.contains(self.config.id);
         let has_committed_removal = is_absent && self.members.since().index <= self.commit;
-        self.removed.is_some() || has_committed_removal
+        self.removed.is_some() || (has_committed_removal && !self.is_joining())
+    }
+
+    /// Whether the node was added to the cluster, but its log does not reach that entry yet. The
+    /// active configuration then says nothing about this node. Internal.
+    #[doc(hidden)]
+    pub fn is_joining(&self) -> bool {
+        if self.removed.is_some() || self.is_own_member() {
+            return false;
+        }
+        let id = self.config.id;
+        if self.is_bootstrap_member || self.hard_state.peers.keys().any(|member| member.node == id)
+        {
+            return self.members.since() < self.own_membership_entry();
+        }
+        // The first entries can arrive before the leader reports this node's membership entry. But
+        // a leader replicates only to members.
+        !self.members.active().contains(id) && self.leader().is_some_and(|leader| leader != id)
     }
 
     /// The target of the current leadership transfer, if any.

@@ -44,8 +44,8 @@ impl<S: StateMachine> Driver<S> {
     /// must not wait.
     fn can_route_requests(&self) -> bool {
         let node = self.replica.node();
-        let is_removed = || node.is_removed() || !node.membership().contains(node.id());
-        (self.leader.is_some() || is_removed()) && !self.is_transferring
+        let is_unlisted = || !node.membership().contains(node.id()) && !node.is_joining();
+        (self.leader.is_some() || node.is_removed() || is_unlisted()) && !self.is_transferring
     }
 
     /// Whether the node started without a snapshot and has applied nothing yet. The state machine

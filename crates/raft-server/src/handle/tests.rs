@@ -11,6 +11,7 @@ fn handle() -> (Handle, DriverChannels) {
         leader: None,
         removed: false,
         is_member: true,
+        is_joining: false,
         has_lost_data: false,
         members_as_of: Index(1),
     };
