@@ -9,6 +9,8 @@ pub mod cluster;
 mod compat;
 pub mod contact;
 pub mod convert;
+#[doc(hidden)]
+pub mod diagnostics;
 #[cfg(feature = "config")]
 #[doc(hidden)]
 pub mod discovery;

@@ -5,7 +5,7 @@ use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, Waker};
 
 use bytes::{Bytes, BytesMut};
 use h2::client::SendRequest;
@@ -156,6 +156,13 @@ impl Channel {
         let shared =
             Arc::new(ChannelState { timed_out, tasks: Mutex::new(tasks), token: OnceLock::new() });
         Ok(Self { requests, scheme, authority, shared })
+    }
+
+    /// Whether the connection can take no more calls. Internal.
+    #[doc(hidden)]
+    pub fn is_closed(&self) -> bool {
+        let mut context = Context::from_waker(Waker::noop());
+        matches!(self.requests.clone().poll_ready(&mut context), Poll::Ready(Err(_)))
     }
 
     /// Makes a unary call. The limit applies to the request and to the response.

@@ -13,6 +13,7 @@
 
 mod backup;
 mod current_session;
+mod diagnostics;
 mod digest;
 mod first_attempt;
 mod follower_reads;

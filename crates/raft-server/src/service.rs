@@ -50,12 +50,14 @@ use raft_core::{
 use raft_replica::{
     Consistency, KvStore, Outcome, Owner, Refused, RequestKind, SessionHeader, StateMachine,
 };
+use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tonic::Status;
 
 use self::backup::BackupSender;
+pub(crate) use self::leader_channel::ForwardingLink;
 use self::lifecycle::Lifecycle;
-use crate::driver::Counters;
+use crate::driver::{Counters, HealthQuery};
 use crate::handle::{Handle, RequestError, RequestResult};
 use crate::identity::ClusterIdentity;
 use crate::latency::WriteLatency;
@@ -91,6 +93,8 @@ pub(crate) struct NodeInfo {
     pub(crate) security: Security,
     pub(crate) backups: BackupSender,
     pub(crate) lifecycle: Arc<Lifecycle>,
+    pub(crate) forwarding: ForwardingLink,
+    pub(crate) health_queries: mpsc::Sender<HealthQuery>,
 }
 
 /// The services that a node offers to clients.

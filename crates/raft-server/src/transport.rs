@@ -20,6 +20,7 @@ pub(crate) mod inbound;
 mod outbound;
 mod outbox;
 pub(crate) mod ports;
+pub(crate) mod resolver;
 pub(crate) mod security;
 pub(crate) mod socket;
 mod with_sender;
@@ -31,6 +32,7 @@ use std::time::Duration;
 
 use parking_lot::RwLock;
 use raft_api::cluster::ClusterSpec;
+use raft_api::diagnostics::LinkError;
 use raft_api::{NodeAddresses, pb};
 use raft_core::{Body, ClusterId, Incarnation, Message, NodeId};
 use raft_replica::Reachability;
@@ -65,11 +67,13 @@ pub(crate) struct Network {
 }
 
 /// The connection to a peer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct PeerLink {
     pub(crate) peer: NodeId,
     /// Whether the peer has accepted this node's stream.
     pub(crate) is_connected: bool,
+    /// The last error, if the stream is broken or recently was.
+    pub(crate) error: Option<LinkError>,
     /// The number of messages dropped since startup.
     pub(crate) dropped: u64,
     pub(crate) sent_bytes: u64,
@@ -177,6 +181,11 @@ impl LocalNode {
             connect_timeout: config.raft.election_timeout.min().max(CONNECT_TIMEOUT_MIN),
             has_duplicate: Arc::default(),
         }
+    }
+
+    /// The timeout for a probe. TCP, TLS and the hello message take up to four round trips.
+    fn probe_timeout(&self) -> Duration {
+        self.connect_timeout * 3 / 2
     }
 
     /// Whether this process may be running on a copy of the member's data directory.
@@ -315,6 +324,7 @@ impl Peers {
         let link = |(&peer, outbox): (&NodeId, &Arc<Outbox>)| PeerLink {
             peer,
             is_connected: outbox.is_open(),
+            error: outbox.link_error(),
             dropped: outbox.dropped(),
             sent_bytes: outbox.traffic.sent.load(Ordering::Relaxed),
             round_trips: outbox.round_trips.read(),

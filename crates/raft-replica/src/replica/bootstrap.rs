@@ -42,6 +42,7 @@ pub enum Reachability {
     /// The peer's process has accepted the connection, which is still open.
     Connected,
     /// The peer's port accepts connections, but its process is not responding. It may be paused.
+    /// A peer also counts as silent while a slow DNS lookup keeps the driver from dialling it.
     Silent,
     /// The connection was refused, because no process is listening.
     Refused,

@@ -75,6 +75,12 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const BIND_RETRY_INTERVAL: Duration = Duration::from_millis(500);
 const BIND_WARNING_DELAY: Duration = Duration::from_secs(2);
 
+/// Both ends of the queue for health queries to the driver.
+pub(crate) struct HealthQueue {
+    pub(crate) sender: mpsc::Sender<HealthQuery>,
+    pub(crate) receiver: mpsc::Receiver<HealthQuery>,
+}
+
 /// The channel to the driver, and its liveness state.
 struct HealthService {
     driver: mpsc::Sender<HealthQuery>,
@@ -101,7 +107,7 @@ const JSON: &str = "application/json";
 const METRICS: &str = "text/plain; version=0.0.4; charset=utf-8";
 
 /// Starts the HTTP thread, which runs until the guard is dropped. Its queries reach the driver
-/// through the returned receiver, and the client port serves the same pages through the returned
+/// through the returned queue, and the client port serves the same pages through the returned
 /// sender. If the port is in use, the node starts anyway, because it can work without health checks
 /// and monitoring.
 pub(crate) fn start(
@@ -109,9 +115,10 @@ pub(crate) fn start(
     addresses: Vec<String>,
     election_timeout: Duration,
     instruments: Arc<OnceLock<Instruments>>,
-) -> io::Result<(DropGuard, mpsc::Receiver<HealthQuery>, PageQueries)> {
+) -> io::Result<(DropGuard, HealthQueue, PageQueries)> {
     let (pages, page_queries) = mpsc::channel(CONNECTIONS_MAX);
-    let (driver, health_queries) = mpsc::channel(CONNECTIONS_MAX + 1);
+    let (driver, receiver) = mpsc::channel(CONNECTIONS_MAX + 1);
+    let health_queries = HealthQueue { sender: driver.clone(), receiver };
     let stop = CancellationToken::new();
     let guard = stop.clone().drop_guard();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
@@ -267,13 +274,19 @@ impl HealthService {
 
     /// Checks that the node can serve clients as well as the other nodes can.
     async fn check_ready(&self) -> Result<(), String> {
-        if let Some(tls) =
-            self.instruments.get().and_then(|instruments| instruments.context.node.security.tls())
-        {
+        let context = &self.instruments.get().ok_or(STARTING)?.context;
+        if let Some(tls) = context.node.security.tls() {
             tls.certificates().check_valid(time::OffsetDateTime::now_utc())?;
         }
+        if context.handle.view().is_joining {
+            return Err("the node is joining the cluster".to_owned());
+        }
         self.check_state().await?;
-        self.check_read().await
+        self.check_read().await?;
+        if context.node.forwarding.error().is_some() {
+            return Err("the node cannot forward writes to the leader".to_owned());
+        }
+        Ok(())
     }
 
     /// Checks that a linearizable read succeeds. Local state does not show whether the leader still

@@ -3,6 +3,8 @@
 //! It uses the leader's peer port, which every member can reach. A cluster that may still contain
 //! older versions uses the client port.
 
+mod monitor;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,16 +13,19 @@ use futures_util::future::{BoxFuture, Shared, select_ok};
 use parking_lot::Mutex;
 use raft_api::pb;
 use raft_core::NodeId;
-use raft_rpc::CallStream;
-use raft_rpc::client::{self, Channel};
+use raft_rpc::client::Channel;
+use raft_rpc::{CallStream, dial};
+use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
-use tonic::codegen::http::uri::{Authority, PathAndQuery};
+use tonic::codegen::http::uri::PathAndQuery;
 use tonic::{Code, Status};
 
+pub(crate) use self::monitor::ForwardingLink;
+pub(super) use self::monitor::monitor_forwarding;
 use super::owners::ForwardedRequest;
 use super::{ServiceContext, peer};
 use crate::handle::SMALL_REQUEST_BYTES_MAX;
-use crate::transport::{CONNECTION_WINDOW, H2_FRAME_BYTES_MAX, KEEPALIVE, STREAM_WINDOW};
+use crate::transport::greeting;
 
 /// The forwarding methods on one of the leader's ports.
 #[derive(Debug)]
@@ -52,7 +57,7 @@ const PEER_PORT_LEVEL: u32 = 4;
 
 const GET_LEADER: PathAndQuery = PathAndQuery::from_static("/raft.v1.ManagementRpc/GetLeader");
 
-/// The minimum timeout for connecting to the leader and verifying its identity.
+/// The minimum timeout for connecting to the leader, and again for verifying its identity.
 const CONNECT_TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 /// The head start for the leader's first address. After it, the node also tries the other
@@ -76,6 +81,37 @@ pub(super) struct LeaderChannel {
 enum Target {
     PeerPort(NodeId),
     ClientPort(NodeId),
+}
+
+impl Target {
+    fn new(context: &ServiceContext, leader: NodeId) -> Self {
+        let is_old = context.node.identity.active_versions().level < PEER_PORT_LEVEL;
+        // After an upgrade, the client port may require a password.
+        if is_old && !context.node.security.separates_ports() {
+            Self::ClientPort(leader)
+        } else {
+            Self::PeerPort(leader)
+        }
+    }
+
+    fn leader(self) -> NodeId {
+        let (Self::PeerPort(leader) | Self::ClientPort(leader)) = self;
+        leader
+    }
+
+    fn paths(self) -> &'static ForwardPaths {
+        match self {
+            Self::PeerPort(_) => &PEER_PORT_PATHS,
+            Self::ClientPort(_) => &CLIENT_PORT_PATHS,
+        }
+    }
+
+    fn addresses(self, context: &ServiceContext) -> Vec<String> {
+        match self {
+            Self::PeerPort(leader) => context.node.address_book.peer_addresses(leader),
+            Self::ClientPort(leader) => vec![context.client_address(Some(leader))],
+        }
+    }
 }
 
 /// A connection attempt and its cached result. All requests share this future and any of them can
@@ -111,13 +147,7 @@ impl LeaderChannel {
         leader: NodeId,
         message_bytes_max: usize,
     ) -> Result<Arc<LeaderConnection>, String> {
-        let is_old = context.node.identity.active_versions().level < PEER_PORT_LEVEL;
-        // After an upgrade, the client port may require a password.
-        let target = if is_old && !context.node.security.separates_ports() {
-            Target::ClientPort(leader)
-        } else {
-            Target::PeerPort(leader)
-        };
+        let target = Target::new(context, leader);
         let connecting = {
             let mut current = self.current.lock();
             let usable = current.as_ref().filter(|(connected, _)| *connected == target);
@@ -135,6 +165,13 @@ impl LeaderChannel {
         connecting.await
     }
 
+    fn is_connected_to(&self, target: Target) -> bool {
+        self.current.lock().as_ref().is_some_and(|(connected, connecting)| {
+            *connected == target
+                && matches!(connecting.peek(), Some(Ok(open)) if !open.channel.is_closed())
+        })
+    }
+
     /// Closes a broken connection. The next request opens a new connection.
     pub(super) fn discard(&self, broken: &Arc<LeaderConnection>) {
         self.current.lock().take_if(|(_, connecting)| {
@@ -148,15 +185,11 @@ async fn open(
     target: Target,
     message_bytes_max: usize,
 ) -> Result<Arc<LeaderConnection>, String> {
-    let (leader, paths, addresses) = match target {
-        Target::PeerPort(id) => {
-            (id, &PEER_PORT_PATHS, context.node.address_book.peer_addresses(id))
-        }
-        Target::ClientPort(id) => (id, &CLIENT_PORT_PATHS, vec![context.client_address(Some(id))]),
-    };
-    let channel = Box::pin(connect_any(&context, leader, &addresses, paths)).await;
-    let channel =
-        channel.map_err(|reason| format!("{leader} at {}: {reason}", addresses.join(", ")))?;
+    let channel = Box::pin(connect_any(&context, target)).await.map_err(|reason| {
+        context.node.forwarding.request_failed.notify_one();
+        format!("{} at {}: {reason}", target.leader(), target.addresses(&context).join(", "))
+    })?;
+    let paths = target.paths();
     let stream = |path| CallStream::new(channel.clone(), path, message_bytes_max);
     let writes = paths.stream.clone().map(|path| [path.clone(), path].map(stream));
     Ok(Arc::new(LeaderConnection { paths, channel, writes }))
@@ -167,17 +200,14 @@ pub(super) async fn connect_to_peer_port(
     context: &ServiceContext,
     leader: NodeId,
 ) -> Option<Channel> {
-    let addresses = context.node.address_book.peer_addresses(leader);
-    Box::pin(connect_any(context, leader, &addresses, &PEER_PORT_PATHS)).await.ok()
+    Box::pin(connect_any(context, Target::PeerPort(leader))).await.ok()
 }
 
 /// Connects to the leader at one of its addresses, even if its DNS record is stale.
-async fn connect_any(
-    context: &ServiceContext,
-    leader: NodeId,
-    addresses: &[String],
-    paths: &ForwardPaths,
-) -> Result<Channel, String> {
+async fn connect_any(context: &ServiceContext, target: Target) -> Result<Channel, String> {
+    let leader = target.leader();
+    let addresses = target.addresses(context);
+    context.node.forwarding.resolver.retain(&addresses);
     let known = addresses.iter().filter(|address| !address.is_empty());
     let fallbacks = known
         .clone()
@@ -190,42 +220,49 @@ async fn connect_any(
                 if rank > 0 {
                     sleep(FALLBACK_DELAY).await;
                 }
-                connect(context, leader, &address, paths).await
+                connect(context, target, &address).await
             })
         })
         .collect();
     if attempts.is_empty() {
         return Err("the address is unknown".to_owned());
     }
-    // TCP, TLS and the check take up to four round trips.
-    let limit = CONNECT_TIMEOUT_MIN.max(2 * context.election_timeout());
-    let first = timeout(limit, select_ok(attempts)).await.or(Err("timeout"))?;
-    first.map(|(channel, _slower)| channel)
+    select_ok(attempts).await.map(|(channel, _slower)| channel)
 }
 
 async fn connect(
     context: &ServiceContext,
-    leader: NodeId,
+    target: Target,
     address: &str,
-    paths: &ForwardPaths,
 ) -> Result<Channel, String> {
+    let limit = CONNECT_TIMEOUT_MIN.max(2 * context.election_timeout());
+    let resolved = context.node.forwarding.resolver.resolve(address).await;
+    let resolved = resolved.map_err(|error| error.to_string())?;
+    let stream = dial::connect(&resolved, limit).await.map_err(|error| error.to_string())?;
+    let remote = stream.peer_addr().map_err(|error| error.to_string())?;
+
+    let channel = timeout(limit, handshake(context, target, stream, address)).await;
+    let channel = channel.unwrap_or_else(|_elapsed| Err("timed out".to_owned()));
+    channel.map_err(|reason| format!("handshake with {remote}: {reason}"))
+}
+
+async fn handshake(
+    context: &ServiceContext,
+    target: Target,
+    stream: TcpStream,
+    address: &str,
+) -> Result<Channel, String> {
+    let leader = target.leader();
     let tls_verify_address =
         context.node.address_book.watch().borrow().tls_verify_address(leader, address);
-    let connecting = context.node.security.connect(address, Some((leader, &tls_verify_address)));
-    let socket = connecting.await.map_err(|error| error.to_string())?;
+    let securing =
+        context.node.security.secure(stream, address, Some((leader, &tls_verify_address)));
+    let socket = securing.await.map_err(|error| error.to_string())?;
     // Otherwise the kernel would keep retransmitting after a keepalive timeout, and deliver
     // abandoned writes when the network recovers.
     socket.reset_on_close().map_err(|error| error.to_string())?;
-    let authority = Authority::try_from(address).map_err(|error| error.to_string())?;
-    let options = client::Options {
-        stream_window: STREAM_WINDOW,
-        connection_window: CONNECTION_WINDOW,
-        frame_bytes_max: H2_FRAME_BYTES_MAX,
-        keepalive: KEEPALIVE,
-    };
-    let channel = Channel::open(socket, authority, options).await;
-    let channel = channel.map_err(|error| error.to_string())?;
-    verify_identity(context, leader, &channel, paths).await?;
+    let channel = greeting::channel(socket, address).await.map_err(|error| error.to_string())?;
+    verify_identity(context, leader, &channel, target.paths()).await?;
     Ok(channel)
 }
 

@@ -5,8 +5,10 @@ use raft_api::pb::management_rpc_server::ManagementRpc;
 use std::sync::atomic::Ordering;
 
 use raft_api::contact::{NodeAddresses, members_from_wire, members_to_wire, roles_from_wire};
+use raft_api::diagnostics::Diagnostics;
 use raft_core::{Index, Membership, MembershipChange, NodeId, RoleName, Token};
 use raft_replica::{Outcome, Refused, RequestKind};
+use tokio::sync::oneshot;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::rbac::identity_of;
@@ -14,6 +16,7 @@ use super::{
     ServiceContext, command, consistency, owners, relay, transfer_error_message,
     unexpected_outcome, wire_id,
 };
+use crate::driver::{HealthQuery, NodeHealth, STALL_THRESHOLD};
 use crate::handle::{RequestError, Write};
 use crate::program;
 use crate::storage::writer::Space;
@@ -167,14 +170,35 @@ impl ManagementRpc for Management {
     }
 
     async fn status(&self, request: Request<pb::StatusRequest>) -> Reply<pb::StatusResponse> {
-        let pb::StatusRequest { stages } = request.into_inner();
+        let pb::StatusRequest { stages } = *request.get_ref();
         let status = self.replica_status().await?;
         let stages = if stages { self.context.node.stages.to_wire() } else { Vec::new() };
-        Ok(Response::new(pb::StatusResponse { stages, ..self.status_response(&status) }))
+        let mut response =
+            Response::new(pb::StatusResponse { stages, ..self.status_response(&status) });
+        if Diagnostics::is_requested(request.metadata())
+            && let Some(diagnostics) = self.diagnostics().await
+        {
+            diagnostics.attach(response.metadata_mut());
+        }
+        Ok(response)
     }
 }
 
 impl Management {
+    /// Collects this node's problems. `None` if the node is stopping.
+    async fn diagnostics(&self) -> Option<Diagnostics> {
+        let node = &self.context.node;
+        let (reply, health) = oneshot::channel();
+        node.health_queries.send(HealthQuery::State(reply)).await.ok()?;
+        let NodeHealth { links, disk_wait, status, .. } = health.await.ok()?;
+        let links = links.into_iter().filter(|link| status.membership.contains(link.peer));
+        Some(Diagnostics {
+            links: links.filter_map(|link| link.error).chain(node.forwarding.error()).collect(),
+            is_disk_stalled: STALL_THRESHOLD <= disk_wait,
+            is_joining: self.context.handle.view().is_joining,
+        })
+    }
+
     pub(super) async fn replica_status(&self) -> Result<raft_replica::Status, Status> {
         let status = self.context.handle.status().await;
         status.ok_or_else(|| {

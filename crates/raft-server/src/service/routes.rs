@@ -24,6 +24,7 @@ use crate::service::calls::{Calls, ClientConnection};
 use crate::service::forwarding::Forwarder;
 use crate::service::health::GrpcHealthService;
 use crate::service::kv::KvService;
+use crate::service::leader_channel::monitor_forwarding;
 use crate::service::management::Management;
 use crate::service::pages::PageQueries;
 use crate::service::peer::PeerService;
@@ -91,6 +92,7 @@ fn message_max(context: &ServiceContext) -> usize {
 /// returns.
 pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, pages: PageQueries) {
     let mut tasks = JoinSet::new();
+    tasks.spawn(monitor_forwarding(Arc::clone(&services.forwarder)));
     let routes = client_routes(&services, &mut tasks);
     let ClientServices { forwarder, etcd, stop } = services;
     let context = forwarder.context.clone();

@@ -11,7 +11,7 @@ use raft_console::units::ByteSize;
 use raft_core::{Membership, NodeId};
 use raft_etcd::{SigningKey, read_root_password};
 use raft_replica::{LockError, OpenError, ReadOnlyDisk};
-use tokio::net::lookup_host;
+use raft_rpc::dial::resolve;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::addresses::{self, BoundAddresses};
@@ -261,11 +261,10 @@ async fn is_local(address: &str) -> bool {
     if is_loopback_literal(address) || is_wildcard(address) {
         return true;
     }
-    let Ok(Ok(resolved)) = timeout(LOOKUP_TIMEOUT, lookup_host(address)).await else {
+    let Ok(Ok(resolved)) = timeout(LOOKUP_TIMEOUT, resolve(address)).await else {
         return false;
     };
-    let mut resolved = resolved.peekable();
-    resolved.peek().is_some() && resolved.all(|address| is_loopback(address.ip()))
+    !resolved.is_empty() && resolved.iter().all(|address| is_loopback(address.ip()))
 }
 
 /// Whether an address is literally a loopback address, without a DNS lookup.

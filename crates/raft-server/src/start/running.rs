@@ -21,18 +21,19 @@ use tokio_util::sync::CancellationToken;
 use super::disk_threads::DiskThreads;
 use super::preflight::token_key;
 use super::{ServerBuilder, rejoin_commands};
-use crate::driver::{Counters, EventLoop, HealthQuery, Inbox, Outputs, Requests};
+use crate::driver::{Counters, EventLoop, Inbox, Outputs, Requests};
 use crate::error::ServerError;
 use crate::handle::{Handle, NodeView};
 use crate::latency::WriteLatency;
 use crate::memory::budget::MemoryBudget;
+use crate::monitor::http::HealthQueue;
 use crate::monitor::metrics::Instruments;
 use crate::process::clock::Clock;
 use crate::service::backup::BackupSender;
 use crate::service::lifecycle::Lifecycle;
 use crate::service::pages::PageQueries;
 use crate::service::routes::{self, ClientServices};
-use crate::service::{NodeInfo, ServiceContext, Services};
+use crate::service::{ForwardingLink, NodeInfo, ServiceContext, Services};
 use crate::transport::accept::LimitedPort;
 use crate::transport::address_book::SharedAddressBook;
 use crate::transport::inbound::PeerInput;
@@ -93,7 +94,7 @@ impl Running {
         options: &ServerBuilder,
         OpenedNode { node, me, opened, budget, clock }: OpenedNode<S>,
         lifecycle: Arc<Lifecycle>,
-        health_queries: mpsc::Receiver<HealthQuery>,
+        health_queries: HealthQueue,
     ) -> Result<Self, ServerError> {
         let config = &options.config;
         let stop_serving = CancellationToken::new();
@@ -122,7 +123,7 @@ impl Running {
             peers: batches,
             completions: disk.completions,
             peer_exits,
-            health_queries,
+            health_queries: health_queries.receiver,
         };
         let outputs = Outputs {
             requests: Requests::default(),
@@ -155,6 +156,8 @@ impl Running {
             security,
             backups: BackupSender::new(disk.backups, stop_serving.clone()),
             lifecycle,
+            forwarding: ForwardingLink::default(),
+            health_queries: health_queries.sender,
         };
         let context = ServiceContext { handle, node: Arc::new(info) };
         let services = ClientServices::start(&context, token_key(config)?, stop_serving.clone())

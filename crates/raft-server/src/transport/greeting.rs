@@ -12,8 +12,8 @@ use std::task::{Context, Poll, ready};
 use prost::Message as _;
 use raft_api::pb;
 use raft_core::{ClusterId, Incarnation, NodeId, ProcessId, Speaker};
-use raft_rpc::BidiStream;
 use raft_rpc::client::{self, Channel};
+use raft_rpc::{BidiStream, dial};
 use tokio::time::timeout;
 use tonic::Status;
 use tonic::codegen::http::uri::{Authority, PathAndQuery};
@@ -62,18 +62,19 @@ pub(crate) async fn channel(
 }
 
 /// Identifies the process at `address` without announcing this node. Returns `None` if no node
-/// responds in time.
+/// responds in time. The DNS lookup does not count towards the timeout.
 pub(crate) async fn probe(me: &LocalNode, address: &str) -> Option<ProbeResponse> {
+    let resolved = dial::resolve(address).await.ok()?;
     let response = async {
-        let socket = me.security.connect(address, None).await.ok()?;
+        let stream = dial::connect(&resolved, me.probe_timeout()).await.ok()?;
+        let socket = me.security.secure(stream, address, None).await.ok()?;
         let remote = socket.peer_addr().ok()?;
         let mut stream = open(socket, address, GREETING_BYTES_MAX).await.ok()?;
         let WithSender { message, process, .. } = next_notice(&mut stream).await?.ok()?;
         let speaker = speaker(&message, &process);
         Some(ProbeResponse { cluster: ClusterId(message.cluster), speaker, address: remote })
     };
-    // TCP, TLS and the hello message take up to four round trips.
-    timeout(me.connect_timeout * 3 / 2, response).await.ok().flatten()
+    timeout(me.probe_timeout(), response).await.ok().flatten()
 }
 
 /// Returns the process that sent this notice.

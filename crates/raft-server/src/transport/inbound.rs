@@ -309,13 +309,13 @@ impl Inbound {
         if let Some(fence_guard) = self.fence.begin(speaker, location) {
             return Ok(fence_guard);
         }
-        let mut probed = self.find_member(speaker).await;
+        let mut probed = self.find_member(speaker, location).await;
         if probed.is_none()
             && location == Place::Elsewhere
             && self.address_book.adopt_address_from_file(from, announced).await
         {
             location = Place::Expected;
-            probed = self.find_member(speaker).await;
+            probed = self.find_member(speaker, location).await;
         }
         let responding_process = probed.as_ref().map(|probed| probed.speaker.process);
         self.fence.settle(speaker, location, responding_process).map_err(|verdict| {
@@ -331,9 +331,16 @@ impl Inbound {
     }
 
     /// Finds the process at a member's address that has the incarnation of `speaker`.
-    async fn find_member(&self, speaker: Speaker) -> Option<ProbeResponse> {
+    async fn find_member(&self, speaker: Speaker, location: Place) -> Option<ProbeResponse> {
         for address in self.address_book.peer_addresses(speaker.node) {
-            let probed = probe(&self.me, &address).await.filter(|probed| {
+            let probing = Box::pin(probe(&self.me, &address));
+            let probed = match location {
+                // A restarted member need not wait for slow DNS: it is accepted as soon as the
+                // streams of its previous process have closed.
+                Place::Expected => timeout(self.me.probe_timeout(), probing).await.ok().flatten(),
+                Place::Elsewhere => probing.await,
+            };
+            let probed = probed.filter(|probed| {
                 probed.cluster == self.me.cluster
                     && probed.speaker.node == speaker.node
                     && probed.speaker.incarnation == speaker.incarnation

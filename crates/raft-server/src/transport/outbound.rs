@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::future::{pending, poll_fn};
-use std::io;
+use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
@@ -12,9 +12,11 @@ use std::time::Duration;
 
 use futures_util::StreamExt as _;
 use raft_api::convert::OutgoingFrame;
+use raft_api::diagnostics::{LinkError, LinkState};
 use raft_api::{NodeAddresses, pb};
 use raft_core::{NodeId, Place};
 use raft_replica::Reachability;
+use raft_rpc::dial::{self, DialError};
 use raft_rpc::tls::TlsError;
 use raft_rpc::{BidiStream, Disconnected};
 use tokio::net::TcpStream;
@@ -28,6 +30,7 @@ use super::exit_probe::detect_exit;
 use super::fence::{FencedStream, PeerFence};
 use super::greeting::{next_notice, open, poll_notice, speaker};
 use super::outbox::{Batches, Outbox};
+use super::resolver::Resolver;
 use super::with_sender::WithSender;
 use super::{LocalNode, Peers};
 use crate::identity::Versions;
@@ -56,6 +59,9 @@ struct Dialer {
     address_book: watch::Receiver<AddressBook>,
     /// The address at which the peer is dialled, as host:port.
     address: String,
+    resolver: Resolver,
+    /// The IP address of the last established connection.
+    remote: Option<SocketAddr>,
     outbox: Arc<Outbox>,
     fence: PeerFence,
     frame_bytes_max: usize,
@@ -122,6 +128,8 @@ impl DialerManager {
                     peer,
                     address_book: self.address_book.watch(),
                     address: String::new(),
+                    resolver: Resolver::default(),
+                    remote: None,
                     outbox: self.peers.outbox(peer),
                     fence: self.fence.clone(),
                     frame_bytes_max: self.frame_bytes_max,
@@ -152,27 +160,27 @@ impl Dialer {
             self.choose_address(attempt);
             let broken = self.stream().await;
             self.outbox.close();
-            self.log_stream_end(&broken);
+            self.report_stream_end(&broken);
             let mismatch = match &broken {
                 StreamEnd::Rejected(reason) => Some(format!("{reason} (at {})", self.address)),
                 _ => None,
             };
             self.me.identity.set_mismatch(self.peer, mismatch);
 
-            let may_have_exited =
-                last_lost_address.take().is_some_and(|address| address == self.address);
+            let maybe_exited_at = last_lost_address.take();
             let delay = match broken {
                 StreamEnd::Lost(_) => {
                     backoff = BACKOFF_MIN;
-                    let has_exited = self.probe_exit().await;
-                    if !has_exited {
-                        last_lost_address = Some(self.address.clone());
+                    if let Some(remote) = self.remote
+                        && !self.probe_exit(remote).await
+                    {
+                        last_lost_address = Some(remote);
                     }
                     backoff
                 }
                 StreamEnd::Unreachable(_) => {
-                    if may_have_exited {
-                        self.probe_exit().await;
+                    if let Some(remote) = maybe_exited_at {
+                        self.probe_exit(remote).await;
                     }
                     backoff = (backoff * 2).min(BACKOFF_MAX);
                     backoff
@@ -233,14 +241,18 @@ impl Dialer {
     /// Selects the address for this attempt, round-robin.
     fn choose_address(&mut self, attempt: usize) {
         let addresses = self.address_book.borrow_and_update().peer_addresses(self.peer);
+        self.resolver.retain(&addresses);
         let position = attempt.checked_rem(addresses.len()).unwrap_or_default();
         self.address = addresses.into_iter().nth(position).unwrap_or_default();
     }
 
     /// Probes whether the peer's process has exited after a broken connection. If so, notifies the
     /// driver and returns true.
-    async fn probe_exit(&self) -> bool {
-        let connect = || TcpStream::connect(&self.address);
+    ///
+    /// Only the IP address of that connection is probed. The peer may never have listened at its
+    /// name's other addresses, and a DNS lookup would delay the failover.
+    async fn probe_exit(&self, remote: SocketAddr) -> bool {
+        let connect = || TcpStream::connect(remote);
         let Some(error) = detect_exit(self.me.connect_timeout, connect).await else { return false };
         tracing::debug!(node = %self.me.id, peer = %self.peer, %error, "the peer's process has exited");
         if self.peer_exits.try_send(self.peer).is_err() {
@@ -250,8 +262,8 @@ impl Dialer {
         true
     }
 
-    /// Logs why a stream ended, but not the same reason twice in a row.
-    fn log_stream_end(&mut self, broken: &StreamEnd) {
+    /// Records why a stream ended. Also logs it, but not the same reason twice in a row.
+    fn report_stream_end(&mut self, broken: &StreamEnd) {
         let (StreamEnd::Unreachable(reason)
         | StreamEnd::Rejected(reason)
         | StreamEnd::InUse { reason, .. }
@@ -260,6 +272,11 @@ impl Dialer {
             tracing::info!(node = %self.me.id, peer = %self.peer, "closed the connection to a node that is not a member of the cluster");
             return;
         };
+        let state = match broken {
+            StreamEnd::Lost(_) => LinkState::Interrupted,
+            _ => LinkState::Down,
+        };
+        self.outbox.record_error(LinkError::new(self.peer.0, state, &self.address, reason));
         self.was_rejected = matches!(broken, StreamEnd::Rejected(_) | StreamEnd::InUse { .. });
         if self.logged_errors.get(&self.address) == Some(reason) {
             return;
@@ -282,7 +299,8 @@ impl Dialer {
     /// Opens a stream and uses it until it ends.
     async fn stream(&mut self) -> StreamEnd {
         self.outbox.clear_refused();
-        let (mut stream, process, fence_guard) = match self.handshake(&self.address).await {
+        let address = self.address.clone();
+        let (mut stream, process, fence_guard) = match self.handshake(&address).await {
             Ok((stream, WithSender { message, process, .. })) => {
                 (stream, process.clone(), self.fence.register_dialled(speaker(&message, &process)))
             }
@@ -291,6 +309,8 @@ impl Dialer {
                 None => return broken,
             },
         };
+        // The DNS results will be stale by the time this stream ends.
+        self.resolver = Resolver::default();
         let batches = self.outbox.begin();
         self.me.identity.set_peer_versions(self.peer, Versions::announced(&process));
         self.outbox.open();
@@ -307,22 +327,37 @@ impl Dialer {
         self.send(outbound).await
     }
 
+    /// Opens a TCP connection, and records what a failure shows about the peer.
+    async fn connect(&self, address: &str) -> Result<TcpStream, DialError> {
+        let resolved = self.resolver.resolve(address).await;
+        self.outbox.set_resolving(self.resolver.is_waiting());
+        let connected = match resolved {
+            Ok(addresses) => dial::connect(&addresses, self.me.connect_timeout).await,
+            Err(error) => Err(error),
+        };
+        match &connected {
+            Err(error) if self.is_not_listening(error) => {
+                self.outbox.set_reachability(Reachability::Refused);
+            }
+            // A timeout leaves reachability unchanged, because a paused process stops accepting
+            // connections once its backlog is full.
+            Err(error) if !error.is_timeout() => {
+                self.outbox.set_reachability(Reachability::Unknown);
+            }
+            Ok(_) | Err(_) => (),
+        }
+        connected
+    }
+
     /// Opens a stream to this address, and verifies the peer's identity.
     async fn handshake(
-        &self,
+        &mut self,
         address: &str,
     ) -> Result<(BidiStream, WithSender<pb::PeerNotice>), StreamEnd> {
-        let unreachable = |reason: &str| StreamEnd::Unreachable(reason.to_owned());
-        // A timeout leaves reachability unchanged, because a paused process stops accepting
-        // connections once its backlog is full.
-        let connected = timeout(self.me.connect_timeout, TcpStream::connect(address)).await;
-        let stream = connected.map_err(|_elapsed| unreachable("timeout"))?.map_err(|error| {
-            let is_refused = self.is_not_listening(&error);
-            let reachability =
-                if is_refused { Reachability::Refused } else { Reachability::Unknown };
-            self.outbox.set_reachability(reachability);
-            unreachable(&root_cause(&error))
-        })?;
+        let unreachable = |error: &dyn Error| StreamEnd::Unreachable(error.to_string());
+        let stream = self.connect(address).await.map_err(|error| unreachable(&error))?;
+        let remote = stream.peer_addr().map_err(|error| unreachable(&error))?;
+        self.remote = Some(remote);
 
         // The peer is considered unresponsive only if its hello message times out. An accepted
         // connection alone proves nothing: a proxy accepts connections even if the process is down,
@@ -338,8 +373,13 @@ impl Dialer {
                 timeout(self.response_timeout().saturating_sub(SILENCE_THRESHOLD), reading).await
             }
         };
-        let (mut stream, greeting) = handshake_result
-            .map_err(|_elapsed| unreachable("the peer did not identify itself in time"))??;
+        let failed =
+            |reason: &str| StreamEnd::Unreachable(format!("handshake with {remote}: {reason}"));
+        let (mut stream, greeting) = match handshake_result {
+            Ok(Err(StreamEnd::Unreachable(reason))) => return Err(failed(&reason)),
+            Ok(result) => result?,
+            Err(_elapsed) => return Err(failed("the peer did not identify itself in time")),
+        };
         let Err(reason) = self.check_greeting(&greeting) else { return Ok((stream, greeting)) };
 
         let WithSender { message, process, .. } = &greeting;
@@ -428,9 +468,9 @@ impl Dialer {
 
     /// Whether an error proves that the peer is not listening. A peer with several addresses may be
     /// listening on another one.
-    fn is_not_listening(&self, error: &io::Error) -> bool {
+    fn is_not_listening(&self, error: &DialError) -> bool {
         let book = self.address_book.borrow();
-        error.kind() == io::ErrorKind::ConnectionRefused
+        error.is_refused()
             && book.peer_addresses(self.peer).len() == 1
             && book.fallback_address(self.peer, &self.address).is_none()
     }

@@ -3,12 +3,13 @@
 use std::collections::VecDeque;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::task::{Context, Poll, Waker};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use futures_util::Stream;
 use parking_lot::Mutex;
+use raft_api::diagnostics::{LinkError, LinkState};
 use raft_core::{Body, Message, Term};
 use raft_replica::Reachability;
 use tokio::sync::Notify;
@@ -28,6 +29,10 @@ pub(crate) struct Outbox {
     wake_dialer: Notify,
     /// Notified when a message is dropped because there is no connection to the peer.
     missed: Notify,
+    /// Whether a slow DNS lookup has so far kept the dialer from trying an address.
+    is_resolving: AtomicBool,
+    /// Why the last stream or connection attempt failed, and when.
+    last_error: Mutex<Option<(LinkError, Instant)>>,
     /// Traffic on outbound connections to the peer.
     pub(super) traffic: Arc<Traffic>,
     /// Heartbeat round-trip times.
@@ -66,6 +71,10 @@ const BATCH_BYTES_MAX: usize = 768 << 10;
 
 /// The approximate size of a message without entries and snapshot chunks.
 const MESSAGE_OVERHEAD: usize = 64;
+
+/// How long the loss of a stream is still reported after reconnecting. A link that drops only large
+/// packets breaks every few seconds, but is connected most of the time.
+const LOSS_REPORT_DURATION: Duration = Duration::from_secs(10);
 
 /// The messages for one connection, in batches of limited size. Each batch contains the messages
 /// that were added since the previous batch.
@@ -181,7 +190,32 @@ impl Outbox {
     /// The result of the last connection attempt.
     pub(crate) fn reachability(&self) -> Reachability {
         let state = self.state.lock();
-        if state.open { Reachability::Connected } else { state.port }
+        if state.open {
+            Reachability::Connected
+        } else if self.is_resolving.load(Ordering::Relaxed) {
+            // The peer may be running, so the bootstrap guard must keep waiting for it.
+            Reachability::Silent
+        } else {
+            state.port
+        }
+    }
+
+    /// Records whether the dialer is waiting for a slow DNS lookup.
+    pub(super) fn set_resolving(&self, is_resolving: bool) {
+        self.is_resolving.store(is_resolving, Ordering::Relaxed);
+    }
+
+    /// Records why a stream or a connection attempt failed.
+    pub(super) fn record_error(&self, error: LinkError) {
+        *self.last_error.lock() = Some((error, Instant::now()));
+    }
+
+    /// The last error, if the peer is disconnected or a stream was lost recently.
+    pub(super) fn link_error(&self) -> Option<LinkError> {
+        let (error, at) = self.last_error.lock().clone()?;
+        let is_recent_loss =
+            error.state() == LinkState::Interrupted && at.elapsed() < LOSS_REPORT_DURATION;
+        (is_recent_loss || !self.is_open()).then_some(error)
     }
 
     /// The number of messages since startup, including dropped ones.
@@ -343,5 +377,19 @@ mod tests {
         let queued = (0..10_000).filter(|&round| outbox.push(heartbeat(round))).count();
         assert_eq!(queued, MESSAGES_MAX);
         assert_eq!(outbox.dropped(), 10_000 - 4096);
+    }
+
+    /// Otherwise, empty nodes could bootstrap a second cluster while the peer has the data.
+    #[test]
+    fn a_peer_is_not_absent_during_a_slow_lookup() {
+        let outbox = Outbox::default();
+        for other_address in [Reachability::Unknown, Reachability::Refused] {
+            outbox.set_resolving(true);
+            outbox.set_reachability(other_address);
+            outbox.close();
+            assert_eq!(outbox.reachability(), Reachability::Silent);
+            outbox.set_resolving(false);
+            assert_eq!(outbox.reachability(), other_address);
+        }
     }
 }

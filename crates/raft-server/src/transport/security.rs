@@ -117,20 +117,11 @@ impl Security {
         }
     }
 
-    /// Connects to a node and verifies its certificate.
+    /// Performs the TLS handshake on a new connection to a node, and verifies its certificate.
     ///
     /// `expected` holds the node's ID and configured address. That differs from `address` when
     /// dialling a fallback address or a proxy. If `expected` is `None`, the certificate may belong
     /// to any node at `address`.
-    pub(crate) async fn connect(
-        &self,
-        address: &str,
-        expected: Option<(NodeId, &str)>,
-    ) -> io::Result<Socket> {
-        self.secure(TcpStream::connect(address).await?, address, expected).await
-    }
-
-    /// Like [`Security::connect`], but for an established connection.
     pub(crate) async fn secure(
         &self,
         stream: TcpStream,
@@ -144,10 +135,11 @@ impl Security {
             (Naming::Cluster(files), None) => of_any_node(&files.name),
             (Naming::Hosts(_), _) => host_of(expected.map_or(address, |(_, own)| own)).to_owned(),
         };
+        let remote = stream.peer_addr()?;
         let stream = match own.credentials.connect(Socket::prepared(stream)?, &name).await {
             Ok(stream) => stream,
             Err(TlsError::Plain | TlsError::Lost(_)) if tls.is_optional() => {
-                return Socket::new(TcpStream::connect(address).await?);
+                return Socket::new(TcpStream::connect(remote).await?);
             }
             Err(error) => return Err(error.into()),
         };

@@ -2,18 +2,24 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use assert_cmd::Command;
+use raft_api::diagnostics::LinkState;
 use raft_api::pb;
+use raft_sdk::{Client, Options};
 use test_support::{Cluster, server, until};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
+
+use crate::http::get;
 
 /// A proxy that forwards and counts connections until it is dropped.
 struct Relay {
     address: SocketAddr,
     count: Arc<AtomicUsize>,
+    /// Whether new connections are closed at once. Established ones keep working.
+    is_blocked: Arc<AtomicBool>,
     _work: JoinSet<()>,
 }
 
@@ -23,20 +29,24 @@ impl Relay {
         let address = listener.local_addr().unwrap();
         let count = Arc::new(AtomicUsize::new(0));
         let counter = Arc::clone(&count);
+        let is_blocked = Arc::new(AtomicBool::new(false));
+        let blocks = Arc::clone(&is_blocked);
         let mut work = JoinSet::new();
         work.spawn(async move {
             let mut pairs = JoinSet::new();
             loop {
                 let (inner, _) = listener.accept().await.unwrap();
                 counter.fetch_add(1, Ordering::Relaxed);
-                pairs.spawn(forward(inner, target.clone()));
+                if !blocks.load(Ordering::Relaxed) {
+                    pairs.spawn(forward(inner, target.clone()));
+                }
             }
         });
-        Self { address, count, _work: work }
+        Self { address, count, is_blocked, _work: work }
     }
 }
 
-async fn forward(mut inner: TcpStream, target: String) {
+pub(crate) async fn forward(mut inner: TcpStream, target: String) {
     if let Ok(mut outer) = TcpStream::connect(target).await {
         drop(tokio::io::copy_bidirectional(&mut inner, &mut outer).await);
     }
@@ -81,6 +91,57 @@ async fn dial_overrides_peer_addresses() {
     for id in cluster.ids() {
         let alone = async || cluster.status(id).await.leader_id == 0;
         until("the isolated node to lose its leader", alone).await;
+    }
+}
+
+/// First no link works. Later, the Raft streams work, but the follower cannot open a connection for
+/// forwarding. No write is needed to detect either problem, or its end.
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn broken_links_are_reported_until_they_work_again() {
+    let mut cluster = Cluster::new(2);
+    let relays =
+        [Relay::to(cluster.peer_address(1)).await, Relay::to(cluster.peer_address(2)).await];
+    let set_blocked = |is_blocked| {
+        for relay in &relays {
+            relay.is_blocked.store(is_blocked, Ordering::Relaxed);
+        }
+    };
+    let routes = [(1, 2, relays[1].address.to_string()), (2, 1, relays[0].address.to_string())];
+    set_blocked(true);
+    for (id, peer, address) in &routes {
+        let mut command = server(&cluster.config(), *id);
+        command.arg(format!("--dial={peer}={address}"));
+        cluster.run(*id, command);
+    }
+    let client = Client::new(Options::new([cluster.client_address(1)]));
+    let reports = async |id, state, address: &str| {
+        let report = client.diagnostics(&cluster.client_address(id)).await.unwrap_or_default();
+        report.links.iter().any(|link| link.state() == state && link.address == address)
+    };
+    for (id, _, address) in &routes {
+        until("a report of the link", async || reports(*id, LinkState::Down, address).await).await;
+    }
+
+    set_blocked(false);
+    cluster.leader().await;
+    cluster.ids().for_each(|id| cluster.clear_log(id));
+    set_blocked(true);
+    let health = |id| get(&cluster, id, "/health").map(|(code, _)| code);
+    until("the follower to be unhealthy", async || {
+        let leader = cluster.leader().await;
+        let (follower, _, address) = routes.iter().find(|(id, ..)| *id != leader).unwrap();
+        reports(*follower, LinkState::NotForwarding, address).await
+            && cluster.log(*follower).contains(address)
+            && [leader, *follower].map(health) == [Some(200), Some(503)]
+    })
+    .await;
+
+    set_blocked(false);
+    for (id, _, address) in &routes {
+        until("the node to be healthy", async || {
+            health(*id) == Some(200) && !reports(*id, LinkState::Down, address).await
+        })
+        .await;
     }
 }
 

@@ -3,6 +3,7 @@
 use nix::sys::signal::Signal;
 use raft_api::pb;
 use raft_sdk::health::{Problem, replication_problems};
+use raft_sdk::{Client, Options};
 use serde_json::json;
 use test_support::{Cluster, TIME_LIMIT, until};
 use tokio::task::JoinSet;
@@ -65,6 +66,9 @@ async fn a_node_waits_for_its_disk() {
     await_response(&cluster, 1, "/readyz", 503, STALLED).await;
     assert_eq!(get(&cluster, 1, "/livez"), Some((200, "ok".to_owned())));
     assert!(disk_wait(&cluster, 1).await >= 5.0);
+    let address = cluster.client_address(1);
+    let client = Client::new(Options::new([&*address]));
+    assert!(until("a report", async || client.diagnostics(&address).await).await.is_disk_stalled);
     assert!(cluster.get("one at a time").await.is_some());
     assert!(put.try_join_next().is_none());
 

@@ -4,6 +4,7 @@ use raft_api::pb::{Role, StatusResponse};
 use serde_json::{Value, json};
 
 use crate::driver::NodeHealth;
+use crate::handle::NodeView;
 use crate::monitor::metrics::Instruments;
 use crate::service::management::Management;
 
@@ -17,7 +18,7 @@ pub(super) fn status_page(instruments: &Instruments, health: &NodeHealth) -> Val
     json!({
         "id": status.node_id,
         "addr": instruments.context.client_address(Some(health.status.id)),
-        "role": role(&status),
+        "role": role(&status, instruments.context.handle.view()),
         "term": status.term,
         "leader": status.leader_id,
         "commit": status.commit_index,
@@ -51,9 +52,10 @@ pub(super) fn status_page(instruments: &Instruments, health: &NodeHealth) -> Val
     })
 }
 
-fn role(status: &StatusResponse) -> &'static str {
+fn role(status: &StatusResponse, view: NodeView) -> &'static str {
     match status.role() {
         _ if status.removed => "removed",
+        _ if view.is_joining => "joining",
         Role::Follower => "follower",
         Role::PreCandidate => "pre-candidate",
         Role::Candidate => "candidate",

@@ -10,6 +10,8 @@ use raft_api::contact::MemberRecord;
 use raft_core::{LogId, Membership, NodeId};
 use raft_etcd::{ClusterMember, ClusterMembers};
 use raft_rpc::BidiStream;
+use raft_rpc::dial::dial;
+use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tonic::codegen::http::uri::PathAndQuery;
 
@@ -22,8 +24,8 @@ use crate::transport::security::Security;
 /// instead if it is longer.
 const SERVE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The timeout for [`fetch_members`]. It is raised to at least two election timeouts. A call takes
-/// up to six round trips.
+/// The timeout of [`fetch_members`] for connecting, and again for the call. It is raised to at
+/// least two election timeouts, or six round trips.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Describes a possibly stale configuration.
@@ -71,8 +73,7 @@ pub(crate) async fn fetch_members(
     let mut calls = FuturesUnordered::new();
     for address in addresses {
         calls.push(async move {
-            let response = timeout(limit, fetch_from(security, address)).await;
-            let response = response.unwrap_or_else(|_elapsed| Err("timeout".to_owned()));
+            let response = fetch_from(security, address, limit).await;
             response.map_err(|reason| format!("{address}: {reason}"))
         });
     }
@@ -109,8 +110,23 @@ pub(in crate::service) async fn find_without_access(
     join_all(others.map(id_if_no_access)).await.into_iter().flatten().collect()
 }
 
-async fn fetch_from(security: &Security, address: &str) -> Result<ClusterMembers, String> {
-    let socket = security.connect(address, None).await.map_err(|error| error.to_string())?;
+async fn fetch_from(
+    security: &Security,
+    address: &str,
+    limit: Duration,
+) -> Result<ClusterMembers, String> {
+    let stream = dial(address, limit).await.map_err(|error| error.to_string())?;
+    let remote = stream.peer_addr().map_err(|error| error.to_string())?;
+    let response = timeout(limit, request_list(security, stream, address)).await;
+    response.map_err(|_elapsed| format!("the request to {remote} timed out"))?
+}
+
+async fn request_list(
+    security: &Security,
+    stream: TcpStream,
+    address: &str,
+) -> Result<ClusterMembers, String> {
+    let socket = security.secure(stream, address, None).await.map_err(|error| error.to_string())?;
     let channel = greeting::channel(socket, address).await.map_err(|error| error.to_string())?;
     let path = PathAndQuery::from_static(peer::LIST_MEMBERS);
     let response = channel.unary(path, &(), RESPONSE_BYTES_MAX).await;

@@ -1,0 +1,23 @@
+//! Fetches what a node knows about its own problems.
+
+use raft_api::diagnostics::Diagnostics;
+use raft_api::pb;
+use tonic::Request;
+
+use crate::{Client, Fault};
+
+impl Client {
+    /// The report of the node at this address. It is empty for older versions. Internal.
+    #[doc(hidden)]
+    pub async fn diagnostics(&self, addr: &str) -> Result<Diagnostics, Fault> {
+        let link = self.shared.directory.link(addr);
+        let call = async {
+            let mut request = Request::new(pb::StatusRequest::default());
+            Diagnostics::request(request.metadata_mut());
+            let response = link.any_connection().await?.api().status(request).await;
+            let response = response.map_err(|status| Fault::from(link.fault(&status)))?;
+            Ok(Diagnostics::from_metadata(response.metadata()).unwrap_or_default())
+        };
+        link.with_idle_timeout(self.shared.options.attempt_timeout, call).await
+    }
+}
