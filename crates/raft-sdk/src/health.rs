@@ -134,11 +134,7 @@ impl Problem {
 impl fmt::Display for Problem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::NoLeader => f.write_str(
-                "all nodes respond, but there is no leader: an election is in progress, the \
-                 election timeout is too short for the latency between the nodes, or too many \
-                 nodes reject each other because their data directories were replaced",
-            ),
+            Self::NoLeader => f.write_str("all nodes respond, but there is no leader"),
             Self::NothingCommitted { leader } => {
                 write!(f, "n{leader} is the leader, but has not committed any entries")
             }
@@ -158,20 +154,12 @@ impl fmt::Display for Problem {
                 "n{node} has lost entries: its log ends at index {last_index}, but n{node} had \
                  acknowledged index {acknowledged}. Its data directory may be an older copy"
             ),
-            Self::Unheard { node, leader, silence, cause } => {
+            Self::Unheard { node, silence, cause, .. } => {
                 let seconds = silence.as_secs();
                 write!(
                     f,
-                    "n{node} responds, but the leader has not heard from it for {seconds} s"
-                )?;
-                match cause {
-                    Cause::NoConnection => write!(
-                        f,
-                        ": n{leader} may be unable to connect to n{node}; check the logs of \
-                         n{leader}"
-                    ),
-                    cause => write!(f, "{cause}"),
-                }
+                    "n{node} responds, but the leader has not heard from it for {seconds} s{cause}"
+                )
             }
             Self::Stuck { node, applied, committed, cause } => write!(
                 f,
@@ -187,16 +175,15 @@ impl fmt::Display for Problem {
     }
 }
 
-/// A suffix for the problem's description. Empty if the cause is unknown.
+/// A suffix for the problem's description. Empty if the cause adds nothing to it.
 impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Unknown => "",
+            Self::Unknown | Self::NoConnection => "",
             Self::DirectoryReplaced => ": its data directory may have been replaced",
             Self::DirectoryRefused => {
                 ": the other nodes reject it, but its log has entries, so keep its data directory"
             }
-            Self::NoConnection => ": the leader may be unable to connect to it",
             Self::ReceivesSnapshot => " while it is receiving a snapshot from the leader",
         })
     }
@@ -262,13 +249,11 @@ fn lost_quorum(nodes: &[(&StatusResponse, Option<&NodeIdentity>)]) -> Option<Pro
 /// Whether polling again could reveal more: a node is lagging or waiting for its disk, or the
 /// leader has not applied anything yet.
 pub fn is_uneven(reports: &[&StatusResponse]) -> bool {
-    leader(reports).is_some_and(|leader| {
+    let is_lagging = leader(reports).is_some_and(|leader| {
         let applied = leader.applied_index;
-        applied == 0
-            || reports
-                .iter()
-                .any(|report| report.applied_index < applied || is_waiting_for_disk(report))
-    })
+        applied == 0 || reports.iter().any(|report| report.applied_index < applied)
+    });
+    is_lagging || reports.iter().any(|report| is_waiting_for_disk(report))
 }
 
 fn is_waiting_for_disk(report: &StatusResponse) -> bool {
@@ -293,14 +278,14 @@ pub fn replication_problems(
     reports: &[&StatusResponse],
     earlier: &[&StatusResponse],
 ) -> Vec<Problem> {
+    let disks = reports.iter().filter_map(|node| stalled_disk(node, earlier));
     let Some(leader) = leader(reports) else {
-        return Vec::new();
+        return disks.collect();
     };
     let nothing_committed =
         (leader.commit_index == 0).then_some(Problem::NothingCommitted { leader: leader.node_id });
     let followers = reports.iter().filter(|node| node.node_id != leader.node_id && !node.removed);
     let problems = followers.filter_map(|node| follower_problem(node, leader, reports, earlier));
-    let disks = reports.iter().filter_map(|node| stalled_disk(node, earlier));
     nothing_committed.into_iter().chain(disks).chain(problems).collect()
 }
 
@@ -445,6 +430,15 @@ mod tests {
     }
 
     #[test]
+    fn a_stalled_disk_is_reported_without_a_leader() {
+        let [_, mut earlier] = pair(9, 9);
+        earlier.disk_slow = true;
+        assert!(is_uneven(&[&earlier]));
+        let now = StatusResponse { uptime_ms: 300, ..earlier.clone() };
+        assert_eq!(replication_problems(&[&now], &[&earlier]), [Problem::DiskStalled { node: 2 }]);
+    }
+
+    #[test]
     fn a_busy_node_has_no_problem_and_a_stuck_node_has_one() {
         assert!(messages(&pair(30, 20), &pair(20, 10)).is_empty());
         assert!(messages(&pair(30, 20), &pair(20, 20)).is_empty(), "n2 was caught up a moment ago");
@@ -470,8 +464,7 @@ mod tests {
              have been replaced";
         assert_eq!(messages(&unheard, &unheard), [replaced]);
         unheard[0].messages_dropped = 0;
-        let no_connection = "n2 responds, but the leader has not heard from it for 12 s: n1 may be unable to \
-             connect to n2; check the logs of n1";
+        let no_connection = "n2 responds, but the leader has not heard from it for 12 s";
         assert_eq!(messages(&unheard, &unheard), [no_connection]);
         unheard[0].peers[0].heard_ms = 2_000;
         assert!(!messages(&unheard, &unheard).contains(&no_connection.to_owned()));

@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use raft_api::pb::{GetConfigurationResponse, StatusResponse};
-use tokio::time::{Instant, sleep};
+use raft_rpc::dial::resolve;
+use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::health::{self, Problem};
 use crate::{Client, NodeIdentity, NodeStatus};
@@ -25,6 +26,21 @@ const POLL_INTERVAL: Duration = Duration::from_millis(300);
 /// The timeout for a survey's optional requests.
 pub fn optional_timeout(client: &Client) -> Duration {
     Duration::from_millis(500).min(client.options().operation_timeout / 2)
+}
+
+/// Starts connecting to these nodes, and waits for their DNS lookups. A survey does not retry, so a
+/// slow name server would otherwise make the nodes appear down.
+pub async fn wait_for_dns(client: &Client, addrs: &[String], deadline: Instant) {
+    let lookups = addrs.iter().map(async |addr| {
+        let connecting = async { client.directory().link(addr).any_connection().await };
+        // Both share one lookup, and the connection attempt continues in the background.
+        tokio::select! {
+            biased;
+            _ = resolve(addr) => (),
+            _ = connecting => (),
+        }
+    });
+    drop(timeout_at(deadline, join_all(lookups)).await);
 }
 
 /// The cluster's members. Empty if no node reports them in time.

@@ -134,9 +134,6 @@ async fn poll(config: &ClusterSpec) -> Result<(StatusReport, ProgramExit), Failu
     Ok((report, code))
 }
 
-/// The problem to report if an active fault explains the missing leader.
-const LEADERLESS_BY_FAULT: &str = "all nodes respond, but there is no leader";
-
 /// Builds the report. `ids` holds each node's ID, and `leaderless` explains a missing leader.
 fn report(
     config: &ClusterSpec,
@@ -148,10 +145,7 @@ fn report(
 ) -> StatusReport {
     let reports = survey::reports(nodes);
     let problems = health::replication_problems(&reports, &survey::reports(earlier));
-    let problems = problems.into_iter().chain(leaderless).map(|problem| match problem {
-        Problem::NoLeader if !faults.in_force.is_empty() => LEADERLESS_BY_FAULT.to_owned(),
-        problem => problem.to_string(),
-    });
+    let problems = problems.into_iter().chain(leaderless).map(|problem| problem.to_string());
     let full_disks = reports.iter().filter_map(|status| status_warnings::full_disk(status));
     let problems: Vec<String> = problems.chain(full_disks).collect();
     let rows = ids.iter().zip(nodes).map(|(&id, node)| {

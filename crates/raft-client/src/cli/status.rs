@@ -19,7 +19,7 @@ use super::survey::{ClusterVerdict, Health, Survey, name, stale_membership_note}
 use super::terminal::Terminal;
 use super::{CommandOutput, Context, Failure, emit, memory, parse_timeout, stages};
 
-use nodes::table;
+use nodes::{NodeRow, table};
 use page::StatusPage;
 
 pub(super) use nodes::role;
@@ -106,12 +106,7 @@ fn render(
     terminal: Option<Terminal>,
     leaderless: Option<Duration>,
 ) -> Vec<u8> {
-    let row = |node| nodes::NodeRow {
-        id: survey.id(node),
-        node,
-        is_untrusted: survey.is_untrusted(node),
-    };
-    let nodes: Vec<_> = survey.nodes.iter().map(row).collect();
+    let nodes: Vec<_> = survey.nodes.iter().map(|node| NodeRow::new(survey, node)).collect();
     let notices = render_notices(survey, verdict);
     let text = match (format, terminal) {
         (Format::Json, _) => return line(&json(survey, verdict)),
@@ -191,7 +186,7 @@ fn node_json(node: &NodeStatus, survey: &Survey, commit: u64) -> Value {
         "id": survey.id(node),
         "addr": node.addr,
         "error": fault.map(|fault| json!({ "kind": fault.kind.name(), "message": fault.to_string() })),
-        "role": report.map(|status| role(status).to_ascii_lowercase()),
+        "role": report.map(|status| NodeRow::new(survey, node).role(status).to_ascii_lowercase()),
         "term": report.map(|status| status.term),
         "leader": report.map(|status| status.leader_id),
         "commit": report.map(|status| status.commit_index),

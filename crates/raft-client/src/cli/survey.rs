@@ -2,6 +2,7 @@
 
 mod clocks;
 mod clusters;
+mod diagnostics;
 mod digests;
 mod disks;
 mod leaderless;
@@ -44,6 +45,7 @@ pub(super) struct Survey {
     pub(super) differences: Vec<String>,
     /// The identities of the nodes that responded.
     identities: Identities,
+    diagnostics: diagnostics::Responses,
     /// The memory of the nodes that report it.
     pub(super) memory: Memory,
     /// Notes that do not affect the health status, one per line.
@@ -81,6 +83,8 @@ impl Survey {
         let Context { target, client, .. } = context;
         let mut ids: BTreeMap<String, u64> =
             target.nodes.iter().filter_map(|(id, addr)| Some((addr.clone(), (*id)?))).collect();
+        let dns_deadline = Instant::now() + client.options().operation_timeout / 4 * 3;
+        survey::wait_for_dns(client, &client.options().endpoints, dns_deadline).await;
         let configuration = survey::members(client).await;
         // A removed node reports a stale membership, which is only used if no other node responds.
         let members = configuration.members;
@@ -93,23 +97,17 @@ impl Survey {
             target.nodes.iter().partition(|(id, _)| id.is_some_and(is_non_member));
         let listed: BTreeSet<String> =
             members.iter().map(|member| member.client_addr.clone()).collect();
-        let mut known = BTreeMap::new();
-        if !is_stale {
-            known.extend(members.iter().map(|member| (member.id, member.clone())));
-        }
+        let current_members = members.iter().filter(|_| !is_stale);
+        let known = current_members.map(|member| (member.id, member.clone())).collect();
 
-        let mut addrs: Vec<String> = Vec::new();
-        for (_, addr) in configured {
-            if !addrs.contains(addr) {
-                addrs.push(addr.clone());
-            }
-        }
+        let mut addrs = unique(configured.into_iter().map(|(_, addr)| addr));
         for member in members.into_iter().filter(|member| !member.client_addr.is_empty()) {
             if !addrs.contains(&member.client_addr) {
                 addrs.push(member.client_addr.clone());
             }
             ids.entry(member.client_addr).or_insert(member.id);
         }
+        survey::wait_for_dns(client, &addrs, dns_deadline).await;
         let differences = if is_stale { Vec::new() } else { target.differences(&member_ids) };
 
         // A non-member from the cluster file is only shown if it belongs to another cluster with
@@ -121,16 +119,26 @@ impl Survey {
         let (mut nodes, others) = tokio::join!(survey::poll(client, &addrs), join_all(polls));
         let member_count = nodes.len();
         nodes.extend(others.into_iter().flatten().filter(has_leader));
-        let (identities, memory) =
-            tokio::join!(survey::identities(client, &nodes), Memory::fetch(client, &nodes));
+        let (identities, memory, diagnostics) = tokio::join!(
+            survey::identities(client, &nodes),
+            Memory::fetch(client, &nodes),
+            diagnostics::fetch(client, &nodes)
+        );
         let identities = Identities(identities);
         let others = nodes.split_off(member_count);
         let is_split_off = |node: &NodeStatus| identities.is_in_same_name_cluster(node, &nodes);
         let others: Vec<NodeStatus> = others.into_iter().filter(is_split_off).collect();
         nodes.extend(others);
 
-        let mut notices =
-            if is_stale { Vec::new() } else { rows::drop_removed(&mut nodes, &member_ids) };
+        // A node that was removed while it was joining may not know it, but the leader does.
+        let is_from_leader = configuration.node_id == configuration.leader_id;
+        let was_added =
+            |node: &NodeStatus| is_from_leader && diagnostics::is_joining(&diagnostics, node);
+        let mut notices = if is_stale {
+            Vec::new()
+        } else {
+            rows::drop_removed(&mut nodes, &member_ids, was_added)
+        };
         notices.extend(rows::deduplicate(&mut nodes, &identities, &ids, &listed));
         notices.extend(unstarted_notes(&known, &nodes, &ids));
         notices.extend(identities.copied_data_dir_warning(&nodes, &known));
@@ -148,6 +156,7 @@ impl Survey {
             target: target.clone(),
             differences,
             identities,
+            diagnostics,
             memory,
             notices,
             outdated_by: is_stale.then_some(configuration.node_id),
@@ -177,6 +186,11 @@ impl Survey {
         self.client.distrusts(&node.addr)
     }
 
+    /// Whether the node was added to the cluster, and its log does not reach that change yet.
+    pub(super) fn is_joining(&self, node: &NodeStatus) -> bool {
+        diagnostics::is_joining(&self.diagnostics, node)
+    }
+
     /// The ID that the node reported or, if it did not respond, the ID expected at its address.
     pub(super) fn id(&self, node: &NodeStatus) -> Option<u64> {
         node_id(node, &self.ids)
@@ -201,6 +215,12 @@ impl Survey {
     pub(super) fn verdict(&self) -> ClusterVerdict {
         ClusterVerdict::from_survey(self)
     }
+}
+
+/// Removes duplicate addresses, and keeps their order.
+fn unique<'a>(addrs: impl Iterator<Item = &'a String>) -> Vec<String> {
+    let mut seen = BTreeSet::new();
+    addrs.filter(|addr| seen.insert(*addr)).cloned().collect()
 }
 
 fn node_id(node: &NodeStatus, ids: &BTreeMap<String, u64>) -> Option<u64> {

@@ -63,8 +63,7 @@ fn node_unreachable_from_the_leader_degrades_the_status() {
     let (code, printed) = status(&fakes);
     assert_eq!(code, 8, "{printed}");
     let line = "\n\
-         n3 responds, but the leader has not heard from it for 12 s: n1 may be unable to connect \
-         to n3; check the logs of n1. The peer address 10.0.0.1:7003 ";
+         n3 responds, but the leader has not heard from it for 12 s\n";
     assert!(printed.contains(line), "{printed}");
     // The message is the same if the node has no entries because the leader has never heard from
     // it.
@@ -99,7 +98,7 @@ fn full_disks_degrade_the_status() {
     fakes.elect(0);
     let printed = status(&fakes).1;
     assert!(printed.contains(&format!("votes must be persisted too{why}")), "{printed}");
-    assert!(!printed.contains("election is in progress"), "{printed}");
+    assert!(!printed.contains("all nodes respond"), "{printed}");
     fakes.elect(1);
     fakes.world().disk_space = [(1, DiskSpace::Enough)].into();
     assert_eq!(status(&fakes).0, 0);
@@ -111,16 +110,13 @@ fn full_disks_degrade_the_status() {
 
 /// The message does not ask for a quorum, because all nodes are running.
 #[test]
-fn leaderless_status_lists_possible_causes() {
+fn leaderless_status_guesses_no_cause() {
     let fakes = started();
     fakes.elect(0);
     let (code, printed) = status(&fakes);
     assert_eq!(code, 8, "{printed}");
     assert!(printed.contains("3/3 up   no leader"), "{printed}");
-    assert!(
-        printed.contains("\nall nodes respond, but there is no leader: an election is in progress"),
-        "{printed}"
-    );
+    assert!(printed.contains("\nall nodes respond, but there is no leader\n"), "{printed}");
     assert!(!printed.contains("quorum") && !printed.contains("must be running"), "{printed}");
 }
 

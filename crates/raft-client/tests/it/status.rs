@@ -2,6 +2,7 @@
 
 use std::io::{BufRead as _, BufReader};
 
+use raft_api::diagnostics::{Diagnostics, LinkError, LinkState};
 use raft_api::pb::MemberRole;
 
 use crate::command_line::{run, stdout};
@@ -29,6 +30,33 @@ fn status_reports_a_member_that_has_not_started() {
     let note = "n3 at 10.0.0.1:7003 is a member, but has not started";
     assert!(stdout(&output).contains(note), "{}", stdout(&output));
     assert_eq!(output.status.code(), Some(0));
+}
+
+#[test]
+fn a_broken_link_is_reported_with_or_without_a_leader() {
+    let fakes = Fakes::start(3);
+    fakes.world().applied = 3;
+    for (leader, state) in
+        [(1, LinkState::NotForwarding), (1, LinkState::Down), (0, LinkState::Down)]
+    {
+        fakes.elect(leader);
+        let links = vec![LinkError::new(1, state, "one:7001", "the last error")];
+        fakes.world().diagnostics.insert(2, Diagnostics { links, ..Diagnostics::default() });
+        let output = run(&["--endpoints", &fakes.addrs().join(","), "status"]);
+        assert_eq!(output.status.code(), Some(8));
+        assert!(stdout(&output).contains("one:7001: the last error"), "{}", stdout(&output));
+    }
+}
+
+#[test]
+fn a_new_member_is_joining() {
+    let fakes = Fakes::start(3);
+    fakes.world().applied = 3;
+    fakes.world().diagnostics.insert(3, Diagnostics { is_joining: true, ..Diagnostics::default() });
+    let output = run(&["--endpoints", &fakes.addrs().join(","), "status", "-o", "json"]);
+    let status: serde_json::Value = serde_json::from_str(stdout(&output)).unwrap();
+    assert_eq!(status["nodes"][2]["role"], "joining");
+    assert_eq!(status["health"], "degraded");
 }
 
 /// A comparison that is missing a node exits as degraded.

@@ -8,7 +8,7 @@ use raft_console::table::table_within;
 use raft_console::width::TextWidth;
 use raft_sdk::{Fault, FaultKind, NodeStatus};
 
-use super::super::survey::name;
+use super::super::survey::{Survey, name};
 use super::super::terminal::{Colour, Terminal};
 
 const COLUMNS: [&str; 10] =
@@ -23,6 +23,22 @@ pub(super) struct NodeRow<'a> {
     pub(super) node: &'a NodeStatus,
     /// Whether this client rejects the node's certificate.
     pub(super) is_untrusted: bool,
+    pub(super) is_joining: bool,
+}
+
+impl<'a> NodeRow<'a> {
+    pub(super) fn new(survey: &Survey, node: &'a NodeStatus) -> Self {
+        Self {
+            id: survey.id(node),
+            node,
+            is_untrusted: survey.is_untrusted(node),
+            is_joining: survey.is_joining(node),
+        }
+    }
+
+    pub(super) fn role(&self, report: &StatusResponse) -> &'static str {
+        if self.is_joining { "joining" } else { role(report) }
+    }
 }
 
 /// Renders the node table. Every line ends with a newline.
@@ -56,7 +72,7 @@ fn cells(row: &NodeRow<'_>, commit: u64) -> [String; COLUMNS.len()] {
         Ok(report) => [
             format!("n{}", report.node_id),
             node.addr.clone(),
-            role(report).to_owned(),
+            row.role(report).to_owned(),
             report.term.to_string(),
             report.commit_index.to_string(),
             report.applied_index.to_string(),
@@ -129,7 +145,12 @@ mod tests {
         let nodes: Vec<_> = nodes
             .iter()
             .zip(1..)
-            .map(|(node, id)| NodeRow { id: Some(id), node, is_untrusted: false })
+            .map(|(node, id)| NodeRow {
+                id: Some(id),
+                node,
+                is_untrusted: false,
+                is_joining: false,
+            })
             .collect();
         table(&nodes, Some(Terminal { columns, has_colours }))
     }

@@ -86,7 +86,12 @@ mod tests {
             nodes: nodes
                 .iter()
                 .zip(1..)
-                .map(|(node, id)| NodeRow { id: Some(id), node, is_untrusted: false })
+                .map(|(node, id)| NodeRow {
+                    id: Some(id),
+                    node,
+                    is_untrusted: false,
+                    is_joining: false,
+                })
                 .collect(),
             states,
             notices: notices.to_owned(),

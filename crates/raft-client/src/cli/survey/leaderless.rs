@@ -96,7 +96,7 @@ impl Voters {
         if majority <= eligible.len() {
             let eligible = names(&eligible);
             return format!(
-                "there is no leader: an election is in progress, or {eligible} cannot reach each other"
+                "there is no leader, although {eligible} are running and form a quorum"
             );
         }
         if with_data.is_empty() {
@@ -135,7 +135,7 @@ mod tests {
             ),
             (
                 Voters { with_data: vec![1, 2], unresponsive: vec![3], ..Voters::default() },
-                "an election is in progress, or n1, n2 cannot reach each other",
+                "n1, n2 are running and form a quorum",
             ),
             (
                 // n2 has not taken part in the first election.
@@ -145,7 +145,7 @@ mod tests {
                     unresponsive: vec![3],
                     ..Voters::default()
                 },
-                "an election is in progress, or n1, n2 cannot reach each other",
+                "n1, n2 are running and form a quorum",
             ),
             (
                 Voters {

@@ -184,14 +184,19 @@ pub(super) fn last_index(nodes: &[NodeStatus], cluster: &[usize]) -> u64 {
     reports.map(|report| report.last_index).max().unwrap_or(0)
 }
 
-/// Drops the nodes that report being removed, unless they have since been added again. Returns a
-/// warning for each.
-pub(super) fn drop_removed(nodes: &mut Vec<NodeStatus>, members: &[u64]) -> Vec<String> {
+/// Drops the nodes that are no longer among the `members`: those that report being removed, and
+/// those that were added but have no leader. Returns a warning for each.
+pub(super) fn drop_removed(
+    nodes: &mut Vec<NodeStatus>,
+    members: &[u64],
+    was_added: impl Fn(&NodeStatus) -> bool,
+) -> Vec<String> {
     let mut warnings = Vec::new();
     nodes.retain(|node| {
         let Ok(report) = &node.status else { return true };
         let id = report.node_id;
-        let is_removed = report.removed && !members.is_empty() && !members.contains(&id);
+        let was_member = report.removed || (was_added(node) && report.leader_id == 0);
+        let is_removed = was_member && !members.is_empty() && !members.contains(&id);
         if is_removed {
             let addr = &node.addr;
             warnings.push(format!(

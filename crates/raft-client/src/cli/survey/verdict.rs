@@ -6,11 +6,12 @@ use raft_api::pb::StatusResponse;
 use raft_api::status_warnings;
 use raft_console::exit::ProgramExit;
 use raft_sdk::NodeStatus;
-use raft_sdk::health::{self, Cause, Problem, StateHashes};
+use raft_sdk::health::{self, Problem, StateHashes};
 use raft_sdk::survey::Leadership;
 
 use super::Survey;
 use super::clusters::split_brain_problems;
+use super::diagnostics::MemberReports;
 use super::{disks, leaderless, levels, replacement};
 
 /// The health of a cluster.
@@ -98,11 +99,12 @@ impl ClusterVerdict {
 
         let mut problems = split_brain_problems(nodes, &survey.identities, &clusters);
         let replication = health::replication_problems(&reports, &reports_of(&survey.earlier));
-        problems.extend(replication.into_iter().map(|problem| with_advice(problem, survey)));
+        let own_nodes: Vec<_> =
+            nodes.iter().filter(|node| !foreign_addrs.contains(&node.addr)).collect();
+        problems.extend(member_problems(survey, &own_nodes, replication));
         let to_problem = |node: Option<u64>, text: String| ProblemText { node, text };
-        let foreign: Vec<ProblemText> = nodes
+        let foreign: Vec<ProblemText> = own_nodes
             .iter()
-            .filter(|node| !foreign_addrs.contains(&node.addr))
             .filter_map(|node| {
                 let text = wrong_cluster_message(
                     node,
@@ -135,8 +137,7 @@ impl ClusterVerdict {
         problems.extend(no_leader.map(Into::into));
         problems.extend(foreign);
 
-        let own_nodes = nodes.iter().filter(|node| !foreign_addrs.contains(&node.addr));
-        problems.extend(security_problems(survey, &own_nodes.collect::<Vec<_>>()));
+        problems.extend(security_problems(survey, &own_nodes));
         let mut members = reports.clone();
         members.sort_by_key(|report| report.node_id);
         for report in members {
@@ -254,21 +255,22 @@ fn wrong_cluster_message(node: &NodeStatus, cluster: &str, file: &str) -> Option
     })
 }
 
-/// Describes a problem. Adds the peer address if the leader may be unable to connect, or the
-/// recovery steps if the node has lost its data directory.
+/// The problems that these nodes report, and the symptoms that their reports do not explain.
+fn member_problems(
+    survey: &Survey,
+    nodes: &[&NodeStatus],
+    symptoms: Vec<Problem>,
+) -> Vec<ProblemText> {
+    let reports = MemberReports::new(&survey.diagnostics, nodes);
+    let mut problems = reports.problems(&symptoms);
+    let unexplained = symptoms.into_iter().filter(|symptom| !reports.explains(symptom));
+    problems.extend(unexplained.map(|symptom| with_advice(symptom, survey)));
+    problems
+}
+
+/// Describes a problem. Adds the recovery steps if the node has lost its data directory.
 fn with_advice(problem: Problem, survey: &Survey) -> ProblemText {
-    let member = match &problem {
-        Problem::Unheard { node, cause: Cause::NoConnection, .. } => survey.members.get(node),
-        _ => None,
-    };
-    let hint = member.map(|member| {
-        format!(
-            ". The peer address {} may be blocked by a firewall, or accept connections only from its \
-             own host",
-            member.peer_addr
-        )
-    });
-    let hint = hint.or_else(|| replacement::steps(&problem, survey));
+    let hint = replacement::steps(&problem, survey);
     let ProblemText { node, text } = problem.into();
     ProblemText { node, text: text + &hint.unwrap_or_default() }
 }

@@ -357,7 +357,7 @@ impl ManagementRpc for Node {
             heard_ms: world.unheard_ms.get(&id).copied().unwrap_or(0),
             ..Default::default()
         });
-        Ok(Response::new(pb::StatusResponse {
+        let mut response = Response::new(pb::StatusResponse {
             node_id: self.id,
             cluster: world.cluster.clone(),
             role: if leads { pb::Role::Leader } else { pb::Role::Follower }.into(),
@@ -373,6 +373,10 @@ impl ManagementRpc for Node {
             removed: world.removed.contains_key(&self.id),
             disk_space: world.disk_space.get(&self.id).copied().unwrap_or_default().into(),
             ..pb::StatusResponse::default()
-        }))
+        });
+        if let Some(diagnostics) = world.diagnostics.get(&self.id) {
+            diagnostics.attach(response.metadata_mut());
+        }
+        Ok(response)
     }
 }

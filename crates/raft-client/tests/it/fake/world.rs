@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use bytes::Bytes;
+use raft_api::diagnostics::Diagnostics;
 use raft_api::pb;
 use raft_kv::Store;
 
@@ -98,6 +99,8 @@ pub(crate) struct World {
     pub(crate) messages_dropped: u64,
     /// Time since the leader last heard from each node, in milliseconds.
     pub(crate) unheard_ms: BTreeMap<u64, u64>,
+    /// The problems that nodes report. The other nodes respond like older versions.
+    pub(crate) diagnostics: BTreeMap<u64, Diagnostics>,
     /// Free space on each node's disk. Nodes without an entry have enough space.
     pub(crate) disk_space: BTreeMap<u64, pb::DiskSpace>,
     /// Nodes without space for a snapshot. The other nodes do not report their memory.

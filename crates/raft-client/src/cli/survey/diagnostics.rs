@@ -1,0 +1,183 @@
+//! The problems that nodes report about themselves: broken links, stalled disks and pending joins.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures_util::future::join_all;
+use raft_api::diagnostics::{Diagnostics, LinkError, LinkState};
+use raft_sdk::health::{Cause, Problem, names};
+use raft_sdk::{Client, Fault, NodeStatus};
+
+use super::verdict::ProblemText;
+
+/// The report of each responding node, by address.
+pub(super) type Responses = BTreeMap<String, Result<Diagnostics, Fault>>;
+
+pub(super) async fn fetch(client: &Client, nodes: &[NodeStatus]) -> Responses {
+    let responding = nodes.iter().filter(|node| node.status.is_ok());
+    let calls =
+        responding.map(async |node| (node.addr.clone(), client.diagnostics(&node.addr).await));
+    join_all(calls).await.into_iter().collect()
+}
+
+/// Whether a node has reported that it is joining.
+pub(super) fn is_joining(responses: &Responses, node: &NodeStatus) -> bool {
+    matches!(responses.get(&node.addr), Some(Ok(report)) if report.is_joining)
+}
+
+/// The reports of one cluster's responding members, by node ID.
+pub(super) struct MemberReports<'a>(BTreeMap<u64, &'a Result<Diagnostics, Fault>>);
+
+impl<'a> MemberReports<'a> {
+    pub(super) fn new(responses: &'a Responses, nodes: &[&NodeStatus]) -> Self {
+        let reports = nodes.iter().filter_map(|node| {
+            let status = node.status.as_ref().ok().filter(|status| !status.removed)?;
+            Some((status.node_id, responses.get(&node.addr)?))
+        });
+        Self(reports.collect())
+    }
+
+    /// Whether [`MemberReports::problems`] names the cause of this symptom.
+    pub(super) fn explains(&self, symptom: &Problem) -> bool {
+        let report = symptom.node().and_then(|node| self.report(node));
+        let is_joining = report.is_some_and(|report| report.is_joining);
+        match *symptom {
+            Problem::DiskStalled { .. } => report.is_some_and(|report| report.is_disk_stalled),
+            Problem::Stuck { .. } | Problem::Unheard { cause: Cause::DirectoryReplaced, .. } => {
+                is_joining
+            }
+            Problem::Unheard { node, leader, .. } => {
+                self.is_down(leader, node) || self.is_down(node, leader)
+            }
+            _ => false,
+        }
+    }
+
+    /// The reported problems. `symptoms` are those that the client has inferred.
+    pub(super) fn problems(&self, symptoms: &[Problem]) -> Vec<ProblemText> {
+        let mut problems = self.link_problems(symptoms);
+        for (&node, response) in &self.0 {
+            let text = match response {
+                Ok(report) if report.is_disk_stalled => Problem::DiskStalled { node }.to_string(),
+                Ok(report) if report.is_joining => {
+                    format!("n{node} is joining, and has not caught up yet")
+                }
+                Ok(_) => continue,
+                Err(fault) => format!("n{node} did not report on its links and its disk: {fault}"),
+            };
+            problems.push(ProblemText { node: Some(node), text });
+        }
+        problems
+    }
+
+    /// Merges the Raft streams to each peer into one problem. A failure to forward is a problem of
+    /// each follower.
+    fn link_problems(&self, symptoms: &[Problem]) -> Vec<ProblemText> {
+        let has_symptom = |node| symptoms.iter().any(|symptom| symptom.node() == Some(node));
+        let mut streams: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        let mut forwarding = Vec::new();
+        for &node in self.0.keys() {
+            // A peer that is down is already one problem, however many links lead to it.
+            for link in self.links(node).filter(|link| self.0.contains_key(&link.peer)) {
+                match link.state() {
+                    LinkState::NotForwarding if self.is_down(node, link.peer) => (),
+                    LinkState::NotForwarding => forwarding.push(vec![(node, link)]),
+                    // A reconnect is harmless unless replication suffers.
+                    LinkState::Interrupted if !has_symptom(node) && !has_symptom(link.peer) => (),
+                    state => streams.entry((link.peer, state)).or_default().push((node, link)),
+                }
+            }
+        }
+        streams.into_values().chain(forwarding).map(|links| describe(&links)).collect()
+    }
+
+    fn report(&self, node: u64) -> Option<&Diagnostics> {
+        self.0.get(&node)?.as_ref().ok()
+    }
+
+    fn links(&self, node: u64) -> impl Iterator<Item = &LinkError> {
+        self.report(node).into_iter().flat_map(|report| &report.links)
+    }
+
+    fn is_down(&self, from: u64, to: u64) -> bool {
+        self.links(from).any(|link| link.peer == to && link.state() == LinkState::Down)
+    }
+}
+
+/// Describes links that have the same peer and state, each with the node that reported it.
+fn describe(links: &[(u64, &LinkError)]) -> ProblemText {
+    let (first_node, first) = links[0];
+    let peer = first.peer;
+    let verb = match first.state() {
+        LinkState::Down => "cannot connect",
+        LinkState::Interrupted => "recently lost the connection",
+        LinkState::NotForwarding => "cannot forward writes",
+    };
+    let mut by_error: BTreeMap<_, BTreeSet<u64>> = BTreeMap::new();
+    for (node, link) in links {
+        by_error.entry((&link.address, &link.error)).or_default().insert(*node);
+    }
+    let clauses = by_error.iter().map(|((address, error), nodes)| {
+        format!("{} {verb} to n{peer} at {address}: {error}", names(nodes))
+    });
+    let node = if links.len() == 1 { first_node } else { peer };
+    ProblemText { node: Some(node), text: clauses.collect::<Vec<_>>().join("; ") }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    const UNHEARD: Problem =
+        Problem::Unheard { node: 3, leader: 1, silence: Duration::MAX, cause: Cause::NoConnection };
+
+    /// The nodes that have a problem if n1 and n2 report these links, and n4 is down.
+    fn affected(links: &[(u64, LinkState)], symptoms: &[Problem]) -> Vec<u64> {
+        let links = links.iter().map(|&(peer, state)| LinkError::new(peer, state, "host:1", "why"));
+        let broken = Ok(Diagnostics { links: links.collect(), ..Diagnostics::default() });
+        let intact = Ok(Diagnostics::default());
+        let reports = MemberReports([(1, &broken), (2, &broken), (3, &intact)].into());
+        let problems = reports.problems(symptoms);
+        assert!(problems.iter().all(|problem| problem.text.ends_with("host:1: why")));
+        let unexplained = symptoms.iter().filter(|symptom| !reports.explains(symptom));
+        let reported = problems.iter().filter_map(|problem| problem.node);
+        reported.chain(unexplained.filter_map(Problem::node)).collect()
+    }
+
+    #[test]
+    fn one_unreachable_node_is_one_problem() {
+        assert_eq!(affected(&[(3, LinkState::Down)], &[UNHEARD]), [3]);
+        assert_eq!(affected(&[(3, LinkState::Down), (3, LinkState::NotForwarding)], &[]), [3]);
+        assert!(affected(&[(4, LinkState::Down)], &[]).is_empty(), "the table shows it");
+    }
+
+    #[test]
+    fn each_follower_that_cannot_forward_has_a_problem() {
+        assert_eq!(affected(&[(3, LinkState::NotForwarding)], &[]), [1, 2]);
+    }
+
+    #[test]
+    fn a_reconnect_is_reported_only_beside_a_symptom() {
+        assert!(affected(&[(3, LinkState::Interrupted)], &[]).is_empty());
+        assert_eq!(affected(&[(3, LinkState::Interrupted)], &[UNHEARD]), [3, 3]);
+    }
+
+    #[test]
+    fn a_report_replaces_its_symptom() {
+        let empty =
+            Problem::Stuck { node: 1, applied: 0, committed: 9, cause: Cause::DirectoryReplaced };
+        for (report, symptom) in [
+            (Diagnostics { is_joining: true, ..Diagnostics::default() }, empty),
+            (
+                Diagnostics { is_disk_stalled: true, ..Diagnostics::default() },
+                Problem::DiskStalled { node: 1 },
+            ),
+        ] {
+            let report = Ok(report);
+            let reports = MemberReports([(1, &report)].into());
+            assert!(reports.explains(&symptom));
+            assert_eq!(reports.problems(&[]).len(), 1);
+        }
+    }
+}
