@@ -105,7 +105,7 @@ async fn unread_keep_alive_stream_finishes_its_renewals_and_starts_no_more() {
     assert_eq!(fixture.node.store().lease(1).unwrap().serial, limit + 1);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn lease_expires_after_its_ttl_although_proposals_fail() {
     let fixture = Fixture::start();
     let start = Instant::now();

@@ -1,5 +1,8 @@
 //! Implements raft-etcd's [`Node`] trait, which connects the etcd services to this node.
 
+#[cfg(test)]
+mod tests;
+
 use std::error::Error;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -52,14 +55,7 @@ struct EtcdNode {
 
 /// Starts the backend for the etcd services.
 pub(super) fn start(forwarder: &Arc<Forwarder>, token_key: SigningKey) -> std::io::Result<Backend> {
-    let context = &forwarder.context;
-    let node = EtcdNode {
-        context: context.clone(),
-        forwarder: Arc::clone(forwarder),
-        view: context.handle.signals().view.subscribe(),
-        auth: context.handle.signals().auth.subscribe(),
-    };
-    Backend::start(Arc::new(node), settings(context, token_key))
+    Backend::start(Arc::new(EtcdNode::new(forwarder)), settings(&forwarder.context, token_key))
 }
 
 /// Performs a linearizable read as soon as there is a leader, so that the node can serve local
@@ -294,6 +290,16 @@ impl Node for EtcdNode {
 }
 
 impl EtcdNode {
+    fn new(forwarder: &Arc<Forwarder>) -> Self {
+        let context = &forwarder.context;
+        Self {
+            context: context.clone(),
+            forwarder: Arc::clone(forwarder),
+            view: context.handle.signals().view.subscribe(),
+            auth: context.handle.signals().auth.subscribe(),
+        }
+    }
+
     /// Waits until this node has applied a write acknowledged by the leader of `term`.
     ///
     /// Local reads then see every write that this node has acknowledged, even if the other members

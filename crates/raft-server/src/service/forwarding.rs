@@ -13,6 +13,10 @@
 
 mod attempt;
 mod error;
+#[cfg(test)]
+pub(super) mod testing;
+#[cfg(test)]
+mod tests;
 
 use std::error::Error as _;
 use std::pin::pin;
