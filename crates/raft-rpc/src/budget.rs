@@ -10,13 +10,16 @@ use tonic::Status;
 
 use crate::Limit;
 
-/// The budget shared by all connections.
+/// A connection's handle to the budget that all connections share.
 #[derive(Clone, Debug)]
 pub(crate) struct Budget(Arc<Pool>);
 
 #[derive(Debug)]
 struct Pool {
-    reserved: AtomicUsize,
+    /// The bytes reserved by all connections.
+    reserved: Arc<AtomicUsize>,
+    /// The bytes reserved by this connection.
+    local: AtomicUsize,
     max: Limit,
 }
 
@@ -30,7 +33,19 @@ pub struct Share {
 
 impl Budget {
     pub(crate) fn new(max: Limit) -> Self {
-        Self(Arc::new(Pool { reserved: AtomicUsize::new(0), max }))
+        Self(Arc::new(Pool { reserved: Arc::default(), local: AtomicUsize::new(0), max }))
+    }
+
+    /// Returns the handle for another connection.
+    pub(crate) fn connection(&self) -> Self {
+        let reserved = Arc::clone(&self.0.reserved);
+        Self(Arc::new(Pool { reserved, local: AtomicUsize::new(0), max: self.0.max.clone() }))
+    }
+
+    /// Whether this connection holds memory while at least half of the budget is in use.
+    pub(crate) fn may_starve_others(&self) -> bool {
+        let Pool { reserved, local, max } = &*self.0;
+        local.load(Ordering::Relaxed) > 0 && reserved.load(Ordering::Relaxed) >= max.get() / 2
     }
 
     pub(crate) fn share(&self) -> Share {
@@ -53,6 +68,7 @@ impl Share {
         pool.reserved
             .fetch_update(Ordering::Relaxed, Ordering::Relaxed, update)
             .map_err(|_full| Status::resource_exhausted("too many large messages at a time"))?;
+        pool.local.fetch_add(bytes.wrapping_sub(self.reserved), Ordering::Relaxed);
         self.reserved = bytes;
         Ok(())
     }
@@ -60,7 +76,10 @@ impl Share {
 
 impl Drop for Share {
     fn drop(&mut self) {
-        if let Some(pool) = &self.pool {
+        if self.reserved > 0
+            && let Some(pool) = &self.pool
+        {
+            pool.local.fetch_sub(self.reserved, Ordering::Relaxed);
             pool.reserved.fetch_sub(self.reserved, Ordering::Relaxed);
         }
     }

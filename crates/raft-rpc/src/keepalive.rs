@@ -56,6 +56,13 @@ impl Pinger {
         Self { pings, settings, timer, is_pong_pending: false, progress }
     }
 
+    /// Makes the next ping due immediately, unless one is in flight.
+    pub(crate) fn ping_now(&mut self) {
+        if !self.is_pong_pending {
+            self.timer.as_mut().reset(Instant::now());
+        }
+    }
+
     /// Ready when a ping times out or the connection has closed.
     pub(crate) fn poll_timeout(&mut self, context: &mut Context<'_>) -> Poll<()> {
         loop {

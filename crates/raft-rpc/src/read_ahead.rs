@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
 use bytes::{Buf as _, BytesMut};
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt as _, ReadBuf};
 use tokio_util::io::poll_read_buf;
 
 /// A stream that reads ahead under load, and holds no buffer otherwise.
@@ -16,6 +16,8 @@ pub(crate) struct ReadAhead<T> {
     buffered: BytesMut,
     /// Whether the last read filled its buffer, so that there is probably more data.
     has_more: bool,
+    /// The first byte of the next write, if it was sent in advance.
+    sent_ahead: Option<u8>,
 }
 
 /// How many bytes to read ahead.
@@ -28,7 +30,22 @@ impl<T> ReadAhead<T> {
 
     /// Wraps a stream, replaying the `buffered` bytes that were already read from it.
     pub(crate) fn with_buffered(buffered: BytesMut, stream: T) -> Self {
-        Self { stream, buffered, has_more: false }
+        Self { stream, buffered, has_more: false, sent_ahead: None }
+    }
+
+    /// Puts back the bytes that were read last.
+    pub(crate) fn unread(&mut self, mut bytes: BytesMut) {
+        bytes.extend_from_slice(&self.buffered);
+        self.buffered = bytes;
+    }
+}
+
+impl<T: AsyncWrite + Unpin> ReadAhead<T> {
+    /// Sends the first byte of the next write in advance.
+    pub(crate) async fn send_ahead(&mut self, byte: u8) -> io::Result<()> {
+        self.stream.write_u8(byte).await?;
+        self.sent_ahead = Some(byte);
+        self.stream.flush().await
     }
 }
 
@@ -38,7 +55,7 @@ impl<T: AsyncRead + Unpin> AsyncRead for ReadAhead<T> {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let Self { stream, buffered, has_more } = &mut *self;
+        let Self { stream, buffered, has_more, .. } = &mut *self;
         if buffered.is_empty() {
             if !*has_more || buffer.remaining() >= CHUNK_BYTES {
                 let read = Pin::new(stream).poll_read(context, buffer);
@@ -72,6 +89,10 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for ReadAhead<T> {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
+        if let Some(sent) = self.sent_ahead.take_if(|_| !bytes.is_empty()) {
+            assert_eq!(bytes[0], sent, "the write starts with the byte that was sent in advance");
+            return Poll::Ready(Ok(1));
+        }
         Pin::new(&mut self.stream).poll_write(context, bytes)
     }
 

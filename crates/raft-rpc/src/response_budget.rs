@@ -92,6 +92,12 @@ impl ResponseBudget {
         Reservation::new(bytes, local, global)
     }
 
+    /// Whether this connection holds memory while at least half of the global budget is in use.
+    pub(crate) fn may_starve_others(&self) -> bool {
+        self.local.available_permits() < TOTAL_PERMITS / CONNECTION_SHARES
+            && self.global.available_permits() <= TOTAL_PERMITS / 2
+    }
+
     /// A response's cost against the per-connection and the global budget. A response that exceeds
     /// a budget reserves all of it.
     fn costs(&self, bytes: usize) -> [u32; 2] {

@@ -8,7 +8,9 @@ mod fallback;
 mod frame_filter;
 mod http1;
 mod http_handler;
+mod memory;
 mod ping_ack;
+mod preface;
 mod read_limit;
 mod threads;
 mod unary;
@@ -16,7 +18,6 @@ mod unary_handler;
 mod wakeups;
 
 use std::collections::BTreeMap;
-use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::Arc;
 
@@ -27,6 +28,7 @@ use futures_util::future::BoxFuture;
 use futures_util::stream::{Stream, StreamExt as _, pending};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::task::{Id, JoinSet};
+use tokio::time::interval;
 use tonic::Status;
 use tonic::service::Routes;
 
@@ -41,6 +43,7 @@ pub use self::completion_queue::Responder as Teller;
 use self::connection::{Connection, until_evicted, until_revoked};
 #[doc(hidden)]
 pub use self::http_handler::{HttpBody, HttpHandler, HttpRequest};
+use self::memory::ConnectionMemory;
 #[doc(hidden)]
 pub use self::threads::{ConnectionThread, ConnectionThreads, with_batched_wakeups};
 #[doc(hidden)]
@@ -92,6 +95,14 @@ pub trait Handler: Send + Unpin + 'static {
     /// message and continues. A checked call that `routes` serves must be unary. Internal.
     #[doc(hidden)]
     fn message_check(&self, _path: &str) -> Option<MessageCheck> {
+        None
+    }
+
+    /// Returns a future that resolves when the service is ready, or `None` if it already is. Until
+    /// then, the server completes the HTTP/2 handshake only if the client sends a request.
+    /// Internal.
+    #[doc(hidden)]
+    fn readiness(&self) -> Option<BoxFuture<'static, ()>> {
         None
     }
 
@@ -273,66 +284,82 @@ pub async fn serve_with_changing_options<I, T, D>(
     D: Handler,
 {
     let mut renewals = pin!(renewals.fuse());
-    let mut incoming = pin!(incoming);
+    let mut incoming = Box::pin(incoming);
     let mut stop = pin!(stop);
-    let mut connections = JoinSet::new();
-    let mut queues: BTreeMap<Id, Arc<CompletionQueue<D::Ended>>> = BTreeMap::new();
-    let mut stopping = false;
+    let mut tasks = JoinSet::new();
+    let mut connections: BTreeMap<Id, ConnectionHandle<D::Ended>> = BTreeMap::new();
     let current = options.clone();
-    let memory = Limit::new(move || current().unfinished_bytes_max);
-    let budget = Budget::new(memory.clone());
-    let global_response_budget = GlobalResponseBudget::new(memory);
+    let limit = Limit::new(move || current().unfinished_bytes_max);
+    let requests = Budget::new(limit.clone());
+    let responses = GlobalResponseBudget::new(limit);
+    let mut memory_checks = interval(memory::CHECK_INTERVAL);
 
-    while !stopping || !connections.is_empty() {
+    loop {
         tokio::select! {
-            () = &mut stop, if !stopping => {
-                stopping = true;
-                for queue in queues.values() {
-                    queue.start_draining();
-                }
+            () = &mut stop => {
+                connections.values().for_each(ConnectionHandle::drain);
+                break;
             }
-            Some(()) = renewals.next(), if !stopping => {
-                for queue in queues.values() {
-                    queue.start_draining();
-                }
+            Some(()) = renewals.next() => connections.values().for_each(ConnectionHandle::drain),
+            _ = memory_checks.tick() => {
+                connections.values().for_each(ConnectionHandle::check_memory);
             }
-            Some(outcome) = connections.join_next_with_id() => {
+            Some(outcome) = tasks.join_next_with_id() => {
                 let id = outcome.map_or_else(|error| error.id(), |(id, ())| id);
-                queues.remove(&id);
+                connections.remove(&id);
             }
-            next = poll_fn(|context| incoming.as_mut().poll_next(context)), if !stopping => {
-                match next {
-                    Some(Ok(socket)) => {
-                        let queue = Arc::new(CompletionQueue::default());
-                        let handler = handlers(&socket);
-                        let revocation = handler.revocation();
-                        let eviction = handler.eviction();
-                        let thread = handler.thread();
-                        let connection = Connection::serve(
-                            socket,
-                            handler,
-                            routes.clone(),
-                            options(),
-                            budget.clone(),
-                            global_response_budget.connection(),
-                            Arc::clone(&queue),
-                        );
-                        let connection = until_revoked(connection, revocation, Arc::clone(&queue));
-                        let connection = until_evicted(connection, eviction);
-                        let task = match thread {
-                            Some(thread) => {
-                                let connection = with_batched_wakeups(Box::pin(connection));
-                                connections.spawn_on(connection, thread.runtime())
-                            }
-                            None => connections.spawn(connection),
-                        };
-                        queues.insert(task.id(), queue);
+            next = incoming.next() => {
+                let Some(accepted) = next else { break };
+                // An error affects only one connection, which was never established.
+                let Ok(socket) = accepted else { continue };
+                let queue = Arc::new(CompletionQueue::default());
+                let memory = ConnectionMemory::new(requests.connection(), responses.connection());
+                let handler = handlers(&socket);
+                let revocation = handler.revocation();
+                let eviction = handler.eviction();
+                let thread = handler.thread();
+                let connection = Connection::serve(
+                    socket,
+                    handler,
+                    routes.clone(),
+                    options(),
+                    memory.clone(),
+                    Arc::clone(&queue),
+                );
+                let connection = until_revoked(connection, revocation, Arc::clone(&queue));
+                let connection = until_evicted(connection, eviction);
+                let task = match thread {
+                    Some(thread) => {
+                        let connection = with_batched_wakeups(Box::pin(connection));
+                        tasks.spawn_on(connection, thread.runtime())
                     }
-                    // The error affects only one connection, which was never established.
-                    Some(Err(_)) => (),
-                    None => stopping = true,
-                }
+                    None => tasks.spawn(connection),
+                };
+                connections.insert(task.id(), ConnectionHandle { queue, memory });
             }
+        }
+    }
+
+    // Close the listener first. A refused client can safely try another server, but a client in the
+    // accept queue would send its request and then be reset.
+    drop(incoming);
+    while tasks.join_next().await.is_some() {}
+}
+
+/// The accept loop's handle to a connection.
+struct ConnectionHandle<E> {
+    queue: Arc<CompletionQueue<E>>,
+    memory: ConnectionMemory,
+}
+
+impl<E> ConnectionHandle<E> {
+    fn drain(&self) {
+        self.queue.start_draining();
+    }
+
+    fn check_memory(&self) {
+        if self.memory.may_starve_others() {
+            self.queue.request_ping();
         }
     }
 }

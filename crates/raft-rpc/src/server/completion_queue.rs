@@ -17,6 +17,8 @@ pub(crate) struct CompletionQueue<E> {
     closed: AtomicBool,
     /// Whether the connection must close once its calls complete.
     draining: AtomicBool,
+    /// Whether the connection must check that its client is alive.
+    needs_ping: AtomicBool,
     /// The slots of pending calls that the client has cancelled.
     cancelled: Mutex<BTreeSet<usize>>,
     /// Whether `cancelled` contains any slots.
@@ -39,6 +41,7 @@ impl<E> Default for CompletionQueue<E> {
             waker: AtomicWaker::new(),
             closed: AtomicBool::new(false),
             draining: AtomicBool::new(false),
+            needs_ping: AtomicBool::new(false),
             cancelled: Mutex::default(),
             any_cancelled: AtomicBool::new(false),
         }
@@ -97,6 +100,17 @@ impl<E> CompletionQueue<E> {
 
     pub(super) fn is_draining(&self) -> bool {
         self.draining.load(Ordering::Acquire)
+    }
+
+    /// Requests a keepalive ping ahead of its interval.
+    pub(super) fn request_ping(&self) {
+        self.needs_ping.store(true, Ordering::Release);
+        self.waker.wake();
+    }
+
+    pub(super) fn take_ping_request(&self) -> bool {
+        // Every turn calls this, so it writes only if there is a request.
+        self.needs_ping.load(Ordering::Acquire) && self.needs_ping.swap(false, Ordering::AcqRel)
     }
 
     /// Marks the connection as closed.

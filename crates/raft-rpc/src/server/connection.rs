@@ -31,14 +31,14 @@ use super::fallback;
 use super::fallback::{deadline_exceeded, reject};
 use super::frame_filter::{CancelledStreams, FrameFilter};
 use super::http_handler::HttpService;
+use super::memory::ConnectionMemory;
 use super::ping_ack::PingAckDelay;
 use super::read_limit::{MeteredSocket, ReadLimit, yield_task};
 use super::unary_handler::ReadyResponse;
 use super::wakeups::{FutureSet, MutingWaker};
-use super::{Handler, Options, http1};
+use super::{Handler, Options, http1, preface};
 use crate::batching::BatchingSocket;
 use crate::body::send;
-use crate::budget::Budget;
 use crate::frame;
 use crate::keepalive::Pinger;
 use crate::read_ahead::ReadAhead;
@@ -50,8 +50,7 @@ pub(super) struct Connection<T, D: Handler> {
     http_waker: MutingWaker,
     read_limit: ReadLimit,
     cancelled: CancelledStreams,
-    budget: Budget,
-    response_budget: ResponseBudget,
+    memory: ConnectionMemory,
     handler: D,
     routes: Routes,
     /// Serves non-gRPC requests.
@@ -149,26 +148,18 @@ where
         handler: D,
         routes: Routes,
         options: Options,
-        budget: Budget,
-        response_budget: ResponseBudget,
+        memory: ConnectionMemory,
         queue: Arc<CompletionQueue<D::Ended>>,
     ) {
         let http_service = handler.http_handler().map(|handler| HttpService {
             handler,
             routes: routes.clone(),
-            budget: budget.clone(),
-            response_budget: response_budget.clone(),
+            budget: memory.requests.clone(),
+            response_budget: memory.responses.clone(),
         });
-        let socket = match &http_service {
-            None => ReadAhead::new(socket),
-            Some(service) => match http1::detect(socket, service.handler.version).await {
-                Ok((socket, false)) => socket,
-                Ok((socket, true)) => {
-                    return Box::pin(http1::serve(socket, service.clone(), &queue)).await;
-                }
-                Err(_broken) => return,
-            },
-        };
+        let negotiating =
+            Box::pin(negotiate(socket, http_service.as_ref(), handler.readiness(), &queue));
+        let Some(socket) = negotiating.await else { return };
 
         let read_limit = ReadLimit::default();
         let cancelled = CancelledStreams::default();
@@ -191,8 +182,7 @@ where
             http_waker: MutingWaker::new(),
             read_limit,
             cancelled,
-            budget,
-            response_budget,
+            memory,
             handler,
             routes,
             http_service,
@@ -231,7 +221,7 @@ where
         self.send_results();
         self.poll_in_flight(context);
         for completed in self.completed.drain(..RESPONSES_PER_TURN.min(self.completed.len())) {
-            if let Some(sending) = completed.send() {
+            if let Some(sending) = completed.send(&self.memory) {
                 let sending = until_evicted(sending, self.handler.answer_eviction());
                 self.deferred.push(Box::pin(sending.map(|()| None)));
             }
@@ -269,10 +259,11 @@ where
                 None => (),
             }
         }
-        match &mut self.pinger {
-            Some(pinger) => pinger.poll_timeout(context),
-            None => Poll::Pending,
+        let Some(pinger) = &mut self.pinger else { return Poll::Pending };
+        if self.queue.take_ping_request() {
+            pinger.ping_now();
         }
+        pinger.poll_timeout(context)
     }
 
     /// Whether a unary call is in flight.
@@ -330,31 +321,31 @@ where
         if Reservation::is_needed(message.len()) {
             let length = message.len();
             let reservation = reservation.filter(|reservation| reservation.fits(length));
-            message = match (reservation.or_else(|| self.response_budget.try_take(length)), request)
-            {
-                (Some(reservation), _) => reservation.hold(message),
-                (None, Some(request)) => {
-                    let read = ReceivedCall {
-                        method,
-                        handler,
-                        message: Ok(request),
-                        respond,
-                        deadline,
-                        reservation: None,
-                    };
-                    let budget = self.response_budget.clone();
-                    self.deferred.push(Box::pin(retry_read(read, budget, length)));
-                    return;
-                }
-                // A write cannot be re-executed, so report an unknown result.
-                (None, None) => match self.encode_response(method, None) {
-                    Ok(message) => message,
-                    Err(status) => {
-                        reject(respond, status);
+            message =
+                match (reservation.or_else(|| self.memory.responses.try_take(length)), request) {
+                    (Some(reservation), _) => reservation.hold(message),
+                    (None, Some(request)) => {
+                        let read = ReceivedCall {
+                            method,
+                            handler,
+                            message: Ok(request),
+                            respond,
+                            deadline,
+                            reservation: None,
+                        };
+                        let budget = self.memory.responses.clone();
+                        self.deferred.push(Box::pin(retry_read(read, budget, length)));
                         return;
                     }
-                },
-            };
+                    // A write cannot be re-executed, so report an unknown result.
+                    (None, None) => match self.encode_response(method, None) {
+                        Ok(message) => message,
+                        Err(status) => {
+                            reject(respond, status);
+                            return;
+                        }
+                    },
+                };
         }
         if let Some(rest) = respond_with(respond, message) {
             self.deferred.push(finish_response(rest));
@@ -432,6 +423,32 @@ where
 impl<T, D: Handler> Drop for Connection<T, D> {
     fn drop(&mut self) {
         self.queue.close();
+    }
+}
+
+/// Returns the socket once its HTTP/2 handshake may start. Serves an HTTP/1 connection itself, and
+/// returns `None` when the connection has closed.
+async fn negotiate<T: AsyncRead + AsyncWrite + Unpin, E>(
+    socket: T,
+    http_service: Option<&HttpService>,
+    readiness: Option<BoxFuture<'static, ()>>,
+    queue: &CompletionQueue<E>,
+) -> Option<ReadAhead<T>> {
+    let alpn = http_service.and_then(|service| service.handler.version);
+    let socket = match http_service {
+        None => ReadAhead::new(socket),
+        Some(service) => match http1::detect(socket, alpn).await.ok()? {
+            (socket, false) => socket,
+            (socket, true) => {
+                drop(readiness);
+                Box::pin(http1::serve(socket, service.clone(), queue)).await;
+                return None;
+            }
+        },
+    };
+    match readiness {
+        Some(ready) => preface::withhold(socket, alpn, ready, queue).await,
+        None => Some(socket),
     }
 }
 

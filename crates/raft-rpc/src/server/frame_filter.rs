@@ -37,7 +37,7 @@ pub(super) struct CancelledStreams(Arc<Mutex<Vec<u32>>>);
 const PREFACE_BYTES: usize = 24;
 
 /// The length of a frame's header.
-const FRAME_HEADER_BYTES: usize = 9;
+pub(super) const FRAME_HEADER_BYTES: usize = 9;
 
 /// The maximum size of the headers that are checked. Longer headers pass unchanged, and h2 rejects
 /// them.
@@ -49,7 +49,7 @@ const PRIORITY_BYTES: usize = 5;
 /// The high bit of the stream ID field is reserved.
 const STREAM_ID_MASK: u32 = u32::MAX >> 1;
 
-const HEADERS: u8 = 1;
+pub(super) const HEADERS: u8 = 1;
 const RST_STREAM: u8 = 3;
 const CONTINUATION: u8 = 9;
 

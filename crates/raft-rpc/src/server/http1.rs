@@ -80,11 +80,14 @@ where
     let mut is_draining = false;
     let serving = poll_fn(|context| {
         queue.register(context.waker());
-        if !is_draining && queue.is_draining() {
+        // Read first: hyper closes a connection as idle even if a request is waiting in its socket.
+        let polled = connection.as_mut().poll(context);
+        if polled.is_pending() && !is_draining && queue.is_draining() {
             is_draining = true;
             connection.as_mut().graceful_shutdown();
+            return connection.as_mut().poll(context);
         }
-        connection.as_mut().poll(context)
+        polled
     });
     // Ignore errors: the client sees the connection fail too.
     drop(serving.await);

@@ -13,6 +13,7 @@ use tonic::Status;
 
 use super::connection::{LargeResponse, respond_with};
 use super::fallback::{deadline_exceeded, expired, reject};
+use super::memory::ConnectionMemory;
 use super::unary::Unary;
 use crate::body::send;
 use crate::{ResponseBudget, frame};
@@ -93,8 +94,11 @@ impl UnaryCall {
 
 impl ReadyResponse {
     /// Sends the response. For a large one, returns a future that sends it subject to flow control.
-    pub(super) fn send(self) -> Option<impl Future<Output = ()>> {
-        match self.response {
+    pub(super) fn send(
+        self,
+        memory: &ConnectionMemory,
+    ) -> Option<impl Future<Output = ()> + use<>> {
+        match self.response.map(|message| memory.track(message)) {
             Ok(message) => Some(send_large(respond_with(self.respond, message)?, self.deadline)),
             Err(status) => {
                 reject(self.respond, status);

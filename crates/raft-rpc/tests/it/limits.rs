@@ -61,6 +61,32 @@ async fn unfinished_messages_stay_within_the_budget() {
     assert_eq!(echoed, message);
 }
 
+/// A paused client keeps its connection, unless it holds memory that other clients may need.
+#[tokio::test(start_paused = true)]
+async fn paused_client_is_disconnected_only_if_it_holds_scarce_memory() {
+    let patience = Duration::from_secs(20);
+    let rig = Rig::start_with(raft_rpc::KeepAlive { interval: Duration::from_hours(2), patience });
+    let mut part = BytesMut::new();
+    part.put_u8(0);
+    part.put_u32(4_000_000);
+    part.resize(3_500_000, 0);
+    for (messages, is_kept) in [(0, true), (1, true), (4, false)] {
+        let (requests, mut connection) =
+            h2::client::handshake(rig.socket(64 << 10).await).await.unwrap();
+        let mut calls = Vec::new();
+        for _ in 0..messages {
+            let (response, mut stream) = requests.clone().send_request(head(), false).unwrap();
+            stream.send_data(part.clone().freeze(), false).unwrap();
+            calls.push((response, stream));
+        }
+        let mut is_open =
+            async || tokio::time::timeout(Duration::from_secs(1), &mut connection).await.is_err();
+        assert!(is_open().await);
+        tokio::time::sleep(Duration::from_secs(65)).await;
+        assert_eq!(is_open().await, is_kept, "{messages} unfinished messages");
+    }
+}
+
 /// A connection that always has unread data does not monopolize the thread.
 #[tokio::test]
 async fn a_flood_does_not_keep_others_waiting() {

@@ -120,8 +120,10 @@ where
             }
             let (head, body) = request.into_parts();
             let bytes_max = handler.message_bytes_max;
-            let unary = Unary::new(&head.headers, body, bytes_max, self.budget.share(), check);
-            let call = UnaryCall { unary, respond, budget: self.response_budget.clone(), deadline };
+            let unary =
+                Unary::new(&head.headers, body, bytes_max, self.memory.requests.share(), check);
+            let call =
+                UnaryCall { unary, respond, budget: self.memory.responses.clone(), deadline };
             self.in_flight.push((handler.start)(call));
             return;
         }
@@ -158,7 +160,7 @@ where
     }
 
     fn unary(&self, headers: &HeaderMap, body: RecvStream, check: Option<MessageCheck>) -> Unary {
-        Unary::new(headers, body, self.message_bytes_max, self.budget.share(), check)
+        Unary::new(headers, body, self.message_bytes_max, self.memory.requests.share(), check)
     }
 
     /// Passes a call to tonic's services.
@@ -175,7 +177,7 @@ where
             Some(_) => self.unary(&head.headers, body, check).into_body().right_future(),
         };
         let routes = self.routes.clone();
-        let budget = self.response_budget.clone();
+        let budget = self.memory.responses.clone();
         let serving = fallback::serve(routes, head, body, respond, budget, deadline);
         self.deferred.push(Box::pin(serving.map(|()| None)));
     }
@@ -195,8 +197,8 @@ where
             request.into_body(),
             outbound,
             self.message_bytes_max,
-            self.budget.share(),
-            self.response_budget.clone(),
+            self.memory.requests.share(),
+            self.memory.responses.clone(),
             caller,
         );
         let serving = handler.begin(stream);
