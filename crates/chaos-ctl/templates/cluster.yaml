@@ -37,6 +37,8 @@ etcd:
   # request_max: 1536KiB        # Default: `raft.command_max`.
   operations_max: 128           # Per transaction branch.
   progress_interval: 5s         # Time between progress notifications on idle watches.
+  # keepalive_interval: 2h      # Time between pings to each gRPC client.
+  # keepalive_timeout: 20s      # Time to wait for the response.
   # keep_age: 1h                # Auto-compact older revisions. Alternatively, set `keep_revisions`.
 
 runner:

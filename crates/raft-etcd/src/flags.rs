@@ -228,6 +228,8 @@ impl Flags {
             self.expects_cluster().err(),
             self.reject_discovery().err(),
             self.auth_section().err(),
+            self.keepalive_interval().err(),
+            self.keepalive_timeout().err(),
         ];
         let settings = self.settings().into_iter().filter_map(Result::err);
         let others = self.url_errors().into_iter().chain(self.tls_errors());

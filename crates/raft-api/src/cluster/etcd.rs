@@ -1,4 +1,4 @@
-//! The `etcd` section: etcd API limits and auto-compaction.
+//! The `etcd` section: etcd API limits, client keepalive and auto-compaction.
 
 use std::time::Duration;
 
@@ -19,6 +19,10 @@ pub struct EtcdConfig {
     pub operations_max: u64,
     /// The interval between progress notifications for idle watches that requested them.
     pub progress_interval: Duration,
+    /// The interval between keepalive pings to each gRPC client.
+    pub keepalive_interval: Duration,
+    /// How long a client may take to respond to a keepalive ping.
+    pub keepalive_timeout: Duration,
     /// The auto-compaction retention. With `None`, the history is bounded only by size.
     pub retention: Option<Retention>,
 }
@@ -48,6 +52,8 @@ pub(super) fn check(
         request_bytes_max: etcd.request_max.map(u64::from),
         operations_max: settings::OPERATIONS_MAX.value(source, etcd.operations_max)?.0,
         progress_interval: settings::PROGRESS_INTERVAL.value(source, etcd.progress_interval)?.0,
+        keepalive_interval: settings::KEEPALIVE_INTERVAL.value(source, etcd.keepalive_interval)?.0,
+        keepalive_timeout: settings::KEEPALIVE_TIMEOUT.value(source, etcd.keepalive_timeout)?.0,
         retention: retention(source, etcd)?,
     })
 }

@@ -202,6 +202,12 @@ pub(super) struct Etcd {
     /// How often idle watches receive a progress notification, if they requested notifications.
     #[cfg_attr(test, schemars(transform = &settings::PROGRESS_INTERVAL))]
     pub(super) progress_interval: Option<HumanDuration>,
+    /// How often a node sends a keepalive ping to each gRPC client.
+    #[cfg_attr(test, schemars(transform = &settings::KEEPALIVE_INTERVAL))]
+    pub(super) keepalive_interval: Option<HumanDuration>,
+    /// How long a node waits for the response to a keepalive ping before it closes the connection.
+    #[cfg_attr(test, schemars(transform = &settings::KEEPALIVE_TIMEOUT))]
+    pub(super) keepalive_timeout: Option<HumanDuration>,
     /// Enables periodic auto-compaction: the leader compacts revisions older than this. The
     /// `storage.history` limit still applies.
     #[cfg_attr(test, schemars(transform = &settings::KEEP_AGE))]

@@ -127,6 +127,21 @@ pub const PROGRESS_INTERVAL: Setting<HumanDuration> = Setting {
     max: TEN_YEARS,
 };
 
+/// The default is etcd's, and the minimum is gRPC's.
+pub const KEEPALIVE_INTERVAL: Setting<HumanDuration> = Setting {
+    key: "etcd.keepalive_interval",
+    default: HumanDuration(Duration::from_hours(2)),
+    min: HumanDuration(Duration::from_secs(1)),
+    max: TEN_YEARS,
+};
+
+pub const KEEPALIVE_TIMEOUT: Setting<HumanDuration> = Setting {
+    key: "etcd.keepalive_timeout",
+    default: HumanDuration(Duration::from_secs(20)),
+    min: HumanDuration(Duration::from_millis(100)),
+    max: TEN_YEARS,
+};
+
 pub const KEEP_AGE: Limits<HumanDuration> =
     Limits { key: "etcd.keep_age", min: HumanDuration(Duration::from_millis(100)), max: TEN_YEARS };
 

@@ -15,6 +15,8 @@ fn history_and_etcd_settings_have_defaults() {
     let etcd = bare.etcd;
     assert_eq!((etcd.request_bytes_max, etcd.operations_max, etcd.retention), (None, 128, None));
     assert_eq!(etcd.progress_interval, Duration::from_secs(5));
+    assert_eq!(etcd.keepalive_interval, Duration::from_hours(2));
+    assert_eq!(etcd.keepalive_timeout, Duration::from_secs(20));
     assert_eq!(bare.node_name(NodeId(4)), "n4");
 
     let text = "nodes: [{id: 1}]\nstorage: {history: 8MiB, history_saved: 2MiB}\n\
@@ -33,6 +35,7 @@ fn invalid_history_and_etcd_settings_are_rejected_at_their_line() {
         ("etcd: {request_max: 5MiB}", "exceeds the maximum of 4MiB"),
         ("etcd: {operations_max: 0}", "is less than"),
         ("etcd: {progress_interval: 1ms}", "is less than"),
+        ("etcd: {keepalive_interval: 1ms}", "is less than"),
         ("etcd: {keep_age: 1h, keep_revisions: 1}", "mutually exclusive"),
         ("- {id: 2, name: n1}", "nodes 1 and 2 are both named `n1`"),
         ("- {id: 2, listen: {client: [nowhere]}}", "is not an address"),

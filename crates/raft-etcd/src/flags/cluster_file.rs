@@ -133,7 +133,12 @@ impl Flags {
         let text = [FIRST_LINE, SECOND_LINE, &nodes, &settings, &security].concat();
         let created = DirBuilder::new().recursive(true).mode(0o700).create(&dir);
         created.map_err(|error| self.write_error(error))?;
-        Ok((ClusterSpec::of_text(&dir.join(FILE), &text)?, text))
+        let mut config = ClusterSpec::of_text(&dir.join(FILE), &text)?;
+        // These settings stay out of the file. Older clients read it, as does an older server after
+        // a rollback, and they reject unknown keys.
+        config.etcd.keepalive_interval = self.keepalive_interval()?;
+        config.etcd.keepalive_timeout = self.keepalive_timeout()?;
+        Ok((config, text))
     }
 
     fn replace_file(&self, text: &str) -> Result<(), Failure> {

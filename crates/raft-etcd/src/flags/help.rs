@@ -1,6 +1,9 @@
 //! The `etcd --help` text, with defaults filled in from their definitions.
 
-use raft_api::cluster::settings::{BCRYPT_COST, OPERATIONS_MAX, PROGRESS_INTERVAL, TOKEN_TTL};
+use raft_api::cluster::settings::{
+    BCRYPT_COST, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, OPERATIONS_MAX, PROGRESS_INTERVAL,
+    TOKEN_TTL,
+};
 
 use super::settings::{ELECTION_TIMEOUT_MS, HEARTBEAT_MS, REQUEST_BYTES};
 
@@ -13,6 +16,8 @@ pub(super) fn text() -> String {
         election_timeout = ELECTION_TIMEOUT_MS,
         request_bytes = REQUEST_BYTES,
         operations = OPERATIONS_MAX.default.0,
+        keepalive_interval = KEEPALIVE_INTERVAL.default,
+        keepalive_timeout = KEEPALIVE_TIMEOUT.default,
         progress_interval = PROGRESS_INTERVAL.default
     )
 }

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use raft_api::cluster::settings::{
-    COMMAND_MAX, HEARTBEATS_PER_ELECTION_MIN, KEEP_AGE, OPERATIONS_MAX, PROGRESS_INTERVAL, QUOTA,
+    COMMAND_MAX, HEARTBEATS_PER_ELECTION_MIN, KEEP_AGE, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT,
+    OPERATIONS_MAX, PROGRESS_INTERVAL, QUOTA, Setting,
 };
 use raft_console::exit::Failure;
 use raft_console::units::{HumanDuration, parse_duration};
@@ -40,6 +41,25 @@ impl Flags {
             self.retention(),
             self.storage(),
         ]
+    }
+
+    pub(super) fn keepalive_interval(&self) -> Result<Duration, Failure> {
+        self.keepalive("grpc-keepalive-interval", &KEEPALIVE_INTERVAL)
+    }
+
+    pub(super) fn keepalive_timeout(&self) -> Result<Duration, Failure> {
+        self.keepalive("grpc-keepalive-timeout", &KEEPALIVE_TIMEOUT)
+    }
+
+    /// As in etcd, a zero or negative duration selects the default.
+    fn keepalive(&self, flag: &str, setting: &Setting<HumanDuration>) -> Result<Duration, Failure> {
+        let value = self.value(flag).filter(|value| !value.starts_with('-')).unwrap_or("0");
+        let time = parse_flag_duration(flag, value)?;
+        Ok(if time.is_zero() {
+            setting.default.0
+        } else {
+            time.clamp(setting.min.0, setting.max.0)
+        })
     }
 
     fn timing_lines(&self) -> Lines {
@@ -95,14 +115,9 @@ impl Flags {
         }
     }
 
-    /// Returns the `key` line for a duration flag, unless the duration is 0. In etcd's
-    /// configuration file, a bare number is in nanoseconds.
+    /// Returns the `key` line for a duration flag, unless the duration is 0.
     fn duration(&self, flag: &str, key: &str, min: HumanDuration) -> Lines {
-        let value = self.value(flag).unwrap_or("0");
-        let nanos = parse_int(value).and_then(|nanos| u64::try_from(nanos).ok());
-        let time = nanos.map(Duration::from_nanos).or_else(|| parse_duration(value).ok());
-        let time =
-            time.ok_or_else(|| invalid_value(flag, value, "a duration such as 30s or 1h30m"))?;
+        let time = parse_flag_duration(flag, self.value(flag).unwrap_or("0"))?;
         let clamped = HumanDuration(time).max(min);
         Ok(if time.is_zero() { String::new() } else { format!("  {key}: {clamped}\n") })
     }
@@ -114,4 +129,11 @@ impl Flags {
             .filter(|&number| number > 0);
         number.ok_or_else(|| invalid_value(flag, value, "a positive integer"))
     }
+}
+
+/// In etcd's configuration file, a bare number is in nanoseconds.
+fn parse_flag_duration(flag: &str, value: &str) -> Result<Duration, Failure> {
+    let nanos = parse_int(value).and_then(|nanos| u64::try_from(nanos).ok());
+    let time = nanos.map(Duration::from_nanos).or_else(|| parse_duration(value).ok());
+    time.ok_or_else(|| invalid_value(flag, value, "a duration such as 30s or 1h30m"))
 }

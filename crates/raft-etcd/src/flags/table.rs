@@ -46,15 +46,15 @@ const FLAGS: &[(Handling, &str, &str)] = &[
         "force-new-cluster",
     ),
     (Handling::Used, "auth-token auth-token-ttl bcrypt-cost", ""),
+    (Handling::Used, "grpc-keepalive-interval grpc-keepalive-timeout", ""),
     (Handling::Used, DISCOVERY, ""),
     (
         Handling::Ignored,
         "snapshot-count snapshot-catchup-entries max-snapshots max-wals max-learners feature-gates \
          backend-bbolt-freelist-type backend-batch-interval backend-batch-limit \
          bootstrap-defrag-threshold-megabytes compaction-batch-limit compaction-sleep-interval \
-         max-concurrent-streams grpc-keepalive-min-time grpc-keepalive-interval \
-         grpc-keepalive-timeout raft-read-timeout raft-write-timeout corrupt-check-time \
-         compact-hash-check-time downgrade-check-time warning-apply-duration \
+         max-concurrent-streams grpc-keepalive-min-time raft-read-timeout raft-write-timeout \
+         corrupt-check-time compact-hash-check-time downgrade-check-time warning-apply-duration \
          warning-unary-request-duration logger log-outputs log-output log-package-levels \
          log-rotation-config-json metrics distributed-tracing-address distributed-tracing-service-name \
          distributed-tracing-instance-id distributed-tracing-sampling-rate v2-deprecation \

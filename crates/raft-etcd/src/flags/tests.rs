@@ -180,6 +180,29 @@ fn values_of_the_file_mean_what_they_mean_in_etcd() {
 }
 
 #[test]
+fn keepalive_flags_take_effect_in_every_form() {
+    let seconds = |config: ClusterSpec| {
+        [config.etcd.keepalive_interval, config.etcd.keepalive_timeout].map(|time| time.as_secs())
+    };
+    for (line, expected) in [
+        ("--grpc-keepalive-interval 1h0m0s --grpc-keepalive-timeout 5s", [3600, 5]),
+        ("--grpc-keepalive-interval 0 --grpc-keepalive-timeout=-1s", [7200, 20]),
+        ("--grpc-keepalive-interval 1ms", [1, 20]),
+    ] {
+        assert_eq!(seconds(start(line).unwrap().0), expected, "{line}");
+    }
+    assert_eq!(seconds(start_with_file("grpc-keepalive-interval: 30000000000")), [30, 20]);
+    assert!(flags("--grpc-keepalive-timeout soon", "").is_err());
+
+    let dir = tempfile::tempdir().unwrap();
+    let line = format!("--data-dir {}", dir.path().display());
+    let given = flags(&line, "ETCD_GRPC_KEEPALIVE_TIMEOUT=3s").unwrap();
+    let (config, _) = given.write_cluster_file(None).unwrap();
+    assert!(!fs::read_to_string(&config.path).unwrap().contains("keepalive"));
+    assert_eq!(seconds(config), [7200, 3]);
+}
+
+#[test]
 fn one_error_has_all_failures() {
     let line = "--proxy on --discovery-srv example.com --max-txn-ops many --quota-backend-bytes much \
                 --listen-peer-urls h:1 --listen-client-urls https://h:2";
