@@ -27,6 +27,7 @@ mod owners;
 pub(crate) mod pages;
 pub(crate) mod peer;
 mod rbac;
+mod readiness;
 mod relay;
 pub(crate) mod request_stream;
 pub(crate) mod routes;

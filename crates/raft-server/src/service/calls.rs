@@ -24,6 +24,7 @@ use tonic::codegen::http::{Extensions, HeaderMap, Version};
 use super::forwarding::Forwarder;
 use super::owners::{self, ForwardedRequest, INTERNAL_OWNER};
 use super::pages::{self, PageQueries};
+use super::readiness::Readiness;
 use super::request_stream::{Read, RequestStream, StreamedRequest};
 use super::{ServiceContext, command, consistency};
 use crate::handle::{Operation, OperationKind, ReplyMessage, RequestError, Write};
@@ -60,6 +61,7 @@ pub(crate) struct ClientConnection {
     /// Serves etcd's API, if the state machine is the key-value store.
     pub(crate) etcd: Option<Backend>,
     pub(crate) pages: PageQueries,
+    pub(crate) readiness: Readiness,
     /// The HTTP version, if negotiated through ALPN.
     pub(crate) http_version: Option<Version>,
     pub(crate) thread: Option<ConnectionThread>,
@@ -127,6 +129,12 @@ impl Handler for Calls {
             return None;
         }
         self.connection.access.message_check(path)
+    }
+
+    fn readiness(&self) -> Option<BoxFuture<'static, ()>> {
+        // The clients of a custom state machine look for the leader instead of balancing.
+        self.connection.etcd.as_ref()?;
+        self.connection.readiness.wait()
     }
 
     fn revocation(&self) -> Option<BoxFuture<'static, ()>> {

@@ -2,9 +2,8 @@
 
 use std::io;
 use std::sync::Arc;
-use std::time::Duration;
 
-use futures_util::{Stream, StreamExt as _};
+use futures_util::{Stream, StreamExt as _, stream};
 use parking_lot::Mutex;
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_server::{self, ClusterRpcServer};
@@ -28,10 +27,11 @@ use crate::service::leader_channel::monitor_forwarding;
 use crate::service::management::Management;
 use crate::service::pages::PageQueries;
 use crate::service::peer::PeerService;
+use crate::service::readiness::Readiness;
 use crate::service::{ServiceContext, Services, etcd};
 use crate::transport::accept::{LimitedPort, accepted};
 use crate::transport::inbound::Inbound;
-use crate::transport::security::{PortRole, Security};
+use crate::transport::security::PortRole;
 use crate::transport::socket::Socket;
 use crate::transport::{H2_FRAME_BYTES_MAX, KEEPALIVE, STREAM_WINDOW, inflight_bytes_max};
 
@@ -56,17 +56,15 @@ const CLIENT_STREAMS_MAX: u32 = 4096;
 const CLIENT_RESETS_MAX: usize = 1 << 20;
 const CLIENT_PENDING_RESETS_MAX: usize = 1 << 14;
 
-/// The interval and timeout for the keepalive pings that detect disconnected clients.
-const CLIENT_KEEPALIVE_INTERVAL: Duration = Duration::from_secs(20);
-const CLIENT_KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
-
 /// State shared by the client services.
 #[derive(Debug)]
 pub(crate) struct ClientServices {
     forwarder: Arc<Forwarder>,
     /// Exists only with the key-value store.
     pub(crate) etcd: Option<Backend>,
-    stop: CancellationToken,
+    readiness: Readiness,
+    /// Cancelled when the node starts draining its client connections.
+    pub(crate) stop: CancellationToken,
 }
 
 impl ClientServices {
@@ -80,7 +78,7 @@ impl ClientServices {
         let forwarder = Arc::new(forwarder);
         let has_keys = context.node.services == Services::WithKv;
         let etcd = has_keys.then(|| etcd::start(&forwarder, token_key)).transpose()?;
-        Ok(Self { forwarder, etcd, stop })
+        Ok(Self { forwarder, etcd, readiness: Readiness::default(), stop })
     }
 }
 
@@ -94,15 +92,19 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
     let mut tasks = JoinSet::new();
     tasks.spawn(monitor_forwarding(Arc::clone(&services.forwarder)));
     let routes = client_routes(&services, &mut tasks);
-    let ClientServices { forwarder, etcd, stop } = services;
+    let ClientServices { forwarder, etcd, readiness, stop } = services;
     let context = forwarder.context.clone();
     let message_max = message_max(&context);
     let command_max = context.handle.command_bytes_max();
     let memory = context.node.budget.buffer_limit();
-    let options = move || client_options(memory.get(), message_max, command_max);
+    let settings = &context.node.config.etcd;
+    let keepalive =
+        KeepAlive { interval: settings.keepalive_interval, patience: settings.keepalive_timeout };
+    let options = move || client_options(memory.get(), message_max, command_max, keepalive);
     let incoming = accepted(port, PortRole::Clients, &context.node.security);
     let generation = Generation::new(stop.clone());
-    let renewals = generation.renewals(&context.node.security);
+    let renewals = generation
+        .renewals(stream::select(context.node.security.changes(), readiness.withdrawals()));
     let calls = move |socket: &Socket| {
         Calls::new(ClientConnection {
             access: context.access_of(socket.remote()),
@@ -113,6 +115,7 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
             forwarder: Arc::clone(&forwarder),
             etcd: etcd.clone(),
             pages: pages.clone(),
+            readiness: readiness.clone(),
             http_version: socket.http_version(),
             thread: socket.thread(),
         })
@@ -134,6 +137,7 @@ fn client_options(
     memory: usize,
     message_max: usize,
     command_max: usize,
+    keepalive: KeepAlive,
 ) -> raft_rpc::server::Options {
     let unfinished_bytes_max = memory.min(UNFINISHED_BYTES_MAX);
     // A connection can fill its window with requests that the node has not read yet.
@@ -147,17 +151,14 @@ fn client_options(
         frame_bytes_max: H2_FRAME_BYTES_MAX,
         message_bytes_max: message_max,
         unfinished_bytes_max: unfinished_bytes_max.max(2 * command_max),
-        keepalive: KeepAlive {
-            interval: CLIENT_KEEPALIVE_INTERVAL,
-            patience: CLIENT_KEEPALIVE_TIMEOUT,
-        },
+        keepalive,
     }
 }
 
 /// Builds the routes for the tonic services and spawns their background tasks.
 fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
     const COMPILED: &str = "the descriptors are compiled into this binary";
-    let ClientServices { forwarder, etcd, stop } = services;
+    let ClientServices { forwarder, etcd, readiness, stop } = services;
     let context = &forwarder.context;
     let message_max = message_max(context);
     /// Enables compression and sets the message size limit for a service.
@@ -185,7 +186,7 @@ fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
         names.push(kv_server::SERVICE_NAME);
         routes.add_service(limited!(KvServer::new(KvService(Arc::clone(forwarder)))));
         names.extend(raft_etcd::add_services(etcd, &mut routes, tasks));
-        tasks.spawn(etcd::catch_up(context.handle.clone()));
+        tasks.spawn(readiness.clone().run(context.clone()));
         tasks.spawn(etcd::warn_of_open_peers(context.clone()));
         descriptors.push(raft_api::etcd::FILE_DESCRIPTOR_SET);
     }
@@ -240,7 +241,7 @@ pub(crate) async fn serve_peers(
     };
     let incoming = accepted(port, PortRole::Peers, inbound.security());
     let generation = Generation::new(CancellationToken::new());
-    let renewals = generation.renewals(inbound.security());
+    let renewals = generation.renewals(inbound.security().changes());
     let service = |socket: &Socket| PeerService {
         context: context.clone(),
         inbound: inbound.clone(),
@@ -254,8 +255,8 @@ pub(crate) async fn serve_peers(
         .await;
 }
 
-/// Closes all streams when certificates or client permissions change. Unary calls complete on their
-/// own, but a stream can last forever.
+/// Closes all streams when certificates, client permissions or readiness change. Unary calls
+/// complete on their own, but a stream can last forever.
 #[derive(Clone, Debug)]
 struct Generation {
     stop: CancellationToken,
@@ -276,9 +277,9 @@ impl Generation {
     }
 
     /// Closes the streams on each change, and then yields an item.
-    fn renewals(&self, security: &Security) -> impl Stream<Item = ()> + use<> {
+    fn renewals<C: Stream<Item = ()>>(&self, changes: C) -> impl Stream<Item = ()> + use<C> {
         let generation = self.clone();
-        security.changes().map(move |()| {
+        changes.map(move |()| {
             let next = generation.stop.child_token();
             let mut current = generation.current.lock();
             std::mem::replace(&mut *current, next).cancel();

@@ -5,12 +5,14 @@ use std::process::Command;
 
 use hyper_util::rt::TokioIo;
 use nix::sys::signal::Signal;
+use raft_api::pb::StatusRequest;
+use raft_api::pb::management_rpc_client::ManagementRpcClient;
 use raft_rpc::tls::{Credentials, TlsError, TlsStream};
 use rcgen::{CertificateParams, Issuer, KeyPair};
-use test_support::{Cluster, until};
+use test_support::{Cluster, until, within};
 use time::{Duration, OffsetDateTime};
 use tokio::io::AsyncWriteExt as _;
-use tokio::net::TcpStream;
+use tokio::net::{TcpListener, TcpStream};
 use tonic::transport::{Channel, Endpoint};
 
 use crate::hostile::{Frame, frame, stream};
@@ -59,6 +61,18 @@ pub(crate) async fn channel(socket: TlsStream<TcpStream>) -> Channel {
     let mut socket = Some(TokioIo::new(socket));
     let connector = tower::service_fn(move |_| std::future::ready(socket.take().ok_or("closed")));
     Endpoint::from_static("http://n1").connect_with_connector(connector).await.unwrap()
+}
+
+/// A native client waits for the node's first byte, and the node withholds its HTTP/2 settings.
+#[tokio::test]
+async fn a_partitioned_node_reports_its_status_before_it_has_caught_up() {
+    let cluster = started().await;
+    // Node 2 appears to be serving clients.
+    let _client_port = TcpListener::bind(cluster.client_address(2)).await.unwrap();
+    let socket = TcpStream::connect(cluster.client_address(1)).await.unwrap();
+    let socket = node_2_of(&cluster, &cluster).connect(socket, NODE_1).await.unwrap();
+    let mut client = ManagementRpcClient::new(channel(socket).await);
+    within(client.status(StatusRequest::default())).await.unwrap();
 }
 
 #[tokio::test]

@@ -73,8 +73,12 @@ pub(crate) async fn fetch_members(
     let mut calls = FuturesUnordered::new();
     for address in addresses {
         calls.push(async move {
-            let response = fetch_from(security, address, limit).await;
-            response.map_err(|reason| format!("{address}: {reason}"))
+            match fetch_from(security, address, limit).await {
+                Ok(cluster) if cluster.members.is_empty() => {
+                    Err(format!("{address}: the node has no member list"))
+                }
+                response => response.map_err(|reason| format!("{address}: {reason}")),
+            }
         });
     }
     let mut stale = None;
@@ -110,7 +114,8 @@ pub(in crate::service) async fn find_without_access(
     join_all(others.map(id_if_no_access)).await.into_iter().flatten().collect()
 }
 
-async fn fetch_from(
+/// Requests one node's member list, which is empty if the node is waiting to join.
+pub(in crate::service) async fn fetch_from(
     security: &Security,
     address: &str,
     limit: Duration,
@@ -130,9 +135,5 @@ async fn request_list(
     let channel = greeting::channel(socket, address).await.map_err(|error| error.to_string())?;
     let path = PathAndQuery::from_static(peer::LIST_MEMBERS);
     let response = channel.unary(path, &(), RESPONSE_BYTES_MAX).await;
-    let cluster: ClusterMembers = response.map_err(|status| status.message().to_owned())?;
-    if cluster.members.is_empty() {
-        return Err("the node has no member list".to_owned());
-    }
-    Ok(cluster)
+    response.map_err(|status| status.message().to_owned())
 }
