@@ -131,6 +131,7 @@ pub(crate) struct Outputs<S: StateMachine> {
 /// The event that woke the loop.
 enum Wakeup<S: StateMachine> {
     Stop,
+    Drained,
     Completion(Completion<S>),
     Peer(PeerInput),
     PeerExit(NodeId),
@@ -196,11 +197,12 @@ impl<S: StateMachine> EventLoop<S> {
     }
 
     /// Runs until shortly after `stop` is cancelled. By then, every request has completed.
-    pub(crate) async fn run(mut self, stop: CancellationToken) {
+    /// `drained` is cancelled once no client connection needs the driver any more.
+    pub(crate) async fn run(mut self, stop: CancellationToken, drained: CancellationToken) {
         let mut now = self.clock.now();
         while !self.driver.is_stopped(now) {
             self.arm_timer(now);
-            let wakeup = self.next_wakeup(&stop).await;
+            let wakeup = self.next_wakeup(&stop, &drained).await;
             let started_at = self.clock.now();
             self.driver.wake(started_at, &self.outputs);
             self.on_wakeup(started_at, wakeup);
@@ -238,11 +240,16 @@ impl<S: StateMachine> EventLoop<S> {
     }
 
     /// Waits for the first event or deadline.
-    async fn next_wakeup(&mut self, stop: &CancellationToken) -> Wakeup<S> {
+    async fn next_wakeup(
+        &mut self,
+        stop: &CancellationToken,
+        drained: &CancellationToken,
+    ) -> Wakeup<S> {
         let inbox = &mut self.inbox;
         tokio::select! {
             biased;
             () = stop.cancelled(), if !self.driver.is_stopping() => Wakeup::Stop,
+            () = drained.cancelled(), if self.driver.awaits_clients() => Wakeup::Drained,
             Some(done) = inbox.completions.recv() => Wakeup::Completion(done),
             Some(input) = inbox.peers.recv() => Wakeup::Peer(input),
             Some(peer) = inbox.peer_exits.recv() => Wakeup::PeerExit(peer),
@@ -255,6 +262,7 @@ impl<S: StateMachine> EventLoop<S> {
 
     fn on_wakeup(&mut self, now: Instant, wakeup: Wakeup<S>) {
         match wakeup {
+            Wakeup::Drained => self.driver.clients_drained(),
             Wakeup::Stop => self.driver.stop(now),
             Wakeup::Completion(done) => self.on_completion(now, done),
             Wakeup::Peer(input) => self.on_peer_input(now, input),

@@ -216,6 +216,14 @@
       find: self.in_flight.is_empty()
       replace: 'true'
 
+- name: a draining node rejects reads
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/driver/shutdown.rs
+      find: self.leader.is_none()
+      replace: 'true'
+
 - name: an incomplete message is silence
   found_by:
     - simulation

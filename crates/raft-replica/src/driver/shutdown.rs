@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use raft_core::{Instant, TransferReadiness};
 
-use super::Driver;
+use super::{Driver, Operation};
 use crate::StateMachine;
 use crate::replica::INTERNAL_TOKEN;
 
@@ -14,8 +14,8 @@ use crate::replica::INTERNAL_TOKEN;
 pub(super) enum Shutdown {
     /// The leader is trying to transfer leadership.
     Transferring { since: Instant, retry_at: Instant },
-    /// The node rejects new requests, and waits for those in flight.
-    Draining { deadline: Instant },
+    /// The node waits for its client connections to close, and for the requests in flight.
+    Draining { deadline: Instant, has_clients: bool },
 }
 
 impl Shutdown {
@@ -23,7 +23,7 @@ impl Shutdown {
     pub(super) fn next_deadline(self) -> Instant {
         match self {
             Self::Transferring { retry_at, .. } => retry_at,
-            Self::Draining { deadline } => deadline,
+            Self::Draining { deadline, .. } => deadline,
         }
     }
 }
@@ -61,19 +61,49 @@ impl<S: StateMachine> Driver<S> {
         self.shutdown.is_some()
     }
 
-    /// Whether the node still accepts requests.
+    /// Whether the node still accepts client connections.
     pub fn is_serving(&self) -> bool {
         !matches!(self.shutdown, Some(Shutdown::Draining { .. }))
     }
 
+    /// Whether the shutdown is waiting for [`Driver::clients_drained`].
+    pub fn awaits_clients(&self) -> bool {
+        matches!(self.shutdown, Some(Shutdown::Draining { has_clients: true, .. }))
+    }
+
+    /// Reports that the client connections will deliver no more requests.
+    pub fn clients_drained(&mut self) {
+        if let Some(Shutdown::Draining { has_clients, .. }) = &mut self.shutdown {
+            *has_clients = false;
+        }
+    }
+
+    /// Whether a new request is too late. A draining node still serves reads, which clients may
+    /// have sent before they learned of the shutdown. The services forward writes without the
+    /// driver.
+    pub(super) fn rejects_for_shutdown(&self, operation: &Operation) -> bool {
+        if self.is_serving() {
+            return false;
+        }
+        match operation {
+            Operation::Query { .. } | Operation::Inspect(_) => self.leader.is_none(),
+            // Those reads must see the forwarded writes.
+            Operation::LearnCommit { .. } => false,
+            _ => true,
+        }
+    }
+
     /// Whether the shutdown is complete. Writes that are still in flight have an unknown outcome.
     pub fn is_stopped(&self, now: Instant) -> bool {
-        let Some(Shutdown::Draining { deadline }) = self.shutdown else { return false };
-        deadline <= now || self.in_flight.is_empty()
+        let Some(Shutdown::Draining { deadline, has_clients }) = self.shutdown else {
+            return false;
+        };
+        deadline <= now || (!has_clients && self.in_flight.is_empty())
     }
 
     fn start_draining(&mut self, now: Instant) {
-        self.shutdown = Some(Shutdown::Draining { deadline: now.after(DRAIN_TIMEOUT) });
+        self.shutdown =
+            Some(Shutdown::Draining { deadline: now.after(DRAIN_TIMEOUT), has_clients: true });
         self.reject_queued();
     }
 

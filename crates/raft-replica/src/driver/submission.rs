@@ -9,7 +9,7 @@ use crate::{Consistency, Refused, Request, StateMachine};
 impl<S: StateMachine> Driver<S> {
     /// Handles a client request.
     pub fn request(&mut self, now: Instant, request: ClientRequest, env: &impl Environment<S>) {
-        if !self.is_serving() {
+        if self.rejects_for_shutdown(&request.operation) {
             self.reject(request.token, Rejection::Stopping);
         } else if self.is_disk_behind() && request.operation.is_admin() {
             self.reject(request.token, Rejection::OVERLOADED);

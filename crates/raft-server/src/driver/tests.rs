@@ -95,7 +95,10 @@ async fn a_driver_without_a_deadline_sleeps() {
     let learner = Membership { learners: [NodeId(1)].into(), ..Membership::of_voters([NodeId(2)]) };
     for (who, bootstrap) in [("newcomer", Membership::default()), ("learner", learner)] {
         let dir = tempfile::tempdir().unwrap();
-        let mut node = pin!(isolated_node(dir.path(), bootstrap).run(CancellationToken::new()));
+        let mut node = pin!(
+            isolated_node(dir.path(), bootstrap)
+                .run(CancellationToken::new(), CancellationToken::new())
+        );
         let mut wakes = 0;
         let counted = poll_fn(|context| {
             wakes += 1;
@@ -120,7 +123,8 @@ async fn sockets_are_read_between_the_turns_of_a_backlog() {
     let responses: Vec<_> = (0..TURNS).map(|_| send(&mut node, stale_read())).collect();
     // The driver's timer then expires as soon as it is set.
     tokio::time::sleep(Duration::from_millis(5)).await;
-    let _running = JoinSet::from_iter([node.run(CancellationToken::new())]);
+    let _running =
+        JoinSet::from_iter([node.run(CancellationToken::new(), CancellationToken::new())]);
     let (mut sender, mut receiver) = UnixStream::pair().unwrap();
     let mut messages = 0;
     while responses.last().is_some_and(oneshot::Receiver::is_empty) {

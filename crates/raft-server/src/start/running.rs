@@ -15,7 +15,7 @@ use raft_replica::{Opened, StateMachine, take_unfinished_entry};
 use raft_rpc::server::with_batched_wakeups;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::disk_threads::DiskThreads;
@@ -45,9 +45,12 @@ const PEER_BATCHES_MAX: usize = 1024;
 /// The capacity of the peer exit channel. If it is full, the report is dropped.
 const PEER_EXITS_MAX: usize = 64;
 
+/// How long the driver keeps serving reads after the clients were told to disconnect.
+const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
+
 /// The timeouts for closing connections and flushing the WAL after the driver exits. Even with a
 /// stalled disk, the node stops within 5 s.
-const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
+const CLOSE_TIMEOUT: Duration = Duration::from_millis(200);
 pub(super) const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How long shutdown may spend deleting the keys of clients waiting for an etcd lock, in election
@@ -69,8 +72,10 @@ pub(super) struct OpenedNode<S: StateMachine> {
     pub(super) clock: Clock,
 }
 
-/// Publishes the driver's initial state, and returns its task, which runs until cancelled.
-type StartDriver = Box<dyn FnOnce(CancellationToken) -> BoxFuture<'static, ()> + Send>;
+/// Publishes the driver's initial state, and returns its task. The arguments are those of
+/// [`EventLoop::run`].
+type StartDriver =
+    Box<dyn FnOnce(CancellationToken, CancellationToken) -> BoxFuture<'static, ()> + Send>;
 
 /// A started node. The state machine type is erased, so that the services and the network are
 /// compiled once in this crate, not monomorphised in every binary.
@@ -207,7 +212,8 @@ impl Running {
         stop: CancellationToken,
     ) -> Result<(), ServerError> {
         let driver_stop = CancellationToken::new();
-        let driver_task = (self.start_driver)(driver_stop.clone());
+        let drained = CancellationToken::new();
+        let driver_task = (self.start_driver)(driver_stop.clone(), drained.clone());
         let node = self.context.node.id;
         let command_bytes_max = self.context.handle.command_bytes_max();
         let Network { inbound, dialing, copies } = self.network;
@@ -219,7 +225,7 @@ impl Running {
         let withdrawal_timeout = WITHDRAWAL_TIMEOUTS * self.context.election_timeout();
         let withdrawn = withdraw_after(stop, self.services.etcd.clone(), withdrawal_timeout);
         let etcd = self.services.etcd.clone();
-        clients.spawn(routes::serve_clients(self.services, ports.clients, pages));
+        clients.spawn(serve_clients(self.services, ports.clients, pages, drained));
 
         let mut network = JoinSet::new();
         network.spawn(security.watch_files());
@@ -267,10 +273,29 @@ impl Running {
     }
 }
 
+/// Serves the client port. On shutdown, cancels `drained` once the connections have closed, or
+/// after [`DRAIN_TIMEOUT`].
+async fn serve_clients(
+    services: ClientServices,
+    port: LimitedPort,
+    pages: PageQueries,
+    drained: CancellationToken,
+) {
+    let timed_out = services.stop.clone().cancelled_owned().then(|()| sleep(DRAIN_TIMEOUT));
+    let mut serving = Box::pin(routes::serve_clients(services, port, pages));
+    tokio::select! {
+        () = &mut serving => drained.cancel(),
+        () = timed_out => {
+            drained.cancel();
+            serving.await;
+        }
+    }
+}
+
 fn box_driver<S: StateMachine>(driver: EventLoop<S>) -> StartDriver {
-    Box::new(move |stop| {
+    Box::new(move |stop, drained| {
         driver.publish_initial_state();
-        Box::pin(driver.run(stop))
+        Box::pin(driver.run(stop, drained))
     })
 }
 

@@ -85,6 +85,8 @@ impl Host {
                 break &mut process.driver;
             }
         };
+        // Simulated clients have no connections to close.
+        driver.clients_drained();
         if driver.is_stopped(now) {
             self.end(env, End::Kill);
             return Ok(());

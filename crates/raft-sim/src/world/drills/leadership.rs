@@ -13,7 +13,8 @@ use crate::word::Span;
 const NO_LEADER: Refused = Refused::NotLeader { leader: None };
 
 /// The leader exits, and the second follower notices a little later than the first. The first
-/// follower wins before the second one's slot, and serves the requests that arrived in the meantime.
+/// follower wins before the second one's slot, and serves the requests that arrived in the
+/// meantime.
 pub(super) fn leader_exit(cluster: &mut Cluster<'_>) -> Checked {
     let leader = cluster.leader;
     let [first, second] = [cluster.followers[0], cluster.followers[1]];
@@ -55,8 +56,9 @@ pub(super) fn isolation(cluster: &mut Cluster<'_>) -> Checked {
     cluster.expect_rejection(parked, micros(PARK_TIMEOUT) + COMMIT_US, NO_LEADER)
 }
 
-/// The leader is stopped under load. It exits only once it has a successor, and each write is either
-/// applied or redirected. A follower that is stopped completes the requests that it has started.
+/// The leader is stopped under load. It exits only once it has a successor, and each write is
+/// either applied or redirected. A follower that is stopped still serves reads. It completes those
+/// that it has started.
 pub(super) fn shutdown(cluster: &mut Cluster<'_>) -> Checked {
     let leader = cluster.leader;
     let earlier = cluster.send_spaced(5, || put(1))?;
@@ -64,7 +66,8 @@ pub(super) fn shutdown(cluster: &mut Cluster<'_>) -> Checked {
     cluster.sleep(MS / 10)?;
     let during_transfer = cluster.send(leader, put(1));
     let deadline_us = cluster.now_us() + 3 * COMMIT_US;
-    let has_exited = cluster.world.run_until(deadline_us, |world| world.hosts[&leader].replica().is_none())?;
+    let has_exited =
+        cluster.world.run_until(deadline_us, |world| world.hosts[&leader].replica().is_none())?;
     cluster.ensure(has_exited, "the leader is still running")?;
     let successor = cluster.expect_successor(0)?;
     for token in earlier {
@@ -78,19 +81,23 @@ pub(super) fn shutdown(cluster: &mut Cluster<'_>) -> Checked {
     let follower = cluster.followers[0];
     let started = cluster.send(follower, get(Consistency::Linearizable));
     cluster.world.on_host(follower, Host::stop);
-    let late = cluster.send(follower, get(Consistency::Linearizable));
+    let late_read = cluster.send(follower, get(Consistency::Linearizable));
+    let late_write = cluster.send(follower, put(1));
     cluster.expect_success(started, 2 * COMMIT_US)?;
-    cluster.expect_rejection(late, COMMIT_US, NO_LEADER)
+    cluster.expect_success(late_read, COMMIT_US)?;
+    cluster.expect_rejection(late_write, COMMIT_US, NO_LEADER)
 }
 
-/// Followers with watchers apply a write immediately, and the others long before the next heartbeat.
+/// Followers with watchers apply a write immediately, and the others long before the next
+/// heartbeat.
 pub(super) fn announcements(cluster: &mut Cluster<'_>) -> Checked {
     for _ in 0..5 {
         let index = cluster.commit(1)?;
         for (delay_us, needs_watchers) in [(4 * MS, true), (6 * MS, false)] {
             cluster.sleep(delay_us)?;
             for (&id, host) in &cluster.world.hosts {
-                let is_due = !needs_watchers || cluster.world.env.scenario.workload.reports_watchers(id);
+                let is_due =
+                    !needs_watchers || cluster.world.env.scenario.workload.reports_watchers(id);
                 let has_applied = host.replica().is_some_and(|replica| index <= replica.applied());
                 cluster.ensure(has_applied || !is_due, &format!("{id} has not applied {index}"))?;
             }
