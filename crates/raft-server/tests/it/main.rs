@@ -3,6 +3,7 @@
 #![cfg(test)]
 
 mod api_page;
+mod client_connections;
 mod cluster;
 mod copies;
 mod counter;
