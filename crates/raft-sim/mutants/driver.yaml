@@ -173,8 +173,8 @@
     - simulation
   places:
     - file: crates/raft-replica/src/driver/watchdog.rs
-      find: self.replica.set_snapshots_stalled(true);
-      replace: ''
+      find: threshold <= self.snapshot_watchdog.waited
+      replace: 'false'
 
 - name: commits wait for the next heartbeat
   found_by:

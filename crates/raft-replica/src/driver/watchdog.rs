@@ -57,6 +57,8 @@ pub(super) struct Watchdog {
     /// How long the oldest of them has been running.
     waited: Duration,
     checked_at: Instant,
+    /// How long the last finished job took.
+    latency: Duration,
     /// Whether the writer is waiting for free space, which is reported separately.
     paused: bool,
 }
@@ -86,6 +88,7 @@ impl Watchdog {
             return None;
         }
         let stall = (STALL_THRESHOLD <= self.waited).then_some(self.waited);
+        self.latency = self.waited + now.since(self.checked_at);
         self.restart(now);
         stall
     }
@@ -171,7 +174,6 @@ impl<S: StateMachine> Driver<S> {
         let (finished, in_flight) = snapshot_progress;
         if let Some(stall) = self.snapshot_watchdog.record_finished(now, finished) {
             self.disk_events.push(DiskEvent::Recovered(DiskKind::Snapshot, stall));
-            self.replica.set_snapshots_stalled(false);
         }
         if let Some(step) = in_flight
             && self.snapshot_watchdog.backlog() == 0
@@ -180,8 +182,11 @@ impl<S: StateMachine> Driver<S> {
         }
         if self.snapshot_watchdog.check(now) {
             self.disk_events.push(DiskEvent::Stalled(DiskKind::Snapshot));
-            self.replica.set_snapshots_stalled(true);
         }
+        // If the WAL is just as slow, all nodes may have such disks. The core then decides, because
+        // commits show whether the other disks are faster.
+        let threshold = STALL_THRESHOLD.max(2 * self.wal_watchdog.latency);
+        self.replica.set_snapshots_stalled(threshold <= self.snapshot_watchdog.waited);
     }
 }
 
