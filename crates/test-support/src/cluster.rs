@@ -172,6 +172,12 @@ impl Cluster {
         fs::read_to_string(self.log_path(id)).unwrap_or_default()
     }
 
+    /// Waits until a node has logged this text. A separate thread writes the logs, so a line can
+    /// appear after the event's other effects.
+    pub fn wait_for_log(&self, id: u64, text: &str) {
+        wait_for(&format!("n{id} to log `{text}`"), || self.log(id).contains(text));
+    }
+
     /// Clears a node's logs.
     pub fn clear_log(&self, id: u64) {
         fs::write(self.log_path(id), "").unwrap();

@@ -143,7 +143,7 @@ fn a_node_needs_its_own_certificate() {
     let client = real.run_client(&["--endpoints", peer_port, "get", "a"]);
     assert!(text(&client).contains("this port is for the nodes"), "{}", text(&client));
     assert!(text(&client).contains("use the client address"), "{}", text(&client));
-    assert!(real.log(1).contains("refused a connection to the peer port"));
+    real.wait_for_log(1, "refused a connection to the peer port");
 
     fs::write(certs.join("admin.pem"), "damaged").unwrap();
     let corrupt = text(&real.run_client(&["status"]));

@@ -160,7 +160,7 @@ async fn follower_catches_up_by_snapshot() {
     let status = cluster.status(away).await;
     assert_eq!(status.keys, 201);
     assert!(status.snapshot_index >= 100, "{status:?}");
-    assert!(cluster.log(away).contains("installed snapshot"), "{}", cluster.log(away));
+    cluster.wait_for_log(away, "installed snapshot");
 }
 
 /// A member that lost its data directory is not accepted, and both sides log that.

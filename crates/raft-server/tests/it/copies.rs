@@ -158,7 +158,7 @@ async fn a_copy_that_replaces_its_original() {
     cluster.start(1);
     cluster.leader().await;
     assert!(cluster.identity(1).await.runs_on_copy, "{}", cluster.log(1));
-    assert!(cluster.log(1).contains("the data directory is a copy"), "{}", cluster.log(1));
+    cluster.wait_for_log(1, "the data directory is a copy");
 }
 
 /// Makes the leader of nodes 1 and 2 adopt this configuration, independently of the state of node

@@ -331,7 +331,7 @@ async fn a_deleted_data_directory_is_fatal() {
     let response = put(&cluster, 1, "other", 10).await;
     assert!(response.as_ref().is_err_and(is_gone), "{response:?}");
     assert_eq!(cluster.ended(1).await.code(), Some(1));
-    assert!(cluster.log(1).contains("was deleted while it was in use"), "{}", cluster.log(1));
+    cluster.wait_for_log(1, "was deleted while it was in use");
 }
 
 /// A node does not start from a data directory that it cannot write.

@@ -40,7 +40,7 @@ async fn a_diverged_node_exits() {
     cluster.clear_log(victim);
     cluster.start(victim);
     assert_eq!(cluster.ended(victim).await.code(), Some(1));
-    assert!(cluster.log(victim).contains("has diverged"), "{}", cluster.log(victim));
+    cluster.wait_for_log(victim, "has diverged");
     cluster.kill(victim);
     cluster.put("after", b"value").await;
     assert_eq!(cluster.get("after").await.as_deref(), Some(b"value".as_slice()));

@@ -42,7 +42,7 @@ async fn a_lone_node_logs_that_it_needs_a_quorum() {
     cluster.start(1);
     await_log(&cluster, 1, "1 of 3 nodes are reachable, including this one, and 2 are needed")
         .await;
-    assert!(cluster.log(1).contains("`raft-server --id 2`"), "{}", cluster.log(1));
+    cluster.wait_for_log(1, "`raft-server --id 2`");
 }
 
 /// The node with the data is paused for longer than the others wait for a node that is down.
@@ -133,7 +133,7 @@ async fn no_node_starts_after_a_failed_restore() {
             assert!(!String::from_utf8(failed.stderr).unwrap().contains("IDENTITY"));
             cluster.start(1);
             assert_eq!(cluster.ended(1).await.code(), Some(2));
-            assert!(cluster.log(1).contains("did not finish there"), "{}", cluster.log(1));
+            cluster.wait_for_log(1, "did not finish there");
         }
     }
 }

@@ -112,7 +112,7 @@ async fn the_service_manager_is_notified_of_readiness_and_shutdown() {
         command.env("NOTIFY_SOCKET", name);
         cluster.run(1, command);
         assert_eq!(receive(), "READY=1\n");
-        assert!(cluster.log(1).contains("ready"), "{}", cluster.log(1));
+        cluster.wait_for_log(1, "ready");
         cluster.signal(1, Signal::SIGTERM);
         assert_eq!(receive(), "STOPPING=1\n");
         assert!(cluster.ended(1).await.success());

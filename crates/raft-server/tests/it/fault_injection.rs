@@ -132,7 +132,7 @@ async fn survives(size: usize, writeback: f64) {
             cluster.kill(id);
         }
     }
-    assert!(cluster.log(1).contains("fault injection is enabled"), "{}", cluster.log(1));
+    cluster.wait_for_log(1, "fault injection is enabled");
 }
 
 #[tokio::test]
@@ -193,7 +193,7 @@ async fn a_failed_fsync_is_fatal() {
     let acknowledged = write_until_gone(kv, 1, 700).await;
     assert_eq!(acknowledged, [""; 0]);
     assert_eq!(cluster.ended(1).await.code(), Some(1));
-    assert!(cluster.log(1).contains("(os error 5); exiting"), "{}", cluster.log(1));
+    cluster.wait_for_log(1, "(os error 5); exiting");
     assert!(ledger(&cluster, 1)["syncs_failed"].as_u64().unwrap() > 0);
     control(&cluster, 1, &json!({"generation": 2}));
     cluster.run(1, with_simulated_disk(&cluster, 1));
@@ -229,7 +229,7 @@ async fn flipped_bit_prevents_startup() {
     control(&cluster, 1, &json!({"generation": 1, "read_flip": flip}));
     cluster.run(1, with_simulated_disk(&cluster, 1));
     assert_eq!(cluster.ended(1).await.code(), Some(2), "{}", cluster.log(1));
-    assert!(cluster.log(1).contains("is corrupt at byte 1024"), "{}", cluster.log(1));
+    cluster.wait_for_log(1, "is corrupt at byte 1024");
     assert!(ledger(&cluster, 1)["reads_flipped"].as_u64().unwrap() > 0);
 }
 
@@ -266,6 +266,6 @@ async fn invalid_control_file_is_rejected() {
     control(&cluster, 1, &json!({"generation": 2, "nonsense": true}));
     until("the control file to be rejected", async || ledger(&cluster, 1)["rejected"] == 1).await;
     assert_eq!(ledger(&cluster, 1)["generation"], 1);
-    assert!(cluster.log(1).contains("unknown key `nonsense`: the injected faults are unchanged"));
+    cluster.wait_for_log(1, "unknown key `nonsense`: the injected faults are unchanged");
     cluster.put("key", b"value").await;
 }

@@ -254,7 +254,7 @@ async fn leadership_is_handed_over() {
     cluster.kill(to);
     let next = cluster.leader().await;
     assert_eq!(cluster.status(next).await.campaigns_transfer, 1);
-    assert!(cluster.log(to).contains("transferring leadership"), "{}", cluster.log(to));
+    cluster.wait_for_log(to, "transferring leadership");
 }
 
 /// If another node is down, a leader delays its shutdown until that node is back. Otherwise its

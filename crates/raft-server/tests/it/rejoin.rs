@@ -23,7 +23,7 @@ async fn lost_disk_rejoins_with_the_logged_commands() {
     until("the rejoin hint", async || cluster.log(3).contains(marker)).await;
     let command =
         format!("`raft-client set-config --file {} --reconcile`", cluster.config().display());
-    assert!(cluster.log(3).contains(&command), "{}", cluster.log(3));
+    cluster.wait_for_log(3, &command);
 
     // These two changes are what `--reconcile` does. The node keeps running meanwhile.
     set_members(&cluster, &[(1, Voter), (2, Voter)]).await;
@@ -74,7 +74,7 @@ async fn an_older_copy_of_a_disk_is_noticed() {
     until("more heartbeats", async || cluster.status(victim).await.messages_dropped > 10).await;
     assert_eq!(cluster.log(victim).matches(message).count(), 1, "{}", cluster.log(victim));
     let command = format!("set-config --file {} --reconcile", cluster.config().display());
-    assert!(cluster.log(victim).contains(&command));
+    cluster.wait_for_log(victim, &command);
     let at_leader = cluster.status(leader).await;
     let at_victim = cluster.status(victim).await;
     let peer = at_leader.peers.iter().find(|peer| peer.id == victim).unwrap();

@@ -120,7 +120,7 @@ async fn stalled_snapshots_are_reported_and_transfer_leadership() {
     }
     await_response(&cluster, slow, "/readyz", 503, "the disk has stalled").await;
     until("another leader", async || cluster.leader().await != slow).await;
-    assert!(cluster.log(slow).contains("the snapshot disk has not finished a write in 5 s"));
+    cluster.wait_for_log(slow, "the snapshot disk has not finished a write in 5 s");
 
     drop(stall);
     await_response(&cluster, slow, "/readyz", 200, "ok").await;

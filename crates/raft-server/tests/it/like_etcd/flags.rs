@@ -80,7 +80,7 @@ async fn symlink_named_etcd_reads_variables_and_listens_on_all_urls() {
     }
     let http = cluster.http_address(1);
     until("the metrics port", async || std::net::TcpStream::connect(&http).is_ok()).await;
-    assert!(cluster.log(1).contains("no effect: ETCD_SNAPSHOT_COUNT"), "{}", cluster.log(1));
+    cluster.wait_for_log(1, "no effect: ETCD_SNAPSHOT_COUNT");
     assert!(cluster.dir.path().join("m1.etcd/raft/IDENTITY").is_file());
 }
 

@@ -61,7 +61,7 @@ async fn split(cluster: &mut Cluster) {
 
 async fn assert_exit(cluster: &mut Cluster, code: i32, text: &str) {
     assert_eq!(cluster.ended(1).await.code(), Some(code), "{}", cluster.log(1));
-    assert!(cluster.log(1).contains(text), "{}", cluster.log(1));
+    cluster.wait_for_log(1, text);
 }
 
 /// Restarts the first member without data until its peers dial it before it bootstraps. On a busy

@@ -217,7 +217,7 @@ async fn member_without_its_disk_is_rejected_and_does_not_count_for_a_removal() 
         cluster.run(lost, command);
         assert_eq!(cluster.ended(lost).await.code(), Some(2));
         let error = format!("error: member {lost} (m{lost}) has run before, but ");
-        assert!(cluster.log(lost).contains(&error), "{}", cluster.log(lost));
+        cluster.wait_for_log(lost, &error);
     }
 
     // The member learns of a removal that it has missed.

@@ -56,7 +56,7 @@ async fn forced_cluster_grows_again_and_a_forgotten_flag_does_not_split_it() {
     lose(&mut cluster, &[]);
     force(&mut cluster, 2);
     until("startup", async || cluster.log(2).contains(" ready ")).await;
-    assert!(cluster.log(2).contains("the previous start also used it"), "{}", cluster.log(2));
+    cluster.wait_for_log(2, "the previous start also used it");
     cluster.run(3, restarted_member(raft_server(), &cluster, 3));
     put(&cluster, 3, "new").await;
     assert_eq!(get(&cluster, 2).await, "new");
@@ -78,7 +78,7 @@ async fn member_does_not_force_its_way_out_of_a_cluster_with_a_leader() {
     put(&cluster, 1, "new").await;
     force(&mut cluster, 3);
     assert_eq!(get(&cluster, 3).await, "new");
-    assert!(cluster.log(3).contains("the other members have a leader"), "{}", cluster.log(3));
+    cluster.wait_for_log(3, "the other members have a leader");
 }
 
 #[tokio::test]

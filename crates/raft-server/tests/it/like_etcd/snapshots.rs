@@ -233,7 +233,7 @@ async fn no_node_starts_after_a_snapshot_from_a_pipe_did_not_fit_on_the_disk() {
     assert!(code == Some(2) && output.contains("cannot create a temporary copy in"), "{output}");
     cluster.start(1);
     assert_eq!(cluster.ended(1).await.code(), Some(2));
-    assert!(cluster.log(1).contains("did not finish there"), "{}", cluster.log(1));
+    cluster.wait_for_log(1, "did not finish there");
 }
 
 #[test]

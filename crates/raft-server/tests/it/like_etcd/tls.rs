@@ -262,7 +262,7 @@ async fn allowed_names_restrict_peers_in_both_directions() {
 async fn member_with_the_certificate_of_another_host_is_not_dialled() {
     let (mut cluster, _) = prepared(3);
     start(&mut cluster, 2, "--peer-cert-file m3.pem --peer-key-file m3.pem").await;
-    assert!(cluster.log(2).contains("peers will reject this node"), "{}", cluster.log(2));
+    cluster.wait_for_log(2, "peers will reject this node");
     start(&mut cluster, 1, "").await;
     logged(&cluster, "its subjectAltName does not include the IP address 127.0.1.2").await;
     assert!(!cluster.log(1).contains("connected to peer"), "{}", cluster.log(1));

@@ -162,7 +162,7 @@ async fn file_replaces_a_lost_root_password() {
     until("the password", async || root.log_in("root", "new password").await.is_ok()).await;
     assert_eq!(root.put("key").await, Err(Code::Unauthenticated));
     root.log_in("web", PASSWORD).await.unwrap();
-    assert!(cluster.log(1).contains("passwords do not protect the peer port"));
+    cluster.wait_for_log(1, "passwords do not protect the peer port");
 
     let mut without_file = Cluster::with(1, AUTH);
     without_file.start(1);
