@@ -50,9 +50,9 @@ pub struct LinkError {
 pub enum LinkState {
     /// The Raft stream cannot be opened.
     Down = 0,
-    /// The Raft stream broke recently, and no attempt to reopen it has failed.
+    /// The Raft stream can be opened, but keeps breaking.
     Interrupted = 1,
-    /// The connection for forwarding writes to the leader cannot be opened.
+    /// The connection for forwarding writes to the leader cannot be opened, or keeps breaking.
     NotForwarding = 2,
 }
 

@@ -15,6 +15,7 @@ pub(crate) mod copies;
 pub(crate) mod empty_port;
 mod exit_probe;
 mod fence;
+pub(crate) mod flapping;
 pub(crate) mod greeting;
 pub(crate) mod inbound;
 mod outbound;

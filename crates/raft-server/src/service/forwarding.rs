@@ -461,8 +461,8 @@ impl Forwarder {
             Err(status) => {
                 let transport_error =
                     status.source().and_then(|source| source.downcast_ref::<Broken>());
-                if transport_error.is_some() {
-                    self.leader.discard(&connection);
+                if transport_error.is_some() && self.leader.discard(&connection) {
+                    self.context.node.forwarding.record_break(status.message());
                 }
                 let refusal = match transport_error {
                     Some(Broken::NotSent(_)) => pb::Refusal::NotLeader,

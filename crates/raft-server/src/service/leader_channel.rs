@@ -172,11 +172,13 @@ impl LeaderChannel {
         })
     }
 
-    /// Closes a broken connection. The next request opens a new connection.
-    pub(super) fn discard(&self, broken: &Arc<LeaderConnection>) {
-        self.current.lock().take_if(|(_, connecting)| {
+    /// Closes a broken connection. The next request opens a new connection. Returns false if
+    /// another request has already closed it.
+    pub(super) fn discard(&self, broken: &Arc<LeaderConnection>) -> bool {
+        let discarded = self.current.lock().take_if(|(_, connecting)| {
             matches!(connecting.peek(), Some(Ok(open)) if Arc::ptr_eq(open, broken))
         });
+        discarded.is_some()
     }
 }
 

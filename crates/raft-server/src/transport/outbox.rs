@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::task::{Context, Poll, Waker};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use futures_util::Stream;
 use parking_lot::Mutex;
@@ -14,6 +14,7 @@ use raft_core::{Body, Message, Term};
 use raft_replica::Reachability;
 use tokio::sync::Notify;
 
+use super::flapping::FlapDetector;
 use super::socket::Traffic;
 use crate::latency::LatencyBuckets;
 
@@ -31,8 +32,9 @@ pub(crate) struct Outbox {
     missed: Notify,
     /// Whether a slow DNS lookup has so far kept the dialer from trying an address.
     is_resolving: AtomicBool,
-    /// Why the last stream or connection attempt failed, and when.
-    last_error: Mutex<Option<(LinkError, Instant)>>,
+    /// Why the last stream or connection attempt failed.
+    last_error: Mutex<Option<LinkError>>,
+    flaps: Mutex<FlapDetector>,
     /// Traffic on outbound connections to the peer.
     pub(super) traffic: Arc<Traffic>,
     /// Heartbeat round-trip times.
@@ -71,10 +73,6 @@ const BATCH_BYTES_MAX: usize = 768 << 10;
 
 /// The approximate size of a message without entries and snapshot chunks.
 const MESSAGE_OVERHEAD: usize = 64;
-
-/// How long the loss of a stream is still reported after reconnecting. A link that drops only large
-/// packets breaks every few seconds, but is connected most of the time.
-const LOSS_REPORT_DURATION: Duration = Duration::from_secs(10);
 
 /// The messages for one connection, in batches of limited size. Each batch contains the messages
 /// that were added since the previous batch.
@@ -207,15 +205,23 @@ impl Outbox {
 
     /// Records why a stream or a connection attempt failed.
     pub(super) fn record_error(&self, error: LinkError) {
-        *self.last_error.lock() = Some((error, Instant::now()));
+        let mut flaps = self.flaps.lock();
+        if error.state() == LinkState::Interrupted {
+            flaps.record_break();
+        } else {
+            *flaps = FlapDetector::default();
+        }
+        *self.last_error.lock() = Some(error);
     }
 
-    /// The last error, if the peer is disconnected or a stream was lost recently.
+    /// The last error, if the peer is unreachable or its streams keep breaking.
     pub(super) fn link_error(&self) -> Option<LinkError> {
-        let (error, at) = self.last_error.lock().clone()?;
-        let is_recent_loss =
-            error.state() == LinkState::Interrupted && at.elapsed() < LOSS_REPORT_DURATION;
-        (is_recent_loss || !self.is_open()).then_some(error)
+        let error = self.last_error.lock().clone()?;
+        let is_current = match error.state() {
+            LinkState::Interrupted => self.flaps.lock().is_flapping(),
+            _ => !self.is_open(),
+        };
+        is_current.then_some(error)
     }
 
     /// The number of messages since startup, including dropped ones.

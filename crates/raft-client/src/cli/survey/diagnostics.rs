@@ -52,9 +52,9 @@ impl<'a> MemberReports<'a> {
         }
     }
 
-    /// The reported problems. `symptoms` are those that the client has inferred.
-    pub(super) fn problems(&self, symptoms: &[Problem]) -> Vec<ProblemText> {
-        let mut problems = self.link_problems(symptoms);
+    /// The reported problems.
+    pub(super) fn problems(&self) -> Vec<ProblemText> {
+        let mut problems = self.link_problems();
         for (&node, response) in &self.0 {
             let text = match response {
                 Ok(report) if report.is_disk_stalled => Problem::DiskStalled { node }.to_string(),
@@ -71,8 +71,7 @@ impl<'a> MemberReports<'a> {
 
     /// Merges the Raft streams to each peer into one problem. A failure to forward is a problem of
     /// each follower.
-    fn link_problems(&self, symptoms: &[Problem]) -> Vec<ProblemText> {
-        let has_symptom = |node| symptoms.iter().any(|symptom| symptom.node() == Some(node));
+    fn link_problems(&self) -> Vec<ProblemText> {
         let mut streams: BTreeMap<_, Vec<_>> = BTreeMap::new();
         let mut forwarding = Vec::new();
         for &node in self.0.keys() {
@@ -81,8 +80,6 @@ impl<'a> MemberReports<'a> {
                 match link.state() {
                     LinkState::NotForwarding if self.is_down(node, link.peer) => (),
                     LinkState::NotForwarding => forwarding.push(vec![(node, link)]),
-                    // A reconnect is harmless unless replication suffers.
-                    LinkState::Interrupted if !has_symptom(node) && !has_symptom(link.peer) => (),
                     state => streams.entry((link.peer, state)).or_default().push((node, link)),
                 }
             }
@@ -99,7 +96,7 @@ impl<'a> MemberReports<'a> {
     }
 
     fn is_down(&self, from: u64, to: u64) -> bool {
-        self.links(from).any(|link| link.peer == to && link.state() == LinkState::Down)
+        self.links(from).any(|link| link.peer == to && link.state() != LinkState::NotForwarding)
     }
 }
 
@@ -109,7 +106,7 @@ fn describe(links: &[(u64, &LinkError)]) -> ProblemText {
     let peer = first.peer;
     let verb = match first.state() {
         LinkState::Down => "cannot connect",
-        LinkState::Interrupted => "recently lost the connection",
+        LinkState::Interrupted => "repeatedly lost the connection",
         LinkState::NotForwarding => "cannot forward writes",
     };
     let mut by_error: BTreeMap<_, BTreeSet<u64>> = BTreeMap::new();
@@ -119,7 +116,10 @@ fn describe(links: &[(u64, &LinkError)]) -> ProblemText {
     let clauses = by_error.iter().map(|((address, error), nodes)| {
         format!("{} {verb} to n{peer} at {address}: {error}", names(nodes))
     });
-    let node = if links.len() == 1 { first_node } else { peer };
+    // A flapping stream typically fails to deliver the leader's entries, which affects the
+    // follower.
+    let is_own = links.len() == 1 && first.state() != LinkState::Interrupted;
+    let node = if is_own { first_node } else { peer };
     ProblemText { node: Some(node), text: clauses.collect::<Vec<_>>().join("; ") }
 }
 
@@ -138,7 +138,7 @@ mod tests {
         let broken = Ok(Diagnostics { links: links.collect(), ..Diagnostics::default() });
         let intact = Ok(Diagnostics::default());
         let reports = MemberReports([(1, &broken), (2, &broken), (3, &intact)].into());
-        let problems = reports.problems(symptoms);
+        let problems = reports.problems();
         assert!(problems.iter().all(|problem| problem.text.ends_with("host:1: why")));
         let unexplained = symptoms.iter().filter(|symptom| !reports.explains(symptom));
         let reported = problems.iter().filter_map(|problem| problem.node);
@@ -158,9 +158,9 @@ mod tests {
     }
 
     #[test]
-    fn a_reconnect_is_reported_only_beside_a_symptom() {
-        assert!(affected(&[(3, LinkState::Interrupted)], &[]).is_empty());
-        assert_eq!(affected(&[(3, LinkState::Interrupted)], &[UNHEARD]), [3, 3]);
+    fn a_flapping_link_is_reported_with_or_without_a_symptom() {
+        assert_eq!(affected(&[(3, LinkState::Interrupted)], &[]), [3]);
+        assert_eq!(affected(&[(3, LinkState::Interrupted)], &[UNHEARD]), [3]);
     }
 
     #[test]
@@ -177,7 +177,7 @@ mod tests {
             let report = Ok(report);
             let reports = MemberReports([(1, &report)].into());
             assert!(reports.explains(&symptom));
-            assert_eq!(reports.problems(&[]).len(), 1);
+            assert_eq!(reports.problems().len(), 1);
         }
     }
 }

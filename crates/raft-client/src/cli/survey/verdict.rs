@@ -262,7 +262,7 @@ fn member_problems(
     symptoms: Vec<Problem>,
 ) -> Vec<ProblemText> {
     let reports = MemberReports::new(&survey.diagnostics, nodes);
-    let mut problems = reports.problems(&symptoms);
+    let mut problems = reports.problems();
     let unexplained = symptoms.into_iter().filter(|symptom| !reports.explains(symptom));
     problems.extend(unexplained.map(|symptom| with_advice(symptom, survey)));
     problems

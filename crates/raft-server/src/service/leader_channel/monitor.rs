@@ -17,6 +17,7 @@ use tokio::time::{sleep, timeout};
 use super::{Target, connect_any};
 use crate::handle::NodeView;
 use crate::service::forwarding::Forwarder;
+use crate::transport::flapping::FlapDetector;
 use crate::transport::resolver::Resolver;
 
 /// The delay before each check. If the leader has exited, it is usually replaced by then.
@@ -29,8 +30,10 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 #[derive(Debug, Default)]
 pub(crate) struct ForwardingLink {
     pub(super) resolver: Resolver,
-    /// Notified when a request fails to connect.
+    /// Notified when a request fails to connect, or its connection breaks.
     pub(super) request_failed: Notify,
+    /// The breaks since the last leader change, and the reason for the latest.
+    breaks: Mutex<(FlapDetector, String)>,
     error: Mutex<Option<LinkError>>,
 }
 
@@ -38,6 +41,24 @@ impl ForwardingLink {
     /// Why this node cannot forward writes to the current leader, if it cannot.
     pub(crate) fn error(&self) -> Option<LinkError> {
         self.error.lock().clone()
+    }
+
+    /// Records that an established connection has broken.
+    pub(in crate::service) fn record_break(&self, reason: &str) {
+        let (flaps, last_reason) = &mut *self.breaks.lock();
+        flaps.record_break();
+        reason.clone_into(last_reason);
+        self.request_failed.notify_one();
+    }
+
+    /// Fails if connections keep breaking, which a check without a large write cannot reveal.
+    fn check_stable(&self) -> Result<(), String> {
+        let (flaps, reason) = &*self.breaks.lock();
+        if flaps.is_flapping() {
+            Err(format!("the connection keeps breaking: {reason}"))
+        } else {
+            Ok(())
+        }
     }
 
     /// Records the result of a check, and logs it if it has changed.
@@ -72,6 +93,7 @@ pub(in crate::service) async fn monitor_forwarding(forwarder: Arc<Forwarder>) {
             changed = view.wait_for(|view| followed(view) != leader) => if changed.is_err() { return },
         }
         *node.forwarding.error.lock() = None;
+        *node.forwarding.breaks.lock() = Default::default();
     }
 }
 
@@ -84,10 +106,11 @@ async fn check_repeatedly(forwarder: &Forwarder, leader: NodeId) {
         let target = Target::new(context, leader);
         // A cluster that never forwards writes may block the client port between its nodes.
         let is_needed = has_request_failed || matches!(target, Target::PeerPort(_));
-        if is_needed
-            && !forwarder.leader.is_connected_to(target)
-            && let Err(reason) = connect_any(context, target).await
-        {
+        let mut result = link.check_stable();
+        if result.is_ok() && is_needed && !forwarder.leader.is_connected_to(target) {
+            result = connect_any(context, target).await.map(drop);
+        }
+        if let Err(reason) = result {
             let address = target.addresses(context).join(", ");
             let error = LinkError::new(leader.0, LinkState::NotForwarding, &address, &reason);
             link.record(context.node.id, leader, Some(&error));
