@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use raft_api::diagnostics::LinkError;
 use raft_api::pb::{DiskSpace, Role, StatusResponse};
 use raft_sdk::health::SILENCE_MAX;
 use raft_sdk::{Client, Configuration, Fault, Member, MemberRole, NodeIdentity};
@@ -22,11 +23,12 @@ const CONTACT_TIMEOUT: Duration = SILENCE_MAX.checked_div(2).unwrap();
 /// A reason for waiting is printed once it has persisted this long.
 const REPORT_DELAY: Duration = Duration::from_secs(1);
 
-/// A node's self-reported status and identity.
+/// A node's self-reported status, identity and broken links.
 #[derive(Clone, Debug, Default)]
 pub(super) struct NodeResponse {
     pub(super) status: StatusResponse,
     pub(super) identity: NodeIdentity,
+    pub(super) broken_links: Vec<LinkError>,
 }
 
 /// The membership and the leader's response.
@@ -47,7 +49,8 @@ pub(super) struct ClusterView {
 impl NodeResponse {
     pub(super) async fn fetch(client: &Client, addr: &str) -> Result<Self, Fault> {
         let identity = client.identity(addr).await?;
-        Ok(Self { identity, status: client.status(addr).await.status? })
+        let broken_links = client.diagnostics(addr).await?.links;
+        Ok(Self { identity, broken_links, status: client.status(addr).await.status? })
     }
 
     pub(super) fn has_data(&self) -> bool {
@@ -143,6 +146,14 @@ impl ClusterView {
             Some(Err(fault)) => Err(format!("n{id} is not responding at {addr} ({fault})")),
             None => Err(format!("the client address of n{id} is unknown")),
         }
+    }
+
+    /// Whether neither node reports a broken link to the other.
+    pub(super) fn are_connected(&self, one: &Member, other: &Member) -> bool {
+        [(one, other), (other, one)].into_iter().all(|(from, to)| {
+            self.response_from(from)
+                .is_ok_and(|node| node.broken_links.iter().all(|link| link.peer != to.id))
+        })
     }
 
     /// Whether the member follows the leader, has persisted all committed entries, and has disk

@@ -253,11 +253,19 @@ fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) 
     }
 
     let others = voters.iter().filter(|voter| voter.id != id);
-    let missing = others.filter(|voter| !view.is_healthy(voter) || stopping.contains(&voter.id));
-    let missing: Vec<u64> = missing.map(|voter| voter.id).collect();
+    let (remaining, missing): (Vec<&Member>, Vec<&Member>) =
+        others.partition(|voter| view.is_healthy(voter) && !stopping.contains(&voter.id));
+    let missing: Vec<u64> = missing.iter().map(|voter| voter.id).collect();
     let missing_after_stop = missing.len() + 1;
     if 2 * missing_after_stop < voters.len() {
-        return StopAdvice::Safe;
+        let can_lead = |voter: &&Member| {
+            let connected = remaining.iter().filter(|other| view.are_connected(voter, other));
+            voters.len() < 2 * connected.count()
+        };
+        if remaining.iter().any(can_lead) {
+            return StopAdvice::Safe;
+        }
+        return StopAdvice::Wait("the other voters cannot connect to each other".to_owned());
     }
     if listed.max(leader.configuration.members.len()) <= 2 {
         return StopAdvice::Now(
@@ -282,6 +290,8 @@ fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) 
 
 #[cfg(test)]
 mod tests {
+    use raft_api::diagnostics::{LinkError, LinkState};
+
     use super::super::super::cluster_view::samples::view;
     use super::*;
 
@@ -315,6 +325,17 @@ mod tests {
         ] {
             let found = advice(&view(nodes), id, listed, &stopping.into_iter().collect());
             assert!(format!("{found:?}").starts_with(expected), "{nodes}, n{id}: {found:?}");
+        }
+    }
+
+    #[test]
+    fn remaining_voters_must_be_connected() {
+        for (nodes, id, is_safe) in [("HHH", 1, false), ("HHH", 3, true), ("HHHHH", 1, true)] {
+            let mut view = view(nodes);
+            let second = view.nodes.values_mut().flatten().find(|node| node.status.node_id == 2);
+            second.unwrap().broken_links.push(LinkError::new(3, LinkState::Down, "", ""));
+            let found = advice(&view, id, nodes.len(), &BTreeSet::new());
+            assert_eq!(found == StopAdvice::Safe, is_safe, "{nodes}, n{id}: {found:?}");
         }
     }
 
