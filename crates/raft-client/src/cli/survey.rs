@@ -140,7 +140,7 @@ impl Survey {
             rows::drop_removed(&mut nodes, &member_ids, was_added)
         };
         notices.extend(rows::deduplicate(&mut nodes, &identities, &ids, &listed));
-        notices.extend(unstarted_notes(&known, &nodes, &ids));
+        notices.extend(unstarted_notes(&known, &nodes, &ids, &diagnostics));
         notices.extend(identities.copied_data_dir_warning(&nodes, &known));
         notices.extend(identities.insecure_nodes_warning(&nodes));
         notices.extend(identities.cert_expiry_warnings(&nodes, target.certificate.as_ref()));
@@ -246,12 +246,16 @@ fn unstarted_notes(
     members: &BTreeMap<u64, pb::Member>,
     nodes: &[NodeStatus],
     ids: &BTreeMap<String, u64>,
+    diagnostics: &diagnostics::Responses,
 ) -> Vec<String> {
     let has_row = |id: u64| nodes.iter().any(|node| node_id(node, ids) == Some(id));
     let unstarted =
         members.values().filter(|member| member.client_addr.is_empty() && !has_row(member.id));
     let note = |pb::Member { id, peer_addr, .. }: &pb::Member| {
-        format!("n{id} at {peer_addr} is a member, but has not started: it has no client address\n")
+        let mut links = diagnostics.values().flatten().flat_map(|report| &report.links);
+        let link = links.find(|link| link.peer == *id);
+        let fact = link.map_or("it has no client address", |link| &link.error);
+        format!("n{id} at {peer_addr} is a member, but has not joined yet: {fact}\n")
     };
     unstarted.map(note).collect()
 }

@@ -27,7 +27,7 @@ fn status_reports_a_member_that_has_not_started() {
     let added = fakes.world().member(3, MemberRole::Learner);
     fakes.world().members.insert(3, added);
     let output = run(&["--endpoints", &fakes.addrs().join(","), "status"]);
-    let note = "n3 at 10.0.0.1:7003 is a member, but has not started";
+    let note = "n3 at 10.0.0.1:7003 is a member, but has not joined yet";
     assert!(stdout(&output).contains(note), "{}", stdout(&output));
     assert_eq!(output.status.code(), Some(0));
 }

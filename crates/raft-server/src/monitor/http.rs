@@ -310,6 +310,9 @@ impl HealthService {
             if health.stopping {
                 return Err(STOPPING.to_owned());
             }
+            if health.status.membership.is_empty() {
+                return Err("the node is waiting to join the cluster".to_owned());
+            }
             if !health.is_member {
                 return Err("the node is not a member of the cluster".to_owned());
             }

@@ -61,12 +61,20 @@ impl Readiness {
 
     /// Keeps the node ready whenever no other node is serving. Never returns.
     async fn track_outage(&self, context: &ServiceContext) {
+        let mut is_logged = false;
         loop {
             sleep(PROBE_INTERVAL).await;
             let was_ready = *self.is_ready.borrow();
             if was_ready || self.is_ready.receiver_count() > 0 {
                 let is_ready = is_cluster_down(context).await;
                 self.is_ready.send_replace(is_ready);
+                if !is_ready && !std::mem::replace(&mut is_logged, true) {
+                    tracing::info!(
+                        node = %context.node.id,
+                        "gRPC clients such as etcdctl cannot connect until this node has caught \
+                         up; `raft-client status` works"
+                    );
+                }
                 if was_ready && !is_ready {
                     // A node that catches up quickly keeps its connections.
                     sleep(PROBE_INTERVAL).await;

@@ -269,7 +269,7 @@ impl Dialer {
         | StreamEnd::InUse { reason, .. }
         | StreamEnd::Lost(reason)) = broken
         else {
-            tracing::info!(node = %self.me.id, peer = %self.peer, "closed the connection to a node that is not a member of the cluster");
+            tracing::info!(node = %self.me.id, peer = %self.peer, "closed an idle connection to a node that is not a known member");
             return;
         };
         let state = match broken {

@@ -118,7 +118,7 @@ async fn a_starting_or_stopping_node_is_alive_but_not_ready() {
 async fn a_newcomer_is_not_ready() {
     let mut cluster = Cluster::new(1);
     cluster.start_joining(1);
-    await_response(&cluster, 1, "/readyz", 503, "the node is not a member of the cluster").await;
+    await_response(&cluster, 1, "/readyz", 503, "the node is waiting to join the cluster").await;
     assert_eq!(get(&cluster, 1, "/livez"), Some((200, "ok".to_owned())));
 }
 
