@@ -53,9 +53,9 @@ impl Flags {
 
     /// As in etcd, a zero or negative duration selects the default.
     fn keepalive(&self, flag: &str, setting: &Setting<HumanDuration>) -> Result<Duration, Failure> {
-        let value = self.value(flag).filter(|value| !value.starts_with('-')).unwrap_or("0");
-        let time = parse_flag_duration(flag, value)?;
-        Ok(if time.is_zero() {
+        let value = self.value(flag).unwrap_or("0");
+        let time = parse_flag_duration(flag, value.strip_prefix('-').unwrap_or(value))?;
+        Ok(if time.is_zero() || value.starts_with('-') {
             setting.default.0
         } else {
             time.clamp(setting.min.0, setting.max.0)
