@@ -100,12 +100,11 @@ impl Survey {
         let current_members = members.iter().filter(|_| !is_stale);
         let known = current_members.map(|member| (member.id, member.clone())).collect();
 
-        let mut addrs = unique(configured.into_iter().map(|(_, addr)| addr));
-        for member in members.into_iter().filter(|member| !member.client_addr.is_empty()) {
-            if !addrs.contains(&member.client_addr) {
-                addrs.push(member.client_addr.clone());
-            }
-            ids.entry(member.client_addr).or_insert(member.id);
+        let announced = members.iter().filter(|member| !member.client_addr.is_empty());
+        let configured = configured.into_iter().map(|(_, addr)| addr);
+        let addrs = unique(configured.chain(announced.clone().map(|member| &member.client_addr)));
+        for member in announced {
+            ids.entry(member.client_addr.clone()).or_insert(member.id);
         }
         survey::wait_for_dns(client, &addrs, dns_deadline).await;
         let differences = if is_stale { Vec::new() } else { target.differences(&member_ids) };
@@ -134,19 +133,12 @@ impl Survey {
         let is_from_leader = configuration.node_id == configuration.leader_id;
         let was_added =
             |node: &NodeStatus| is_from_leader && diagnostics::is_joining(&diagnostics, node);
-        let mut notices = if is_stale {
-            Vec::new()
-        } else {
-            rows::drop_removed(&mut nodes, &member_ids, was_added)
-        };
+        let mut notices = Vec::new();
+        if !is_stale {
+            notices.extend(rows::drop_removed(&mut nodes, &member_ids, was_added));
+        }
         notices.extend(rows::deduplicate(&mut nodes, &identities, &ids, &listed));
-        notices.extend(unstarted_notes(&known, &nodes, &ids, &diagnostics));
-        notices.extend(identities.copied_data_dir_warning(&nodes, &known));
-        notices.extend(identities.insecure_nodes_warning(&nodes));
-        notices.extend(identities.cert_expiry_warnings(&nodes, target.certificate.as_ref()));
-        notices.extend(memory.note());
-        notices.extend(clocks::note(identities.clocks(&nodes), SystemTime::now()));
-        Self {
+        let mut survey = Self {
             client: client.clone(),
             nodes,
             earlier: Vec::new(),
@@ -160,7 +152,20 @@ impl Survey {
             memory,
             notices,
             outdated_by: is_stale.then_some(configuration.node_id),
-        }
+        };
+        survey.add_notices();
+        survey
+    }
+
+    /// Adds the notes and warnings about the nodes that were found.
+    fn add_notices(&mut self) {
+        let Self { notices, nodes, members, identities, .. } = self;
+        notices.extend(unstarted_notes(members, nodes, &self.ids, &self.diagnostics));
+        notices.extend(identities.copied_data_dir_warning(nodes, members));
+        notices.extend(identities.insecure_nodes_warning(nodes));
+        notices.extend(identities.cert_expiry_warnings(nodes, self.target.certificate.as_ref()));
+        notices.extend(self.memory.note());
+        notices.extend(clocks::note(identities.clocks(nodes), SystemTime::now()));
     }
 
     /// The addresses of nodes outside the largest cluster. Their states cannot be compared.
