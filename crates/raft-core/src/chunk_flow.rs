@@ -42,7 +42,7 @@ pub(crate) struct ChunkFlow {
     window: u64,
     /// The round-trip time of the last acknowledged chunk.
     latency: Duration,
-    /// Whether a chunk of this transfer has been lost.
+    /// Whether a chunk after the first has been lost.
     has_lost: bool,
 }
 
@@ -96,7 +96,9 @@ impl ChunkFlow {
         if self.confirmed < confirmed {
             self.on_progress(confirmed, now, config);
         } else if was_probed {
-            self.has_lost |= !self.inflight.is_empty();
+            // The first chunk is sent alone, so it cannot have overrun the peer. Its probe may also
+            // be premature, because the latency is still unknown.
+            self.has_lost |= !self.inflight.is_empty() && !self.latency.is_zero();
             self.inflight.clear();
             self.confirmed = confirmed;
         }

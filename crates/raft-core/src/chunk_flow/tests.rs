@@ -117,3 +117,13 @@ fn lost_chunks_are_sent_again() {
     assert_eq!(transfer.run(&[100; 9]), [1, 1, 1, 1, 1, 1, 1, 1, 2]);
     assert_eq!(transfer.flow.confirmed(), 11 * CHUNK);
 }
+
+/// The response to an earlier probe makes the first chunk look lost.
+#[test]
+fn resending_the_first_chunk_does_not_end_slow_start() {
+    let mut transfer = Transfer::new();
+    assert_eq!(transfer.send(), [CHUNK]);
+    transfer.flow.on_probe(transfer.departure());
+    transfer.acknowledge(0);
+    assert_eq!(transfer.run(&[100; 4]), [1, 2, 4, 8]);
+}
