@@ -1,19 +1,31 @@
 //! Drills in which processes are paused.
 
-use raft_core::{NodeId, TransferRefusal};
-use raft_replica::Refused;
-use raft_replica::driver::{Operation, STALL_THRESHOLD};
+use std::collections::BTreeSet;
 
-use super::{COMMIT_US, Checked, Cluster, MS, SECOND, micros, put};
+use raft_core::{NodeId, TransferRefusal};
+use raft_replica::driver::{Operation, STALL_THRESHOLD};
+use raft_replica::{Consistency, Refused};
+
+use super::{COMMIT_US, Checked, Cluster, MS, SECOND, get, micros, put};
+use crate::word::Span;
 
 fn pause(cluster: &mut Cluster<'_>, id: NodeId, duration_us: u64) {
     cluster.world.on_host(id, |host, env| host.pause(env, duration_us));
 }
 
-/// Only the leader is paused. Its followers replace it right after the election timeout.
+/// Only the leader is paused. Its followers replace it right after the election timeout. It resumes
+/// behind a partition and still considers itself the leader, but must not serve a stale read.
 pub(super) fn leader_pause(cluster: &mut Cluster<'_>) -> Checked {
-    pause(cluster, cluster.leader, SECOND);
-    cluster.expect_successor(cluster.world.env.scenario.election_us() + 30 * MS).map(drop)
+    let former = cluster.leader;
+    pause(cluster, former, SECOND);
+    cluster.world.cut_off(&BTreeSet::from([former]), Span(10 * SECOND));
+    let successor = cluster.expect_successor(cluster.world.env.scenario.election_us() + 30 * MS)?;
+    let write = cluster.send(successor, put(1));
+    cluster.expect_success(write, 2 * COMMIT_US)?;
+
+    let read = cluster.send(former, get(Consistency::Linearizable));
+    cluster.world.env.witness.on_read(read);
+    cluster.expect_rejection(read, 2 * SECOND, Refused::NotLeader { leader: None })
 }
 
 /// All nodes share a machine that is paused repeatedly, each time with a write in flight. They
