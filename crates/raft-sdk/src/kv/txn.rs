@@ -142,6 +142,17 @@ impl Op {
         Self::put_with(copy(key), copy(value), lease.0.get())
     }
 
+    /// Changes the value of an existing key, and keeps its lease (etcd's `ignore_lease`). If the
+    /// key is missing, the whole transaction fails with [`StoreError::Invalid`].
+    pub fn put_keeping_lease(key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Self {
+        Self(request_op::Request::RequestPut(PutRequest {
+            key: copy(key),
+            value: copy(value),
+            ignore_lease: true,
+            ..Default::default()
+        }))
+    }
+
     fn put_with(key: Bytes, value: Bytes, lease: i64) -> Self {
         Self(request_op::Request::RequestPut(PutRequest {
             key,
