@@ -155,10 +155,11 @@ impl Pauses {
 
         // A failover is an outage however short it is. If the fault hit the leader and no pause is
         // marked as a failover, assume that the longest pause directly after the fault was the
-        // failover.
+        // failover. If there is none, the workload itself was stalled, and saw the failover late.
         let effects = own_pauses.iter().copied().filter(|pause| pause.is_effect_of(fault.at_us));
         let first = longest(effects.clone().filter(|pause| self.failovers.contains(pause)))
-            .or_else(|| longest(effects.filter(|pause| fault.hit_leader || is_outage(pause))));
+            .or_else(|| longest(effects.filter(|pause| fault.hit_leader || is_outage(pause))))
+            .or_else(|| self.failovers.iter().copied().find(is_own).filter(|_| fault.hit_leader));
         let outage = longest(own_pauses.iter().copied().filter(is_outage).chain(first));
         let pause = longest(own_pauses.iter().copied());
 

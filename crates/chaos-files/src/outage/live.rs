@@ -73,6 +73,8 @@ pub struct LivePauses {
     finished: VecDeque<Window>,
     failovers: BTreeSet<Window>,
     latest: BenchProgress,
+    /// The latest time at which a write is known to have been acknowledged.
+    acknowledged_us: u64,
     /// The outage threshold, derived from the pauses before the first fault.
     threshold_us: Option<u64>,
     /// The time from which pauses are kept for longer than [`RETENTION_US`].
@@ -100,6 +102,7 @@ impl LivePauses {
             self.finished.pop_front();
             self.failovers.remove(&oldest);
         }
+        self.acknowledged_us = self.acknowledged_us.max(progress.gap_end_us);
         self.latest = progress.clone();
     }
 
@@ -139,7 +142,11 @@ impl LivePauses {
         }
         // Every pause that can be an effect of the fault has ended.
         let is_complete = current.from_us > fault.at_us + EFFECT_MAX_US;
-        match pauses.attribute(&[fault])[0].first {
+        // A stalled workload reports a late start for its pause, although no write has succeeded.
+        let awaits_failover = fault.hit_leader
+            && self.acknowledged_us <= fault.at_us
+            && pauses.all.contains(&current);
+        match pauses.attribute(&[fault])[0].first.or(awaits_failover.then_some(current)) {
             Some(gap) if gap == current && has_ended => WriteEffect::StoppedAtEnd(gap.length_us()),
             Some(gap) if gap == current => WriteEffect::StillStopped(gap.length_us()),
             Some(gap) if is_complete || has_ended || self.failovers.contains(&gap) => {

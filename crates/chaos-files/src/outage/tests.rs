@@ -115,6 +115,26 @@ fn live_effect_equals_final_cost_at_any_time_of_the_fault() {
     }
 }
 
+/// A benchmark excludes its own stall from a pause, so the pause seems to begin long after the
+/// kill.
+#[test]
+fn stalled_benchmark_does_not_hide_a_failover() {
+    let kill = on_leader(1000, 9000);
+    let mut live = LivePauses::default();
+    let progress = |ms| BenchProgress {
+        mono_us: ms * MS,
+        outage_min_us: Some(20 * MS),
+        ..BenchProgress::default()
+    };
+    live.record(&BenchProgress { waiting_us: 100 * MS, ..progress(3000) });
+    assert_eq!(live.effect(kill, false), WriteEffect::StillStopped(100 * MS));
+
+    let failover = (2900, 3500);
+    live.record(&BenchProgress { failover: Some(window(&failover)), ..progress(3550) });
+    assert_eq!(live.effect(kill, false), WriteEffect::Stopped(600 * MS));
+    assert_eq!(ms(pauses(&[], &[failover]).attribute(&[kill])[0].first), 600);
+}
+
 #[test]
 fn outage_of_two_faults_counts_for_the_first() {
     let faults = [on_follower(1000, 4000), on_leader(1500, 4000), on_leader(5000, 6000)];
