@@ -6,10 +6,15 @@ use crate::cores;
 
 /// A share of a resource. Dropping it admits the next test.
 #[must_use]
-pub struct Permit(&'static Semaphore);
+pub struct Permit {
+    semaphore: &'static Semaphore,
+    shares: usize,
+}
+
+static LOADS: Semaphore = Semaphore::new();
 
 struct Semaphore {
-    holders: Mutex<usize>,
+    used: Mutex<usize>,
     released: Condvar,
 }
 
@@ -17,33 +22,36 @@ impl Permit {
     /// For a test that keeps a cluster under load. Unoptimized nodes then need a whole core. With
     /// more workloads than cores, their messages would be delayed beyond the election timeout.
     pub fn load() -> Self {
-        static LOADS: Semaphore = Semaphore::new();
-        LOADS.acquire(cores())
+        LOADS.acquire(1, cores())
+    }
+
+    /// For a test that needs a minimum throughput. No other workload runs meanwhile.
+    pub fn exclusive_load() -> Self {
+        LOADS.acquire(cores(), cores())
     }
 
     /// For a test that opens hundreds of sockets. The hard limit may be 1024 file descriptors.
     pub fn many_sockets() -> Self {
         static SOCKETS: Semaphore = Semaphore::new();
-        SOCKETS.acquire(1)
+        SOCKETS.acquire(1, 1)
     }
 }
 
 impl Drop for Permit {
     fn drop(&mut self) {
-        *self.0.holders.lock().unwrap() -= 1;
-        self.0.released.notify_one();
+        *self.semaphore.used.lock().unwrap() -= self.shares;
+        self.semaphore.released.notify_all();
     }
 }
 
 impl Semaphore {
     const fn new() -> Self {
-        Self { holders: Mutex::new(0), released: Condvar::new() }
+        Self { used: Mutex::new(0), released: Condvar::new() }
     }
 
-    fn acquire(&'static self, holders_max: usize) -> Permit {
-        let holders = self.holders.lock().unwrap();
-        let mut holders = self.released.wait_while(holders, |count| *count >= holders_max).unwrap();
-        *holders += 1;
-        Permit(self)
+    fn acquire(&'static self, shares: usize, capacity: usize) -> Permit {
+        let used = self.used.lock().unwrap();
+        *self.released.wait_while(used, |used| *used + shares > capacity).unwrap() += shares;
+        Permit { semaphore: self, shares }
     }
 }

@@ -6,7 +6,7 @@ use std::process::Stdio;
 
 use nix::sys::signal::Signal;
 use serde_json::Value;
-use test_support::{Cluster, KillOnDrop, built, finish, signal, text, wait_for};
+use test_support::{Cluster, KillOnDrop, Permit, built, finish, signal, text, wait_for};
 
 use super::support::{CHAOS_CTL, code, events, of_kind, wait_until_gone};
 
@@ -258,7 +258,7 @@ fn invalid_commands_are_rejected() {
 }
 
 /// Starts a write workload. A benchmark reports nothing during its warm-up, which forces the
-/// supervisor to measure outages from the commit index.
+/// supervisor to measure outages from the commit index. That needs about ten commits per second.
 fn bench(cluster: &DetachedCluster, warmup: &str) -> KillOnDrop {
     let mut bench = cluster.inner.client(&["bench", "-c", "2", "--rate", "100"]);
     bench.args(["-z", "10m", "--warmup", warmup, "--no-files"]);
@@ -268,6 +268,7 @@ fn bench(cluster: &DetachedCluster, warmup: &str) -> KillOnDrop {
 /// Under load, the response reports the length of the write outage and the new leader.
 #[test]
 fn command_reports_the_cost_of_a_fault_under_load() {
+    let _permit = Permit::exclusive_load();
     let cluster = DetachedCluster::start(&[]);
     cluster.wait_until_healthy();
     let _bench = bench(&cluster, "10m");
@@ -300,8 +301,8 @@ fn event_log_reports_the_cost_of_random_faults() {
 fn event_log_reports_the_outage_duration_after_recovery() {
     let cluster = DetachedCluster::start(&[]);
     cluster.wait_until_healthy();
-    let _bench = bench(&cluster, "10m");
-    // On a busy machine, there may be too little load during any one fault.
+    let _bench = bench(&cluster, "0s");
+    // The first fault may precede the benchmark's first report.
     wait_for("an ongoing outage", || {
         let printed = cluster.succeed(&["kill", "majority"]);
         cluster.succeed(&["heal"]);
