@@ -56,6 +56,11 @@ pub enum LinkState {
     NotForwarding = 2,
 }
 
+/// A report that cannot be decoded. The node may have any problem.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("invalid diagnostics report")]
+pub struct InvalidReport;
+
 impl LinkError {
     /// Truncates `error`, and strips its control characters.
     pub fn new(peer: u64, state: LinkState, address: &str, error: &str) -> Self {
@@ -81,8 +86,35 @@ impl Diagnostics {
         metadata.insert_bin(KEY, MetadataValue::from_bytes(&self.encode_to_vec()));
     }
 
-    /// Reads the report from a response. Older versions send none.
-    pub fn from_metadata(metadata: &MetadataMap) -> Option<Self> {
-        Self::decode(metadata.get_bin(KEY)?.to_bytes().ok()?).ok()
+    /// Reads the report from a response. It is empty for older versions, which send none.
+    pub fn from_metadata(metadata: &MetadataMap) -> Result<Self, InvalidReport> {
+        let Some(value) = metadata.get_bin(KEY) else { return Ok(Self::default()) };
+        let bytes = value.to_bytes().or(Err(InvalidReport))?;
+        Self::decode(bytes).or(Err(InvalidReport))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tonic::codegen::http::HeaderMap;
+
+    use super::*;
+
+    #[test]
+    fn only_a_missing_report_is_empty() {
+        let mut metadata = MetadataMap::new();
+        assert_eq!(Diagnostics::from_metadata(&metadata), Ok(Diagnostics::default()));
+
+        let report = Diagnostics { is_disk_stalled: true, ..Diagnostics::default() };
+        report.attach(&mut metadata);
+        assert_eq!(Diagnostics::from_metadata(&metadata).as_ref(), Ok(&report));
+
+        metadata.insert_bin(KEY, MetadataValue::from_bytes(&report.encode_to_vec()[..1]));
+        assert_eq!(Diagnostics::from_metadata(&metadata), Err(InvalidReport));
+
+        let mut headers = HeaderMap::new();
+        headers.insert(KEY, "not base64".parse().unwrap());
+        let metadata = MetadataMap::from_headers(headers);
+        assert_eq!(Diagnostics::from_metadata(&metadata), Err(InvalidReport));
     }
 }

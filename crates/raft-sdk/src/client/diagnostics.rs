@@ -4,7 +4,7 @@ use raft_api::diagnostics::Diagnostics;
 use raft_api::pb;
 use tonic::Request;
 
-use crate::{Client, Fault};
+use crate::{Client, Fault, FaultKind};
 
 impl Client {
     /// The report of the node at this address. It is empty for older versions. Internal.
@@ -16,7 +16,8 @@ impl Client {
             Diagnostics::request(request.metadata_mut());
             let response = link.any_connection().await?.api().status(request).await;
             let response = response.map_err(|status| Fault::from(link.fault(&status)))?;
-            Ok(Diagnostics::from_metadata(response.metadata()).unwrap_or_default())
+            Diagnostics::from_metadata(response.metadata())
+                .map_err(|error| Fault::new(FaultKind::Rejected, error.to_string()))
         };
         link.with_idle_timeout(self.shared.options.attempt_timeout, call).await
     }

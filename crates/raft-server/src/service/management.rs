@@ -175,9 +175,9 @@ impl ManagementRpc for Management {
         let stages = if stages { self.context.node.stages.to_wire() } else { Vec::new() };
         let mut response =
             Response::new(pb::StatusResponse { stages, ..self.status_response(&status) });
-        if Diagnostics::is_requested(request.metadata())
-            && let Some(diagnostics) = self.diagnostics().await
-        {
+        if Diagnostics::is_requested(request.metadata()) {
+            // A client would take a missing report for that of an older version.
+            let diagnostics = self.diagnostics().await.ok_or_else(|| self.shutdown_error())?;
             diagnostics.attach(response.metadata_mut());
         }
         Ok(response)
@@ -200,10 +200,11 @@ impl Management {
     }
 
     pub(super) async fn replica_status(&self) -> Result<raft_replica::Status, Status> {
-        let status = self.context.handle.status().await;
-        status.ok_or_else(|| {
-            Status::unavailable(format!("{} is shutting down", self.context.node.id))
-        })
+        self.context.handle.status().await.ok_or_else(|| self.shutdown_error())
+    }
+
+    fn shutdown_error(&self) -> Status {
+        Status::unavailable(format!("{} is shutting down", self.context.node.id))
     }
 
     pub(super) fn members(&self, membership: &Membership) -> Vec<pb::Member> {
