@@ -13,37 +13,34 @@
 
 mod attempt;
 mod error;
+mod remote;
+mod sessions;
 #[cfg(test)]
 pub(super) mod testing;
 #[cfg(test)]
 mod tests;
 
-use std::error::Error as _;
-use std::pin::pin;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::FutureExt as _;
-use futures_util::future::{BoxFuture, Shared, WeakShared};
+use futures_util::future::WeakShared;
 use parking_lot::Mutex;
 use raft_api::pb;
-use raft_api::reason::{ProposeAnswer, Reason};
+use raft_api::reason::Reason;
 use raft_core::{Index, NodeId, Term};
 use raft_etcd::WriteDeadline;
 use raft_replica::{Consistency, Outcome, Owner, Refused, RequestKind};
-use raft_rpc::client::Broken;
-use raft_rpc::{LimitedSemaphore, Loss, Reservation, ResponseBudget};
-use raft_sdk::internal::Ticket;
+use raft_rpc::{LimitedSemaphore, Reservation, ResponseBudget};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
-use tonic::Status;
 
 use self::attempt::Attempt;
 pub(super) use self::error::ForwardError;
-use super::leader_channel::{LeaderChannel, LeaderConnection};
-use super::owners::{ForwardedRequest, INTERNAL_OWNER};
+use self::sessions::OpenSessionFuture;
+use super::leader_channel::LeaderChannel;
+use super::owners::INTERNAL_OWNER;
 use super::session_pool::SessionPool;
 use super::{ServiceContext, command, unexpected_outcome};
 use crate::handle::{NodeView, RequestError, SMALL_REQUEST_BYTES_MAX, Write};
@@ -61,13 +58,6 @@ const BACKOFF_MAX: Duration = Duration::from_millis(100);
 
 /// The memory overhead per request, on top of its payload.
 const REQUEST_OVERHEAD_BYTES: usize = 1 << 10;
-
-/// An effectively infinite timeout for opening a session. That future is dropped once no request is
-/// waiting for it.
-const UNLIMITED: Duration = Duration::from_hours(24);
-
-/// Resolves once a session has a free sequence number.
-type OpenSessionFuture = BoxFuture<'static, Result<(), ForwardError>>;
 
 /// Serves requests on this node or on the leader.
 #[derive(Debug)]
@@ -235,51 +225,6 @@ impl Forwarder {
         Err(self.rejection(RequestError::Replica(Refused::Overloaded)))
     }
 
-    /// Waits for a sequence number from one of this node's sessions, for a write of this size.
-    async fn ticket(
-        self: &Arc<Self>,
-        bytes: usize,
-        deadline: Instant,
-    ) -> Result<Ticket, ForwardError> {
-        loop {
-            if let Some(ticket) = self.sessions.ticket(bytes) {
-                return Ok(ticket);
-            }
-            tokio::select! {
-                biased;
-                () = self.expired(deadline) => return Err(self.not_sent_error()),
-                opened = self.pending_session() => opened?,
-            }
-        }
-    }
-
-    /// Joins or starts the shared wait for a session with a free sequence number.
-    fn pending_session(self: &Arc<Self>) -> Shared<OpenSessionFuture> {
-        let mut current = self.pending_session.lock();
-        if let Some(running) = current.as_ref().and_then(WeakShared::upgrade)
-            && running.peek().is_none()
-        {
-            return running;
-        }
-        let pending_session = Arc::clone(self).ensure_session().boxed().shared();
-        *current = pending_session.downgrade();
-        pending_session
-    }
-
-    /// Opens a session or, at the session limit, waits for the oldest writes to complete.
-    async fn ensure_session(self: Arc<Self>) -> Result<(), ForwardError> {
-        while self.sessions.ticket(0).is_none() {
-            if self.sessions.has_capacity() {
-                let (_index, session) =
-                    self.open_session(INTERNAL_OWNER, Instant::now() + UNLIMITED).await?;
-                self.sessions.add(session);
-            } else {
-                sleep(BACKOFF_MAX).await;
-            }
-        }
-        Ok(())
-    }
-
     /// Retries the request until the outcome is known or the deadline expires.
     async fn execute(
         &self,
@@ -412,118 +357,6 @@ impl Forwarder {
             }
             Err(error) => Err(self.rejection(error)),
         }
-    }
-
-    /// Sends a write to the leader, and returns its response. If the leader changes in the
-    /// meantime, the write must be resent to the new one.
-    async fn forward(
-        &self,
-        leader: NodeId,
-        task: &Task,
-        client: &Owner,
-        attempt: &Attempt,
-    ) -> Result<ServedRequest, ForwardError> {
-        let mut view = self.context.handle.watch();
-        // An error means that this node is exiting. The leader can still respond.
-        let mut leader_changed = pin!(
-            async {
-                view.wait_for(|view| view.leader.is_some_and(|current| current != leader))
-                    .await
-                    .is_ok()
-            }
-            .fuse()
-        );
-        let leader_change_error = |refusal| {
-            self.failure(refusal, format!("{leader} lost leadership before it responded"))
-        };
-
-        let connection = tokio::select! {
-            biased;
-            connection = self.leader.get(&self.context, leader, self.message_bytes_max) => connection,
-            true = &mut leader_changed => return Err(leader_change_error(pb::Refusal::NotLeader)),
-        };
-        let connection =
-            connection.map_err(|message| self.failure(pb::Refusal::NotLeader, message))?;
-
-        let delay_max = attempt.start_sending().ok_or_else(|| self.not_sent_error())?;
-        let response = tokio::select! {
-            biased;
-            response = self.send_to_leader(&connection, task, client, delay_max) => response,
-            true = leader_changed => return Err(leader_change_error(pb::Refusal::OutcomeUnknown)),
-        };
-
-        match response {
-            Ok((header, _, served)) if header.success => Ok(served),
-            Ok((header, reason, _)) => {
-                let maybe_applied = header.refusal() == pb::Refusal::OutcomeUnknown;
-                Err(ForwardError { header, reason, maybe_applied })
-            }
-            Err(status) => {
-                let transport_error =
-                    status.source().and_then(|source| source.downcast_ref::<Broken>());
-                if transport_error.is_some() && self.leader.discard(&connection) {
-                    self.context.node.forwarding.record_break(status.message());
-                }
-                let refusal = match transport_error {
-                    Some(Broken::NotSent(_)) => pb::Refusal::NotLeader,
-                    Some(_) | None => pb::Refusal::OutcomeUnknown,
-                };
-                Err(self.failure(refusal, format!("{leader}: {}", status.message())))
-            }
-        }
-    }
-
-    /// Sends a write to the leader.
-    async fn send_to_leader(
-        &self,
-        connection: &LeaderConnection,
-        task: &Task,
-        client: &Owner,
-        delay_max: Duration,
-    ) -> Result<(pb::Header, Reason, ServedRequest), Status> {
-        let max = self.message_bytes_max;
-        let Task::Write { command, session, .. } = task else {
-            let request = ForwardedRequest::new(client, Bytes::new(), None, delay_max);
-            let opened: pb::OpenSessionResponse = connection
-                .channel
-                .unary(connection.paths.open_session.clone(), &request, max)
-                .await?;
-            let header = opened.header.unwrap_or_default();
-            let index = Index(header.index);
-            let served =
-                ServedRequest { index, session: opened.session_id, ..ServedRequest::default() };
-            return Ok((header, Reason::Other, served));
-        };
-
-        let request = ForwardedRequest::new(client, command.clone(), Some(*session), delay_max);
-        let response = match connection.stream_for(command.len()) {
-            Some(writes) => match writes.call(request).await {
-                Ok(response) => prost::Message::decode(response)
-                    .map_err(|error: prost::DecodeError| Status::internal(error.to_string()))?,
-                Err(Loss::Broken(status)) => return Err(status),
-                Err(Loss::NotSent) => {
-                    let message = "the leader closed the write stream".to_owned();
-                    let rejection = self.failure(pb::Refusal::NotLeader, message);
-                    ProposeAnswer::refused(rejection.header, rejection.reason)
-                }
-            },
-            None => {
-                Box::pin(connection.channel.unary(connection.paths.propose.clone(), &request, max))
-                    .await?
-            }
-        };
-        let reason = response.reason();
-        let duplicate = response.response.duplicate;
-        let (header, result) = response.into_header_and_result();
-        let leader_term = Some(Term(header.term));
-        let served = ServedRequest {
-            index: Index(header.index),
-            leader_term,
-            result,
-            duplicate,
-            session: 0,
-        };
-        Ok((header, reason, served))
     }
 
     fn rejection(&self, error: RequestError) -> ForwardError {

@@ -1,35 +1,31 @@
 //! Dials each peer, verifies its identity and sends it messages. Reconnects with exponential
 //! backoff and jitter.
 
+mod handshake;
+mod stream;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::future::{pending, poll_fn};
 use std::net::SocketAddr;
-use std::pin::pin;
 use std::sync::Arc;
-use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use futures_util::StreamExt as _;
-use raft_api::convert::OutgoingFrame;
+use raft_api::NodeAddresses;
 use raft_api::diagnostics::{LinkError, LinkState};
-use raft_api::{NodeAddresses, pb};
-use raft_core::{NodeId, Place};
-use raft_replica::Reachability;
-use raft_rpc::dial::{self, DialError};
-use raft_rpc::tls::TlsError;
-use raft_rpc::{BidiStream, Disconnected};
+use raft_core::NodeId;
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 use tonic::Status;
 
+use self::stream::{AnnouncedState, OutboundStream};
 use super::address_book::{AddressBook, SharedAddressBook};
 use super::exit_probe::detect_exit;
-use super::fence::{FencedStream, PeerFence};
-use super::greeting::{next_notice, open, poll_notice, speaker};
-use super::outbox::{Batches, Outbox};
+use super::fence::PeerFence;
+use super::greeting::speaker;
+use super::outbox::Outbox;
 use super::resolver::Resolver;
 use super::with_sender::WithSender;
 use super::{LocalNode, Peers};
@@ -90,17 +86,9 @@ enum StreamEnd {
     Idle,
 }
 
-/// A peer that does not complete the handshake within this time is considered unresponsive
-/// ([`Reachability::Silent`]). A node with an empty log must detect a hung peer before concluding
-/// that it is not running, so this time does not grow with the election timeout.
-const SILENCE_THRESHOLD: Duration = Duration::from_secs(2);
-
 /// How long to keep dialling a peer after its removal or the last message for it, such as its
 /// removal notice. Dialling resumes if the peer connects.
 const REMOVED_PEER_LINGER: Duration = Duration::from_secs(3);
-
-/// The send buffer limit for a peer that is not reading. Further messages wait in the outbox.
-const UNSENT_BYTES_MAX: usize = 64 << 10;
 
 /// The bounds of the reconnect backoff, which doubles with each attempt.
 const BACKOFF_MIN: Duration = Duration::from_millis(50);
@@ -327,154 +315,6 @@ impl Dialer {
         self.send(outbound).await
     }
 
-    /// Opens a TCP connection, and records what a failure shows about the peer.
-    async fn connect(&self, address: &str) -> Result<TcpStream, DialError> {
-        let resolved = self.resolver.resolve(address).await;
-        self.outbox.set_resolving(self.resolver.is_waiting());
-        let connected = match resolved {
-            Ok(addresses) => dial::connect(&addresses, self.me.connect_timeout).await,
-            Err(error) => Err(error),
-        };
-        match &connected {
-            Err(error) if self.is_not_listening(error) => {
-                self.outbox.set_reachability(Reachability::Refused);
-            }
-            // A timeout leaves reachability unchanged, because a paused process stops accepting
-            // connections once its backlog is full.
-            Err(error) if !error.is_timeout() => {
-                self.outbox.set_reachability(Reachability::Unknown);
-            }
-            Ok(_) | Err(_) => (),
-        }
-        connected
-    }
-
-    /// Opens a stream to this address, and verifies the peer's identity.
-    async fn handshake(
-        &mut self,
-        address: &str,
-    ) -> Result<(BidiStream, WithSender<pb::PeerNotice>), StreamEnd> {
-        let unreachable = |error: &dyn Error| StreamEnd::Unreachable(error.to_string());
-        let stream = self.connect(address).await.map_err(|error| unreachable(&error))?;
-        let remote = stream.peer_addr().map_err(|error| unreachable(&error))?;
-        self.remote = Some(remote);
-
-        // The peer is considered unresponsive only if its hello message times out. An accepted
-        // connection alone proves nothing: a proxy accepts connections even if the process is down,
-        // and then closes them.
-        let mut reading = pin!(self.read_greeting(stream, address));
-        let handshake_result = match timeout(SILENCE_THRESHOLD, &mut reading).await {
-            Ok(handshake_result) => {
-                self.outbox.set_reachability(Reachability::Unknown);
-                Ok(handshake_result)
-            }
-            Err(_elapsed) => {
-                self.outbox.set_reachability(Reachability::Silent);
-                timeout(self.response_timeout().saturating_sub(SILENCE_THRESHOLD), reading).await
-            }
-        };
-        let failed =
-            |reason: &str| StreamEnd::Unreachable(format!("handshake with {remote}: {reason}"));
-        let (mut stream, greeting) = match handshake_result {
-            Ok(Err(StreamEnd::Unreachable(reason))) => return Err(failed(&reason)),
-            Ok(result) => result?,
-            Err(_elapsed) => return Err(failed("the peer did not identify itself in time")),
-        };
-        let Err(reason) = self.check_greeting(&greeting) else { return Ok((stream, greeting)) };
-
-        let WithSender { message, process, .. } = &greeting;
-        let identity_mismatch =
-            message.node_id != self.peer.0 || self.me.has_other_cluster_id(process);
-        if identity_mismatch && message.cluster == self.me.cluster.0 {
-            // The peer may have restarted with an empty data directory, so send a frame to let it
-            // know that this cluster exists. A running node rejects the frame, but a process that
-            // has yet to bootstrap does not.
-            stream.put(&self.first_frame());
-            let response = async {
-                stream.flush().await.ok()?;
-                next_notice(&mut stream).await?.ok()
-            };
-            if let Ok(None) = timeout(self.response_timeout(), response).await {
-                return Err(StreamEnd::Unreachable(reason));
-            }
-        }
-        Err(StreamEnd::Rejected(reason))
-    }
-
-    /// How long to wait for the peer's hello message, including the TLS and HTTP/2 handshakes. Also
-    /// how long to wait for the peer to reject a stream.
-    fn response_timeout(&self) -> Duration {
-        2 * self.me.connect_timeout
-    }
-
-    /// Opens a stream on a new connection and waits for the peer's hello message.
-    async fn read_greeting(
-        &self,
-        stream: TcpStream,
-        address: &str,
-    ) -> Result<(BidiStream, WithSender<pb::PeerNotice>), StreamEnd> {
-        let broken = |error: &(dyn Error + 'static)| match TlsError::find(error) {
-            Some(refused) => StreamEnd::Rejected(refused.to_string()),
-            None => StreamEnd::Unreachable(root_cause(error)),
-        };
-        let tls_verify_address = self.address_book.borrow().tls_verify_address(self.peer, address);
-        let socket =
-            self.me.security.secure(stream, address, Some((self.peer, &tls_verify_address))).await;
-        let socket = socket.map_err(|error| broken(&error))?.counted(&self.outbox.traffic);
-        let opened = open(socket, address, self.frame_bytes_max).await;
-        let mut stream = opened.map_err(|error| broken(&*error))?;
-        let reason = match next_notice(&mut stream).await {
-            Some(Ok(greeting)) => return Ok((stream, greeting)),
-            Some(Err(status)) => describe_status(&status),
-            None => "the peer closed the connection before it identified itself".to_owned(),
-        };
-        Err(StreamEnd::Unreachable(reason))
-    }
-
-    /// Falls back to the IP address that the peer last connected from, when it is unreachable by
-    /// host name.
-    ///
-    /// Only the configured host name is authoritative for a member. The process at the fallback
-    /// address therefore never supersedes another, and is rejected if it may be using a cloned data
-    /// directory.
-    async fn try_fallback_address(
-        &mut self,
-    ) -> Option<(BidiStream, pb::PeerProcess, FencedStream)> {
-        let (address, incarnation) =
-            self.address_book.borrow().fallback_address(self.peer, &self.address)?;
-        // A refused connection at a stale address says nothing about the peer.
-        self.outbox.clear_refused();
-        let (stream, WithSender { message, process, .. }) =
-            self.handshake(&address.to_string()).await.ok()?;
-        if message.incarnation != incarnation.0 {
-            return None;
-        }
-        let may_be_copy = !process.in_use_at.is_empty();
-        if may_be_copy {
-            let reason = "the process there may be running on a copy";
-            let address = address.to_string();
-            if self.logged_errors.insert(address.clone(), reason.to_owned()).is_none() {
-                tracing::warn!(node = %self.me.id, peer = %self.peer, address, why = reason, "connection rejected");
-            }
-            return None;
-        }
-        let fence_guard = self.fence.begin(speaker(&message, &process), Place::Expected)?;
-        let name = std::mem::replace(&mut self.address, address.to_string());
-        if !self.was_rejected {
-            tracing::info!(node = %self.me.id, peer = %self.peer, name, %address, "the peer is unreachable by name: using the address that it connected from");
-        }
-        Some((stream, process, fence_guard))
-    }
-
-    /// Whether an error proves that the peer is not listening. A peer with several addresses may be
-    /// listening on another one.
-    fn is_not_listening(&self, error: &DialError) -> bool {
-        let book = self.address_book.borrow();
-        error.is_refused()
-            && book.peer_addresses(self.peer).len() == 1
-            && book.fallback_address(self.peer, &self.address).is_none()
-    }
-
     /// Sends messages until the stream ends.
     async fn send(&mut self, mut outbound: OutboundStream) -> StreamEnd {
         if self.was_rejected {
@@ -492,126 +332,6 @@ impl Dialer {
             broken = poll_fn(|context| outbound.poll(context)) => broken,
             () = self.wait_until_idle() => StreamEnd::Idle,
         }
-    }
-
-    /// Returns a stream's first frame, which announces this node. It is sent immediately, because
-    /// there may be no messages for a long time.
-    fn first_frame(&self) -> WithSender<pb::PeerFrame> {
-        let contact = Some(self.contact.clone().into());
-        let message = pb::PeerFrame { contact, ..empty_frame(&self.me, self.peer) };
-        self.me.with_sender(message)
-    }
-
-    /// Checks that the remote process is the dialled peer.
-    fn check_greeting(
-        &self,
-        WithSender { message: greeting, process, machine, .. }: &WithSender<pb::PeerNotice>,
-    ) -> Result<(), String> {
-        if !greeting.refusal.is_empty() {
-            return Err(greeting.refusal.clone());
-        }
-        if greeting.cluster != self.me.cluster.0 {
-            return Err("the address belongs to a node of another cluster".to_owned());
-        }
-        if greeting.node_id != self.peer.0 {
-            return Err(format!("the address belongs to {}", NodeId(greeting.node_id)));
-        }
-        self.me.check_state_machine(self.peer, machine)?;
-        self.me.check_dialled_peer(self.peer, process)
-    }
-}
-
-/// Returns a frame that only identifies its sender.
-fn empty_frame(me: &LocalNode, to: NodeId) -> pb::PeerFrame {
-    pb::PeerFrame {
-        cluster: me.cluster.0,
-        from: me.id.0,
-        to: to.0,
-        incarnation: me.incarnation.0,
-        messages: Vec::new(),
-        contact: None,
-    }
-}
-
-/// An established outbound stream.
-struct OutboundStream {
-    stream: BidiStream,
-    batches: Batches,
-    me: LocalNode,
-    peer: NodeId,
-    /// Registers the remote process as the peer. Valid until another process supersedes it.
-    fence_guard: FencedStream,
-    process: pb::PeerProcess,
-    /// The values last announced to the peer.
-    announced: AnnouncedState,
-}
-
-/// The properties of this node that can change while a stream is open.
-#[derive(Clone, Copy, PartialEq, Eq)]
-struct AnnouncedState {
-    cluster_id: u64,
-    has_watchers: bool,
-}
-
-impl AnnouncedState {
-    fn from_node(me: &LocalNode) -> Self {
-        Self { cluster_id: me.identity.cluster_id(), has_watchers: me.identity.has_watchers() }
-    }
-}
-
-impl OutboundStream {
-    /// Sends messages until the stream closes. After its hello message, the peer only sends empty
-    /// notices or a rejection.
-    fn poll(&mut self, context: &mut Context<'_>) -> Poll<StreamEnd> {
-        loop {
-            while self.stream.unsent() < UNSENT_BYTES_MAX
-                && let Poll::Ready(batch) = self.batches.poll_next_unpin(context)
-            {
-                let Some(batch) = batch else {
-                    return Poll::Ready(StreamEnd::Lost("replaced by a new connection".to_owned()));
-                };
-                if let Err(broken) = self.check() {
-                    return Poll::Ready(broken);
-                }
-                let frame = OutgoingFrame::new(batch);
-                self.stream.put_with(frame.encoded_len(), |out| frame.encode(out));
-            }
-            let full = self.stream.unsent() >= UNSENT_BYTES_MAX;
-            match self.stream.poll_flush(context) {
-                Poll::Ready(Ok(())) if full => (),
-                // After a disconnection, the loop below receives the reason.
-                Poll::Ready(Ok(()) | Err(Disconnected)) | Poll::Pending => break,
-            }
-        }
-        loop {
-            return Poll::Ready(match ready!(poll_notice(&mut self.stream, context)) {
-                Some(Ok(WithSender { message, .. })) if message.refusal.is_empty() => continue,
-                Some(Ok(WithSender { message, process, .. })) if process.in_use_at.is_empty() => {
-                    StreamEnd::Rejected(message.refusal)
-                }
-                Some(Ok(WithSender { message, process, .. })) => {
-                    StreamEnd::InUse { reason: message.refusal, at: process.in_use_at }
-                }
-                None => StreamEnd::Lost("closed by the peer".to_owned()),
-                Some(Err(status)) => StreamEnd::Lost(describe_status(&status)),
-            });
-        }
-    }
-
-    /// Checks before each batch that the remote process has not been superseded and supports the
-    /// cluster's formats. Also sends any change to the [`AnnouncedState`].
-    fn check(&mut self) -> Result<(), StreamEnd> {
-        if !self.fence_guard.is_current() {
-            return Err(StreamEnd::Lost("another process has taken over as the peer".to_owned()));
-        }
-        self.me.check_dialled_peer(self.peer, &self.process).map_err(StreamEnd::Rejected)?;
-        let known = AnnouncedState::from_node(&self.me);
-        if self.announced != known {
-            self.announced = known;
-            let message = empty_frame(&self.me, self.peer);
-            self.stream.put(&self.me.with_sender(message));
-        }
-        Ok(())
     }
 }
 
