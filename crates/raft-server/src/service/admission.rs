@@ -3,6 +3,9 @@
 //! If the gate cannot decide yet, the node verifies the token, waits for the root password, or
 //! catches up with the leader, and then tries again.
 
+#[cfg(test)]
+mod tests;
+
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 

@@ -123,8 +123,7 @@ impl Node for EtcdNode {
             .await
             .map_err(to_node_error)?;
         if let Some(term) = written.leader_term {
-            let applied = Box::pin(timeout_at(deadline.response, self.apply(&written, term)));
-            applied.await.or(Err(NodeError::TimedOut))??;
+            Box::pin(self.apply_before(&written, term, deadline)).await?;
         }
         Ok(written.result)
     }
@@ -255,9 +254,7 @@ impl Node for EtcdNode {
         // Clients expect to see the change in this node's next member list, which is served
         // locally.
         if changed.members.iter().any(|member| member.id == self.context.node.id.0) {
-            let limit = CATCH_UP_TIMEOUT.max(self.context.election_timeout());
-            let deadline = deadline.response.min(Instant::now() + limit);
-            _ = self.inspect(Freshness::Linearizable, deadline, Box::new(|_store| ())).await;
+            self.catch_up_briefly(deadline).await;
         }
         Ok(changed)
     }
@@ -298,6 +295,24 @@ impl EtcdNode {
             view: context.handle.signals().view.subscribe(),
             auth: context.handle.signals().auth.subscribe(),
         }
+    }
+
+    /// Tries to apply all committed entries, for a response that is valid either way.
+    async fn catch_up_briefly(&self, deadline: WriteDeadline) {
+        let limit = CATCH_UP_TIMEOUT.max(self.context.election_timeout());
+        let deadline = deadline.response.min(Instant::now() + limit);
+        _ = self.inspect(Freshness::Linearizable, deadline, Box::new(|_store| ())).await;
+    }
+
+    /// Like [`EtcdNode::apply`], but reports an unknown outcome at the response deadline.
+    async fn apply_before(
+        &self,
+        written: &ServedRequest,
+        term: Term,
+        deadline: WriteDeadline,
+    ) -> Result<(), NodeError> {
+        let applied = timeout_at(deadline.response, self.apply(written, term)).await;
+        applied.unwrap_or(Err(NodeError::TimedOut))
     }
 
     /// Waits until this node has applied a write acknowledged by the leader of `term`.

@@ -53,6 +53,41 @@ async fn follower_polls_until_a_committed_entry_arrives() {
     assert_eq!(fixture.request_times(), [0, 50, 100]);
 }
 
+/// "No leader" would tell the client that the write had no effect.
+#[tokio::test(start_paused = true)]
+async fn committed_write_that_is_not_applied_locally_has_an_unknown_outcome() {
+    let mut written = ServedRequest::default();
+    written.index = Index(5);
+    for leader in [SILENT, None] {
+        let fixture = Fixture::new(leader, &[]);
+        let node = EtcdNode::new(&fixture.forwarder);
+        let applied = node.apply_before(&written, Term(1), default_deadline());
+        assert_eq!(timed(applied).await, (Err(NodeError::TimedOut), 30_000));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn catching_up_delays_a_membership_response_by_at_most_an_election_timeout() {
+    for (script, timeout_ms, expected_ms) in
+        [(&[SUCCEEDS][..], 9000, 0), (&[], 9000, 1000), (&[], 200, 200)]
+    {
+        let fixture = Fixture::new(SILENT, script);
+        let node = EtcdNode::new(&fixture.forwarder);
+        let deadline = Instant::now() + Duration::from_millis(timeout_ms);
+        assert_eq!(timed(node.catch_up_briefly(deadline.into())).await, ((), expected_ms));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn starting_node_catches_up_as_soon_as_it_has_a_leader() {
+    let fixture = Fixture::new(None, &[rejects_after(0, Refused::Overloaded), SUCCEEDS]);
+    let node = EtcdNode::new(&fixture.forwarder);
+    let election = fixture.set_leader_after(Duration::from_mins(1), SILENT);
+    tokio::join!(catch_up(node.context.handle.clone()), election);
+    assert_eq!(fixture.request_times(), [60_000, 60_010]);
+    assert!(node.has_caught_up());
+}
+
 #[tokio::test(start_paused = true)]
 async fn transfer_waits_through_transient_rejections_only() {
     use TransferRefusal::{Behind, NotAVoter, Slow, TimedOut};

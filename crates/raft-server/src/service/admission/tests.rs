@@ -1,0 +1,72 @@
+//! How long a call waits at the auth gate of a node that cannot catch up, on a paused clock.
+
+use std::sync::atomic::Ordering;
+
+use raft_etcd::{NodeError, SigningKey};
+use raft_replica::Owner;
+use tokio::sync::mpsc;
+use tokio_util::sync::CancellationToken;
+
+use super::*;
+use crate::security::access::Access;
+use crate::service::calls::ClientConnection;
+use crate::service::etcd;
+use crate::service::forwarding::testing::{Fixture, SILENT, timed};
+use crate::service::readiness::Readiness;
+use crate::transport::security::Remote;
+
+const READ: &str = "/etcdserverpb.KV/Range";
+const WRITE: &str = "/etcdserverpb.KV/Put";
+
+fn connect(fixture: &Fixture, access: Access) -> Calls {
+    let forwarder = &fixture.forwarder;
+    Calls::new(ClientConnection {
+        context: forwarder.context.clone(),
+        remote: Remote::default(),
+        access,
+        client: Owner::ANONYMOUS,
+        stop: CancellationToken::new(),
+        forwarder: Arc::clone(forwarder),
+        etcd: Some(etcd::start(forwarder, SigningKey::new(None).unwrap()).unwrap()),
+        pages: mpsc::channel(1).0,
+        readiness: Readiness::default(),
+        http_version: None,
+        thread: None,
+    })
+}
+
+#[tokio::test(start_paused = true)]
+async fn stale_users_delay_a_call_until_its_deadline_and_never_admit_it() {
+    let native = Some(("user-agent", "raft-rpc"));
+    for (leader, path, header, error, expected_ms) in [
+        (SILENT, READ, None, NodeError::TimedOut, 30_000),
+        (None, READ, None, NodeError::NoLeader, 30_000),
+        (None, WRITE, None, NodeError::NoLeader, 7000),
+        (None, WRITE, Some(("grpc-timeout", "20S")), NodeError::NoLeader, 19_900),
+        (None, READ, Some(("hasleader", "true")), NodeError::NoLeader, 3000),
+        (None, READ, native, NodeError::NoLeader, 3000),
+        (SILENT, READ, native, NodeError::TimedOut, 15_000),
+    ] {
+        let fixture = Fixture::new(leader, &[]);
+        let mut headers = HeaderMap::new();
+        if let Some((name, value)) = header {
+            headers.insert(name, HeaderValue::from_static(value));
+        }
+        let admission = connect(&fixture, Access::Open(None)).admission(path, &headers);
+        let (admitted, millis) = timed(admission.handler()).await;
+        let expected = (Status::from(error).to_string(), expected_ms);
+        assert_eq!((admitted.unwrap_err().to_string(), millis), expected, "{path} {header:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn optional_catch_up_leaves_half_the_time_for_the_write() {
+    for (leader, expected_ms) in [(SILENT, 3500), (None, 3000)] {
+        let fixture = Fixture::new(leader, &[]);
+        fixture.forwarder.context.handle.signals().has_kept_users.store(true, Ordering::Release);
+        let admission = connect(&fixture, Access::Full).admission(WRITE, &HeaderMap::new());
+        let (admitted, millis) = timed(admission.handler()).await;
+        assert_eq!(millis, expected_ms);
+        assert_eq!(admitted.unwrap().unwrap().admission_delay.as_millis(), expected_ms);
+    }
+}
