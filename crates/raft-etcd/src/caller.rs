@@ -6,7 +6,7 @@ mod tests;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use raft_kv::auth::{Auth, Identity};
+use raft_kv::auth::Identity;
 use raft_rpc::{Received, header, timeout_of};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -72,11 +72,6 @@ pub(crate) struct Caller {
 }
 
 impl Client {
-    /// The client's identity under `auth`, which can change while a stream is open.
-    pub(crate) fn identity_in(&self, auth: &Auth) -> &Identity {
-        if auth.is_enabled() { &self.identity } else { &self.identity_without_users }
-    }
-
     /// A client without a token. Its identity is the same whether or not authentication is enabled.
     pub(crate) fn new(identity: Identity, stop: CancellationToken) -> Self {
         Self {

@@ -9,7 +9,7 @@ use raft_api::etcd::{
     LockRequest, ProclaimRequest, ProclaimResponse, RangeRequest, RangeResponse, ResignRequest,
     ResignResponse, WatchCreateRequest,
 };
-use raft_kv::auth::{Identity, Rights};
+use raft_kv::auth::{Auth, Identity, Rights};
 use raft_kv::locks::{self, Claim};
 use raft_kv::request::{KeyUse, StoreError};
 use raft_kv::{KEY_BYTES_MAX, KeyRange, ReadBudget, Store};
@@ -21,7 +21,7 @@ use crate::errors::CallError;
 use crate::lock::{HeldLock, LockService, read_with_retries, write_txn};
 use crate::responses::{ResponseSender, Responses};
 use crate::watch::{SubscriptionEnd, Watches};
-use crate::{Backend, Freshness, NodeError};
+use crate::{Backend, Client, Freshness, NodeError};
 
 #[tonic::async_trait]
 impl Election for LockService {
@@ -63,7 +63,7 @@ impl Election for LockService {
         request: Request<LeaderRequest>,
     ) -> Result<Response<LeaderResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
-        let holder = HolderQuery::new(&caller, &request.get_ref().name)?;
+        let holder = HolderQuery::new(&self.backend, &caller, &request.get_ref().name)?;
         let read = move |store: &Store, budget| holder.read(store, budget);
         let mut response =
             self.backend.read(Freshness::Linearizable, caller.deadline, read).await?;
@@ -77,7 +77,7 @@ impl Election for LockService {
         request: Request<LeaderRequest>,
     ) -> Result<Response<Self::ObserveStream>, Status> {
         let caller = self.backend.admit(&request).await?;
-        let holder = HolderQuery::new(&caller, &request.get_ref().name)?;
+        let holder = HolderQuery::new(&self.backend, &caller, &request.get_ref().name)?;
         let backend = self.backend.clone();
         let watches = self.watches.clone();
         let memory = backend.try_reserve_stream_memory(0)?;
@@ -173,10 +173,7 @@ impl Observer {
     async fn send(&mut self, revision: i64, kv: KeyValue) -> Result<(), Status> {
         // The client may have lost its permissions before this event, even though the stream is
         // still open.
-        let permissions = self.backend.auth().rights(&self.holder.identity);
-        permissions
-            .and_then(|permissions| self.holder.check(&permissions))
-            .or(Err(NodeError::RightsLost))?;
+        self.holder.authorize(&self.backend.auth()).or(Err(NodeError::RightsLost))?;
         let version = Some((Bytes::copy_from_slice(&kv.key), kv.mod_revision));
         if self.last == version {
             return Ok(());
@@ -194,16 +191,21 @@ impl Observer {
 /// A client's query for an election's leader.
 #[derive(Clone)]
 struct HolderQuery {
-    identity: Identity,
+    backend: Backend,
+    client: Client,
     range: RangeRequest,
 }
 
 impl HolderQuery {
-    fn new(caller: &Caller, name: &[u8]) -> Result<Self, CallError> {
+    fn new(backend: &Backend, caller: &Caller, name: &[u8]) -> Result<Self, CallError> {
         if name.len() > KEY_BYTES_MAX {
             return Err(StoreError::KeyTooLong.into());
         }
-        let holder = Self { identity: caller.client.identity.clone(), range: locks::holder(name) };
+        let holder = Self {
+            backend: backend.clone(),
+            client: caller.client.clone(),
+            range: locks::holder(name),
+        };
         // Permissions from the cluster file can be checked without the store, so the call fails
         // before its stream opens.
         if let Identity::Listed(permissions) = &caller.client.identity {
@@ -217,8 +219,12 @@ impl HolderQuery {
         permissions.check(KeyRange::new(&self.range.key, &self.range.range_end), KeyUse::Read)
     }
 
+    fn authorize(&self, auth: &Auth) -> Result<(), StoreError> {
+        self.check(&auth.rights(self.backend.identity_of(&self.client, auth))?)
+    }
+
     fn read(&self, store: &Store, budget: ReadBudget) -> Result<RangeResponse, StoreError> {
-        self.check(&store.rights(&self.identity)?)?;
+        self.authorize(store.auth())?;
         store.range(&self.range, budget)
     }
 }

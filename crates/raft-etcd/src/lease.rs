@@ -66,10 +66,10 @@ impl LeaseService {
         });
         let renewals = with_slots.map(|(request, slot)| {
             let service = &self;
-            let identity = client.identity_in(&self.backend.auth());
+            let client = &client;
             async move {
                 let slot = slot.or(Err(NodeError::Stopped))?;
-                Ok::<_, Status>((slot, service.renew(identity, request?.id).await?))
+                Ok::<_, Status>((slot, service.renew(client, request?.id).await?))
             }
         });
         let mut renewals = pin!(renewals.buffered(STREAM_RENEWALS_MAX));
@@ -80,16 +80,13 @@ impl LeaseService {
         Ok(())
     }
 
-    async fn renew(
-        &self,
-        identity: &Identity,
-        id: i64,
-    ) -> Result<LeaseKeepAliveResponse, CallError> {
+    async fn renew(&self, client: &Client, id: i64) -> Result<LeaseKeepAliveResponse, CallError> {
         let _permit = self.renewals.acquire().await.expect("the semaphore is never closed");
         let backend = &self.backend;
         let deadline = WriteDeadline::for_stream(backend.settings().election_timeout);
         let request = request::Request::Renew(LeaseKeepAliveRequest { id });
-        let write = || backend.write(identity, &request, deadline);
+        let renew = |identity| backend.write(identity, &request, deadline);
+        let write = || backend.write_as(client, deadline.send, renew);
         let mut response = match retry_on_overload(deadline.send, write).await {
             Ok(request::Response::Renew(response)) => response,
             Ok(_) => return Err(UNEXPECTED_RESPONSE),

@@ -28,7 +28,7 @@ use crate::caller::Caller;
 use crate::errors::CallError;
 use crate::lease::{UNEXPECTED_RESPONSE, grant};
 use crate::watch::Watches;
-use crate::{Backend, Freshness, NodeError, WriteDeadline};
+use crate::{Backend, Client, Freshness, NodeError, WriteDeadline};
 
 /// The TTL of the implicit lease for a call that specifies none, as in etcd.
 const DEFAULT_TTL: i64 = 60;
@@ -116,16 +116,15 @@ impl LockService {
                 .await
                 .or(Err(NodeError::NoLeader))??;
         }
-        let identity = &caller.client.identity;
         let lease = match request.lease {
-            0 => self.new_lease(identity, &request.name).await?,
+            0 => self.new_lease(&caller.client, &request.name).await?,
             lease => lease,
         };
 
         let waiter = Waiter {
             backend: self.backend.clone(),
             watches: self.watches.clone(),
-            identity: identity.clone(),
+            client: caller.client.clone(),
             name: Bytes::copy_from_slice(&request.name),
             lease,
             value: Bytes::copy_from_slice(&shared_value),
@@ -145,19 +144,20 @@ impl LockService {
     }
 
     /// Grants the implicit lease for a call that specifies none.
-    async fn new_lease(&self, identity: &Identity, name: &[u8]) -> Result<i64, CallError> {
+    async fn new_lease(&self, client: &Client, name: &[u8]) -> Result<i64, CallError> {
         // Validate and authorize the lock request first, so that a rejected call does not leave a
         // lease behind.
         let enqueue_request = request::Request::Txn(locks::enqueue(name, 1, None));
         enqueue_request.check(request::OPERATIONS_MAX)?;
         let auth =
             read_with_retries(&self.backend, |store, _| Ok(Arc::clone(store.auth()))).await?;
-        if !auth.rights(identity)?.allows_request(&enqueue_request) {
+        if !auth.rights(self.backend.identity_of(client, &auth))?.allows_request(&enqueue_request) {
             return Err(StoreError::PermissionDenied.into());
         }
         let request = LeaseGrantRequest { ttl: DEFAULT_TTL, id: 0 };
         let deadline = Instant::now() + WAITER_TIMEOUT;
-        Ok(grant(&self.backend, identity, request, deadline.into()).await?.id)
+        let write = |identity| grant(&self.backend, identity, request, deadline.into());
+        Ok(self.backend.write_as(client, deadline, write).await?.id)
     }
 }
 

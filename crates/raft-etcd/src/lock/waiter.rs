@@ -34,13 +34,13 @@ use super::{HeldLock, RETRY_DELAY, WAITER_TIMEOUT, read_with_retries, write_txn}
 use crate::errors::CallError;
 use crate::lease::UNEXPECTED_RESPONSE;
 use crate::watch::{Subscription, SubscriptionEnd, Watches};
-use crate::{Backend, NodeError};
+use crate::{Backend, Client, NodeError};
 
 /// A call waiting for a lock.
 pub(super) struct Waiter {
     pub(super) backend: Backend,
     pub(super) watches: Watches,
-    pub(super) identity: Identity,
+    pub(super) client: Client,
     pub(super) name: Bytes,
     pub(super) lease: i64,
     pub(super) value: Bytes,
@@ -224,7 +224,8 @@ impl Waiter {
     async fn write(&self, txn: TxnRequest) -> Result<TxnResponse, CallError> {
         loop {
             let deadline = Instant::now() + WAITER_TIMEOUT;
-            match write_txn(&self.backend, &self.identity, txn.clone(), deadline.into()).await {
+            let write = |identity| write_txn(&self.backend, identity, txn.clone(), deadline.into());
+            match self.backend.write_as(&self.client, deadline, write).await {
                 Err(CallError::Node(NodeError::TimedOut | NodeError::NoLeader)) => {
                     sleep(RETRY_DELAY).await;
                 }

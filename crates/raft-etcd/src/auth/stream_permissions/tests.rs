@@ -1,5 +1,7 @@
 //! Races between a stream's task and permission changes on another thread.
 
+mod open_calls;
+
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
