@@ -74,6 +74,8 @@ pub use replica::Reachability;
 pub use replica::Relief;
 #[doc(hidden)]
 pub use replica::is_founding_question;
+#[doc(hidden)]
+pub use replica::{AppliedCommand, CommandSink};
 pub use replica::{MemoryUse, Replica, Turn};
 pub use request::{Answer, Consistency, Outcome, Refused, Request, RequestKind, SessionHeader};
 #[cfg(feature = "kv")]

@@ -10,6 +10,7 @@
 mod backups;
 mod bootstrap;
 mod catch_up;
+mod command_sink;
 mod leader;
 mod memory;
 mod pending_reads;
@@ -24,6 +25,7 @@ mod turn_limits;
 mod writes;
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use bytes::Bytes;
 use raft_core::pack::BytesArena;
@@ -37,6 +39,7 @@ use self::backups::Backups;
 use self::bootstrap::BootstrapGuard;
 pub use self::bootstrap::{Reachability, is_founding_question};
 use self::catch_up::CatchUp;
+pub use self::command_sink::{AppliedCommand, CommandSink};
 use self::leader::UnappliedLog;
 use self::memory::Memory;
 pub use self::memory::{MemoryUse, Relief};
@@ -125,6 +128,7 @@ pub struct Replica<S: StateMachine> {
     space: Space,
     failed_snapshots: FailedSnapshots,
     permission_changes: PermissionChanges,
+    command_sink: Option<Arc<dyn CommandSink>>,
     /// The number of deduplicated writes.
     duplicates: u64,
     /// The arena for this replica's proposals.
@@ -172,6 +176,7 @@ impl<S: StateMachine> Replica<S> {
             space: Space::default(),
             failed_snapshots: FailedSnapshots::default(),
             permission_changes: PermissionChanges::default(),
+            command_sink: None,
             duplicates: 0,
             arena: BytesArena::default(),
             turn: Turn::default(),
@@ -456,6 +461,7 @@ impl<S: StateMachine> Replica<S> {
             let outcome = self.state.apply_decoded(entry, envelope.as_ref());
             self.record_copies(entry);
             self.permission_changes.record::<S>(envelope.as_ref(), &outcome);
+            self.report_command(envelope.as_ref(), &outcome);
             if let Outcome::Applied { duplicate: true, .. } = &outcome {
                 self.duplicates += 1;
             }

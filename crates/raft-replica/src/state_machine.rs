@@ -137,10 +137,10 @@ pub trait StateMachine: Sized + Send + 'static {
         self.validate(command)
     }
 
-    /// A best-effort check that this binary preserves all data in an older version's image.
+    /// A best-effort check that this state contains all the data in an older version's image.
     /// Internal.
     #[doc(hidden)]
-    fn check_older_image(image: &[u8]) -> io::Result<()> {
+    fn check_older_image(&self, image: &[u8]) -> io::Result<()> {
         let _ = image;
         Ok(())
     }

@@ -161,9 +161,9 @@ impl<T: Typed> StateMachine for T {
     /// Deserialisation must ignore unknown fields, because a node may receive a snapshot from a
     /// newer binary. A renamed or removed field is therefore dropped silently, and only a test can
     /// detect it.
-    fn check_older_image(image: &[u8]) -> io::Result<()> {
+    fn check_older_image(&self, image: &[u8]) -> io::Result<()> {
         let mut rewritten = Vec::new();
-        TypedImage(Self::restore(&mut &image[..])?).write_to(&mut rewritten)?;
+        self.image().write_to(&mut rewritten)?;
         let old = rmpv::decode::read_value(&mut &image[..])?;
         let new = rmpv::decode::read_value(&mut &rewritten[..])?;
         match find_lost_path(&old, &new) {

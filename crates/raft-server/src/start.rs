@@ -66,8 +66,8 @@ use self::data_dir::{
 };
 pub(crate) use self::joining::{first_start, query_members};
 pub(crate) use self::preflight::check_memory;
-pub(crate) use self::running::panic_error;
 use self::running::{FLUSH_TIMEOUT, OpenPorts, OpenedNode, Running};
+pub(crate) use self::running::{panic_error, panic_message};
 use crate::error::ServerError;
 use crate::memory::budget::MemoryBudget;
 use crate::monitor::http;

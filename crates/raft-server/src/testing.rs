@@ -24,6 +24,7 @@
 
 mod cluster;
 mod determinism;
+mod history;
 mod node;
 mod state;
 

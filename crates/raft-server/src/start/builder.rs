@@ -7,7 +7,7 @@ use std::sync::{Arc, OnceLock};
 use raft_api::cluster::{AccessRules, ClusterSpec, TlsFiles, TlsMode};
 use raft_core::NodeId;
 use raft_etcd::flags::Flags;
-use raft_replica::StateMachine;
+use raft_replica::{CommandSink, StateMachine};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -23,6 +23,8 @@ pub struct ServerBuilder {
     pub(crate) joins: bool,
     pub(crate) join_address: Option<String>,
     pub(crate) record: Option<PathBuf>,
+    /// Set only in a test cluster.
+    pub(crate) command_sink: Option<Arc<dyn CommandSink>>,
     pub(crate) distrust: BTreeSet<NodeId>,
     pub(crate) dial: BTreeMap<NodeId, String>,
     pub(crate) debug_faults: Option<PathBuf>,
@@ -47,6 +49,7 @@ impl ServerBuilder {
             joins: false,
             join_address: None,
             record: None,
+            command_sink: None,
             distrust: BTreeSet::new(),
             dial: BTreeMap::new(),
             debug_faults: None,

@@ -40,7 +40,7 @@ pub(super) fn open<S: StateMachine + Default>(
     clock: Clock,
     budget: &MemoryBudget,
 ) -> Result<Opened<S>, OpenError> {
-    let ServerBuilder { config, joins, distrust, .. } = options;
+    let ServerBuilder { config, joins, distrust, command_sink, .. } = options;
     let cluster = config.cluster_id();
     let fresh_incarnation = Incarnation(rand::random());
     let raft = &config.raft;
@@ -76,6 +76,9 @@ pub(super) fn open<S: StateMachine + Default>(
     let mut opened = raft_replica::open(disk, &node.data_dir, options, S::default, clock.now())?;
     opened.replica.free_state_before_loading(S::default);
     opened.replica.set_history_limits(config.history.bytes_max, config.history.saved_bytes_max);
+    if let Some(sink) = command_sink {
+        opened.replica.set_command_sink(Arc::clone(sink));
+    }
     budget.init_limits(&mut opened.replica);
     Ok(opened)
 }

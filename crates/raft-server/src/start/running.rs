@@ -341,7 +341,11 @@ async fn catch_panic(driver: impl Future<Output = ()>) -> Result<(), ServerError
 }
 
 pub(crate) fn panic_error(payload: &dyn Any) -> ServerError {
+    let message = panic_message(payload).to_owned();
+    ServerError::Panic { entry: take_unfinished_entry(), message }
+}
+
+pub(crate) fn panic_message(payload: &dyn Any) -> &str {
     let text = payload.downcast_ref::<String>().map(String::as_str);
-    let message = text.or(payload.downcast_ref::<&str>().copied()).unwrap_or("no message");
-    ServerError::Panic { entry: take_unfinished_entry(), message: message.to_owned() }
+    text.or(payload.downcast_ref::<&str>().copied()).unwrap_or("no message")
 }

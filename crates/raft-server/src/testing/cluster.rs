@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::{self, Display, Write as _};
 use std::marker::PhantomData;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use std::{fs, io, thread};
@@ -16,8 +17,9 @@ use tempfile::TempDir;
 use tokio::net::TcpSocket;
 use tokio::time::{Instant, sleep};
 
+use super::history::CommandHistory;
 use super::node::Node;
-use super::state::{comparable_bytes, difference};
+use super::state::{comparable_bytes, difference, image_bytes};
 use crate::error::ServerError;
 use crate::handle::Handle;
 use crate::start::ServerBuilder;
@@ -62,6 +64,15 @@ impl fmt::Debug for ClusterError {
 
 fn step_error(step: impl Display, error: impl Display) -> ClusterError {
     ClusterError(format!("{step}: {error}"))
+}
+
+fn replay_error(error: impl Display) -> ClusterError {
+    step_error("the new version cannot replay the old commands", error)
+}
+
+/// Only a custom state machine can have two versions in one test.
+fn is_custom<S: StateMachine>() -> bool {
+    S::NAME != KvStore::NAME
 }
 
 impl<S: StateMachine + Default> Cluster<S> {
@@ -128,21 +139,22 @@ impl<S: StateMachine + Default> Cluster<S> {
     /// Existing clients keep working. The state machine version is unchanged until
     /// [`Cluster::upgrade`]. A quorum must be running.
     ///
-    /// Fails if a [`Typed`] state loses part of an old snapshot, or if a node replays its log tail
-    /// with different replies than the old nodes gave.
+    /// `New` also replays every command since the cluster started. The upgrade fails if it cannot
+    /// decode one, panics, or gives a different reply. It also fails if a [`Typed`] state loses or
+    /// changes data, either in that replay or when it is restored from an old snapshot.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is not cancel safe. The future owns the cluster, so dropping it drops the
+    /// cluster.
     pub async fn rolling_update<New: StateMachine + Default>(
         self,
     ) -> Result<Cluster<New>, ClusterError> {
         let Self { nodes, .. } = self;
         nodes.catch_up().await?;
-        if let Some((_, handle)) = nodes.handles().first()
-            && let Some((_, image)) = handle.read_machine(comparable_bytes::<S>).await
-            && S::NAME == New::NAME
-        {
-            let checked = New::check_older_image(&image);
-            checked.map_err(|error| {
-                step_error("the new version cannot read an old snapshot", error)
-            })?;
+        // With another name, the first node fails to start.
+        if is_custom::<S>() && S::NAME == New::NAME {
+            nodes.check_compatibility::<S, New>().await?;
         }
         for id in nodes.spec.nodes.iter().map(|node| node.id.0) {
             let node = nodes.running.lock().remove(&id);
@@ -152,6 +164,8 @@ impl<S: StateMachine + Default> Cluster<S> {
             nodes.start::<New>(id).await?;
             nodes.catch_up().await?;
         }
+        // Clients may have sent more commands in the meantime.
+        nodes.history.replay::<New>(..).map_err(replay_error)?;
         Ok(Cluster { nodes, machine: PhantomData })
     }
 
@@ -223,6 +237,7 @@ struct Nodes {
     spec: ClusterSpec,
     client: Client,
     running: Mutex<BTreeMap<u64, Node>>,
+    history: Arc<CommandHistory>,
     time_offset_ms: AtomicU64,
     /// Bound sockets that do not listen. They keep the system from assigning their ports to other
     /// sockets, even while a node is down.
@@ -256,6 +271,7 @@ impl Nodes {
             spec,
             client,
             running: Mutex::default(),
+            history: Arc::default(),
             time_offset_ms: AtomicU64::new(0),
             _reserved_ports: ports,
             _dir: dir,
@@ -268,8 +284,11 @@ impl Nodes {
             return Err(ClusterError(format!("the cluster has no node {id}")));
         }
         let start_error = |error| step_error(format_args!("node {id} failed to start"), error);
-        let node = Node::start::<S>(ServerBuilder::new(self.spec.clone(), NodeId(id)));
-        let node = node.map_err(start_error)?;
+        let mut builder = ServerBuilder::new(self.spec.clone(), NodeId(id));
+        if is_custom::<S>() {
+            builder.command_sink = Some(Arc::<CommandHistory>::clone(&self.history));
+        }
+        let node = Node::start::<S>(builder).map_err(start_error)?;
         let started = node.started();
         // The cluster owns the node even if the caller drops this future.
         self.running.lock().insert(id, node);
@@ -283,6 +302,22 @@ impl Nodes {
             Some(node) => node.kill().map_err(start_error),
             None => Ok(()),
         }
+    }
+
+    /// Checks that `New` reaches the current state both from a snapshot and from the commands.
+    async fn check_compatibility<Old: StateMachine, New: StateMachine + Default>(
+        &self,
+    ) -> Result<(), ClusterError> {
+        let Some((_, handle)) = self.handles().pop() else { return Ok(()) };
+        let read = async || handle.read_machine(Old::image).await;
+        let (applied, image) = wait_for("a node has not loaded its state", read).await?;
+        let image = image_bytes(&image);
+
+        New::restore(&mut &image[..])
+            .and_then(|restored| restored.check_older_image(&image))
+            .map_err(|error| step_error("the new version cannot read an old snapshot", error))?;
+        let replayed: New = self.history.replay(..=applied).map_err(replay_error)?;
+        replayed.check_older_image(&image).map_err(replay_error)
     }
 
     async fn broadcast_time_offset(&self) {

@@ -8,7 +8,7 @@ use raft_replica::StateMachine;
 use raft_sdk::Typed;
 use raft_sdk::internal::encode_message;
 
-use super::state::{difference, image_bytes};
+use super::state::{difference, excerpt, image_bytes};
 
 /// The delay after the first copy, so that even a clock with one-second resolution has advanced.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -181,6 +181,6 @@ fn compare(first: &Step, second: &Step, name: &str) -> Option<String> {
 }
 
 fn position(commands: &[Bytes], index: usize, version: u32) -> String {
-    let command: String = String::from_utf8_lossy(&commands[index]).chars().take(200).collect();
+    let command = excerpt(&commands[index]);
     format!("After command {} (`{command}`) at state machine version {version}", index + 1)
 }

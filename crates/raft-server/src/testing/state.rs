@@ -23,6 +23,11 @@ pub(super) fn comparable_bytes<S: StateMachine>(machine: &S) -> Vec<u8> {
     }
 }
 
+/// The start of a command, for a message.
+pub(super) fn excerpt(command: &[u8]) -> String {
+    String::from_utf8_lossy(command).chars().take(200).collect()
+}
+
 /// Shows the first difference between two named byte strings, in two lines. `None` if they are
 /// equal.
 pub(super) fn difference(

@@ -245,6 +245,57 @@ async fn rolling_update_finds_unsafe_changes() {
     assert!(other.contains("gave different replies"), "{other}");
 }
 
+/// Defines a state machine version with these fields in its command. It adds up their values.
+macro_rules! adder {
+    ($name:ident, $command:ident { $($field:ident: $type:ty),* }) => {
+        #[derive(Clone, Default, Serialize, Deserialize)]
+        struct $name(u64);
+
+        #[derive(Serialize, Deserialize)]
+        struct $command { $($field: $type),* }
+
+        impl Typed for $name {
+            const NAME: &str = "adder";
+            type Command = Option<$command>;
+            type Reply = ();
+            type Query = ();
+            type Answer = ();
+
+            fn apply(&mut self, command: Self::Command, _version: u32) {
+                let Some(command) = command else { return };
+                $(self.0 += Option::<u64>::from(command.$field).unwrap_or(0);)*
+            }
+
+            fn query(&self, (): ()) {}
+        }
+    };
+}
+
+adder!(Adder, Add { amount: u64 });
+adder!(OptionalFee, AddOptionalFee { amount: u64, fee: Option<u64> });
+adder!(RequiredFee, AddRequiredFee { amount: u64, fee: u64 });
+adder!(RenamedAmount, AddRenamed { sum: Option<u64> });
+
+#[tokio::test]
+async fn rolling_update_replays_compacted_commands() {
+    async fn update<New: Typed>() -> Result<(), String> {
+        let cluster = Cluster::<Adder>::start(1).await.unwrap();
+        let client = cluster.client();
+        client.propose(Some(Add { amount: 7 })).await.unwrap();
+        // The node applies the command again, but it must count only once.
+        cluster.restart(1).await.unwrap();
+        for _ in 0..50 {
+            client.propose(None).await.unwrap();
+        }
+        cluster.rolling_update::<New>().await.map(drop).map_err(|error| error.to_string())
+    }
+    let (optional, required, renamed) =
+        tokio::join!(update::<OptionalFee>(), update::<RequiredFee>(), update::<RenamedAmount>());
+    assert_eq!(optional, Ok(()));
+    assert!(required.unwrap_err().contains(r#"{"amount":7}"#));
+    assert!(renamed.unwrap_err().contains("`state`"));
+}
+
 #[tokio::test]
 async fn panic_of_a_node_fails_the_test() {
     let cluster = Cluster::<Faulty>::start(1).await.unwrap();
@@ -324,5 +375,6 @@ async fn all_nodes_use_the_log_time_that_a_test_advances() {
         }
     }
     cluster.assert_equal_states().await;
+    cluster.rolling_update::<Stopwatch>().await.expect("the replay uses the original times");
     assert_deterministic::<Stopwatch>([(); 3], [()]);
 }
