@@ -31,6 +31,7 @@
 //! |---|---|
 //! | a state machine | [`Typed`] (serde), [`StateMachine`] (bytes), or the built-in [`KvStore`] |
 //! | a server | [`main!`], or [`ServerBuilder`] to embed a node with your own CLI and runtime |
+//! | an embedded node's leadership and progress | [`NodeWatch`] |
 //! | its clients | [`client::connect`] and [`client::TypedClient`] |
 //! | its tests | [`testing::Cluster`] and [`testing::assert_deterministic`] |
 //!
@@ -69,6 +70,7 @@ mod latency;
 pub mod logging;
 mod memory;
 mod monitor;
+mod node_watch;
 mod process;
 mod program;
 mod security;
@@ -84,6 +86,7 @@ pub use cli::main;
 #[expect(deprecated, reason = "the deprecated API")]
 pub use compat::{Options, RescueError, Rescued, StartError, rescue, run};
 pub use error::{RecoveryError, ServerError};
+pub use node_watch::{NodeState, NodeWatch};
 pub use process::fatal::abort_on_panic;
 pub use raft_core::NodeId;
 pub use raft_replica::{Image, Invalid, KvImage, KvStore, StateMachine};

@@ -71,6 +71,7 @@ pub(crate) use self::running::{panic_error, panic_message};
 use crate::error::ServerError;
 use crate::memory::budget::MemoryBudget;
 use crate::monitor::http;
+use crate::node_watch;
 use crate::process::clock::Clock;
 use crate::process::limits::Limits;
 use crate::process::recording::Recording;
@@ -203,7 +204,9 @@ async fn run_once<S: StateMachine + Default>(
 
     // Serve until the node stops.
     let _tasks = announced::spawn(options, node, &running.context, &lifecycle.stop);
-    let result = running.until_stopped(ports, pages, lifecycle.stop.clone()).await;
+    let publishing = node_watch::publish(id, running.context.handle.clone(), &options.states);
+    let (result, ()) =
+        tokio::join!(running.until_stopped(ports, pages, lifecycle.stop.clone()), publishing);
     if let Some(recording) = recording {
         recording.finish();
     }

@@ -8,11 +8,13 @@ use raft_api::cluster::{AccessRules, ClusterSpec, TlsFiles, TlsMode};
 use raft_core::NodeId;
 use raft_etcd::flags::Flags;
 use raft_replica::{CommandSink, StateMachine};
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::error::ServerError;
 use crate::handle::Handle;
+use crate::node_watch::{NodeState, NodeWatch};
 
 /// Configures and runs a node. Settings made here override the cluster file.
 #[derive(Debug)]
@@ -38,6 +40,8 @@ pub struct ServerBuilder {
     pub(crate) threads: TaskTracker,
     /// Set to the node's handle once it is serving.
     pub(crate) handle: Arc<OnceLock<Handle>>,
+    /// Dropping it tells each [`NodeWatch`] that the node has stopped.
+    pub(crate) states: watch::Sender<NodeState>,
 }
 
 impl ServerBuilder {
@@ -58,6 +62,7 @@ impl ServerBuilder {
             connection_threads: None,
             threads: TaskTracker::new(),
             handle: Arc::default(),
+            states: watch::Sender::default(),
         }
     }
 
@@ -112,6 +117,11 @@ impl ServerBuilder {
     /// when the process exits.
     pub fn debug_faults(self, dir: impl Into<PathBuf>) -> Self {
         Self { debug_faults: Some(dir.into()), ..self }
+    }
+
+    /// Returns a watch on the node's leader and applied index.
+    pub fn watch(&self) -> NodeWatch {
+        NodeWatch::new(&self.states)
     }
 
     /// Runs the node until `stop` is cancelled.

@@ -29,3 +29,10 @@ fn guide_shows_the_examples() {
     }
     assert_eq!(bank, include_str!("../../examples/bank/bank.rs"));
 }
+
+#[test]
+fn guide_shows_the_tested_leader_recipe() {
+    let blocks = code_blocks(GUIDE, "rust");
+    let recipe = blocks.iter().find(|block| block.contains("fn work_as_leader")).unwrap();
+    assert!(include_str!("node_watch.rs").contains(recipe));
+}

@@ -39,6 +39,7 @@ mod memory_gauge;
 mod metrics;
 mod monitoring_files;
 mod mutants;
+mod node_watch;
 mod owners;
 mod panics;
 mod permissions;

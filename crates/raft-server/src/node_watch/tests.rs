@@ -1,0 +1,72 @@
+//! A watch on a scripted driver. Each of its futures is dropped after one poll.
+
+use std::sync::Arc;
+
+use futures_util::FutureExt as _;
+use raft_core::{Index, RoleName, Term};
+
+use super::*;
+use crate::handle::{DriverChannels, NodeView};
+
+const ID: NodeId = NodeId(1);
+
+fn leader() -> (Handle, DriverChannels) {
+    let view = NodeView {
+        role: RoleName::Leader,
+        term: Term(1),
+        leader: Some(ID),
+        is_member: true,
+        is_joining: false,
+        has_lost_data: false,
+        removed: false,
+        members_as_of: Index(1),
+    };
+    Handle::new(view, 1 << 20, &usize::MAX.into(), Arc::default())
+}
+
+#[test]
+fn cancelled_waits_miss_neither_a_change_nor_the_stop() {
+    let (handle, driver) = leader();
+    let states = watch::Sender::default();
+    let mut node = NodeWatch::new(&states);
+    let mut idle = node.clone();
+    let mut publishing = Box::pin(publish(ID, handle, &states));
+    let mut next = || {
+        assert_eq!(node.changed().now_or_never(), None);
+        assert_eq!(node.wait_for(|_| false).now_or_never(), None);
+        publishing.as_mut().now_or_never();
+        node.changed().now_or_never().flatten()
+    };
+
+    assert!(next().unwrap().is_leader);
+    driver.signals.publish_applied(4);
+    driver.signals.publish_applied(5);
+    assert_eq!(next().unwrap().applied_index, 5);
+    driver.view.send_modify(|view| view.members_as_of = Index(6));
+    assert_eq!(next(), None, "nothing visible has changed");
+    driver.view.send_modify(|view| view.term = Term(3));
+    assert_eq!(next().unwrap().term, 3);
+    drop(driver);
+    assert!(!next().unwrap().is_leader);
+
+    drop(publishing);
+    drop(states);
+    assert_eq!(idle.current(), None);
+    assert_eq!(idle.changed().now_or_never(), Some(None));
+    assert_eq!(idle.wait_for(|_| true).now_or_never(), Some(None));
+}
+
+#[test]
+fn the_driver_has_a_subscriber_only_while_there_is_a_watch() {
+    let (handle, driver) = leader();
+    let states = watch::Sender::default();
+    assert_eq!(publish(ID, handle.clone(), &states).now_or_never(), Some(()));
+
+    let node = NodeWatch::new(&states);
+    let mut publishing = Box::pin(publish(ID, handle, &states));
+    assert_eq!(publishing.as_mut().now_or_never(), None);
+    assert!(driver.signals.publish_applied(1));
+    drop(node);
+    assert_eq!(publishing.as_mut().now_or_never(), Some(()));
+    assert!(!driver.signals.publish_applied(2));
+}
