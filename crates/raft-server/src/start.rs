@@ -88,10 +88,11 @@ use crate::transport::ports::Port;
 /// A client can tell a node that is waiting to join a cluster to bootstrap one instead. The node
 /// then stops, records itself as the only member in its data directory, and restarts.
 pub(crate) async fn run<S: StateMachine + Default>(
-    options: ServerBuilder,
+    mut options: ServerBuilder,
     stop: CancellationToken,
     serving: CancellationToken,
 ) -> Result<(), ServerError> {
+    crate::config::clamp_durations(&mut options.config);
     preflight::check_settings(&options.config)?;
     preflight::check_auth(&options.config, Services::for_state_machine::<S>())?;
 

@@ -171,8 +171,9 @@ impl<S: StateMachine + Default> Cluster<S> {
 
     /// Advances the log's clock. The next command sees the new time: see [`Typed::set_time`].
     pub async fn advance_time(&self, by: Duration) {
-        let by_ms = u64::try_from(by.as_millis()).expect("the time fits into the log");
-        self.nodes.time_offset_ms.fetch_add(by_ms, Ordering::Relaxed);
+        let by_ms = u64::try_from(by.as_millis()).unwrap_or(u64::MAX);
+        let add = |offset_ms: u64| Some(offset_ms.saturating_add(by_ms));
+        _ = self.nodes.time_offset_ms.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add);
         self.nodes.broadcast_time_offset().await;
     }
 

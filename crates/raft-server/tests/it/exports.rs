@@ -69,6 +69,31 @@ async fn an_application_embeds_and_recovers_a_node() {
     assert!(path.ends_with("IDENTITY"), "{}", path.display());
 }
 
+#[tokio::test]
+async fn a_node_runs_with_any_duration() {
+    let usual = Duration::from_secs(20);
+    // A client cannot respond to a ping in no time.
+    for (duration, keepalive_timeout) in [(Duration::ZERO, usual), (Duration::MAX, Duration::MAX)] {
+        let cluster = Cluster::new(1);
+        let mut spec = spec(&cluster, "test");
+        spec.raft.heartbeat = duration;
+        spec.raft.election_timeout = DurationRange::exactly(duration);
+        spec.etcd.progress_interval = duration;
+        spec.etcd.keepalive_interval = duration;
+        spec.etcd.keepalive_timeout = keepalive_timeout;
+        spec.etcd.retention = Some(Retention::Age(duration));
+
+        let stop = CancellationToken::new();
+        let application = async {
+            let kv = Client::new(Options::new([cluster.client_address(1)])).kv();
+            until("a write", async || kv.put("key", "value").await).await;
+            stop.cancel();
+        };
+        let node = ServerBuilder::new(spec, ID).run::<KvStore>(stop.clone());
+        tokio::join!(node, application).0.unwrap();
+    }
+}
+
 /// The remaining types. This function only has to compile.
 const _: fn(ClusterSpec, ServerError, Membership) = |spec, error, membership| {
     let _: ClusterId = spec.cluster_id();

@@ -378,3 +378,12 @@ async fn all_nodes_use_the_log_time_that_a_test_advances() {
     cluster.rolling_update::<Stopwatch>().await.expect("the replay uses the original times");
     assert_deterministic::<Stopwatch>([(); 3], [()]);
 }
+
+#[tokio::test]
+async fn log_time_saturates() {
+    let cluster = Cluster::<Stopwatch>::start(1).await.unwrap();
+    cluster.advance_time(Duration::MAX).await;
+    cluster.advance_time(Duration::from_secs(1)).await;
+    let end = SystemTime::UNIX_EPOCH + Duration::from_millis(u64::MAX);
+    assert_eq!(cluster.client().propose(()).await, Ok(end));
+}
