@@ -32,6 +32,11 @@ pub struct Options {
     pub debug_faults: Option<PathBuf>,
 }
 
+/// Runs a node until `stop` is cancelled.
+///
+/// # Cancel safety
+///
+/// This function is not cancel safe: see [`ServerBuilder::run`].
 #[deprecated(note = "use `ServerBuilder::run`")]
 pub async fn run<S: StateMachine + Default>(
     options: Options,

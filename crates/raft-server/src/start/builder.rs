@@ -129,6 +129,13 @@ impl ServerBuilder {
     /// The node then shuts down gracefully: it stops accepting requests, drains the pending ones,
     /// and persists queued data. The state machine starts from `S::default()`. If it panics, the
     /// node stops and returns an error.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is not cancel safe. Dropping the future stops the node abruptly. No acknowledged
+    /// write is lost, but pending writes have an unknown outcome, and the ports and the data
+    /// directory are released in the background. To shut down gracefully, cancel `stop` and keep
+    /// awaiting the future.
     pub async fn run<S: StateMachine + Default>(
         self,
         stop: CancellationToken,

@@ -77,6 +77,10 @@ fn is_custom<S: StateMachine>() -> bool {
 
 impl<S: StateMachine + Default> Cluster<S> {
     /// Starts a new cluster with this many nodes and waits until all of them follow a leader.
+    ///
+    /// # Cancel safety
+    ///
+    /// Dropping the future kills the nodes and removes their directory.
     pub async fn start(nodes: u64) -> Result<Self, ClusterError> {
         let cluster = Self { nodes: Nodes::prepare(nodes)?, machine: PhantomData };
         for id in 1..=nodes {
@@ -99,6 +103,10 @@ impl<S: StateMachine + Default> Cluster<S> {
     /// # Panics
     ///
     /// If there is no leader for 30 seconds.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe.
     pub async fn leader(&self) -> u64 {
         let find = async || {
             let views = self.nodes.handles().into_iter().map(|(id, handle)| (id, handle.view()));
@@ -113,6 +121,10 @@ impl<S: StateMachine + Default> Cluster<S> {
     /// # Panics
     ///
     /// If the node is not running.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe. If it does not complete, the node keeps running.
     #[expect(clippy::unused_async, reason = "a later version may wait without blocking")]
     pub async fn kill(&self, id: u64) {
         let node = self.nodes.running.lock().remove(&id);
@@ -120,6 +132,10 @@ impl<S: StateMachine + Default> Cluster<S> {
     }
 
     /// Kills the [leader](Cluster::leader), and returns its ID.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe. If it does not complete, no node is killed.
     pub async fn kill_leader(&self) -> u64 {
         let leader = self.leader().await;
         self.kill(leader).await;
@@ -127,6 +143,11 @@ impl<S: StateMachine + Default> Cluster<S> {
     }
 
     /// Restarts a node from its files, killing it first if it is running.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is not cancel safe. The node keeps starting, but its clock may lack the time
+    /// from [`Cluster::advance_time`].
     pub async fn restart(&self, id: u64) -> Result<(), ClusterError> {
         if self.nodes.running.lock().contains_key(&id) {
             self.kill(id).await;
@@ -157,10 +178,7 @@ impl<S: StateMachine + Default> Cluster<S> {
             nodes.check_compatibility::<S, New>().await?;
         }
         for id in nodes.spec.nodes.iter().map(|node| node.id.0) {
-            let node = nodes.running.lock().remove(&id);
-            if let Some(node) = node {
-                assert_clean_exit(id, node.stop().await);
-            }
+            nodes.stop(id).await;
             nodes.start::<New>(id).await?;
             nodes.catch_up().await?;
         }
@@ -170,6 +188,10 @@ impl<S: StateMachine + Default> Cluster<S> {
     }
 
     /// Advances the log's clock. The next command sees the new time: see [`Typed::set_time`].
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is not cancel safe. Some nodes may not see the new time until the next call.
     pub async fn advance_time(&self, by: Duration) {
         let by_ms = u64::try_from(by.as_millis()).unwrap_or(u64::MAX);
         let add = |offset_ms: u64| Some(offset_ms.saturating_add(by_ms));
@@ -179,6 +201,10 @@ impl<S: StateMachine + Default> Cluster<S> {
 
     /// Switches to the newest state machine version, as `raft-client upgrade` does. All nodes must
     /// be running.
+    ///
+    /// # Cancel safety
+    ///
+    /// If the future is dropped, the upgrade may still take effect. It is safe to retry.
     pub async fn upgrade(&self) -> Result<(), ClusterError> {
         let upgraded = self.nodes.client.upgrade(TIMEOUT).await;
         upgraded.map(drop).map_err(|error| step_error("the cluster was not upgraded", error))
@@ -191,6 +217,10 @@ impl<S: StateMachine + Default> Cluster<S> {
     ///
     /// If the states differ, if no node is running, or if the nodes do not reach the same entry
     /// within 30 seconds.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe.
     pub async fn assert_equal_states(&self) {
         let read = async || {
             let mut states = Vec::new();
@@ -277,6 +307,16 @@ impl Nodes {
             _reserved_ports: ports,
             _dir: dir,
         })
+    }
+
+    /// Stops a node gracefully, if it is running.
+    async fn stop(&self, id: u64) {
+        // The cluster owns the node until it has exited, even if the caller drops this future.
+        let Some(exited) = self.running.lock().get(&id).map(Node::stop) else { return };
+        exited.await;
+        if let Some(node) = self.running.lock().remove(&id) {
+            assert_clean_exit(id, node.kill());
+        }
     }
 
     /// Starts a node and waits until it is serving.

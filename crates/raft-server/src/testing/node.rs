@@ -68,10 +68,10 @@ impl Node {
     }
 
     /// Stops the node as SIGTERM would, so a leader transfers its leadership.
-    pub(super) async fn stop(self) -> Result<(), ServerError> {
+    /// Completes when the node has exited.
+    pub(super) fn stop(&self) -> impl Future<Output = ()> + use<> {
         self.stop.cancel();
-        self.exited.cancelled().await;
-        self.kill()
+        self.exited.clone().cancelled_owned()
     }
 
     /// Kills the node without notifying its peers and waits for it to release its directory.
