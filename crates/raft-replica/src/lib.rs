@@ -38,6 +38,7 @@ mod kv_store;
 mod log_time;
 mod machine_name;
 mod open;
+mod panic_guard;
 mod random;
 mod recording;
 mod replica;
@@ -67,11 +68,14 @@ pub use jobs::{SnapshotDone, SnapshotJob};
 #[cfg(feature = "kv")]
 pub use kv_store::{KvImage, KvStore};
 pub use open::{OpenError, OpenReport, Opened, Options, open, open_at_level, set_initial_members};
+pub use panic_guard::guarded_method;
 pub use recording::RecordSink;
 #[doc(hidden)]
 pub use replica::Reachability;
 #[doc(hidden)]
 pub use replica::Relief;
+#[doc(hidden)]
+pub use replica::SlowCall;
 #[doc(hidden)]
 pub use replica::is_founding_question;
 #[doc(hidden)]

@@ -18,6 +18,7 @@ mod permissions;
 mod quota;
 mod results;
 mod retries;
+mod slow_calls;
 mod snapshot_markers;
 mod snapshots;
 mod space;
@@ -46,6 +47,8 @@ pub use self::memory::{MemoryUse, Relief};
 use self::pending_reads::{PendingReads, ReadKind};
 use self::permissions::PermissionChanges;
 use self::quota::Quota;
+pub use self::slow_calls::SlowCall;
+use self::slow_calls::{Call, CallTimer};
 use self::snapshot_markers::SnapshotMarkers;
 use self::snapshots::{FailedSnapshots, NextSnapshot};
 use self::space::Space;
@@ -135,6 +138,7 @@ pub struct Replica<S: StateMachine> {
     arena: BytesArena,
     turn: Turn<S>,
     turn_limits: TurnLimits,
+    call_timer: CallTimer,
 }
 
 impl<S: StateMachine> Replica<S> {
@@ -181,6 +185,7 @@ impl<S: StateMachine> Replica<S> {
             arena: BytesArena::default(),
             turn: Turn::default(),
             turn_limits: TurnLimits::default(),
+            call_timer: CallTimer::default(),
         }
     }
 
@@ -458,7 +463,9 @@ impl<S: StateMachine> Replica<S> {
                 break;
             }
 
+            let started_at = self.call_timer.now();
             let outcome = self.state.apply_decoded(entry, envelope.as_ref());
+            self.call_timer.record(Call::Apply(entry.id.index), started_at);
             self.record_copies(entry);
             self.permission_changes.record::<S>(envelope.as_ref(), &outcome);
             self.report_command(envelope.as_ref(), &outcome);

@@ -14,6 +14,12 @@ use bytes::Bytes;
 /// types, implement `Typed` instead. The state machine need not handle retries: if a client sends a
 /// command twice within a session, the replica applies it once.
 ///
+/// # Time budget
+///
+/// `apply` and `query` run on the thread that sends heartbeats. Each call must return within a
+/// third of the minimum election timeout: 100 ms by default. A slower call is logged, and can cause
+/// an election.
+///
 /// # Versioning
 ///
 /// After a restart, a node replays the tail of its log, and other nodes may be running an older
@@ -75,7 +81,9 @@ pub trait StateMachine: Sized + Send + 'static {
         Ok(())
     }
 
-    /// Runs a query against the current state.
+    /// Runs a query against the current state, within the [time budget](StateMachine#time-budget).
+    ///
+    /// A panic fails only this request, unless the binary is built with `panic = "abort"`.
     fn query(&self, query: &[u8]) -> Result<Bytes, Invalid>;
 
     /// Returns a frozen copy of the current state.

@@ -54,9 +54,10 @@ use crate::handle::{DriverChannels, DriverQuery, NodeView, QueuedRequest, Reques
 use crate::identity::{ClusterIdentity, active_versions};
 use crate::latency::{StdInstant, WriteLatency};
 use crate::memory::budget::MemoryBudget;
-use crate::process::clock::Clock;
+use crate::process::clock::{Clock, coarse_time};
 use crate::process::fatal;
 use crate::process::fatal::Cause;
+use crate::service::Services;
 use crate::storage::Completion;
 use crate::storage::queue::Queue;
 use crate::storage::writer;
@@ -161,7 +162,7 @@ const SLOW_TURN_DEBUG_THRESHOLD: Duration = Duration::from_millis(10);
 impl<S: StateMachine> EventLoop<S> {
     /// Creates the event loop of a newly opened replica.
     pub(crate) fn new(
-        replica: Replica<S>,
+        mut replica: Replica<S>,
         inbox: Inbox<S>,
         outputs: Outputs<S>,
         clock: Clock,
@@ -169,6 +170,10 @@ impl<S: StateMachine> EventLoop<S> {
         rejoin_commands: String,
         stop_serving: CancellationToken,
     ) -> Self {
+        // The key-value store splits long operations across turns, and needs no timing.
+        if Services::for_state_machine::<S>() == Services::General {
+            replica.time_calls(coarse_time);
+        }
         let me = replica.node().id();
         let view = *inbox.channels.view.borrow();
         outputs.address_book.update_members(replica.node().membership());
@@ -231,8 +236,10 @@ impl<S: StateMachine> EventLoop<S> {
 
     /// Logs a slow turn. Turns never block, so a slow one means that the node is CPU-bound, which
     /// also delays its heartbeats.
-    fn log_slow_turn(&self, elapsed: Duration) {
-        if elapsed >= SLOW_TURN_WARN_THRESHOLD {
+    fn log_slow_turn(&mut self, elapsed: Duration) {
+        if let Some(call) = self.driver.replica_mut().take_slow_call() {
+            tracing::warn!(node = %self.me, "slow state machine: {call}; this can cause elections");
+        } else if elapsed >= SLOW_TURN_WARN_THRESHOLD {
             tracing::warn!(node = %self.me, ms = elapsed.as_millis(), "the main thread was busy, so heartbeats may be late");
         } else if elapsed >= SLOW_TURN_DEBUG_THRESHOLD {
             tracing::debug!(node = %self.me, ms = elapsed.as_millis(), "the main thread was busy");

@@ -49,6 +49,12 @@ use serde::de::DeserializeOwned;
 /// contain a `HashMap` or `HashSet`, whose iteration order differs between nodes.
 /// [`Typed::set_time`] provides a time that all nodes agree on.
 ///
+/// # Time budget
+///
+/// `apply` and `query` run on the thread that sends heartbeats. Each call must return within a
+/// third of the minimum election timeout: 100 ms by default. A slower call is logged, and can cause
+/// an election.
+///
 /// # Encoding
 ///
 /// Commands, queries and their results are JSON, so their map keys must be strings or integers.
@@ -92,7 +98,9 @@ pub trait Typed: Clone + Default + Serialize + DeserializeOwned + Send + 'static
         let _ = (now, version);
     }
 
-    /// Runs a query against the current state. A panic terminates the node.
+    /// Runs a query against the current state, within the [time budget](Typed#time-budget).
+    ///
+    /// A panic fails only this request, unless the binary is built with `panic = "abort"`.
     fn query(&self, query: Self::Query) -> Self::Answer;
 
     /// Validates a command before the leader appends it to the log. The error message is returned

@@ -4,8 +4,9 @@
 use bytes::Bytes;
 use raft_core::{Apply, Committed, Index, Token};
 
-use super::{ReadKind, Replica};
+use super::{Call, ReadKind, Replica};
 use crate::envelope::Envelope;
+use crate::panic_guard;
 use crate::request::{Answer, Outcome, Refused};
 use crate::state_machine::{Invalid, StateMachine};
 
@@ -79,7 +80,10 @@ impl<S: StateMachine> Replica<S> {
 
     fn serve_query(&mut self, token: Token, query: &[u8]) {
         let applied = self.state.applied.index;
-        let outcome = match self.state.machine.query(query) {
+        let started_at = self.call_timer.now();
+        let result = panic_guard::catch("query", || self.state.machine.query(query));
+        self.call_timer.record(Call::Query(query), started_at);
+        let outcome = match result {
             Ok(result) => Outcome::Read { applied, result },
             Err(Invalid(text)) => Outcome::Refused(Refused::Invalid(text)),
         };

@@ -11,6 +11,7 @@ use raft_core::{Index, Input, Instant, Proposal};
 use super::Replica;
 use super::memory::decode_command;
 use crate::envelope::{Content, Envelope};
+use crate::panic_guard;
 use crate::request::{Refused, Request, RequestKind};
 use crate::sessions::Owner;
 use crate::state::{LEVEL_WITH_IDS, LEVEL_WITH_NAMES};
@@ -75,7 +76,9 @@ impl<S: StateMachine> Replica<S> {
 
     /// Validates a command against the active state machine version.
     fn validate(&self, command: &Bytes) -> Result<(), Invalid> {
-        self.state.machine.validate_by_rules(command, self.state.rules)
+        panic_guard::catch("validate", || {
+            self.state.machine.validate_by_rules(command, self.state.rules)
+        })
     }
 
     /// Whether a leader has yet to apply entries from earlier terms, or a state machine upgrade. A

@@ -43,6 +43,12 @@ pub(crate) fn wall_ms() -> u64 {
     u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }
 
+/// The monotonic clock as of the last kernel tick. It is accurate to a few milliseconds, and cheap
+/// enough to read for every request.
+pub(crate) fn coarse_time() -> Duration {
+    clock_gettime(ClockId::CLOCK_MONOTONIC_COARSE).map(Duration::from).unwrap_or_default()
+}
+
 /// Microseconds on the monotonic clock, which all processes on a machine share.
 pub(crate) fn monotonic_us() -> u64 {
     let now = clock_gettime(ClockId::CLOCK_MONOTONIC).map(Duration::from).unwrap_or_default();

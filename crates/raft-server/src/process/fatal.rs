@@ -158,9 +158,22 @@ pub(crate) fn flush_before_exit() {
 
 /// Makes a panic in any thread or task abort the process. A panic means that an invariant is
 /// broken, and a partially running node is worse than a stopped one.
+///
+/// A panic in the state machine's `query` or `validate` is only logged, and fails its request,
+/// unless the binary is built with `panic = "abort"`.
 pub fn abort_on_panic() {
     let report = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
+        if let Some(method) = raft_replica::guarded_method() {
+            let location = panic.location().map(tracing::field::display);
+            let message = panic.payload_as_str().unwrap_or("no message");
+            tracing::error!(location, "`{method}` panicked: {message:.1000}");
+            if cfg!(panic = "unwind") {
+                return;
+            }
+            tracing::error!("exiting, because this binary was built with `panic = \"abort\"`");
+        }
+
         // If this thread cannot be spawned, the report has no timeout. Write it anyway, because it
         // may be the only record of the error.
         drop(thread::Builder::new().name("last words".to_owned()).spawn(abort_after_timeout));
