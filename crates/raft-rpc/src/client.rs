@@ -20,8 +20,12 @@ use tonic::Status;
 use crate::KeepAlive;
 use crate::batching::BatchingSocket;
 use crate::body::{Incoming, poll_data, pump};
+use crate::dial::dial;
 use crate::frame::{self, UnaryDecoder};
 use crate::keepalive::Pinger;
+use crate::linger::Linger;
+#[doc(hidden)]
+pub use crate::linger::LingerGuard;
 use crate::read_ahead::ReadAhead;
 use crate::stream::BidiStream;
 #[cfg(feature = "tls")]
@@ -38,8 +42,9 @@ pub struct Channel {
 
 #[derive(Debug)]
 struct ChannelState {
-    /// Whether the connection was closed because a keepalive ping timed out.
+    /// Whether a keepalive ping timed out. The connection is then closed or lingering.
     timed_out: Arc<AtomicBool>,
+    linger: Linger,
     /// The task of the connection, and the tasks that send bodies and streams.
     tasks: Mutex<JoinSet<()>>,
     token: OnceLock<SharedToken>,
@@ -151,11 +156,33 @@ impl Channel {
         let pinger = connection
             .ping_pong()
             .map(|pings| Pinger::new(pings, options.keepalive, socket.progress()));
+        let linger = Linger::default();
+        let on_timeout = {
+            let timed_out = Arc::clone(&timed_out);
+            let linger = linger.clone();
+            let authority = authority.clone();
+            async move {
+                timed_out.store(true, Ordering::Release);
+                let timeout = options.keepalive.patience;
+                let is_host_up = || async { dial(authority.as_str(), timeout).await.is_ok() };
+                Box::pin(linger.wait(is_host_up)).await;
+            }
+        };
         let mut tasks = JoinSet::new();
-        tasks.spawn(drive(connection, socket, pinger, Arc::clone(&timed_out)));
-        let shared =
-            Arc::new(ChannelState { timed_out, tasks: Mutex::new(tasks), token: OnceLock::new() });
+        tasks.spawn(drive(connection, socket, pinger, on_timeout));
+        let shared = Arc::new(ChannelState {
+            timed_out,
+            linger,
+            tasks: Mutex::new(tasks),
+            token: OnceLock::new(),
+        });
         Ok(Self { requests, scheme, authority, shared })
+    }
+
+    /// The server's limit on concurrent streams. Further calls wait. Internal.
+    #[doc(hidden)]
+    pub fn streams_max(&self) -> usize {
+        self.requests.current_max_send_streams()
     }
 
     /// Whether the connection can take no more calls. Internal.
@@ -163,6 +190,19 @@ impl Channel {
     pub fn is_closed(&self) -> bool {
         let mut context = Context::from_waker(Waker::noop());
         matches!(self.requests.clone().poll_ready(&mut context), Poll::Ready(Err(_)))
+    }
+
+    /// Returns a guard to hold during a call that may block the server. Internal.
+    #[doc(hidden)]
+    pub fn linger(&self) -> LingerGuard {
+        self.shared.linger.guard()
+    }
+
+    /// Whether only a [`LingerGuard`] keeps the connection open. New calls must use another
+    /// connection. Internal.
+    #[doc(hidden)]
+    pub fn is_lingering(&self) -> bool {
+        self.has_timed_out() && self.shared.linger.has_guards()
     }
 
     /// Makes a unary call. The limit applies to the request and to the response.
@@ -326,12 +366,12 @@ impl tower::Service<Request<tonic::body::Body>> for Channel {
     }
 }
 
-/// Drives the connection until it closes or a keepalive ping times out.
+/// Drives the connection until it closes, or a keepalive ping times out and `on_timeout` completes.
 async fn drive<T>(
     mut connection: h2::client::Connection<BatchingSocket<T>, Bytes>,
     socket: BatchingSocket<T>,
     mut pinger: Option<Pinger>,
-    timed_out: Arc<AtomicBool>,
+    on_timeout: impl Future<Output = ()>,
 ) where
     T: AsyncRead + AsyncWrite + Unpin,
 {
@@ -339,6 +379,10 @@ async fn drive<T>(
         Some(pinger) => pinger.poll_timeout(context),
         None => Poll::Pending,
     });
+    let timeout = async {
+        timeout.await;
+        on_timeout.await;
+    };
     let connection = poll_fn(move |context| {
         socket.turn(context, |context| Pin::new(&mut connection).poll(context))
     });
@@ -346,7 +390,7 @@ async fn drive<T>(
         biased;
         // The result is ignored, because every aborted call gets the error itself.
         _outcome = connection => (),
-        () = timeout => timed_out.store(true, Ordering::Release),
+        () = timeout => (),
     }
 }
 

@@ -28,6 +28,7 @@ mod frame;
 mod headers;
 mod keepalive;
 mod limit;
+mod linger;
 mod message_check;
 mod read_ahead;
 mod response_budget;

@@ -26,6 +26,7 @@ use crate::kv::etcd::{EtcdReply, EtcdRequest};
 use crate::late::PendingResponse;
 use crate::link::{Connection, Link};
 use crate::session::Ticket;
+use crate::single_flight::{self, Permit, SingleFlight};
 use crate::trace::TracedResponse;
 use crate::{Consistency, Fault, FaultKind, Receipt, Upgraded};
 
@@ -40,6 +41,8 @@ pub(crate) enum LeaderRequest<'a> {
     Query {
         query: &'a Bytes,
         consistency: Consistency,
+        /// Without this, the query is not sent to a custom state machine.
+        flight: Option<&'a SingleFlight>,
     },
     SetConfiguration(&'a pb::SetConfigurationRequest),
     /// The transfer target. 0 lets the leader choose.
@@ -128,6 +131,18 @@ impl<'a> LeaderRequest<'a> {
         Box::pin(async move { self.send(&link, target).await })
     }
 
+    pub(crate) fn flight(self) -> Option<&'a SingleFlight> {
+        if let Self::Query { flight, .. } = self { flight } else { None }
+    }
+
+    /// The request for a second, concurrent retry loop.
+    pub(crate) fn into_hedge(mut self) -> Self {
+        if let Self::Query { flight, .. } = &mut self {
+            *flight = None;
+        }
+        self
+    }
+
     /// Whether the request changes the replicated state, so that an attempt without a response has
     /// an unknown outcome.
     pub(crate) fn is_write(&self) -> bool {
@@ -207,6 +222,7 @@ impl<'a> LeaderRequest<'a> {
     }
 
     async fn send_on(self, link: &Link, target: Option<Target>) -> Result<Reply, AttemptError> {
+        let permit = self.flight().map(SingleFlight::permit);
         let connection = link.connection(self.bytes(link)).await.map_err(into_unsent_fault)?;
         // Check against this connection's node, because each connection through a load balancer may
         // reach a different one.
@@ -228,7 +244,14 @@ impl<'a> LeaderRequest<'a> {
                     propose(&connection.channel, request).await
                 }
             }
-            Self::Query { query, consistency } => {
+            Self::Query { query, consistency, .. } => {
+                let is_single_flight = single_flight::is_required(&connection);
+                if is_single_flight && !permit.is_some_and(Permit::redeem) {
+                    return Err(
+                        Fault::new(FaultKind::Rejected, "the query cannot be hedged").into()
+                    );
+                }
+                let _linger = is_single_flight.then(|| connection.channel.linger());
                 let response = read(&connection.channel, query, consistency).await;
                 if let Ok(Ok(reply)) = &response {
                     link.picker.record_read(reply.result.len());
@@ -364,11 +387,18 @@ pub(crate) fn streamed_reply(
     Err(on_call_error(link, connection, fault_from_status(&status)))
 }
 
-/// Returns the response to a streamed read, if it succeeded.
-pub(crate) fn streamed_read(link: &Link, response: Result<Bytes, Loss>) -> Option<Reply> {
-    let reply = parse_reply(ProposeAnswer::decode(response.ok()?).ok()?).ok()?;
+/// Interprets the response to a streamed read. A broken stream is always retryable, because another
+/// read may have caused its status.
+pub(crate) fn streamed_read(
+    link: &Link,
+    response: Result<Bytes, Loss>,
+) -> Result<Reply, AttemptError> {
+    let Ok(Ok(response)) = response.map(ProposeAnswer::decode) else {
+        return Err(Fault::new(FaultKind::ConnectionLost, "").into());
+    };
+    let reply = parse_reply(response)?;
     link.picker.record_read(reply.result.len());
-    Some(reply)
+    Ok(reply)
 }
 
 /// Discards the connection, unless the node itself has responded.

@@ -47,6 +47,7 @@ use crate::discover::Directory;
 use crate::login::Authenticator;
 use crate::retry::{RequestError, RetryState};
 use crate::session::{Session, SessionState};
+use crate::single_flight::SingleFlight;
 use crate::{ClientCertificate, ClientError, FailedKind, FaultCause, Login, Options};
 
 /// The delay before a linearizable read is hedged to the other members. They may reach a leader
@@ -369,11 +370,12 @@ impl Client {
         from: ReadFrom,
         timeout: Duration,
     ) -> Result<Found<Bytes>, ClientError> {
-        let request = LeaderRequest::Query { query: &query, consistency };
+        let flight = SingleFlight::default();
+        let request = LeaderRequest::Query { query: &query, consistency, flight: Some(&flight) };
         let mut retry = RetryState::new(&self.shared.options, timeout);
         let reply = match (from, consistency) {
             (ReadFrom::Leader, Consistency::Linearizable) => {
-                match self.query_fast(&query, &mut retry).await {
+                match self.query_fast(&query, &flight, &mut retry).await {
                     Ok(reply) => Ok(reply),
                     Err(first) => {
                         Box::pin(self.read_from_leader(

@@ -58,6 +58,7 @@ mod options;
 mod random;
 mod retry;
 mod session;
+mod single_flight;
 #[doc(hidden)]
 pub mod survey;
 mod trace;

@@ -15,13 +15,15 @@ use tokio::time::Instant;
 
 use super::leader::LEADER_SEARCH_DELAY;
 use super::{Applied, Client, Consistency};
+use crate::FaultKind;
 use crate::attempt::{
     AttemptError, LeaderRequest, Reply, propose_request, streamed_read, streamed_reply,
 };
 use crate::discover::Leader;
-use crate::link::Link;
+use crate::link::{Connection, Link};
 use crate::retry::RetryState;
 use crate::session::Ticket;
+use crate::single_flight::{self, SingleFlight};
 
 /// A failed or slow first attempt, to be continued by the retry loop.
 pub(crate) struct UnfinishedAttempt {
@@ -80,14 +82,15 @@ impl Client {
 
     /// Sends a linearizable read on the shared stream and returns the result if it succeeds
     /// promptly. A failed read is retried as a unary call, which can wait for memory on the node
-    /// and renew a token. The error carries the attempt if it is still in flight.
+    /// and renew a token. The error carries the attempt if the retry loop must complete it.
     pub(super) async fn query_fast(
         &self,
         query: &Bytes,
+        flight: &SingleFlight,
         retry: &mut RetryState,
     ) -> Result<Reply, Option<Box<UnfinishedAttempt>>> {
         let consistency = Consistency::Linearizable;
-        let request = LeaderRequest::Query { query, consistency };
+        let request = LeaderRequest::Query { query, consistency, flight: Some(flight) };
         let started_at = retry.started_at;
         let leader = self.fast_path_leader(started_at).ok_or(None)?;
         let connection = leader.link.fast_path_connection(request.bytes(&leader.link), leader.node);
@@ -99,12 +102,28 @@ impl Client {
             retry.attempt_deadline_from(started_at).min(started_at + LEADER_SEARCH_DELAY);
         let response = match connection.streams.reads.call_until(message, deadline).await {
             Ok(response) => response,
+            Err(call) if single_flight::is_required(&connection) => {
+                flight.record_sent();
+                let response =
+                    Box::pin(finish_single_flight(leader.link.clone(), connection, call));
+                return Err(Some(Box::new(UnfinishedAttempt { leader, response })));
+            }
             Err(call) => {
                 let response = Box::pin(finish_read(leader.link.clone(), query.clone(), call));
                 return Err(Some(Box::new(UnfinishedAttempt { leader, response })));
             }
         };
-        let response = Ok(streamed_read(&leader.link, response).ok_or(None)?);
+        let response = match streamed_read(&leader.link, response) {
+            Ok(reply) => Ok(reply),
+            Err(error)
+                if error.fault.kind == FaultKind::Invalid
+                    && single_flight::is_required(&connection) =>
+            {
+                let response = Box::pin(ready(Err(error)));
+                return Err(Some(Box::new(UnfinishedAttempt { leader, response })));
+            }
+            Err(_) => return Err(None),
+        };
         self.notify(&leader.link, request, started_at, &response);
         retry.attempts = 1;
         response.map(|reply| self.on_reply(reply, &leader, retry)).or(Err(None))
@@ -119,15 +138,29 @@ impl Client {
     }
 }
 
+/// Waits for a slow streamed query that may be blocking its node.
+async fn finish_single_flight(
+    link: Arc<Link>,
+    connection: Connection,
+    call: StreamedCall<pb::QueryRequest>,
+) -> Result<Reply, AttemptError> {
+    let _linger = connection.channel.linger();
+    streamed_read(&link, call.await)
+}
+
 /// Waits for a slow streamed read and retries it as a unary call if it fails.
 async fn finish_read(
     link: Arc<Link>,
     query: Bytes,
     call: StreamedCall<pb::QueryRequest>,
 ) -> Result<Reply, AttemptError> {
-    if let Some(reply) = streamed_read(&link, call.await) {
+    if let Ok(reply) = streamed_read(&link, call.await) {
         return Ok(reply);
     }
-    let request = LeaderRequest::Query { query: &query, consistency: Consistency::Linearizable };
+    let request = LeaderRequest::Query {
+        query: &query,
+        consistency: Consistency::Linearizable,
+        flight: None,
+    };
     request.send(&link, None).await
 }

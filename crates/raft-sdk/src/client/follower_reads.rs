@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::first_attempt::UnfinishedAttempt;
 use super::{Client, HEDGE_DELAY, ReadFrom};
@@ -10,6 +10,7 @@ use crate::attempt::{AttemptError, LeaderRequest, Reply};
 use crate::late::OverdueAttempts;
 use crate::link::Link;
 use crate::retry::{RequestError, RetryState};
+use crate::single_flight::SingleFlight;
 use crate::{FailedKind, Fault, FaultKind};
 
 impl Client {
@@ -50,6 +51,10 @@ impl Client {
         let hedge_at = retry.started_at + HEDGE_DELAY;
         let hedged_read = async {
             sleep_until(hedge_at).await;
+            if request.flight().is_some_and(SingleFlight::was_ever_sent) {
+                return std::future::pending().await;
+            }
+            let request = request.into_hedge();
             match self.send_to_any_member(request, ReadFrom::Followers, &mut hedge_retry).await {
                 Ok(reply) => reply,
                 // Keep waiting for the leader, whose error is more useful.
@@ -90,15 +95,20 @@ impl Client {
                     default_deadline
                 };
                 let mut pending = request.send_boxed(Arc::clone(&link), None);
-                let (link, started_at, response) = tokio::select! {
+                let (link, started_at, mut response) = tokio::select! {
                     biased;
-                    ((link, started_at), reply) = overdue.success() => (link, started_at, Ok(reply)),
-                    response = &mut pending => (link, started_at, response),
-                    () = sleep_until(deadline) => {
-                        overdue.push((Arc::clone(&link), started_at), pending);
-                        (link, started_at, Err(Fault::new(FaultKind::TimedOut, "").into()))
-                    }
+                    ((link, started_at), reply) = overdue.success() => (link, started_at, Some(Ok(reply))),
+                    response = timeout_at(deadline, &mut pending) => (link, started_at, response.ok()),
                 };
+                let must_complete = request.flight().is_some_and(SingleFlight::end_attempt);
+                if must_complete && response.is_none() {
+                    link.avoid();
+                    response = timeout_at(retry.deadline, &mut pending).await.ok();
+                }
+                let response = response.unwrap_or_else(|| {
+                    overdue.push((Arc::clone(&link), started_at), pending);
+                    Err(Fault::new(FaultKind::TimedOut, "").into())
+                });
 
                 self.notify(&link, request, started_at, &response);
                 match response {
@@ -117,6 +127,11 @@ impl Client {
                         self.shared.tally.fault(FaultKind::TimedOut);
                     }
                     Err(error) => self.on_member_error(&link, error, retry)?,
+                }
+                // A query sent after the deadline would block another node for nothing.
+                if must_complete && retry.remaining().is_zero() {
+                    retry.timeouts += 1;
+                    break;
                 }
             }
             if retry.reasons.are_final() {

@@ -3,6 +3,7 @@
 //! While an attempt is pending, the client searches for a leader with a higher term, and abandons
 //! the attempt if it finds one. An attempt that merely times out stays in flight alongside later
 //! ones, and a late success still completes the operation.
+//! The exception is a [single-flight](crate::single_flight) query, which is never abandoned.
 
 use std::ops::Range;
 use std::pin::{Pin, pin};
@@ -19,6 +20,7 @@ use crate::discover::{Directory, Leader};
 use crate::late::{OverdueAttempts, PendingResponse};
 use crate::link::Link;
 use crate::retry::{RequestError, RetryState};
+use crate::single_flight::SingleFlight;
 use crate::{Attempt, ClientError, FailedKind, Fault, FaultKind, Step};
 
 /// How long the leader may be silent before the client searches for a new one.
@@ -192,11 +194,16 @@ impl Client {
             None => request.send_boxed(Arc::clone(&leader.link), Some(target)),
         };
 
-        let result = {
+        let mut result = {
             let waiting =
                 pin!(self.await_response(pending.as_mut(), &leader, started_at, deadline));
             self.shared.directory.refresh_members_during(&leader, waiting).await
         };
+        let must_complete = request.flight().is_some_and(SingleFlight::end_attempt);
+        if must_complete && result.is_err() {
+            leader.link.avoid();
+            result = timeout_at(retry.deadline, &mut pending).await.or(Err(FaultKind::TimedOut));
+        }
         let overdue = matches!(result, Err(FaultKind::TimedOut)).then_some(pending);
         let response = result.unwrap_or_else(|kind| Err(Fault::new(kind, "").into()));
         Ok(AttemptOutcome { leader, started_at, deadline, response, overdue })

@@ -30,10 +30,10 @@ pub(super) struct CurrentConnection {
 }
 
 impl CurrentConnection {
-    /// The connection, unless the client has discarded it. `slot` is the position of this slot.
+    /// The connection, unless it is discarded or lingering. `slot` is the position of this slot.
     pub(super) fn get(&self, slot: usize) -> Option<Connection> {
         Some(Connection {
-            channel: self.channel.clone()?,
+            channel: self.channel.clone().filter(|channel| !channel.is_lingering())?,
             streams: self.streams.clone()?,
             identity: Arc::clone(&self.identity),
             trusted_for: self.trusted_for,

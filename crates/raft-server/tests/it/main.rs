@@ -19,6 +19,7 @@ mod etcd_watch;
 mod exits;
 mod exports;
 mod fault_injection;
+mod faulty_queries;
 mod file_owners;
 mod followers;
 mod guide;
