@@ -31,6 +31,8 @@ pub enum FaultCause {
     OtherStateMachine,
     /// The cluster requires a user name and password, which are missing or wrong.
     Credentials,
+    /// The node's cluster has the expected name but a different ID, for example after a restore.
+    OtherId,
 }
 
 /// A fault with its cause. Internal.

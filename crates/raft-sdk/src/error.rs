@@ -81,6 +81,9 @@ impl fmt::Display for Failed {
             return f.write_str(conflict);
         }
         match kind {
+            _ if reasons.are_other_cluster() => {
+                write!(f, "the addresses lead to a different or restored cluster")?;
+            }
             FailedKind::NoCluster if reasons.contains_kind(FaultKind::TimedOut) => {
                 write!(f, "no node responded in {}", Seconds(*after))?;
             }
@@ -207,6 +210,22 @@ impl Reasons {
         let is_final =
             |fault: &NodeFault| matches!(fault.kind, FaultKind::OtherService | FaultKind::Rejected);
         !self.by_addr.is_empty() && self.by_addr.values().all(is_final)
+    }
+
+    /// Whether another cluster responded at these addresses, and no member of the client's cluster
+    /// did. A node with an empty data directory is no such evidence. Internal.
+    #[doc(hidden)]
+    pub fn are_other_cluster(&self) -> bool {
+        let is_member = |fault: &NodeFault| {
+            fault.kind.is_answer()
+                && !matches!(
+                    fault.kind,
+                    FaultKind::OtherCluster | FaultKind::OtherService | FaultKind::Removed
+                )
+        };
+        let is_foreign =
+            self.have_cause(FaultCause::OtherName) || self.have_cause(FaultCause::OtherId);
+        is_foreign && !self.by_addr.values().any(is_member)
     }
 
     /// Whether the client has rejected the certificate of each node.

@@ -6,7 +6,7 @@ use std::sync::{Mutex, PoisonError};
 
 use super::{NodeIdentity, foreign_cluster_fault};
 use crate::cause::NodeFault;
-use crate::{Fault, FaultKind};
+use crate::{Fault, FaultCause, FaultKind};
 
 /// The random ID or the members by which the client recognises its cluster.
 ///
@@ -75,7 +75,8 @@ impl ChosenCluster {
             );
             Err(Fault::new(FaultKind::OtherCluster, detail).into())
         } else {
-            Err(foreign_cluster_fault(node).into())
+            let cause = node.has_cluster_id().then_some(FaultCause::OtherId);
+            Err(NodeFault { fault: foreign_cluster_fault(node), cause })
         }
     }
 }

@@ -63,7 +63,9 @@ impl StoreError {
     /// unavailable.
     pub fn is_transient(&self) -> bool {
         match self {
-            Self::Failed(failed) => !failed.kind.is_refusal(),
+            Self::Failed(failed) => {
+                !failed.kind.is_refusal() && !failed.reasons.are_other_cluster()
+            }
             other => matches!(other, Self::Unknown(_) | Self::LockTimeout),
         }
     }
