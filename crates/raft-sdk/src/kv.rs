@@ -1,5 +1,6 @@
 //! The application-facing key-value API.
 
+mod background;
 mod commands;
 mod error;
 pub(crate) mod etcd;
@@ -11,6 +12,7 @@ mod read;
 mod scan;
 mod txn;
 mod watch;
+mod watch_stream;
 
 use std::time::Duration;
 

@@ -6,10 +6,11 @@
 
 mod current;
 mod dialer;
+mod watches;
 
 use std::panic::resume_unwind;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use raft_api::pb;
@@ -22,6 +23,7 @@ use tonic::codegen::http::uri::PathAndQuery;
 
 use self::current::CurrentConnection;
 use self::dialer::Dialer;
+pub(crate) use self::watches::Sharing;
 use crate::cause::NodeFault;
 use crate::choice::{ConnectionPicker, SMALL_REQUESTS_SLOT};
 use crate::connect::{Api, MESSAGE_BYTES_MAX};
@@ -68,6 +70,8 @@ pub(crate) struct Link {
     /// The last term in which a leader has responded at this address, or 0.
     leader_term: AtomicU64,
     slots: Vec<Slot>,
+    /// The connections that watches share. Each watch holds a strong reference.
+    watch_links: Mutex<Vec<Weak<Self>>>,
     pub(crate) picker: ConnectionPicker,
     pub(crate) leader_query: RecurringRequest<(pb::GetLeaderResponse, Arc<NodeIdentity>)>,
 }
@@ -137,13 +141,14 @@ impl Link {
             avoided_until: Mutex::default(),
             leader_term: AtomicU64::default(),
             slots: (0..options.connections.max(1)).map(|_| Slot::default()).collect(),
+            watch_links: Mutex::default(),
             picker: ConnectionPicker::default(),
             leader_query: RecurringRequest::new(),
         }
     }
 
     /// A link to the same node with a dedicated connection.
-    pub(crate) fn with_dedicated_connection(&self) -> Self {
+    fn with_dedicated_connection(&self) -> Self {
         let connect_timeout = self.dialer.connect_timeout;
         let tracer = self.dialer.tracer.clone();
         let options = Options { connect_timeout, tracer, ..Options::new([&*self.addr]) };

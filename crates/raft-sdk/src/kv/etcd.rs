@@ -16,12 +16,12 @@ use tokio::time::Instant;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::{Code, Status};
 
-use super::watch::WatchStream;
+use super::watch_stream::WatchStream;
 use super::{StoreError, undecodable_response};
 use crate::attempt::{AttemptError, LeaderRequest};
 use crate::cause::NodeFault;
 use crate::connect::MESSAGE_BYTES_MAX;
-use crate::link::Link;
+use crate::link::{Link, Sharing};
 use crate::retry::{RequestError, RetryState};
 use crate::{Client, FailedKind, Fault, FaultKind, ReadFrom};
 
@@ -30,7 +30,7 @@ pub(crate) enum EtcdRequest {
     Range(RangeRequest),
     /// A read-only transaction.
     Txn(TxnRequest),
-    Watch(WatchCreateRequest),
+    Watch(WatchCreateRequest, Sharing),
     Grant(LeaseGrantRequest),
     Renew(i64),
     Revoke(i64),
@@ -63,7 +63,7 @@ impl EtcdRequest {
     pub(crate) fn name(&self) -> &'static str {
         match self {
             Self::Range(_) | Self::Txn(_) => "read",
-            Self::Watch(_) => "watch",
+            Self::Watch(..) => "watch",
             Self::Grant(_) => "grant lease",
             Self::Renew(_) => "renew lease",
             Self::Revoke(_) => "revoke lease",
@@ -84,12 +84,15 @@ impl EtcdRequest {
                 unary(channel, "/etcdserverpb.KV/Range", range).await.map(EtcdReply::Range)
             }
             Self::Txn(txn) => unary(channel, "/etcdserverpb.KV/Txn", txn).await.map(EtcdReply::Txn),
-            Self::Watch(create) => match link.with_dedicated_connection().connection(0).await {
-                Ok(connection) => WatchStream::open(&connection.channel, create.clone())
-                    .await
-                    .map(|stream| EtcdReply::Watch(Box::new(stream))),
-                Err(fault) => return Ok(Err(fault.into())),
-            },
+            Self::Watch(create, sharing) => {
+                let link = link.for_watch(*sharing);
+                match link.connection(0).await {
+                    Ok(connection) => WatchStream::open(link, &connection.channel, create.clone())
+                        .await
+                        .map(|stream| EtcdReply::Watch(Box::new(stream))),
+                    Err(fault) => return Ok(Err(fault.into())),
+                }
+            }
             Self::Grant(grant) => unary(channel, "/etcdserverpb.Lease/LeaseGrant", grant)
                 .await
                 .map(|LeaseGrantResponse { ttl, .. }| EtcdReply::Lease { ttl, sent_at }),
@@ -135,7 +138,9 @@ fn classify(status: Status) -> Result<Result<EtcdReply, AttemptError>, Status> {
     let failed = |kind, reason| {
         Ok(Err(NodeFault::with_reason(Fault::new(kind, status.message()), reason).into()))
     };
-    match (status.code(), status.message().strip_prefix("etcdserver: ").unwrap_or_default()) {
+    // The reason for a rejected watcher has a further prefix.
+    let (_, message) = status.message().split_once("etcdserver: ").unwrap_or_default();
+    match (status.code(), message) {
         // A status with a source is a transport error, not a response from the node.
         _ if status.source().is_some() => Err(status),
         (_, "mvcc: required revision has been compacted") => rejected(Refusal::Compacted),
@@ -185,7 +190,8 @@ impl Client {
     ) -> Result<EtcdReply, StoreError> {
         let leader_request = LeaderRequest::Etcd(request);
         let reply = match request {
-            EtcdRequest::Watch(_) | EtcdRequest::Range(RangeRequest { serializable: true, .. }) => {
+            EtcdRequest::Watch(..)
+            | EtcdRequest::Range(RangeRequest { serializable: true, .. }) => {
                 Box::pin(self.send_to_any_member(leader_request, ReadFrom::Any, retry)).await
             }
             _ if request.is_write() => Box::pin(self.send_to_leader(leader_request, retry)).await,

@@ -1,11 +1,19 @@
 //! A local cache of keys, kept current by list-and-watch.
 
 use std::collections::BTreeMap;
+use std::iter;
 
 use bytes::Bytes;
 use tokio::time::sleep;
 
+use super::background::Background;
 use crate::{Client, Event, Keys, StoreError, Watch};
+
+/// The maximum number of batches that one call applies, so that it returns even if events arrive
+/// faster than the mirror applies them.
+const BATCHES_MAX: usize = 1 << 16;
+
+type Values = BTreeMap<Bytes, Bytes>;
 
 /// An in-memory copy of a set of keys. It always reflects a single revision, and changes only in
 /// [`Mirror::changed`].
@@ -23,16 +31,17 @@ use crate::{Client, Event, Keys, StoreError, Watch};
 pub struct Mirror {
     client: Client,
     keys: Keys,
-    values: BTreeMap<Bytes, Bytes>,
-    watch: Watch,
+    values: Values,
+    /// `None` from a compaction until the keys have been read again.
+    watch: Option<Watch>,
+    rereading: Background<Result<(Values, Watch), StoreError>>,
 }
 
 impl Mirror {
     pub(super) async fn read(client: &Client, keys: Keys) -> Result<Self, StoreError> {
-        let listing = client.read(keys.clone()).await?;
-        let watch = client.watch_after(keys.clone(), listing.revision).await?.retry_on_outage();
-        let values = listing.pairs.into_iter().map(|pair| (pair.key, pair.value)).collect();
-        Ok(Self { client: client.without_deadline(), keys, values, watch })
+        let (values, watch) = list_and_watch(client, &keys).await?;
+        let client = client.without_deadline();
+        Ok(Self { client, keys, values, watch: Some(watch), rereading: Background::new() })
     }
 
     /// The value of a key.
@@ -45,36 +54,61 @@ impl Mirror {
         self.values.iter()
     }
 
-    /// Waits for a write to the keys, even across outages, and applies it to the copy. If the
-    /// history has been compacted, the mirror rereads the keys and skips the intermediate states.
-    /// This method is cancel-safe: dropping the future loses no changes.
+    /// Waits for a write to the keys, and applies all writes that have arrived. The copy may
+    /// therefore skip intermediate states. Use a [`Watch`] to see each of them.
+    ///
+    /// The mirror survives cluster outages and compactions. It fails if the user loses permission
+    /// to read the keys, or if the cluster is restored from a backup.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe. The copy changes only when the call completes, and a
+    /// reconnection continues in the background.
     pub async fn changed(&mut self) -> Result<(), StoreError> {
-        let events = loop {
-            match self.watch.next().await {
-                Err(StoreError::Compacted { .. }) => (),
-                events => break events?,
-            }
-            match Self::read(&self.client, self.keys.clone()).await {
-                Ok(newer) => {
-                    let older = std::mem::replace(self, newer);
-                    if older.values != self.values {
+        loop {
+            if let Some(watch) = &mut self.watch {
+                match watch.next().await {
+                    Ok(first) => {
+                        let batches = iter::once(first).chain(iter::from_fn(|| watch.try_next()));
+                        apply(&mut self.values, batches.take(BATCHES_MAX).flatten());
                         return Ok(());
                     }
+                    Err(StoreError::Compacted { .. }) => self.watch = None,
+                    Err(error) => return Err(error),
                 }
-                Err(error)
-                    if error.is_transient() || matches!(error, StoreError::Compacted { .. }) =>
-                {
-                    sleep(self.client.options().backoff_max).await;
-                }
-                Err(error) => return Err(error),
             }
-        };
-        for event in events {
-            match event {
-                Event::Put(pair) => self.values.insert(pair.key, pair.value),
-                Event::Delete { key, .. } => self.values.remove(&key),
-            };
+            let start = || reread(self.client.clone(), self.keys.clone());
+            let (values, watch) = self.rereading.run(start).await?;
+            self.watch = Some(watch);
+            if values != self.values {
+                self.values = values;
+                return Ok(());
+            }
         }
-        Ok(())
+    }
+}
+
+fn apply(values: &mut Values, events: impl Iterator<Item = Event>) {
+    for event in events {
+        match event {
+            Event::Put(pair) => values.insert(pair.key, pair.value),
+            Event::Delete { key, .. } => values.remove(&key),
+        };
+    }
+}
+
+async fn list_and_watch(client: &Client, keys: &Keys) -> Result<(Values, Watch), StoreError> {
+    let listing = client.read(keys.clone()).await?;
+    let watch = client.watch_after(keys.clone(), listing.revision).await?.retry_on_outage();
+    let values = listing.pairs.into_iter().map(|pair| (pair.key, pair.value)).collect();
+    Ok((values, watch))
+}
+
+async fn reread(client: Client, keys: Keys) -> Result<(Values, Watch), StoreError> {
+    loop {
+        match client.retry_during_outage(|| list_and_watch(&client, &keys)).await {
+            Err(StoreError::Compacted { .. }) => sleep(client.options().backoff_max).await,
+            result => return result,
+        }
     }
 }

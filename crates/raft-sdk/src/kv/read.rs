@@ -6,6 +6,7 @@ use bytes::Bytes;
 use raft_kv::messages::{RangeRequest, RangeResponse};
 use raft_kv::request::{StoreError as Refusal, check_range};
 
+use super::background::Background;
 use super::etcd::{EtcdReply, EtcdRequest};
 use super::{KeyValue, Keys, StoreError, header_revision};
 use crate::Client;
@@ -81,6 +82,13 @@ pub struct Listing {
 /// The pages of a read. See [`Kv::read_pages`](crate::Kv::read_pages).
 #[derive(Debug)]
 pub struct Pages {
+    cursor: Cursor,
+    reading: Background<(Result<Option<Listing>, StoreError>, Cursor)>,
+}
+
+/// The position in a paginated read.
+#[derive(Clone, Debug)]
+struct Cursor {
     client: Client,
     /// The rest of the read. `None` after the last page.
     rest: Option<Read>,
@@ -90,18 +98,41 @@ pub struct Pages {
 }
 
 impl Pages {
-    pub(crate) fn stale(self) -> Self {
-        Self { rest: self.rest.map(Read::stale), ..self }
+    pub(crate) fn stale(mut self) -> Self {
+        self.cursor.rest = self.cursor.rest.map(Read::stale);
+        self
     }
 
     /// Sets the deadline of the next page.
-    pub(crate) fn with_deadline_after(self, limit: Option<Duration>) -> Self {
-        Self { client: self.client.with_deadline_after(limit), ..self }
+    pub(crate) fn with_deadline_after(mut self, limit: Option<Duration>) -> Self {
+        self.cursor.client = self.cursor.client.with_deadline_after(limit);
+        self
     }
 
     /// Reads the next page, or returns `None` after the last. There is always a first page, even if
     /// it is empty.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe. The read continues in the background, and the next call returns
+    /// its page.
     pub async fn next(&mut self) -> Result<Option<Listing>, StoreError> {
+        let start = || {
+            let mut cursor = self.cursor.clone();
+            async move { (cursor.next().await, cursor) }
+        };
+        let (page, cursor) = self.reading.run(start).await;
+        self.cursor = cursor;
+        page
+    }
+}
+
+impl Cursor {
+    fn new(client: &Client, read: Read) -> Self {
+        Self { client: client.clone(), rest: Some(read), page_keys: FIRST_PAGE_KEYS, count: None }
+    }
+
+    async fn next(&mut self) -> Result<Option<Listing>, StoreError> {
         let Some(Read { range, limit }) = &mut self.rest else { return Ok(None) };
         check_range(range).map_err(StoreError::from_refusal)?;
         let response = loop {
@@ -153,7 +184,7 @@ impl Pages {
 impl Client {
     /// Reads any number of keys with their revisions, from a consistent snapshot.
     pub async fn read(&self, read: impl Into<Read>) -> Result<Listing, StoreError> {
-        let mut pages = self.read_pages(read);
+        let mut pages = Cursor::new(self, read.into());
         let mut all = pages.next().await?.unwrap_or_default();
         while let Some(page) = pages.next().await? {
             all.pairs.extend(page.pairs);
@@ -164,8 +195,7 @@ impl Client {
     /// Like [`Client::read`], but returns pages of a few MiB. The timeout applies to each page. If
     /// the revision is compacted meanwhile, the next page fails.
     pub fn read_pages(&self, read: impl Into<Read>) -> Pages {
-        let rest = Some(read.into());
-        Pages { client: self.clone(), rest, page_keys: FIRST_PAGE_KEYS, count: None }
+        Pages { cursor: Cursor::new(self, read.into()), reading: Background::new() }
     }
 
     /// Counts keys.

@@ -55,8 +55,11 @@ impl Scan {
         Self { pages: self.pages.map(Pages::stale), ..self }
     }
 
-    /// Returns the next key, or `None` after the last. This method is cancel-safe: dropping the
-    /// future loses no keys.
+    /// Returns the next key, or `None` after the last.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe. No keys are lost, and a read continues in the background.
     pub async fn next(&mut self) -> Result<Option<KeyValue>, StoreError> {
         poll_fn(|context| Pin::new(&mut *self).poll_next(context)).await.transpose()
     }
@@ -72,6 +75,10 @@ impl Scan {
     /// # Ok(())
     /// # }
     /// ```
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe. The read continues in the background.
     pub async fn revision(&mut self) -> Result<i64, StoreError> {
         loop {
             match &self.revision {

@@ -1,31 +1,17 @@
 //! Watches, which resume on another node after a failure.
 
-use std::time::Duration;
-
 use bytes::Bytes;
-use futures_util::stream::poll_fn;
-use raft_api::etcd::watch_client::WatchClient;
+use futures_util::FutureExt as _;
 use raft_kv::messages::event::EventType;
-use raft_kv::messages::watch_request::RequestUnion;
-use raft_kv::messages::{
-    self, WatchCreateRequest, WatchProgressRequest, WatchRequest, WatchResponse,
-};
-use raft_rpc::client::Channel;
-use tokio::sync::mpsc;
-use tokio::time::{Instant, sleep, timeout_at};
-use tonic::metadata::MetadataValue;
-use tonic::{Code, Request, Status, Streaming};
+use raft_kv::messages::{self, WatchCreateRequest, WatchResponse};
+use tokio::time::sleep;
+use tonic::Code;
 
-use super::etcd::{EtcdReply, EtcdRequest};
+use super::background::Background;
+use super::watch_stream::WatchStream;
 use super::{KeyValue, Keys, Read, StoreError, header_revision};
 use crate::Client;
-
-/// The idle time after which a watch requests a progress notification. This lets an idle watch
-/// resume from a recent revision that the next node has not compacted.
-const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
-
-/// The largest response, in bytes. A node sends all events of a revision in one response.
-const RESPONSE_BYTES_MAX: usize = 1 << 30;
+use crate::link::Sharing;
 
 /// A change to a key.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -76,71 +62,82 @@ impl Event {
 /// instead of many single keys.
 #[derive(Debug)]
 pub struct Watch {
+    position: Position,
+    stream: Option<Box<WatchStream>>,
+    reopening: Background<Result<Box<WatchStream>, StoreError>>,
+}
+
+/// Everything needed to resume a watch.
+#[derive(Clone, Debug)]
+struct Position {
     client: Client,
     keys: Keys,
     /// The watch has returned all events up to this revision.
     revision: i64,
-    stream: Option<Box<WatchStream>>,
     /// Whether the watch hides transient errors.
     retries_on_outage: bool,
 }
 
 impl Watch {
-    /// Waits for a non-empty batch of events. A revision is never split across batches. This method
-    /// is cancel-safe: dropping the future loses no events.
+    /// Waits for a non-empty batch of events. A revision is never split across batches.
     ///
-    /// After [`StoreError::Compacted`], events are lost: read the keys again, and start a new
-    /// watch. A [`Mirror`](crate::Mirror) does this automatically.
+    /// The watch survives cluster outages. It fails if the user loses permission to read the keys,
+    /// or if the cluster is restored from a backup. After [`StoreError::Compacted`], events are
+    /// lost: read the keys again, and start a new watch. A [`Mirror`](crate::Mirror) does this
+    /// automatically.
     ///
-    /// The watch survives cluster outages.
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe. No events are lost, and a reconnection continues in the
+    /// background.
     pub async fn next(&mut self) -> Result<Vec<Event>, StoreError> {
         loop {
-            match self.next_events().await {
-                Err(error) if self.retries_on_outage && error.is_transient() => {
-                    tracing::debug!(%error, "watch is waiting for the cluster");
-                    sleep(self.client.options().backoff_max).await;
-                }
-                result => return result,
+            if let Some(events) = self.receive().await? {
+                return Ok(events);
             }
+            self.stream = Some(self.reopening.run(|| self.position.clone().reopen()).await?);
         }
     }
 
-    pub(crate) fn retry_on_outage(self) -> Self {
-        Self { client: self.client.without_deadline(), retries_on_outage: true, ..self }
+    /// Returns the next batch if it has already arrived. If the stream has failed, [`Self::next`]
+    /// resumes at the same revision, and so reports the error.
+    pub(super) fn try_next(&mut self) -> Option<Vec<Event>> {
+        self.receive().now_or_never()?.ok()?
     }
 
-    async fn next_events(&mut self) -> Result<Vec<Event>, StoreError> {
-        loop {
-            let Some(stream) = &mut self.stream else {
-                sleep(self.client.options().backoff_min).await;
-                // The result is unused, but the read refreshes the member list before reconnecting.
-                self.client.current_revision(&self.keys).await?;
-                self.open().await?;
-                continue;
+    pub(crate) fn retry_on_outage(mut self) -> Self {
+        self.position.client = self.position.client.without_deadline();
+        self.position.retries_on_outage = true;
+        self
+    }
+
+    /// Waits for events on the current stream. Returns `None` if the stream must be reopened.
+    async fn receive(&mut self) -> Result<Option<Vec<Event>>, StoreError> {
+        let Some(stream) = &mut self.stream else { return Ok(None) };
+        let ended = loop {
+            let response = match stream.next_with_progress().await {
+                Ok(Some(response)) if !response.canceled => response,
+                ended => break ended,
             };
-            match stream.next().await {
-                Ok(Some(response)) if !response.canceled => {
-                    let events: Vec<Event> =
-                        response.events.into_iter().map(Event::from_wire).collect();
-                    let reached =
-                        events.last().map_or(header_revision(response.header), Event::revision);
-                    self.revision = self.revision.max(reached);
-                    if !events.is_empty() {
-                        return Ok(events);
-                    }
-                }
-                ended => {
-                    self.stream = None;
-                    match ended {
-                        Ok(Some(WatchResponse { compact_revision: oldest @ 1.., .. })) => {
-                            return Err(StoreError::Compacted { oldest: Some(oldest) });
-                        }
-                        Err(status) if status.code() == Code::OutOfRange => {
-                            return Err(StoreError::Invalid(status.message().to_owned()));
-                        }
-                        _ => tracing::debug!(?ended, self.revision, "resuming the watch"),
-                    }
-                }
+            let events: Vec<Event> = response.events.into_iter().map(Event::from_wire).collect();
+            let reached = events.last().map_or(header_revision(response.header), Event::revision);
+            self.position.revision = self.position.revision.max(reached);
+            if !events.is_empty() {
+                return Ok(Some(events));
+            }
+        };
+
+        self.stream = None;
+        match ended {
+            Ok(Some(WatchResponse { compact_revision: oldest @ 1.., .. })) => {
+                Err(StoreError::Compacted { oldest: Some(oldest) })
+            }
+            Err(status) if status.code() == Code::OutOfRange => {
+                Err(StoreError::Invalid(status.message().to_owned()))
+            }
+            _ => {
+                tracing::debug!(?ended, revision = self.revision(), "resuming the watch");
+                Ok(None)
             }
         }
     }
@@ -148,18 +145,30 @@ impl Watch {
     /// The revision up to which the watch has returned all events. To continue in another process,
     /// watch from the next revision.
     pub fn revision(&self) -> i64 {
-        self.revision
+        self.position.revision
     }
+}
 
-    async fn open(&mut self) -> Result<(), StoreError> {
+impl Position {
+    async fn open(&self) -> Result<Box<WatchStream>, StoreError> {
         let Keys { key, range_end } = self.keys.clone();
         let start_revision = self.revision + 1;
         let create = WatchCreateRequest { key, range_end, start_revision, ..Default::default() };
-        match self.client.call(&EtcdRequest::Watch(create)).await? {
-            EtcdReply::Watch(stream) => self.stream = Some(stream),
-            other => return Err(other.into_error()),
+        self.client.open_watch(create, Sharing::Dedicated).await
+    }
+
+    async fn reopen(self) -> Result<Box<WatchStream>, StoreError> {
+        sleep(self.client.options().backoff_min).await;
+        let attempt = || async {
+            // The result is unused, but the read refreshes the member list before reconnecting.
+            self.client.current_revision(&self.keys).await?;
+            self.open().await
+        };
+        if self.retries_on_outage {
+            self.client.retry_during_outage(attempt).await
+        } else {
+            attempt().await
         }
-        Ok(())
     }
 }
 
@@ -181,69 +190,13 @@ impl Client {
     }
 
     pub(crate) async fn watch_after(&self, keys: Keys, revision: i64) -> Result<Watch, StoreError> {
-        let mut watch =
-            Watch { client: self.clone(), keys, revision, stream: None, retries_on_outage: false };
-        watch.open().await?;
-        Ok(watch)
+        let position = Position { client: self.clone(), keys, revision, retries_on_outage: false };
+        let stream = Some(position.open().await?);
+        Ok(Watch { position, stream, reopening: Background::new() })
     }
 
     /// Reads the store's revision, using only the permissions needed to watch `keys`.
     async fn current_revision(&self, keys: &Keys) -> Result<i64, StoreError> {
         Ok(self.read(Read::new(Keys::one(keys.key.clone())).limit(0)).await?.revision)
-    }
-}
-
-/// A watch stream to one node.
-#[derive(Debug)]
-pub(crate) struct WatchStream {
-    requests: mpsc::Sender<RequestUnion>,
-    responses: Streaming<WatchResponse>,
-    progress_due: Instant,
-    /// The connection closes when this channel is dropped.
-    _channel: Channel,
-}
-
-impl WatchStream {
-    /// Opens the stream and waits until the node has created the watcher.
-    pub(super) async fn open(
-        channel: &Channel,
-        create: WatchCreateRequest,
-    ) -> Result<Self, Status> {
-        let (requests, mut queue) = mpsc::channel(1);
-        requests.try_send(RequestUnion::CreateRequest(create)).expect("the queue is empty");
-        let mut request = Request::new(poll_fn(move |context| {
-            let next = queue.poll_recv(context);
-            next.map(|next| Some(WatchRequest { request_union: Some(next?) }))
-        }));
-        // A node that is cut off from the leader then ends the stream, instead of falling silent.
-        request.metadata_mut().insert("hasleader", MetadataValue::from_static("true"));
-        let mut api =
-            WatchClient::new(channel.clone()).max_decoding_message_size(RESPONSE_BYTES_MAX);
-        let mut responses = api.watch(request).await?.into_inner();
-        match responses.message().await? {
-            Some(first) if first.canceled => Err(Status::invalid_argument(first.cancel_reason)),
-            Some(first) if first.created => {
-                let progress_due = Instant::now() + PROGRESS_INTERVAL;
-                Ok(Self { requests, responses, progress_due, _channel: channel.clone() })
-            }
-            _ => Err(Status::unavailable("the node did not create the watcher")),
-        }
-    }
-
-    async fn next(&mut self) -> Result<Option<WatchResponse>, Status> {
-        loop {
-            let response = timeout_at(self.progress_due, self.responses.message()).await;
-            self.progress_due = Instant::now() + PROGRESS_INTERVAL;
-            match response {
-                Ok(response) => return response,
-                // If the queue is full, the last request is still waiting.
-                Err(_elapsed) => {
-                    drop(
-                        self.requests
-                            .try_send(RequestUnion::ProgressRequest(WatchProgressRequest {})),
-                    );
-                }
-            }
-        }
     }
 }
