@@ -34,7 +34,8 @@ pub enum StoreError {
     /// The lease has expired, was revoked, or was never granted.
     #[error("the lease does not exist")]
     LeaseNotFound,
-    /// The client lost its lease while waiting for a lock. See [`KeepAlive`](crate::KeepAlive).
+    /// The cluster did not renew a lease in time: see [`KeepAlive`](crate::KeepAlive). Waiting for
+    /// a lock fails with this error only if the waiter's lease is revoked, or its key is deleted.
     #[error("the lease was revoked, or the cluster did not renew it in time")]
     LeaseLost,
     /// Timed out waiting for a lock. The client leaves the wait queue.
@@ -43,6 +44,9 @@ pub enum StoreError {
     /// The store rejected the operation, for the given reason.
     #[error("{0}")]
     Invalid(String),
+    /// The client no longer holds the lock, because its key is gone.
+    #[error("the lock's key was deleted, or its lease has ended")]
+    LockRevoked,
 }
 
 fn describe_oldest(oldest: Option<i64>) -> String {
@@ -60,7 +64,7 @@ impl From<ClientError> for StoreError {
 
 impl StoreError {
     /// Whether the same operation may succeed later, because only the cluster or the lock was
-    /// unavailable.
+    /// unavailable. A restored cluster is a different cluster, which this client will never use.
     pub fn is_transient(&self) -> bool {
         match self {
             Self::Failed(failed) => {

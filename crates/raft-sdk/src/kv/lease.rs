@@ -1,4 +1,4 @@
-//! Leases, and the task that keeps a lease alive.
+//! Leases.
 
 use std::fmt;
 use std::num::{NonZeroI64, ParseIntError};
@@ -8,12 +8,10 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_kv::messages::LeaseGrantRequest;
 use raft_kv::request::{StoreError as Refusal, TTL_MAX};
-use tokio::sync::watch;
-use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep, sleep_until, timeout_at};
+use tokio::time::Instant;
 
-use super::StoreError;
 use super::etcd::{EtcdReply, EtcdRequest};
+use super::{KeepAlive, StoreError};
 use crate::Client;
 
 /// The wire value for a key without a lease.
@@ -55,7 +53,7 @@ pub struct Lease {
     /// The TTL: how long the lease lasts after its grant and after each renewal.
     pub ttl: Duration,
     /// When the last acknowledged grant or renewal request was sent.
-    sent_at: Instant,
+    pub(super) sent_at: Instant,
 }
 
 /// The state of a lease.
@@ -83,13 +81,13 @@ impl Lease {
         }
     }
 
-    fn renewal_due(&self) -> Instant {
+    pub(super) fn renewal_due(&self) -> Instant {
         self.sent_at + self.ttl / 4
     }
 
     /// The deadline for a renewal, at 80% of the TTL. After it, the lease is considered lost. See
     /// [`KeepAlive`].
-    fn loss_deadline(&self) -> Instant {
+    pub(super) fn loss_deadline(&self) -> Instant {
         self.sent_at + self.ttl / 5 * 4
     }
 }
@@ -157,91 +155,6 @@ impl Client {
     /// Renews a lease now, and then in the background until the returned handle is dropped.
     pub async fn keep_alive(&self, id: LeaseId) -> Result<KeepAlive, StoreError> {
         Ok(KeepAlive::start(self, self.renew_lease(id).await?))
-    }
-}
-
-/// Renews a lease four times per TTL, and signals when the holder must stop relying on it.
-///
-/// The lease is *lost* if it no longer exists, or if 80% of the TTL has elapsed since the last
-/// acknowledged renewal was sent. The remaining 20% gives the holder time to stop before the lease
-/// can expire. A lost lease stays lost.
-///
-/// Dropping this value stops the renewals. The lease then expires, unless it is revoked earlier.
-#[derive(Debug)]
-#[must_use = "dropping it stops the renewals"]
-pub struct KeepAlive {
-    /// The last confirmed renewal. Its TTL is set to zero once the lease is known to be gone.
-    lease: watch::Sender<Lease>,
-    tasks: JoinSet<()>,
-}
-
-impl KeepAlive {
-    pub(crate) fn start(client: &Client, lease: Lease) -> Self {
-        let lease = watch::Sender::new(lease);
-        let mut tasks = JoinSet::new();
-        tasks.spawn(renew_until_lost(client.without_deadline(), lease.clone()));
-        Self { lease, tasks }
-    }
-
-    /// The ID of the lease.
-    pub fn id(&self) -> LeaseId {
-        self.lease.borrow().id
-    }
-
-    /// Whether the holder must no longer rely on the lease.
-    pub fn is_lost(&self) -> bool {
-        // The clock is read during the borrow, so that no later renewal can revive the lease.
-        let lease = self.lease.borrow();
-        lease.loss_deadline() <= Instant::now()
-    }
-
-    /// Completes when the lease is lost.
-    pub async fn lost(&self) {
-        let mut changes = self.lease.subscribe();
-        while !self.is_lost() {
-            let loss_deadline = changes.borrow_and_update().loss_deadline();
-            drop(timeout_at(loss_deadline, changes.changed()).await);
-        }
-    }
-
-    /// The earliest time at which the lease can expire, by this machine's clock.
-    pub fn expires_at(&self) -> std::time::Instant {
-        let lease = *self.lease.borrow();
-        (lease.sent_at + lease.ttl).into_std()
-    }
-
-    /// Also marks the lease as lost when `signal` completes.
-    pub(super) fn mark_lost_after(&mut self, signal: impl Future<Output = ()> + Send + 'static) {
-        let lease = self.lease.clone();
-        self.tasks.spawn(async move {
-            signal.await;
-            lease.send_modify(|lease| lease.ttl = Duration::ZERO);
-        });
-    }
-}
-
-async fn renew_until_lost(client: Client, lease: watch::Sender<Lease>) {
-    loop {
-        let last = *lease.borrow();
-        sleep_until(last.renewal_due()).await;
-        if last.loss_deadline() <= Instant::now() {
-            return;
-        }
-        match timeout_at(last.loss_deadline(), client.renew_lease(last.id)).await {
-            Ok(Ok(renewed)) => lease.send_modify(|lease| {
-                if Instant::now() < lease.loss_deadline() {
-                    *lease = renewed;
-                }
-            }),
-            Ok(Err(StoreError::LeaseNotFound)) => {
-                lease.send_modify(|lease| lease.ttl = Duration::ZERO);
-            }
-            Ok(Err(error)) => {
-                tracing::debug!(lease = %last.id, %error, "failed to renew the lease");
-                sleep(client.options().backoff_max).await;
-            }
-            Err(_elapsed) => return,
-        }
     }
 }
 

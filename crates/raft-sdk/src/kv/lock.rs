@@ -5,17 +5,19 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_kv::locks::{self, Claim, LockState};
-use raft_kv::messages::RangeResponse;
 use raft_kv::messages::response_op::Response as OpResult;
+use raft_kv::messages::watch_create_request::FilterType;
+use raft_kv::messages::{RangeResponse, WatchCreateRequest};
 use tokio::time::sleep;
 
 use super::etcd::{EtcdReply, EtcdRequest};
 use super::lease::NO_LEASE;
 use super::{
-    Condition, Event, KeepAlive, KeyValue, Keys, Read, Relation, StoreError, undecodable_response,
-    undecodable_result,
+    Condition, KeepAlive, KeyValue, Keys, Lease, LeaseId, Read, Relation, StoreError, copy,
+    undecodable_response, undecodable_result,
 };
-use crate::Client;
+use crate::link::Sharing;
+use crate::{Call, Client};
 
 /// A lock that this client holds, with its own lease.
 ///
@@ -46,14 +48,22 @@ use crate::Client;
 #[must_use = "dropping it releases the lock"]
 pub struct Lock {
     claim: Claim,
+    keep_alive: KeepAlive,
     lease: OwnedLease,
+}
+
+/// A place in a lock's queue.
+struct Waiter {
+    claim: Claim,
+    lease: Lease,
+    is_first: bool,
 }
 
 /// A lease that is revoked when it is dropped.
 #[derive(Debug)]
 struct OwnedLease {
     client: Client,
-    keep_alive: KeepAlive,
+    id: LeaseId,
     is_revoked: bool,
 }
 
@@ -61,7 +71,7 @@ impl Drop for OwnedLease {
     fn drop(&mut self) {
         if !self.is_revoked {
             let client = self.client.clone();
-            let id = self.keep_alive.id();
+            let id = self.id;
             // If the revocation fails, the lease expires.
             self.client.spawn_release(async move { drop(client.revoke_lease(id).await) });
         }
@@ -86,17 +96,35 @@ impl Lock {
 
     /// The lock's lease. It is also marked as lost if the lock's key is deleted.
     pub fn keep_alive(&self) -> &KeepAlive {
-        &self.lease.keep_alive
+        &self.keep_alive
     }
 
-    /// Completes when the holder must stop its work. See [`KeepAlive`].
+    /// Changes the value that the winner of an [election](crate::Kv::campaign) publishes. Fails
+    /// with [`StoreError::LockRevoked`] if this client no longer holds the lock.
+    pub fn proclaim(&self, value: impl AsRef<[u8]>) -> Call<'static, ()> {
+        let txn = self.claim.proclaim(self.lease.id.0.get(), copy(value));
+        Call::new(&self.lease.client, |client| async move {
+            let is_held = client.run_txn(txn).await?.value.succeeded;
+            if is_held { Ok(()) } else { Err(StoreError::LockRevoked) }
+        })
+    }
+
+    /// Completes when the holder must stop its work. [`KeepAlive::loss`] also returns the reason.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe. Renewals do not depend on it.
     pub async fn lost(&self) {
         self.keep_alive().lost().await;
     }
 
     /// Releases the lock and revokes its lease.
+    ///
+    /// # Cancel safety
+    ///
+    /// Dropping the future drops the lock, which releases it in the background.
     pub async fn unlock(mut self) -> Result<(), StoreError> {
-        let revoked = self.lease.client.revoke_lease(self.keep_alive().id()).await;
+        let revoked = self.lease.client.revoke_lease(self.lease.id).await;
         self.lease.is_revoked = true;
         match revoked {
             Err(StoreError::LeaseNotFound) => Ok(()),
@@ -157,77 +185,110 @@ impl Client {
         }
 
         let id = self.grant_lease(ttl).await?.id;
-        let keep_alive = self.keep_alive(id).await?;
-        let mut lease = OwnedLease { client: self.clone(), keep_alive, is_revoked: false };
+        let mut lease = OwnedLease { client: self.clone(), id, is_revoked: false };
+        let mut waiter = self.enqueue(&name, id, value.clone()).await?;
+        loop {
+            match self.wait_in_queue(&name, &waiter).await {
+                Ok(keep_alive) => return Ok(Lock { claim: waiter.claim, keep_alive, lease }),
+                Err(StoreError::LeaseLost) => tracing::debug!(?name, "rejoining the lock's queue"),
+                Err(StoreError::LeaseNotFound | StoreError::LockRevoked) => {
+                    return Err(StoreError::LeaseLost);
+                }
+                Err(error) => return Err(error),
+            }
+            // Nothing depends on a waiter's lease yet, so it can recover from an outage. It keeps
+            // its place unless the lease has expired.
+            waiter = loop {
+                match self
+                    .retry_during_outage(|| self.enqueue(&name, lease.id, value.clone()))
+                    .await
+                {
+                    Err(StoreError::LeaseNotFound) => {
+                        lease.id = self.retry_during_outage(|| self.grant_lease(ttl)).await?.id;
+                    }
+                    waiter => break waiter?,
+                }
+            };
+        }
+    }
 
-        let response = self.run_txn(locks::enqueue(&name, id.0.get(), value)).await?.value;
-        let (claim, is_first) = Claim::from_response(&name, id.0.get(), &response)
+    /// Adds the lease's key to the lock's queue unless it is already there, and renews the lease.
+    async fn enqueue(
+        &self,
+        name: &[u8],
+        id: LeaseId,
+        value: Option<Bytes>,
+    ) -> Result<Waiter, StoreError> {
+        let response = self.run_txn(locks::enqueue(name, id.0.get(), value)).await?.value;
+        let (claim, is_first) = Claim::from_response(name, id.0.get(), &response)
             .ok_or_else(|| undecodable_result(&"unexpected response type"))?;
         // The second operation of `locks::enqueue` reads the key of the lock's holder.
         let holder_read = &response.responses[1];
         if let Some(OpResult::ResponseRange(first)) = &holder_read.response {
             check_holder(first)?;
         }
+        Ok(Waiter { claim, lease: self.renew_lease(id).await?, is_first })
+    }
 
+    /// Keeps the lease alive until the waiter holds the lock. Fails if the lease is lost first.
+    async fn wait_in_queue(&self, name: &[u8], waiter: &Waiter) -> Result<KeepAlive, StoreError> {
         let client = self.clone();
-        let Claim { key, revision } = claim.clone();
+        let Claim { key, revision } = waiter.claim.clone();
         // The lock is lost when its key is deleted, and also if the holder cannot watch the key.
-        lease
-            .keep_alive
-            .mark_lost_after(async move { drop(client.wait_for_deletion(key, revision).await) });
-        if !is_first {
+        let keep_alive = KeepAlive::for_lock(self, waiter.lease, async move {
+            client.wait_for_deletion(&key, revision).await.err().unwrap_or(StoreError::LockRevoked)
+        });
+        let mut turn = Ok(());
+        if !waiter.is_first {
             tokio::select! {
-                turn = self.wait_for_turn(&name, &claim) => turn?,
-                () = lease.keep_alive.lost() => (),
+                result = self.wait_for_turn(name, &waiter.claim) => turn = result,
+                () = keep_alive.lost() => (),
             }
         }
-        if lease.keep_alive.is_lost() {
-            Err(StoreError::LeaseLost)
-        } else {
-            Ok(Lock { claim, lease })
+        if keep_alive.is_lost() {
+            return Err(keep_alive.loss().await);
         }
+        turn.map(|()| keep_alive)
     }
 
     async fn wait_for_turn(&self, name: &[u8], claim: &Claim) -> Result<(), StoreError> {
+        let check = EtcdRequest::Txn(claim.check(name));
         loop {
-            let state = match self.call(&EtcdRequest::Txn(claim.check(name))).await {
-                Ok(EtcdReply::Txn(response)) => LockState::from_response(&response),
-                Ok(other) => return Err(other.into_error()),
-                Err(error) if error.is_transient() => {
-                    sleep(self.options().backoff_max).await;
-                    continue;
-                }
-                Err(error) => return Err(error),
+            let state = match self.retry_during_outage(|| self.call(&check)).await? {
+                EtcdReply::Txn(response) => LockState::from_response(&response),
+                other => return Err(other.into_error()),
             };
             match state.ok_or_else(|| undecodable_response(&"unexpected response type"))? {
                 LockState::Holds => return Ok(()),
                 LockState::Behind { key, revision } => {
-                    self.wait_for_deletion(key, revision).await?;
+                    self.wait_for_deletion(&key, revision).await?;
                 }
-                LockState::Lost => return Err(StoreError::LeaseLost),
+                LockState::Lost => return Err(StoreError::LockRevoked),
             }
         }
     }
 
     /// Waits, even across outages, for the deletion of a key that existed at this revision.
-    async fn wait_for_deletion(&self, key: Bytes, revision: i64) -> Result<(), StoreError> {
-        loop {
-            match self.watch_deletion(Keys::one(key.clone()), revision).await {
-                Err(StoreError::Compacted { .. }) => (),
-                Err(error) if error.is_transient() => (),
-                result => return result,
-            }
-            sleep(self.options().backoff_max).await;
+    async fn wait_for_deletion(&self, key: &Bytes, revision: i64) -> Result<(), StoreError> {
+        while !self.retry_during_outage(|| self.watch_deletion(key, revision)).await? {
+            sleep(self.options().backoff_min).await;
         }
+        Ok(())
     }
 
-    async fn watch_deletion(&self, key: Keys, revision: i64) -> Result<(), StoreError> {
-        let listing = self.read(Read::new(key.clone()).keys_only()).await?;
+    /// Returns `true` once the key is deleted, or `false` if the watch stream ends first.
+    async fn watch_deletion(&self, key: &Bytes, revision: i64) -> Result<bool, StoreError> {
+        let listing = self.read(Read::new(Keys::one(key)).keys_only()).await?;
         if listing.pairs.first().is_none_or(|pair| pair.create_revision > revision) {
-            return Ok(());
+            return Ok(true);
         }
-        let mut watch = self.watch_after(key, listing.revision).await?;
-        while !watch.next().await?.iter().any(|event| matches!(event, Event::Delete { .. })) {}
-        Ok(())
+        let create = WatchCreateRequest {
+            key: key.clone(),
+            start_revision: listing.revision + 1,
+            filters: vec![FilterType::Noput.into()],
+            ..WatchCreateRequest::default()
+        };
+        let response = self.open_watch(create, Sharing::Shared).await?.next().await;
+        Ok(matches!(response, Ok(Some(response)) if !response.events.is_empty()))
     }
 }

@@ -23,6 +23,7 @@ mod faulty_queries;
 mod file_owners;
 mod followers;
 mod guide;
+mod handles;
 mod hanging_disk;
 mod hostile;
 mod http;

@@ -1,9 +1,10 @@
 //! Client library logins, and certificate-based users.
 
 use raft_sdk::{Client, FaultCause, Keys, Login, Options, StoreError};
-use test_support::TIME_LIMIT;
+use test_support::{TIME_LIMIT, within};
 
 use super::*;
+use crate::handles::{SHORT_TTL, spawn_waiter};
 use crate::permissions::{dial, edit};
 use crate::tls::{certs, channel, logged};
 
@@ -168,4 +169,46 @@ async fn with_certificate(cluster: &Cluster, name: &str) -> Caller {
 async fn puts_at_node_1(cluster: &Cluster) -> [Result<(), Code>; 3] {
     let put = async |name| with_certificate(cluster, name).await.put("web/a").await;
     [put("admin").await, put("web").await, put("stranger").await]
+}
+
+#[tokio::test]
+async fn handles_report_a_revoked_permission() {
+    let (cluster, root) = started(1, "").await;
+    let kv = client(&cluster, Some(Login::new("web", PASSWORD))).kv();
+    let mut watch = kv.watch(Keys::one("web/k")).await.unwrap();
+    let mut mirror = kv.mirror(Keys::one("web/k")).await.unwrap();
+    let holder = kv.lock("web/lock", TIME_LIMIT).await.unwrap();
+    let waiter = spawn_waiter(&kv, "web/lock", TIME_LIMIT).await;
+    let lease = kv.lease(SHORT_TTL).await.unwrap();
+    kv.put_with_lease("web/service", "", lease.id()).await.unwrap();
+
+    root.call("Auth/UserRevokeRole", role_request("web", "web")).await.unwrap();
+    for result in [
+        within(watch.next()).await.map(drop),
+        within(mirror.changed()).await,
+        Err(within(holder.keep_alive().loss()).await),
+        within(waiter).await.unwrap().map(drop),
+        Err(within(lease.loss()).await),
+        Err(within(lease.ended()).await),
+    ] {
+        assert_eq!(cause(result), Some(FaultCause::Denied));
+    }
+}
+
+#[tokio::test]
+async fn handles_continue_after_authentication_is_disabled() {
+    let (cluster, root) = started(1, "").await;
+    let kv = client(&cluster, Some(Login::new("web", PASSWORD))).kv();
+    let mut mirror = kv.mirror(Keys::one("web/k")).await.unwrap();
+    let holder = kv.lock("web/lock", SHORT_TTL).await.unwrap();
+    let waiter = spawn_waiter(&kv, "web/lock", TIME_LIMIT).await;
+
+    root.call("Auth/AuthDisable", ()).await.unwrap();
+    Caller::at(&cluster, 1).await.call("Auth/UserDelete", "web".to_owned()).await.unwrap();
+    let expiry = holder.keep_alive().expires_at();
+    until("a renewal", async || expiry < holder.keep_alive().expires_at()).await;
+    kv.put("web/k", "").await.unwrap();
+    within(mirror.changed()).await.unwrap();
+    holder.unlock().await.unwrap();
+    within(waiter).await.unwrap().unwrap().unlock().await.unwrap();
 }

@@ -1,0 +1,39 @@
+//! The client library's long-lived handles: watches, mirrors, leases and locks.
+
+mod cancellation;
+mod recovery;
+mod scale;
+
+use std::time::Duration;
+
+use raft_sdk::{Client, Keys, Kv, Lock, Options, StoreError};
+use test_support::{Cluster, TIME_LIMIT, until};
+use tokio::task::JoinHandle;
+
+/// A TTL that does not elapse during a test.
+const LONG_TTL: Duration = Duration::from_hours(1);
+
+/// A TTL that tests wait for.
+pub(crate) const SHORT_TTL: Duration = Duration::from_secs(6);
+
+fn options(cluster: &Cluster) -> Options {
+    let endpoints = cluster.ids().map(|id| cluster.client_address(id));
+    Options { operation_timeout: TIME_LIMIT, ..Options::new(endpoints) }
+}
+
+async fn connect(cluster: &Cluster) -> Kv {
+    Client::new(options(cluster)).connect().await.unwrap().kv()
+}
+
+/// Starts to wait for a lock, and returns once the waiter is in the queue.
+pub(crate) async fn spawn_waiter(
+    kv: &Kv,
+    name: &str,
+    ttl: Duration,
+) -> JoinHandle<Result<Lock, StoreError>> {
+    let queued = async || kv.count(Keys::prefix(name)).within(TIME_LIMIT).await.unwrap();
+    let before = queued().await;
+    let waiter = tokio::spawn(kv.lock(name, ttl));
+    until("a waiter in the queue", async || queued().await > before).await;
+    waiter
+}
