@@ -134,6 +134,20 @@ impl Failure {
         }
     }
 
+    /// Reports why a lease or lock was lost. The exit code and kind are the same for every reason.
+    pub(super) fn lease_lost(reason: StoreError) -> Self {
+        let mut failure = match reason {
+            StoreError::LeaseLost => Self::new(
+                ProgramExit::Refused,
+                "the cluster did not renew the lease in time".to_owned(),
+                Some("`raft-client status` shows the nodes. A longer TTL survives longer outages"),
+            ),
+            reason => reason.into(),
+        };
+        failure.base.code = ProgramExit::Refused;
+        Self { kind: "lease_lost", ..failure }
+    }
+
     /// Marks the outcome as unknown: the change may still take effect.
     pub(super) fn with_unknown_outcome(self) -> Self {
         Self { is_unknown: true, ..self }
@@ -269,6 +283,10 @@ fn exit_code_and_hint(failed: &Failed) -> (ProgramExit, &'static str) {
              cluster, use its cluster file, or correct `cluster.name` in yours. Otherwise \
              correct the addresses",
         ),
+        FailedKind::NoLeader if reasons.are_other_cluster() => (
+            ProgramExit::NotReady,
+            "a running client never switches clusters. After a restore, run the command again",
+        ),
         FailedKind::NoCluster => (
             ProgramExit::NotReady,
             "start the cluster, for example with `scripts/local-cluster.sh start` or \
@@ -315,11 +333,9 @@ impl From<StoreError> for Failure {
                 "lease_not_found",
                 Some("it may have expired. `lease grant` creates a new lease"),
             ),
-            StoreError::LeaseLost => (
-                ProgramExit::Refused,
-                "lease_lost",
-                Some("`raft-client status` shows the nodes. A longer TTL survives longer outages"),
-            ),
+            // Only a waiter that was removed from a lock's queue gets this error from a call.
+            StoreError::LeaseLost => return StoreError::LockRevoked.into(),
+            StoreError::LockRevoked => (ProgramExit::Refused, "lease_lost", None),
             _ => (ProgramExit::Usage, "invalid", Some(SEE_HELP)),
         };
         Self { kind, ..Self::new(code, error.to_string(), hint) }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use raft_console::numbers::micros;
 use raft_console::units::HumanDuration;
-use raft_sdk::{Lease, LeaseId, StoreError};
+use raft_sdk::{Lease, LeaseId};
 use serde_json::{Value, json};
 
 use super::format::{Format, bytes_json, cell, line, object};
@@ -72,7 +72,7 @@ impl LeaseCommand {
             Self::List => "could not list the leases".to_owned(),
         };
         let outcome = self.execute(context).await;
-        let (text, json) = outcome.map_err(|error| Failure::from(error).context(&error_prefix))?;
+        let (text, json) = outcome.map_err(|failure| failure.context(&error_prefix))?;
         Ok(if context.format == Format::Json {
             CommandOutput::from_data(line(&json))
         } else {
@@ -81,7 +81,7 @@ impl LeaseCommand {
     }
 
     /// Returns the result as text and as JSON.
-    async fn execute(self, context: &Context) -> Result<(String, Value), StoreError> {
+    async fn execute(self, context: &Context) -> Result<(String, Value), Failure> {
         let client = &context.client;
         let lease_json =
             |id: LeaseId, fields| object("raft-lease/1", json!({ "id": id.to_string() }), fields);
@@ -95,8 +95,7 @@ impl LeaseCommand {
                 Ok((String::new(), renewed(client.renew_lease(id).await?)))
             }
             Self::KeepAlive { id, once: false } => {
-                client.keep_alive(id).await?.lost().await;
-                Err(StoreError::LeaseLost)
+                Err(Failure::lease_lost(client.keep_alive(id).await?.loss().await))
             }
             Self::Revoke { id } => {
                 client.revoke_lease(id).await?;

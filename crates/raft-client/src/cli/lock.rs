@@ -10,7 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_console::exit::ProgramExit;
 use raft_console::units::HumanDuration;
-use raft_sdk::{Lock, StoreError};
+use raft_sdk::Lock;
 use serde_json::json;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -132,8 +132,8 @@ impl LockCommand {
         let exit_code = loop {
             tokio::select! {
                 biased;
-                () = lock.lost() => break None,
-                code = job.exit_code() => break Some(code),
+                reason = lock.keep_alive().loss() => break Err(reason),
+                code = job.exit_code() => break Ok(code),
                 signal = signals.next() => job.forward(signal),
             }
         };
@@ -143,10 +143,10 @@ impl LockCommand {
         let remaining =
             Instant::from_std(lock.keep_alive().expires_at()).saturating_duration_since(now);
         job.terminate(remaining.min(self.ttl / 5) / 2).await;
-        exit_code.ok_or_else(|| {
+        exit_code.map_err(|reason| {
             let error_prefix =
                 format!("lost the lock {}, and terminated the command", quoted(name));
-            Failure::from(StoreError::LeaseLost).context(&error_prefix).with_unknown_outcome()
+            Failure::lease_lost(reason).context(&error_prefix).with_unknown_outcome()
         })
     }
 }

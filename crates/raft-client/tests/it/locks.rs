@@ -119,3 +119,15 @@ async fn holder_without_quorum_kills_its_command_before_lease_expiry() {
     assert_eq!(holder.wait().unwrap().code(), Some(4));
     assert_eq!(output.read_to_end(&mut Vec::new()).unwrap(), 0);
 }
+
+#[tokio::test]
+async fn lock_command_reports_a_deleted_key() {
+    let real = Cluster::started(1);
+    library_client(&real).await;
+    let script = "raft-client lock job --json --ttl 1h -- sh -c 'raft-client del $RAFT_LOCK_KEY 2>&1; sleep 600'";
+    let output = real.bash(script).output().unwrap();
+    let error: serde_json::Value = serde_json::from_slice(&output.stderr).unwrap();
+    assert_eq!((output.status.code(), error["kind"].as_str()), (Some(4), Some("lease_lost")));
+    let reason = raft_client::StoreError::LockRevoked.to_string();
+    assert!(error["message"].as_str().unwrap().ends_with(&reason), "{error}");
+}
