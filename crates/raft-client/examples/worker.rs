@@ -12,7 +12,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     writeln!(stdout(), "working with the fencing token {}", lock.token())?;
     tokio::select! {
         failed = work(&kv, &lock) => Ok(failed?),
-        () = lock.lost() => Err("the lock was lost".into()),
+        reason = lock.keep_alive().loss() => Err(format!("lost the lock: {reason}").into()),
     }
 }
 

@@ -5,8 +5,8 @@ use std::io::{BufRead as _, BufReader};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use raft_client::{KeepAlive, Keys, Kv, Mirror, Op, StoreError, Txn};
-use test_support::{Cluster, KillOnDrop, code_blocks, example, installed, within};
+use raft_client::{Event, Keys, Kv, Mirror, Op, StoreError, Txn};
+use test_support::{Cluster, KillOnDrop, code_blocks, example, installed, until, within};
 use tokio::sync::watch;
 
 use crate::library::library_client;
@@ -32,16 +32,24 @@ async fn publish(kv: &Kv, report: &str) -> Result<bool, StoreError> {
 async fn lead(kv: &Kv, work: impl Future<Output = ()>) -> Result<(), StoreError> {
     let leadership = kv.campaign("scheduler", "host-c:8080", Duration::from_secs(10)).await?;
     tokio::select! {
-        () = work => (),
-        () = leadership.lost() => (),
+        () = work => leadership.unlock().await,
+        reason = leadership.keep_alive().loss() => Err(reason),
     }
-    leadership.unlock().await
 }
 
-async fn register(kv: &Kv) -> Result<KeepAlive, StoreError> {
-    let lease = kv.lease(Duration::from_secs(10)).await?;
-    kv.put_with_lease("services/web/host-b", "host-b:8080", lease.id()).await?;
-    Ok(lease)
+async fn register(kv: &Kv, key: &str, address: &str) -> StoreError {
+    loop {
+        let error = match kv.lease(Duration::from_secs(10)).await {
+            Ok(lease) => match kv.put_with_lease(key, address, lease.id()).await {
+                Ok(()) => lease.ended().await,
+                Err(error) => error,
+            },
+            Err(error) => error,
+        };
+        if error != StoreError::LeaseNotFound && !error.is_transient() {
+            return error;
+        }
+    }
 }
 
 #[tokio::test]
@@ -74,8 +82,21 @@ async fn examples_in_rust_work() {
     let elected = async || kv.elected("scheduler").await.unwrap().map(|leader| leader.value);
     lead(&kv, async { assert_eq!(elected().await.unwrap(), "host-c:8080") }).await.unwrap();
     assert_eq!(elected().await, None);
-    let lease = register(&kv).await.unwrap();
-    assert_eq!(kv.scan("services/").next().await.unwrap().unwrap().lease, Some(lease.id()));
+
+    let mut services = kv.watch(Keys::prefix("services/")).await.unwrap();
+    let revoke_twice = async {
+        let mut revoked = 0;
+        while revoked < 2 {
+            if let Some(Event::Put(service)) = services.next().await.unwrap().pop() {
+                kv.revoke(service.lease.unwrap()).await.unwrap();
+                revoked += 1;
+            }
+        }
+    };
+    tokio::select! {
+        error = register(&kv, "services/web/host-b", "host-b:8080") => panic!("{error}"),
+        () = within(revoke_twice) => (),
+    }
 }
 
 #[tokio::test]
@@ -97,6 +118,28 @@ async fn second_worker_continues_after_the_first() {
     }
     assert!(tokens[0] < tokens[1], "{tokens:?}");
     assert_eq!(kv.scan("jobs/").next().await, Ok(None));
+}
+
+#[tokio::test]
+async fn worker_needs_about_one_log_entry_per_job() {
+    const JOBS: u64 = 100;
+
+    let mut worker = Command::new(example("worker"));
+    let real = Cluster::started(1);
+    let client = library_client(&real).await;
+    let kv = client.kv();
+    let puts = (0..JOBS).map(|job| Op::put(format!("jobs/{job}"), "text"));
+    kv.txn(puts.fold(Txn::new(), Txn::then)).await.unwrap();
+    worker.args(&client.options().endpoints).stdout(Stdio::null());
+    let _worker = KillOnDrop(worker.spawn().unwrap());
+
+    let is_idle = async || kv.count(Keys::prefix("jobs/")).await == Ok(0);
+    until("all jobs", is_idle).await;
+    // The worker sees this job only after the deletions of the others.
+    kv.put("jobs/last", "text").await.unwrap();
+    until("the last job", is_idle).await;
+    let entries = client.put("end".into(), "".into()).await.unwrap().receipt.index;
+    assert!(entries < 3 * JOBS, "{entries} entries");
 }
 
 /// The commands print what the page shows. Background commands must keep running until the end.
