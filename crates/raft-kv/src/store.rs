@@ -9,7 +9,7 @@
 //!
 //! A new store starts at state machine version 1, which has only keys and values. Version 2 adds
 //! revisions, history, leases and the commands in [`crate::request`]. Version 3 adds the users and
-//! roles in [`crate::auth`].
+//! roles in [`crate::auth`]. Since version 4, a compare-and-swap or append keeps the key's lease.
 //!
 //! # Invariants
 //!
@@ -85,8 +85,11 @@ const RULES_WITH_REVISIONS: u32 = 2;
 /// The first state machine version with users and roles.
 const RULES_WITH_USERS: u32 = 3;
 
+/// The first state machine version in which a read-modify-write keeps the key's lease.
+const RULES_KEEPING_LEASES: u32 = 4;
+
 /// The latest state machine version.
-pub const RULES_MAX: u32 = 3;
+pub const RULES_MAX: u32 = 4;
 
 impl Default for Store {
     fn default() -> Self {
@@ -287,12 +290,13 @@ impl Store {
             }
             CommandRef::Delete { key } => Reply::Deleted { existed: self.remove(key) },
             CommandRef::Cas { key, expected, value } => {
-                let actual = self.get(key);
+                let entry = self.entry(key);
+                let actual = entry.map(|entry| &entry.value);
                 if actual.map(|actual| &**actual) != expected {
                     return Reply::Cas { swapped: false, actual: actual.cloned() };
                 }
                 match value {
-                    Some(value) => self.set(key, value, NO_LEASE, buffer),
+                    Some(value) => self.set(key, value, self.kept_lease(entry), buffer),
                     None => self.remove(key),
                 };
                 Reply::Cas { swapped: true, actual: None }
@@ -303,6 +307,14 @@ impl Store {
                 self.proposals_hash = mix(self.proposals_hash, data);
                 Reply::Proposed { count: self.proposals }
             }
+        }
+    }
+
+    /// The lease of a key after a read-modify-write of this entry.
+    fn kept_lease(&self, entry: Option<&Entry>) -> i64 {
+        match entry {
+            Some(entry) if self.rules >= RULES_KEEPING_LEASES => entry.info.lease,
+            Some(_) | None => NO_LEASE,
         }
     }
 
@@ -361,13 +373,14 @@ impl Store {
     }
 
     fn append(&mut self, key: &[u8], data: &[u8]) -> Reply {
-        let old = self.get(key).map_or(&[][..], |value| value);
+        let entry = self.entry(key);
+        let old = entry.map_or(&[][..], |entry| &entry.value);
         let len = old.len() + data.len();
         if len > VALUE_BYTES_MAX {
             return Reply::Invalid(InvalidCommand::ValueTooLong(len).to_string());
         }
         let value = Bytes::from([old, data].concat());
-        self.set(key, &value, NO_LEASE, Some(&value));
+        self.set(key, &value, self.kept_lease(entry), Some(&value));
         Reply::Appended { len: len as u64 }
     }
 

@@ -12,6 +12,7 @@
 //! version 3  "raftkv3\n" · the fields of version 2 · auth revision · auth enabled ·
 //!            users · (Protobuf bytes)… · roles · (Protobuf bytes)… ·
 //!            token keys · (Protobuf bytes)…
+//! version 4  "raftkv4\n" · the fields of version 3
 //! version    value bytes · create revision · mod revision · version · lease
 //! ```
 //!
@@ -72,6 +73,7 @@ impl Store {
             b"raftkv1\n" => 1,
             b"raftkv2\n" => 2,
             b"raftkv3\n" => 3,
+            b"raftkv4\n" => 4,
             [b'r', b'a', b'f', b't', b'k', b'v', version, b'\n'] => {
                 return Err(unsupported_version(*version));
             }

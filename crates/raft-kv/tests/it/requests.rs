@@ -152,6 +152,29 @@ fn upgrade_keeps_the_keys_and_promises_no_events_for_them() {
     assert_eq!((numbers, &*found.value), ((1, 3, 2), &b"12"[..]));
 }
 
+/// Older versions detach the key, and their log entries must still apply that way.
+#[test]
+fn read_modify_write_keeps_the_lease_since_version_4() {
+    let append = Command::Append { key: "a".into(), data: "2".into() };
+    let cas = Command::Cas { key: "a".into(), expected: Some("1".into()), value: Some("2".into()) };
+    let overwrite = Command::Put { key: "a".into(), value: "2".into() };
+    for (command, leases) in [(append, [0, 0, 7]), (cas, [0, 0, 7]), (overwrite, [0, 0, 0])] {
+        for (rules, lease) in (2..).zip(leases) {
+            let mut store = upgraded();
+            run(&mut store, &grant(7)).unwrap();
+            run(&mut store, &Request::Put(PutRequest { lease: 7, ..put("a", "1") })).unwrap();
+            store.use_rules(rules);
+            let mut store = Store::restore(&mut &*image_of(&store)).unwrap();
+
+            store.apply_bytes(&command.encode());
+            let info = store.key_info(b"a").unwrap();
+            assert_eq!((info.version, info.lease), (2, lease), "{command:?} at version {rules}");
+            run(&mut store, &Request::Revoke(Revoke::new(7))).unwrap();
+            assert_eq!(store.is_empty(), lease == 7, "{command:?} at version {rules}");
+        }
+    }
+}
+
 #[test]
 fn expiry_does_not_revoke_a_renewed_or_newer_lease() {
     let mut store = upgraded();

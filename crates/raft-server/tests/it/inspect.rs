@@ -106,7 +106,7 @@ async fn inspect_shows_a_data_dir() {
     assert_eq!((&report["log"]["last"]["index"], &report["in_use"]), (&last.into(), &false.into()));
     assert_eq!(report["members"]["voters"], serde_json::json!([1]));
     assert!(
-        report["rules"] == 3 && shown.contains("\nversion     state machine version 3\n"),
+        report["rules"] == 4 && shown.contains("\nversion     state machine version 4\n"),
         "{shown}"
     );
     assert_eq!(report["identity"]["cluster_id"], *id);

@@ -9,10 +9,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use raft_core::NodeId;
-use raft_kv::Store;
 use raft_kv::auth::{AuthChange, ChangeKind, Identity, Rights, TokenKey};
 use raft_kv::messages::{CompactionRequest, DeleteRangeRequest, LeaseKeepAliveRequest, Permission};
 use raft_kv::request::{Request, Revoke, StoreError};
+use raft_kv::{Command, Store};
 use raft_replica::{
     Disk, KvStore, LEVEL_MAX, Options, Outcome, ReadOnlyDisk, RealDisk, Refused, RequestKind,
     force_new_cluster, inspect, restore_backup,
@@ -26,7 +26,8 @@ use crate::machine::{SingleNode, options};
 
 const RELEASED: [&str; 2] = ["level1-rules1", "level3-rules1"];
 const WITHOUT_USERS: &str = "level4-rules2";
-const NEWEST: &str = "level4-rules3";
+const DETACHING_LEASES: &str = "level4-rules3";
+const NEWEST: &str = "level4-rules4";
 
 fn stored(name: &str) -> PathBuf {
     golden().join("kv").join(name)
@@ -119,11 +120,11 @@ fn released_data_is_upgraded() {
         for _ in 0..2 {
             drop(node);
             node = start(dir.path());
-            assert_eq!((node.replica.rules(), node.store()), (3, &expected), "{name}");
+            assert_eq!((node.replica.rules(), node.store()), (4, &expected), "{name}");
             assert_old_keys(&node);
             node.back_up();
         }
-        assert!(image(dir.path()).starts_with(b"raftkv3\n"));
+        assert!(image(dir.path()).starts_with(b"raftkv4\n"));
     }
 }
 
@@ -148,6 +149,45 @@ fn rules_2_are_unchanged_and_can_be_upgraded() {
     assert!(node.store().iter().eq(before.iter()) && node.store().revision() == before.revision());
     add_users(&mut node);
     node.back_up();
+    let expected = node.store().clone();
+    drop(node);
+    assert_eq!(start(dir.path()).store(), &expected);
+}
+
+/// Modifies a key that [`run_all_requests`] has attached to a lease. Returns its lease afterwards.
+fn modify_leased_key(node: &mut KvNode) -> i64 {
+    let append = Command::Append { key: "0/1".into(), data: "a".into() };
+    let cas =
+        Command::Cas { key: "0/1".into(), expected: Some("a".into()), value: Some("b".into()) };
+    for command in [append, cas] {
+        node.request(RequestKind::Command { session: None, command: command.encode() });
+    }
+    assert_eq!(node.store().get(b"0/1").unwrap(), "b");
+    node.store().key_info(b"0/1").unwrap().lease
+}
+
+/// A replay applies each entry at its own version: it detaches keys only before the upgrade.
+#[test]
+fn rules_3_are_unchanged_and_can_be_upgraded() {
+    let dir = copy_of(DETACHING_LEASES);
+    let old_image = image(dir.path());
+    let mut written = Vec::new();
+    Store::restore(&mut &*old_image).unwrap().image().write_to(&mut written).unwrap();
+    assert_eq!(written, old_image);
+    let new_image = image(&stored(NEWEST));
+    assert_eq!(old_image, [b"raftkv3", new_image.strip_prefix(b"raftkv4").unwrap()].concat());
+
+    let mut node = start(dir.path());
+    assert_eq!(modify_leased_key(&mut node), 0);
+    let hash = node.replica.status(node.now()).state_hash;
+    assert_eq!(
+        (node.replica.rules(), hash, node.replica.digest()),
+        (3, 9_730_645_247_044_961_430, Some(17_246_145_792_402_480_802))
+    );
+
+    node.upgrade(LEVEL_MAX);
+    node.run(&txn(0, 2, 1));
+    assert_eq!(modify_leased_key(&mut node), 1);
     let expected = node.store().clone();
     drop(node);
     assert_eq!(start(dir.path()).store(), &expected);
@@ -188,12 +228,13 @@ fn add_users(node: &mut KvNode) {
 /// The same requests still give the stored image, and the same hash of all responses. If the
 /// directory is missing, this test prints the command that stores it.
 #[test]
-fn rules_3_are_unchanged() {
+fn rules_4_are_unchanged() {
     let new = tempdir().unwrap();
     let mut node = start(new.path());
     run_all_requests(&mut node, 1);
     add_users(&mut node);
     node.back_up();
+    assert_eq!(modify_leased_key(&mut node), 1);
     run_all_requests(&mut node, 2);
     drop(node);
     if !stored(NEWEST).exists() {
@@ -203,7 +244,7 @@ fn rules_3_are_unchanged() {
     let old = copy_of(NEWEST);
     assert_eq!(image(old.path()), image(new.path()));
     let [old, new] = [&old, &new].map(|dir| start(dir.path()));
-    assert_eq!((old.store(), old.store().revision()), (new.store(), 11));
+    assert_eq!((old.store(), old.store().revision()), (new.store(), 13));
     let [old, new] = [old, new].map(|node| node.replica.status(node.now()).state_hash);
     assert_eq!(old, new);
 }
@@ -224,9 +265,9 @@ fn restored_and_recovered(name: &str) -> [TempDir; 2] {
 
 #[test]
 fn restored_revisions_never_go_back() {
-    for (dir, revision) in [WITHOUT_USERS, NEWEST]
+    for (dir, revision) in [(WITHOUT_USERS, 11), (DETACHING_LEASES, 11), (NEWEST, 13)]
         .into_iter()
-        .flat_map(|name| restored_and_recovered(name).into_iter().zip([6, 11]))
+        .flat_map(|(name, last)| restored_and_recovered(name).into_iter().zip([6, last]))
     {
         let mut node = start(dir.path());
         let skipped = revision + 1_000_000_000;
@@ -247,6 +288,6 @@ fn restored_released_data_keeps_its_rules() {
         assert_eq!((node.replica.rules(), node.replica.awaits_rules()), (1, false));
         assert_eq!(node.store().get(b"key 1").unwrap(), "value 1");
         node.upgrade(LEVEL_MAX);
-        assert_eq!((node.replica.rules(), node.store().revision()), (3, 2));
+        assert_eq!((node.replica.rules(), node.store().revision()), (4, 2));
     }
 }
