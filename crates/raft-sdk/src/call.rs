@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 
+use crate::options::capped;
 use crate::{Client, Consistency, StoreError};
 
 /// An operation that starts when awaited.
@@ -53,7 +54,7 @@ impl<'a, T, E> Call<'a, T, E> {
     /// Sets the timeout for the whole call, including retries. The default is
     /// [`Options::operation_timeout`](crate::Options::operation_timeout).
     pub fn within(self, timeout: Duration) -> Self {
-        Self { timeout: Some(timeout), ..self }
+        Self { timeout: Some(capped(timeout)), ..self }
     }
 }
 

@@ -45,6 +45,7 @@ use crate::connect::COMMAND_BYTES_MAX;
 use crate::counters::{Counters, Tally};
 use crate::discover::Directory;
 use crate::login::Authenticator;
+use crate::options::capped;
 use crate::retry::{RequestError, RetryState};
 use crate::session::{Session, SessionState};
 use crate::single_flight::SingleFlight;
@@ -53,9 +54,6 @@ use crate::{ClientCertificate, ClientError, FailedKind, FaultCause, Login, Optio
 /// The delay before a linearizable read is hedged to the other members. They may reach a leader
 /// that this client cannot.
 const HEDGE_DELAY: Duration = Duration::from_secs(1);
-
-/// The maximum call timeout. A longer one could overflow the clock.
-const TIMEOUT_MAX: Duration = Duration::from_hours(365 * 24);
 
 /// The minimum timeout for a discovery attempt, even if the write timeout is shorter.
 const DISCOVERY_TIMEOUT_MIN: Duration = Duration::from_secs(1);
@@ -136,6 +134,7 @@ impl Client {
     /// Like [`Client::new`], for a cluster that uses TLS. Without a certificate, the client does
     /// not use TLS.
     pub fn with_certificate(options: Options, certificate: Option<ClientCertificate>) -> Self {
+        let options = options.capped();
         let directory = Directory::new(options.clone(), certificate);
         Self::with_directory(directory, options)
     }
@@ -179,8 +178,13 @@ impl Client {
     /// A clone whose reads and writes share one deadline, `timeout` from now. `None` uses the
     /// default operation timeout.
     pub(crate) fn with_deadline_after(&self, timeout: Option<Duration>) -> Self {
-        let timeout = timeout.unwrap_or(self.shared.options.operation_timeout).min(TIMEOUT_MAX);
-        Self { shared: Arc::clone(&self.shared), deadline: Some(Instant::now() + timeout) }
+        let timeout = timeout.map_or(self.shared.options.operation_timeout, capped);
+        self.with_deadline(Instant::now() + timeout)
+    }
+
+    /// A clone whose reads and writes share this deadline.
+    pub(crate) fn with_deadline(&self, deadline: Instant) -> Self {
+        Self { shared: Arc::clone(&self.shared), deadline: Some(deadline) }
     }
 
     /// A clone without the current call's deadline, for work that outlives the call, such as lease
@@ -409,7 +413,7 @@ impl Client {
         let links = self.shared.directory.links();
         let options = Options {
             endpoints: links.iter().map(|link| link.addr().to_string()).collect(),
-            operation_timeout,
+            operation_timeout: capped(operation_timeout),
             attempt_timeout: self.shared.options.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN),
             observer: None,
             ..self.shared.options.clone()

@@ -116,5 +116,6 @@ pub mod internal {
     pub use crate::connect::{Greeting, MESSAGE_BYTES_MAX, channel};
     pub use crate::counters::Tally;
     pub use crate::login::Authenticator;
+    pub use crate::options::capped;
     pub use crate::session::{Session, Ticket};
 }

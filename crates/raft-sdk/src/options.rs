@@ -4,7 +4,18 @@ use std::time::Duration;
 
 use crate::{Observer, Tracer};
 
+/// The longest duration that the client uses. A much longer one would overflow the clock.
+const DURATION_MAX: Duration = Duration::from_hours(365 * 24);
+
+/// Caps a caller's duration, so that it is safe to multiply and to add to the clock. Internal.
+pub fn capped(duration: Duration) -> Duration {
+    duration.min(DURATION_MAX)
+}
+
 /// Endpoints, timeouts and retry settings.
+///
+/// The client caps these durations and all other timeouts at one year, so [`Duration::MAX`]
+/// effectively disables a timeout.
 #[derive(Clone, Debug)]
 pub struct Options {
     /// Some of the cluster's client addresses, as `host:port`. The client discovers the rest.
@@ -55,6 +66,20 @@ impl Options {
             pipelined: false,
             observer: None,
             tracer: None,
+        }
+    }
+
+    /// Caps all durations. Internal.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn capped(self) -> Self {
+        Self {
+            attempt_timeout: capped(self.attempt_timeout),
+            operation_timeout: capped(self.operation_timeout),
+            connect_timeout: capped(self.connect_timeout),
+            backoff_min: capped(self.backoff_min),
+            backoff_max: capped(self.backoff_max),
+            ..self
         }
     }
 }

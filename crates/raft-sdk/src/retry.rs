@@ -9,6 +9,7 @@ use crate::backoff::Backoff;
 use crate::cause::NodeFault;
 use crate::counters::Tally;
 use crate::link::Link;
+use crate::options::capped;
 use crate::{ClientError, Failed, FailedKind, FaultKind, Options, Reasons, Step, Tracer, Unknown};
 
 /// The timeout for an attempt doubles at most this many times.
@@ -47,7 +48,7 @@ impl RetryState {
         let started_at = Instant::now();
         Self {
             started_at,
-            deadline: started_at + timeout,
+            deadline: started_at + capped(timeout),
             attempt_timeout: options.attempt_timeout,
             attempts: 0,
             timeouts: 0,

@@ -15,6 +15,7 @@ use crate::measure::latency::Bin;
 use crate::measure::recorder::SLOT;
 use raft_console::fold::fold;
 use raft_console::numbers::{as_float, grouped, rounded, seconds};
+use raft_sdk::internal::capped;
 
 /// Length of the longest bar in columns.
 const BAR_COLUMNS: u64 = 32;
@@ -90,7 +91,7 @@ pub(super) fn throughput(out: &mut String, summary: &Summary) -> fmt::Result {
     let cell = SLOT * u32::try_from(width).unwrap_or(u32::MAX);
     // The last cell is incomplete and left out. Cells after the last successful operation are added
     // with a value of 0.
-    let full_cells = summary.elapsed.as_millis() / cell.as_millis();
+    let full_cells = capped(summary.elapsed).as_millis() / cell.as_millis();
     let full_cells = usize::try_from(full_cells).unwrap_or(usize::MAX);
     let mut cells = cells(slots, width);
     cells.resize(full_cells, 0);
@@ -120,7 +121,7 @@ const WIDTHS: [usize; 9] = [1, 2, 5, 10, 20, 50, 100, 300, 600];
 /// The smallest cell width that fits the run into `cells_max` cells. Very long runs use whole
 /// minutes.
 fn cell_slots(elapsed: Duration, cells_max: usize) -> usize {
-    let slots = elapsed.as_millis().div_ceil(SLOT.as_millis());
+    let slots = capped(elapsed).as_millis().div_ceil(SLOT.as_millis());
     let slots = usize::try_from(slots).unwrap_or(usize::MAX);
     let fits = |width: &&usize| slots.div_ceil(**width) <= cells_max;
     match WIDTHS.iter().find(fits) {
@@ -248,14 +249,15 @@ fn marks(summary: &Summary, operations: &MappedOperations<'_>, width: usize) -> 
     let cell = SLOT * u32::try_from(width).unwrap_or(u32::MAX);
     let mut counts = cells(operations.slots, width);
     // Adds the cells after the last successful operation.
-    let cells = usize::try_from(summary.elapsed.as_millis().div_ceil(cell.as_millis()));
+    let cells = usize::try_from(capped(summary.elapsed).as_millis().div_ceil(cell.as_millis()));
     counts.resize(cells.unwrap_or(counts.len()).max(counts.len()), 0);
     let mut sorted = counts.clone();
     sorted.sort_unstable();
     let median = sorted.get(sorted.len() / 2).copied().unwrap_or(0);
     let mark = |(index, count): (u32, u64)| {
         let from = cell * index;
-        let overlaps = |at: Duration, length: Duration| at < from + cell && from < at + length;
+        let overlaps =
+            |at: Duration, length: Duration| at < from + cell && from < at.saturating_add(length);
         let has_outage = operations.outages.iter().any(|(at, length)| overlaps(*at, *length));
         let is_paused =
             summary.stalls.iter().any(|stall| !stall.asleep && overlaps(stall.at, stall.length));

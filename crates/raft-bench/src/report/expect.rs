@@ -197,17 +197,20 @@ impl Expectation {
         // The expectation must hold even if the cluster was down whenever it was unobserved: while
         // the benchmark was idle (`unasked`) or stalled (`stalls`).
         let stalls = summary.stalls.iter().map(|stall| stall.length);
-        let total_stall: Duration = stalls.clone().sum();
+        let total_stall = stalls.clone().fold(Duration::ZERO, Duration::saturating_add);
         let longest_stall = stalls.max().unwrap_or_default();
         for service in &services {
             let unobserved = if is_longest {
                 service.longest_unasked.max(longest_stall)
             } else {
-                service.unasked + total_stall
+                service.unasked.saturating_add(total_stall)
             };
             let observed = measured(service);
-            let worst_case =
-                if is_longest { observed.max(unobserved) } else { observed + unobserved };
+            let worst_case = if is_longest {
+                observed.max(unobserved)
+            } else {
+                observed.saturating_add(unobserved)
+            };
             if !holds(worst_case) {
                 return Kept::Untold(format!(
                     "{}, but the benchmark did not observe the cluster for {}",

@@ -78,7 +78,8 @@ fn missed_rate(summary: &Summary, conditions: Conditions) -> Option<String> {
 
     let completed = as_float(summary.ok + summary.failed + summary.unknown);
     let is_behind = completed < RATE_REACHED_MIN * rate * summary.elapsed.as_secs_f64();
-    let has_backlog = Duration::from_micros(summary.latency_us.p50) > 2 * summary.longest_gap;
+    let has_backlog =
+        Duration::from_micros(summary.latency_us.p50) > summary.longest_gap.saturating_mul(2);
     (is_behind && has_backlog).then(|| {
         format!(
             "{missed}, because the cluster cannot keep up, so latency grows with the length of \

@@ -9,6 +9,7 @@ use chaos_files::load_report::Cluster;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use raft_console::exit::Failure;
+use raft_sdk::internal::capped;
 use raft_sdk::{Client, ClientCertificate, ClientError, Observer, Options};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -71,7 +72,7 @@ impl Bench {
         extras: Extras,
         wait: Duration,
     ) -> BoxFuture<'static, Result<Self, ClientError>> {
-        Box::pin(Self::connect(Setup::new(plan, extras, wait), options, certificate))
+        Box::pin(Self::connect(Setup::new(plan, extras, wait), options.capped(), certificate))
     }
 
     async fn connect(
@@ -110,15 +111,18 @@ impl Bench {
         extras: Extras,
         wait: Duration,
     ) -> Result<Self, Failure> {
-        let mut scripts = Scripts::new(&plan, &extras);
-        let cluster = scripts.ready(wait).await?;
+        let setup = Setup::new(plan, extras, wait);
+        let mut scripts = Scripts::new(&setup.plan, &setup.extras);
+        let cluster = scripts.ready(setup.wait).await?;
         let target = Target::Scripts(Arc::new(scripts));
-        Ok(Setup::new(plan, extras, wait).start(target, cluster).await)
+        Ok(setup.start(target, cluster).await)
     }
 }
 
 impl Setup {
     fn new(plan: Plan, extras: Extras, wait: Duration) -> Self {
+        let plan = plan.clamped();
+        let wait = capped(wait);
         let mix = plan.shape.mix.clone();
         let settings = RecorderSettings {
             started: Instant::now(),

@@ -70,7 +70,7 @@ impl WrittenKeys {
                 keys.try_for_each_concurrent(DELETE_CONCURRENCY, delete).await?;
             }
             System::Etcd => {
-                let etcd = Etcd::new(options, certificate, login, Reads::default());
+                let etcd = Etcd::new(options.capped(), certificate, login, Reads::default());
                 keys.try_for_each_concurrent(DELETE_CONCURRENCY, |key| etcd.delete(key)).await?;
             }
         }

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use raft_sdk::internal::capped;
 use serde::Serialize;
 
 use super::Reads;
@@ -33,7 +34,7 @@ pub enum System {
     Etcd,
 }
 
-/// The settings of a run.
+/// The settings of a run. Durations are capped at one year.
 #[derive(Clone, Debug)]
 pub struct Plan {
     /// The system under test.
@@ -67,7 +68,7 @@ pub struct Plan {
     pub faults: Option<u64>,
     /// Minimum length of a gap in the report. In a gap, no operation succeeded.
     pub gap_min: Duration,
-    /// Length of the intervals in the report.
+    /// Length of the intervals in the report. It is raised to at least 1 ms.
     pub interval: Duration,
     /// Enables reading acknowledged writes back after the run. The reads wait this long for an
     /// unavailable cluster. `None`: no read-back.
@@ -112,7 +113,25 @@ pub enum InvalidPlan {
 /// Minimum size of a value that identifies its write.
 const UNIQUE_VALUE_BYTES_MIN: usize = 16;
 
+/// The shortest report interval. Each interval takes time and memory, even without operations.
+const INTERVAL_MIN: Duration = Duration::from_millis(1);
+
 impl Plan {
+    /// Clamps all durations to the range that a run supports.
+    pub(crate) fn clamped(self) -> Self {
+        Self {
+            duration: self.duration.map(capped),
+            warmup: capped(self.warmup),
+            calibration: capped(self.calibration),
+            operation_timeout: capped(self.operation_timeout),
+            give_up: capped(self.give_up),
+            gap_min: capped(self.gap_min),
+            interval: capped(self.interval).max(INTERVAL_MIN),
+            verify: self.verify.map(capped),
+            ..self
+        }
+    }
+
     /// Checks that the settings are compatible.
     pub fn check(&self) -> Result<(), InvalidPlan> {
         let Shape { mix, sizes, .. } = &self.shape;

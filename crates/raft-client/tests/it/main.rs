@@ -14,6 +14,7 @@ mod command_line;
 mod deadlines;
 mod discovery;
 mod distance;
+mod durations;
 mod etcd;
 mod etcd_access;
 mod fake;

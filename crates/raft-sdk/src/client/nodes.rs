@@ -12,6 +12,7 @@ use crate::cause::NodeFault;
 use crate::connect::Api;
 use crate::identity::NodeIdentity;
 use crate::link::Link;
+use crate::options::capped;
 use crate::retry::RetryState;
 use crate::{ClientError, FailedKind, Fault};
 
@@ -35,7 +36,7 @@ impl Client {
         &self,
         timeout: Duration,
     ) -> Result<pb::GetConfigurationResponse, ClientError> {
-        self.get_configuration_until(timeout, Instant::now() + timeout).await
+        self.get_configuration_until(timeout, Instant::now() + capped(timeout)).await
     }
 
     /// Like [`Client::get_configuration_within`], but a high-latency node that is making progress
