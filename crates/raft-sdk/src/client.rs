@@ -44,6 +44,7 @@ use crate::attempt::{LeaderRequest, Reply};
 use crate::connect::COMMAND_BYTES_MAX;
 use crate::counters::{Counters, Tally};
 use crate::discover::Directory;
+use crate::kv::UpdateQueues;
 use crate::login::Authenticator;
 use crate::options::capped;
 use crate::retry::{RequestError, RetryState};
@@ -122,6 +123,7 @@ struct Shared {
     probe: Mutex<LeaderProbe>,
     /// The tasks that release dropped locks.
     releases: Mutex<JoinSet<()>>,
+    update_queues: UpdateQueues,
     tally: Tally,
 }
 
@@ -155,6 +157,7 @@ impl Client {
             session: CurrentSession::default(),
             probe: Mutex::default(),
             releases: Mutex::default(),
+            update_queues: UpdateQueues::default(),
             tally: Tally::default(),
             options,
         };
@@ -450,6 +453,10 @@ impl Client {
 
     pub(crate) fn directory(&self) -> &Directory {
         &self.shared.directory
+    }
+
+    pub(crate) fn update_queues(&self) -> &UpdateQueues {
+        &self.shared.update_queues
     }
 
     pub(crate) fn tally(&self) -> &Tally {

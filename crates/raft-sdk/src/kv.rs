@@ -12,6 +12,7 @@ mod mirror;
 mod read;
 mod scan;
 mod txn;
+mod update;
 mod watch;
 mod watch_stream;
 
@@ -19,7 +20,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_kv::messages::ResponseHeader;
-use tokio::time::{Instant, timeout};
+use tokio::time::timeout;
 
 pub use self::commands::{CasOutcome, Page};
 pub(crate) use self::commands::{undecodable_response, undecodable_result};
@@ -32,8 +33,9 @@ pub use self::mirror::Mirror;
 pub use self::read::{Listing, Pages, Read};
 pub use self::scan::Scan;
 pub use self::txn::{Condition, Op, OpResult, Relation, Txn, TxnResult};
+pub(crate) use self::update::UpdateQueues;
 pub use self::watch::{Event, Watch};
-use crate::{Call, Client, ClientError, Consistency, Failed, Fault, FaultKind, ReadCall, Unknown};
+use crate::{Call, Client, Consistency, ReadCall};
 
 /// The key-value store of a cluster. Clones share their connections.
 ///
@@ -130,7 +132,8 @@ impl Kv {
         Call::new(&self.0, |client| async move { Ok(client.delete_keys(keys).await?.value) })
     }
 
-    /// Appends to the value of a key. Returns the new length.
+    /// Appends to the value of a key, and returns the new length. The key keeps its lease, unless
+    /// the cluster uses a state machine version before 4.
     pub fn append(&self, key: impl AsRef<[u8]>, data: impl AsRef<[u8]>) -> Call<'static, u64> {
         let key = copy(key);
         let data = copy(data);
@@ -140,7 +143,12 @@ impl Kv {
     /// Atomically replaces a key's value with the result of `change`, and returns the new value.
     /// `None` means absent, so returning it deletes the key. This is a compare-and-swap loop: after
     /// a concurrent write, `change` runs again with the newer value. If it returns the old value,
-    /// nothing is written.
+    /// nothing is written. The key keeps its lease.
+    ///
+    /// A client and its clones update a key in FIFO order, so a call that is neither polled nor
+    /// dropped blocks the later ones. The default timeout restarts whenever an earlier call in
+    /// this queue succeeds. [`Call::within`] limits the whole call. A timeout in the queue is
+    /// always [`StoreError::Failed`].
     ///
     /// ```no_run
     /// # async fn example(kv: raft_sdk::Kv) -> Result<(), raft_sdk::StoreError> {
@@ -149,31 +157,20 @@ impl Kv {
     /// # Ok(())
     /// # }
     /// ```
+    ///
+    /// # Cancel safety
+    ///
+    /// A dropped call leaves the queue. If `change` has already run, its last result may still be
+    /// written.
     pub fn update<'a, V: AsRef<[u8]>>(
         &self,
         key: impl AsRef<[u8]>,
         mut change: impl FnMut(Option<&[u8]>) -> Option<V> + Send + 'a,
     ) -> Call<'a, Option<Bytes>> {
         let key = copy(key);
-        Call::new(&self.0, |client| async move {
-            let started_at = Instant::now();
-            let mut conflicts = 0;
-            let mut old = client.get(key.clone(), Consistency::Linearizable).await?.value;
-            loop {
-                let new = change(old.as_deref()).map(copy);
-                if new == old {
-                    return Ok(new);
-                }
-                let swapped = client.cas(key.clone(), old, new.clone()).await;
-                match swapped.map_err(|error| after_conflicts(error, started_at, conflicts))?.value
-                {
-                    CasOutcome::Swapped => return Ok(new),
-                    CasOutcome::Mismatch(actual) => {
-                        old = actual;
-                        conflicts += 1;
-                    }
-                }
-            }
+        let client = self.0.clone();
+        Call::with_timeout_fn(move |timeout, _| {
+            update::update(client, key, timeout, move |old| change(old).map(copy))
         })
     }
 
@@ -290,18 +287,6 @@ fn copy(bytes: impl AsRef<[u8]>) -> Bytes {
 
 fn header_revision(header: Option<ResponseHeader>) -> i64 {
     header.map_or(0, |header| header.revision)
-}
-
-/// Extends the error from an update's last attempt to describe the whole call.
-fn after_conflicts(mut error: ClientError, started_at: Instant, conflicts: u64) -> ClientError {
-    let (ClientError::Failed(Failed { after, reasons, .. })
-    | ClientError::Unknown(Unknown { after, reasons, .. })) = &mut error;
-    if conflicts > 0 {
-        *after = started_at.elapsed();
-        let detail = format!("other clients changed the key during {conflicts} earlier attempts");
-        reasons.add(&"the update".into(), Fault::new(FaultKind::Overloaded, detail));
-    }
-    error
 }
 
 /// Applies the caller's timeout to a lock acquisition. `lock` is cancel-safe: dropping it leaves

@@ -27,7 +27,7 @@ pub struct Page {
 }
 
 impl Client {
-    /// Sets a key. Returns whether the key had a value before.
+    /// Sets a key, and detaches it from its lease. Returns whether the key had a value before.
     pub async fn put(&self, key: Bytes, value: Bytes) -> Result<Found<bool>, ClientError> {
         let command = Command::Put { key, value };
         self.execute(command, |reply| match reply {
@@ -46,7 +46,8 @@ impl Client {
         .await
     }
 
-    /// Sets or removes a key if it has the expected value. `None` means no value.
+    /// Sets or removes a key if it has the expected value. `None` means no value. The key keeps
+    /// its lease, unless the cluster uses a state machine version before 4.
     pub async fn cas(
         &self,
         key: Bytes,
@@ -61,7 +62,8 @@ impl Client {
         .await
     }
 
-    /// Appends to a key's value. Returns the new length.
+    /// Appends to a key's value, and returns the new length. The key keeps its lease, unless the
+    /// cluster uses a state machine version before 4.
     pub async fn append(&self, key: Bytes, data: Bytes) -> Result<Found<u64>, ClientError> {
         self.execute(Command::Append { key, data }, |reply| match reply {
             Reply::Appended { len } => Some(len),

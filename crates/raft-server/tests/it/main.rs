@@ -31,6 +31,7 @@ mod idle;
 mod in_place_recovery;
 mod inspect;
 mod kv_handle;
+mod kv_update;
 mod leases;
 mod like_etcd;
 mod listen;
