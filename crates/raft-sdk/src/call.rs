@@ -12,8 +12,14 @@ use crate::{Client, Consistency, StoreError};
 
 /// An operation that starts when awaited.
 ///
-/// A write that is dropped before completion may still take effect. Prefer [`Call::within`] to an
-/// external timeout: its error indicates whether the write may have been applied.
+/// # Cancel safety
+///
+/// Dropping a call stops its retries, and leaves the client usable. A dropped read has no effect.
+/// A dropped write may still be applied, at most once, and a dropped grant may leave a lease that
+/// expires after its TTL.
+///
+/// Prefer [`Call::within`] to an external timeout: its error indicates whether the write may have
+/// been applied. In a `select!` loop, create the call once and poll `&mut call`.
 #[must_use = "a call does nothing unless it is awaited"]
 pub struct Call<'a, T, E = StoreError> {
     timeout: Option<Duration>,
@@ -77,6 +83,10 @@ impl<T, E> fmt::Debug for Call<'_, T, E> {
 
 /// A read that starts when awaited. It is linearizable by default: it sees every previously
 /// acknowledged write.
+///
+/// # Cancel safety
+///
+/// A read is cancel safe: dropping it has no effect, and a new call starts over.
 #[derive(Debug)]
 #[must_use = "a call does nothing unless it is awaited"]
 pub struct ReadCall<'a, T, E = StoreError>(Call<'a, T, E>);

@@ -173,6 +173,10 @@ impl ClientCertificate {
 
     /// Opens a TLS connection to a node over this stream. Only needed for services that
     /// [`Client`](crate::Client) does not expose.
+    ///
+    /// # Cancel safety
+    ///
+    /// Dropping the future aborts the handshake and drops `stream`.
     pub async fn connect<T>(&self, stream: T) -> io::Result<TlsStream<T>>
     where
         T: AsyncRead + AsyncWrite + Unpin,

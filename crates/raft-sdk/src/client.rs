@@ -61,6 +61,10 @@ const DISCOVERY_TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 /// Connects to a cluster without TLS, given some of its client addresses as `host:port`. See
 /// [`Client::connect`].
+///
+/// # Cancel safety
+///
+/// This function is cancel safe: it changes nothing in the cluster.
 pub async fn connect(
     endpoints: impl IntoIterator<Item = impl Into<String>>,
 ) -> Result<Client, ClientError> {
@@ -166,6 +170,10 @@ impl Client {
 
     /// Validates the addresses and waits until the leader is found. An invalid address fails
     /// immediately.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: it changes nothing in the cluster.
     pub async fn connect(self) -> Result<Self, ClientError> {
         let endpoints = &self.shared.options.endpoints;
         if endpoints.is_empty() {
@@ -216,6 +224,10 @@ impl Client {
 
     /// Finds the leader, and opens the session and all connections to it, so that the first write
     /// does not pay for the setup.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe. At most, it leaves an unused session, which expires.
     pub async fn ready(&self, timeout: Duration) -> Result<LeaderInfo, ClientError> {
         let mut retry = RetryState::new(&self.shared.options, timeout);
         retry.attempt_timeout = retry.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN);
@@ -232,6 +244,10 @@ impl Client {
     ///
     /// Save this state before a write that must not be applied twice, even if this process exits
     /// before learning the outcome. See [`Client::resume`].
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe. At most, it leaves an unused session, which expires.
     pub async fn session_state(&self) -> Result<SessionState, ClientError> {
         let mut retry =
             RetryState::new(&self.shared.options, self.shared.options.operation_timeout);
@@ -267,11 +283,20 @@ impl Client {
     }
 
     /// Proposes a command with exactly-once semantics, and waits until it is applied.
+    ///
+    /// # Cancel safety
+    ///
+    /// Not cancel safe: a dropped write may still be applied, at most once. A new call is a
+    /// separate write, so both may be applied. The client and its session remain usable.
     pub async fn propose(&self, command: Bytes) -> Result<Applied, ClientError> {
         self.propose_within(command, self.call_timeout()).await
     }
 
     /// Like [`Client::propose`], with an explicit timeout.
+    ///
+    /// # Cancel safety
+    ///
+    /// Not cancel safe: a dropped write may still be applied, as with [`Client::propose`].
     pub async fn propose_within(
         &self,
         command: Bytes,
@@ -357,6 +382,10 @@ impl Client {
 
     /// Queries the state machine. The leader serves linearizable reads, and any node serves stale
     /// reads.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: it changes nothing in the cluster.
     pub async fn query(
         &self,
         query: Bytes,
@@ -370,6 +399,10 @@ impl Client {
     }
 
     /// Reads the state machine from the selected nodes, with an explicit timeout.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: it changes nothing in the cluster.
     pub async fn query_from(
         &self,
         query: Bytes,

@@ -64,6 +64,11 @@ impl Client {
     /// While the target is lagging, unresponsive or slow, or another transfer is in progress, the
     /// call retries until shortly before the timeout, and then returns the leader's last reason. It
     /// fails immediately if the target is not a voter, or if there is no other voter.
+    ///
+    /// # Cancel safety
+    ///
+    /// If the future is dropped, the transfer may still complete. With a target, it is safe to call
+    /// this again. Without one, a new call may transfer leadership a second time.
     pub async fn transfer_leadership(
         &self,
         to: Option<u64>,

@@ -175,6 +175,34 @@ fn comments_wrap_at_100_columns() {
     }
 }
 
+/// Applications drop futures in `select!` and on timeouts, so they must know the effect.
+#[test]
+fn async_functions_of_the_client_library_document_cancel_safety() {
+    let src = root().join("crates/raft-sdk/src");
+    // Only hidden modules export the async functions in these files.
+    let internal = ["connect.rs", "login.rs", "survey.rs"].map(|file| src.join(file));
+    let mut undocumented = Vec::new();
+    for path in sources(&src).into_iter().filter(|path| !internal.contains(path)) {
+        let source = std::fs::read_to_string(&path).expect("readable");
+        let mut is_in_hidden_impl = false;
+        // A blank line precedes each item's comments and attributes, except at the start of a
+        // block.
+        for paragraph in source.split("\n\n") {
+            is_in_hidden_impl |= paragraph.contains("#[doc(hidden)]\nimpl");
+            if let Some((header, rest)) = paragraph.split_once("pub async fn ")
+                && !is_in_hidden_impl
+                && !header.contains("#[doc(hidden)]")
+                && !header.contains("/// # Cancel safety\n")
+            {
+                let name = rest.split('(').next().unwrap_or_default();
+                undocumented.push(format!("{}: {name}", path.display()));
+            }
+            is_in_hidden_impl &= !paragraph.contains("\n}");
+        }
+    }
+    assert!(undocumented.is_empty(), "no `# Cancel safety` section: {undocumented:#?}");
+}
+
 /// A library without unit tests or doctests disables those targets to save build time. Cargo would
 /// then silently skip any that are added later.
 #[test]

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_api::reason::Reason;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout, timeout_at};
 use tonic::Streaming;
 
 use super::{Client, ReadFrom};
@@ -35,6 +35,9 @@ pub struct BackupStream {
     received: u64,
     checksum: u32,
     is_complete: bool,
+    /// The deadline of the awaited chunk. It survives cancellation, so that a stalled stream also
+    /// times out in a `select!` loop.
+    chunk_deadline: Option<Instant>,
 }
 
 impl Client {
@@ -43,6 +46,10 @@ impl Client {
     ///
     /// A follower is preferred, to keep load off the leader. `timeout` only bounds the search for a
     /// node that can send the file. The node may take longer to write its snapshot.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe. A node may still finish the snapshot that it has started.
     pub async fn backup(&self, timeout: Duration) -> Result<BackupStream, ClientError> {
         let mut retry = RetryState::new(&self.shared.options, timeout);
         match self.start_backup(&mut retry).await {
@@ -113,6 +120,7 @@ async fn open_stream(link: &Arc<Link>) -> Result<BackupStream, AttemptError> {
         received: 0,
         checksum: 0,
         is_complete: false,
+        chunk_deadline: None,
     };
     loop {
         let chunk = stream.chunk().await?;
@@ -155,6 +163,10 @@ impl BackupStream {
 
     /// Waits for the next chunk. Returns `None` once all chunks have arrived and the checksum
     /// matches. After an error, the file must be discarded.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: no data is lost, and the timeout for the chunk keeps running.
     pub async fn next(&mut self) -> Result<Option<Bytes>, Fault> {
         if self.is_complete {
             return Ok(None);
@@ -175,7 +187,10 @@ impl BackupStream {
     }
 
     async fn chunk(&mut self) -> Result<pb::BackupResponse, NodeFault> {
-        match timeout(CHUNK_TIMEOUT, self.chunks.message()).await {
+        let deadline = *self.chunk_deadline.get_or_insert_with(|| Instant::now() + CHUNK_TIMEOUT);
+        let received = timeout_at(deadline, self.chunks.message()).await;
+        self.chunk_deadline = None;
+        match received {
             Ok(Ok(Some(chunk))) => Ok(chunk),
             Ok(Ok(None)) => {
                 Err(Fault::new(FaultKind::ConnectionLost, "the backup is incomplete").into())

@@ -35,6 +35,10 @@ pub struct NodeMemory {
 
 impl Client {
     /// The memory usage of the node at this address. Older versions do not report it.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: it changes nothing in the cluster.
     pub async fn memory(&self, addr: &str) -> Result<NodeMemory, Fault> {
         let link = self.shared.directory.link(addr);
         let request = async {

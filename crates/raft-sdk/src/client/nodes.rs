@@ -18,6 +18,10 @@ use crate::{ClientError, FailedKind, Fault};
 
 impl Client {
     /// Finds the leader.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: it changes nothing in the cluster.
     pub async fn get_leader(&self) -> Result<LeaderInfo, ClientError> {
         let mut retry =
             RetryState::new(&self.shared.options, self.shared.options.operation_timeout);
@@ -27,11 +31,19 @@ impl Client {
     /// Reads the members and their addresses, even without a leader. If several nodes respond
     /// promptly, the highest term wins. A removed node's response is used only if no other node
     /// responds, including the members that it last knew.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: it changes nothing in the cluster.
     pub async fn get_configuration(&self) -> Result<pb::GetConfigurationResponse, ClientError> {
         self.get_configuration_within(self.shared.options.operation_timeout).await
     }
 
     /// Like [`Client::get_configuration`], with an explicit timeout.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: it changes nothing in the cluster.
     pub async fn get_configuration_within(
         &self,
         timeout: Duration,
@@ -72,12 +84,20 @@ impl Client {
     }
 
     /// The status of the node at this address.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: it changes nothing in the cluster.
     pub async fn status(&self, addr: &str) -> NodeStatus {
         let timeout = self.shared.options.attempt_timeout;
         fetch_status(&self.shared.directory.link(addr), timeout, pb::StatusRequest::default()).await
     }
 
     /// The node's status, including latency histograms for each write stage.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: it changes nothing in the cluster.
     pub async fn status_with_stages(&self, addr: &str) -> NodeStatus {
         let timeout = self.shared.options.attempt_timeout;
         let request = pb::StatusRequest { stages: true };
@@ -105,6 +125,10 @@ impl Client {
     }
 
     /// The identity of the node at this address: its process and its cluster.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: it changes nothing in the cluster.
     pub async fn identity(&self, addr: &str) -> Result<NodeIdentity, Fault> {
         let link = self.shared.directory.link(addr);
         let since = Instant::now();
@@ -118,6 +142,10 @@ impl Client {
 
     /// Measures the round-trip time of a request to the node at this address. The request is an
     /// invalid write, which the node rejects immediately.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: it changes nothing in the cluster.
     pub async fn knock(&self, addr: &str) -> Result<Duration, Fault> {
         Ok(knock(&self.shared.directory.link(addr), self.shared.options.attempt_timeout).await?)
     }
@@ -139,6 +167,10 @@ impl Client {
     /// The status of all known nodes, in discovery order. Once the leader is found, the list
     /// includes all members and no endpoints of former members. A member reachable only through an
     /// endpoint, such as a load balancer, is listed under that endpoint's address.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: it changes nothing in the cluster.
     pub async fn status_all(&self) -> Vec<NodeStatus> {
         let timeout = self.shared.options.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN);
         let status = |link| fetch_status(link, timeout, pb::StatusRequest::default());

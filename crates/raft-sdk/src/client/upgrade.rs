@@ -46,6 +46,10 @@ impl Client {
     /// Raises the format version and state machine version to the newest that the leader supports.
     /// Older binaries cannot be members afterwards, so the leader first checks every member. The
     /// call is idempotent.
+    ///
+    /// # Cancel safety
+    ///
+    /// If the future is dropped, the upgrade may still complete. It is safe to call this again.
     pub async fn upgrade(&self, timeout: Duration) -> Result<Upgraded, UpgradeError> {
         let mut retry = RetryState::new(self.options(), timeout);
         match self.send_to_leader(LeaderRequest::Upgrade, &mut retry).await {

@@ -28,6 +28,10 @@ pub struct Page {
 
 impl Client {
     /// Sets a key, and detaches it from its lease. Returns whether the key had a value before.
+    ///
+    /// # Cancel safety
+    ///
+    /// Not cancel safe: a dropped write may still be applied, as with [`Client::propose`].
     pub async fn put(&self, key: Bytes, value: Bytes) -> Result<Found<bool>, ClientError> {
         let command = Command::Put { key, value };
         self.execute(command, |reply| match reply {
@@ -38,6 +42,10 @@ impl Client {
     }
 
     /// Removes a key. Returns whether the key existed.
+    ///
+    /// # Cancel safety
+    ///
+    /// Not cancel safe: a dropped write may still be applied, as with [`Client::propose`].
     pub async fn delete(&self, key: Bytes) -> Result<Found<bool>, ClientError> {
         self.execute(Command::Delete { key }, |reply| match reply {
             Reply::Deleted { existed } => Some(existed),
@@ -48,6 +56,10 @@ impl Client {
 
     /// Sets or removes a key if it has the expected value. `None` means no value. The key keeps
     /// its lease, unless the cluster uses a state machine version before 4.
+    ///
+    /// # Cancel safety
+    ///
+    /// Not cancel safe: a dropped write may still be applied, as with [`Client::propose`].
     pub async fn cas(
         &self,
         key: Bytes,
@@ -64,6 +76,10 @@ impl Client {
 
     /// Appends to a key's value, and returns the new length. The key keeps its lease, unless the
     /// cluster uses a state machine version before 4.
+    ///
+    /// # Cancel safety
+    ///
+    /// Not cancel safe: a dropped write may still be applied, as with [`Client::propose`].
     pub async fn append(&self, key: Bytes, data: Bytes) -> Result<Found<u64>, ClientError> {
         self.execute(Command::Append { key, data }, |reply| match reply {
             Reply::Appended { len } => Some(len),
@@ -73,6 +89,10 @@ impl Client {
     }
 
     /// Appends opaque data to the log. Returns the number of such proposals so far.
+    ///
+    /// # Cancel safety
+    ///
+    /// Not cancel safe: a dropped write may still be applied, as with [`Client::propose`].
     pub async fn propose_data(&self, data: Bytes) -> Result<Found<u64>, ClientError> {
         self.execute(Command::Propose { data }, |reply| match reply {
             Reply::Proposed { count } => Some(count),
@@ -82,6 +102,10 @@ impl Client {
     }
 
     /// Reads a key.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: it changes nothing in the cluster.
     pub async fn get(
         &self,
         key: Bytes,
@@ -99,6 +123,10 @@ impl Client {
 
     /// Reads the keys from `start` (inclusive) to `end` (exclusive). An empty `end` is unbounded. A
     /// limit of 0 uses the store's maximum page size.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: it changes nothing in the cluster.
     pub async fn range(
         &self,
         start: Bytes,

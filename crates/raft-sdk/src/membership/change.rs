@@ -221,6 +221,11 @@ impl Roles {
 impl Client {
     /// Changes the membership, and returns once the new configuration is committed. The call is
     /// idempotent: it succeeds if the change has already been made.
+    ///
+    /// # Cancel safety
+    ///
+    /// Dropping the future does not roll the change back. It may still complete, or stop with the
+    /// new members as learners. To finish it, call this again with the same change.
     pub async fn change_membership(
         &self,
         change: &MembershipChange,

@@ -25,12 +25,20 @@ pub struct Lagging {
 
 impl Client {
     /// Reads the configuration from the leader.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: it changes nothing in the cluster.
     pub async fn configuration(&self) -> Result<Configuration, ClientError> {
         let mut retry = RetryState::new(self.options(), self.options().operation_timeout);
         self.read_configuration(&mut retry).await
     }
 
     /// Reads the configuration from the leader, waiting for any membership change to complete.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: it changes nothing in the cluster.
     pub async fn settled_configuration(
         &self,
         timeout: Duration,
@@ -77,6 +85,11 @@ impl Client {
 
     /// Waits until all these members have applied the entries that are committed now. Returns the
     /// last index.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method changes nothing in the cluster, so it is safe to drop. A new call waits for the
+    /// commit index at that time, which may be higher.
     pub async fn wait_until_applied(
         &self,
         members: &[Member],
