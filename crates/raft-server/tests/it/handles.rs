@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use raft_sdk::{Client, Keys, Kv, Lock, Options, StoreError};
 use test_support::{Cluster, TIME_LIMIT, until};
-use tokio::task::JoinHandle;
+use tokio::task::JoinSet;
 
 /// A TTL that does not elapse during a test.
 const LONG_TTL: Duration = Duration::from_hours(1);
@@ -30,10 +30,10 @@ pub(crate) async fn spawn_waiter(
     kv: &Kv,
     name: &str,
     ttl: Duration,
-) -> JoinHandle<Result<Lock, StoreError>> {
+) -> impl Future<Output = Result<Lock, StoreError>> + use<> {
     let queued = async || kv.count(Keys::prefix(name)).within(TIME_LIMIT).await.unwrap();
     let before = queued().await;
-    let waiter = tokio::spawn(kv.lock(name, ttl));
+    let mut waiter = JoinSet::from_iter([kv.lock(name, ttl)]);
     until("a waiter in the queue", async || queued().await > before).await;
-    waiter
+    async move { waiter.join_next().await.unwrap().unwrap() }
 }

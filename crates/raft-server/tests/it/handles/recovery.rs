@@ -25,7 +25,7 @@ async fn long_outage_ends_a_lock_but_not_a_lease_or_a_waiter() {
     cluster.start(1);
 
     // The holder's handle still exists, but must not renew its lease.
-    let successor = within(waiter).await.unwrap().unwrap();
+    let successor = within(waiter).await.unwrap();
     assert!(successor.token() <= before, "the waiter keeps its place");
     assert!(!successor.keep_alive().is_lost());
     assert!(lease.is_lost() && Instant::now() < lease.expires_at());
@@ -47,7 +47,7 @@ async fn paused_waiter_rejoins_the_queue_with_a_new_lease() {
         cluster.run_client(&["get", "--prefix", "lock/", "--count"]).stdout == b"1\n"
     });
     holder.unlock().await.unwrap();
-    let successor = within(waiter).await.unwrap().unwrap();
+    let successor = within(waiter).await.unwrap();
     assert_eq!(kv.elected("lock").await.unwrap().unwrap().key, successor.key());
 }
 
@@ -76,7 +76,7 @@ async fn restore_ends_every_handle() {
         changed.unwrap_err(),
         within(lease.ended()).await,
         within(holder.keep_alive().loss()).await,
-        within(waiter).await.unwrap().unwrap_err(),
+        within(waiter).await.unwrap_err(),
     ] {
         assert!(
             matches!(&error, StoreError::Failed(failed) if failed.reasons.are_other_cluster()),
@@ -113,6 +113,6 @@ async fn only_the_current_leader_can_proclaim() {
 
     kv.delete_keys(Keys::prefix("election/")).await.unwrap();
     assert_eq!(leader.proclaim("stale").await, Err(StoreError::LockRevoked));
-    assert_eq!(within(waiter).await.unwrap().unwrap_err(), StoreError::LeaseLost);
+    assert_eq!(within(waiter).await.unwrap_err(), StoreError::LeaseLost);
     assert_eq!(kv.elected("election").await, Ok(None));
 }

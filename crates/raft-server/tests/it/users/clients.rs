@@ -187,7 +187,7 @@ async fn handles_report_a_revoked_permission() {
         within(watch.next()).await.map(drop),
         within(mirror.changed()).await,
         Err(within(holder.keep_alive().loss()).await),
-        within(waiter).await.unwrap().map(drop),
+        within(waiter).await.map(drop),
         Err(within(lease.loss()).await),
         Err(within(lease.ended()).await),
     ] {
@@ -210,5 +210,5 @@ async fn handles_continue_after_authentication_is_disabled() {
     kv.put("web/k", "").await.unwrap();
     within(mirror.changed()).await.unwrap();
     holder.unlock().await.unwrap();
-    within(waiter).await.unwrap().unwrap().unlock().await.unwrap();
+    within(waiter).await.unwrap().unlock().await.unwrap();
 }
