@@ -54,10 +54,9 @@ use crate::handle::{DriverChannels, DriverQuery, NodeView, QueuedRequest, Reques
 use crate::identity::{ClusterIdentity, active_versions};
 use crate::latency::{StdInstant, WriteLatency};
 use crate::memory::budget::MemoryBudget;
-use crate::process::clock::{Clock, coarse_time};
+use crate::process::clock::Clock;
 use crate::process::fatal;
 use crate::process::fatal::Cause;
-use crate::service::Services;
 use crate::storage::Completion;
 use crate::storage::queue::Queue;
 use crate::storage::writer;
@@ -162,7 +161,7 @@ const SLOW_TURN_DEBUG_THRESHOLD: Duration = Duration::from_millis(10);
 impl<S: StateMachine> EventLoop<S> {
     /// Creates the event loop of a newly opened replica.
     pub(crate) fn new(
-        mut replica: Replica<S>,
+        replica: Replica<S>,
         inbox: Inbox<S>,
         outputs: Outputs<S>,
         clock: Clock,
@@ -170,10 +169,6 @@ impl<S: StateMachine> EventLoop<S> {
         rejoin_commands: String,
         stop_serving: CancellationToken,
     ) -> Self {
-        // The key-value store splits long operations across turns, and needs no timing.
-        if Services::for_state_machine::<S>() == Services::General {
-            replica.time_calls(coarse_time);
-        }
         let me = replica.node().id();
         let view = *inbox.channels.view.borrow();
         outputs.address_book.update_members(replica.node().membership());

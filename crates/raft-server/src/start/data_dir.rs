@@ -17,8 +17,9 @@ use crate::driver::STALL_THRESHOLD;
 use crate::error::ServerError;
 use crate::identity::{ClusterIdentity, active_versions};
 use crate::memory::budget::MemoryBudget;
-use crate::process::clock::Clock;
+use crate::process::clock::{Clock, coarse_time};
 use crate::process::private_files;
+use crate::service::Services;
 use crate::transport::inflight_bytes_max;
 
 /// The stagger between elections after the leader's exit is detected, in heartbeat intervals.
@@ -78,6 +79,10 @@ pub(super) fn open<S: StateMachine + Default>(
     opened.replica.set_history_limits(config.history.bytes_max, config.history.saved_bytes_max);
     if let Some(sink) = command_sink {
         opened.replica.set_command_sink(Arc::clone(sink));
+    }
+    // The key-value store splits long operations across turns, and needs no timing.
+    if Services::for_state_machine::<S>() == Services::General {
+        opened.replica.time_calls(coarse_time);
     }
     budget.init_limits(&mut opened.replica);
     Ok(opened)
