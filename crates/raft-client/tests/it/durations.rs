@@ -12,7 +12,7 @@ use raft_client::bench::{
     Sizes, Summary, System,
 };
 use raft_client::{Client, Consistency, Keys, MembershipChange, Options, ReadFrom, edited};
-use test_support::Cluster;
+use test_support::{Cluster, Permit};
 use tokio::time::timeout;
 
 use crate::fake::nobody;
@@ -134,6 +134,7 @@ fn unlimited(cluster: &Cluster) -> Options {
 
 #[tokio::test]
 async fn client_accepts_any_duration() {
+    let _permit = Permit::many_sockets();
     let cluster = Cluster::started(1);
     let client = Client::new(unlimited(&cluster));
     let base = timeout(LONG, client.configuration()).await.unwrap().unwrap();
@@ -198,6 +199,7 @@ async fn run_bench(options: Options, plan: Plan, wait: Duration) {
 
 #[tokio::test]
 async fn benchmark_accepts_any_duration() {
+    let _permit = Permit::many_sockets();
     let cluster = Cluster::started(1);
     let preparing = Bench::prepare(unlimited(&cluster), plan(), Duration::MAX);
     let mut summary = timeout(LONG, preparing).await.unwrap().unwrap().run().await;
