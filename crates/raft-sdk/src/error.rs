@@ -212,8 +212,9 @@ impl Reasons {
         !self.by_addr.is_empty() && self.by_addr.values().all(is_final)
     }
 
-    /// Whether another cluster responded at these addresses, and no member of the client's cluster
-    /// did. A node with an empty data directory is no such evidence. Internal.
+    /// Whether another cluster has taken over so many addresses that the client's cluster cannot
+    /// have a quorum. A single reused address, or nodes with empty data directories, do not prove
+    /// that. Internal.
     #[doc(hidden)]
     pub fn are_other_cluster(&self) -> bool {
         let is_member = |fault: &NodeFault| {
@@ -225,7 +226,10 @@ impl Reasons {
         };
         let is_foreign =
             self.have_cause(FaultCause::OtherName) || self.have_cause(FaultCause::OtherId);
-        is_foreign && !self.by_addr.values().any(is_member)
+        let taken = self.by_addr.values().filter(|fault| fault.kind == FaultKind::OtherCluster);
+        is_foreign
+            && self.by_addr.len() <= 2 * taken.count()
+            && !self.by_addr.values().any(is_member)
     }
 
     /// Whether the client has rejected the certificate of each node.
@@ -466,6 +470,27 @@ impl fmt::Display for Seconds {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_replaced_quorum_means_another_cluster() {
+        let foreign = NodeFault::cluster_name_mismatch("restored", "demo");
+        let [empty, silent, member] =
+            [FaultKind::OtherCluster, FaultKind::TimedOut, FaultKind::NotLeader]
+                .map(|kind| NodeFault::from(Fault::new(kind, "")));
+        for (faults, expected) in [
+            ([&foreign, &foreign, &silent], true),
+            ([&foreign, &empty, &empty], true),
+            ([&foreign, &silent, &silent], false),
+            ([&foreign, &foreign, &member], false),
+            ([&empty, &empty, &empty], false),
+        ] {
+            let mut reasons = Reasons::default();
+            for (addr, fault) in ["a", "b", "c"].into_iter().zip(faults) {
+                reasons.add(&addr.into(), fault.clone());
+            }
+            assert_eq!(reasons.are_other_cluster(), expected, "{reasons}");
+        }
+    }
 
     #[test]
     fn a_failure_names_every_node_and_its_reason() {
