@@ -1,11 +1,16 @@
 //! The work of long-lived handles, which outlasts cancellations and outages.
 
 use std::panic::resume_unwind;
+use std::time::Duration;
 
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use crate::{Client, StoreError};
+use crate::StoreError;
+
+/// The delay before a handle repeats a failed operation. Each operation has its own backoff, whose
+/// maximum may exceed a lease's TTL.
+pub(super) const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// A task that belongs to a handle rather than to the caller's future. Dropping it aborts the task.
 ///
@@ -39,23 +44,18 @@ impl<T: Send + 'static> Background<T> {
     }
 }
 
-impl Client {
-    /// Repeats an operation until it succeeds or fails permanently.
-    pub(super) async fn retry_during_outage<T, F>(
-        &self,
-        operation: impl Fn() -> F,
-    ) -> Result<T, StoreError>
-    where
-        F: Future<Output = Result<T, StoreError>>,
-    {
-        loop {
-            match operation().await {
-                Err(error) if error.is_transient() => {
-                    tracing::debug!(%error, "waiting for the cluster");
-                    sleep(self.options().backoff_max).await;
-                }
-                result => return result,
+/// Repeats an operation until it succeeds or fails permanently.
+pub(super) async fn retry_during_outage<T, F>(operation: impl Fn() -> F) -> Result<T, StoreError>
+where
+    F: Future<Output = Result<T, StoreError>>,
+{
+    loop {
+        match operation().await {
+            Err(error) if error.is_transient() => {
+                tracing::debug!(%error, "waiting for the cluster");
+                sleep(RETRY_DELAY).await;
             }
+            result => return result,
         }
     }
 }

@@ -6,6 +6,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
+use super::background::RETRY_DELAY;
 use super::{Lease, LeaseId, StoreError};
 use crate::Client;
 
@@ -187,6 +188,6 @@ async fn renew(client: Client, state: watch::Sender<State>) -> StoreError {
             return error;
         }
         tracing::debug!(lease = %last.id, %error, "failed to renew the lease");
-        sleep(client.options().backoff_max).await;
+        sleep(RETRY_DELAY).await;
     }
 }

@@ -10,6 +10,7 @@ use raft_kv::messages::watch_create_request::FilterType;
 use raft_kv::messages::{RangeResponse, WatchCreateRequest};
 use tokio::time::sleep;
 
+use super::background::{RETRY_DELAY, retry_during_outage};
 use super::etcd::{EtcdReply, EtcdRequest};
 use super::lease::NO_LEASE;
 use super::{
@@ -199,12 +200,9 @@ impl Client {
             // Nothing depends on a waiter's lease yet, so it can recover from an outage. It keeps
             // its place unless the lease has expired.
             waiter = loop {
-                match self
-                    .retry_during_outage(|| self.enqueue(&name, lease.id, value.clone()))
-                    .await
-                {
+                match retry_during_outage(|| self.enqueue(&name, lease.id, value.clone())).await {
                     Err(StoreError::LeaseNotFound) => {
-                        lease.id = self.retry_during_outage(|| self.grant_lease(ttl)).await?.id;
+                        lease.id = retry_during_outage(|| self.grant_lease(ttl)).await?.id;
                     }
                     waiter => break waiter?,
                 }
@@ -254,7 +252,7 @@ impl Client {
     async fn wait_for_turn(&self, name: &[u8], claim: &Claim) -> Result<(), StoreError> {
         let check = EtcdRequest::Txn(claim.check(name));
         loop {
-            let state = match self.retry_during_outage(|| self.call(&check)).await? {
+            let state = match retry_during_outage(|| self.call(&check)).await? {
                 EtcdReply::Txn(response) => LockState::from_response(&response),
                 other => return Err(other.into_error()),
             };
@@ -270,8 +268,8 @@ impl Client {
 
     /// Waits, even across outages, for the deletion of a key that existed at this revision.
     async fn wait_for_deletion(&self, key: &Bytes, revision: i64) -> Result<(), StoreError> {
-        while !self.retry_during_outage(|| self.watch_deletion(key, revision)).await? {
-            sleep(self.options().backoff_min).await;
+        while !retry_during_outage(|| self.watch_deletion(key, revision)).await? {
+            sleep(self.options().backoff_min.min(RETRY_DELAY)).await;
         }
         Ok(())
     }

@@ -6,7 +6,7 @@ use std::iter;
 use bytes::Bytes;
 use tokio::time::sleep;
 
-use super::background::Background;
+use super::background::{Background, RETRY_DELAY, retry_during_outage};
 use crate::{Client, Event, Keys, StoreError, Watch};
 
 /// The maximum number of batches that one call applies, so that it returns even if events arrive
@@ -106,8 +106,8 @@ async fn list_and_watch(client: &Client, keys: &Keys) -> Result<(Values, Watch),
 
 async fn reread(client: Client, keys: Keys) -> Result<(Values, Watch), StoreError> {
     loop {
-        match client.retry_during_outage(|| list_and_watch(&client, &keys)).await {
-            Err(StoreError::Compacted { .. }) => sleep(client.options().backoff_max).await,
+        match retry_during_outage(|| list_and_watch(&client, &keys)).await {
+            Err(StoreError::Compacted { .. }) => sleep(RETRY_DELAY).await,
             result => return result,
         }
     }

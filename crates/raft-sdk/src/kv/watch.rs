@@ -7,7 +7,7 @@ use raft_kv::messages::{self, WatchCreateRequest, WatchResponse};
 use tokio::time::sleep;
 use tonic::Code;
 
-use super::background::Background;
+use super::background::{Background, RETRY_DELAY, retry_during_outage};
 use super::watch_stream::WatchStream;
 use super::{KeyValue, Keys, Read, StoreError, header_revision};
 use crate::Client;
@@ -158,17 +158,13 @@ impl Position {
     }
 
     async fn reopen(self) -> Result<Box<WatchStream>, StoreError> {
-        sleep(self.client.options().backoff_min).await;
+        sleep(self.client.options().backoff_min.min(RETRY_DELAY)).await;
         let attempt = || async {
             // The result is unused, but the read refreshes the member list before reconnecting.
             self.client.current_revision(&self.keys).await?;
             self.open().await
         };
-        if self.retries_on_outage {
-            self.client.retry_during_outage(attempt).await
-        } else {
-            attempt().await
-        }
+        if self.retries_on_outage { retry_during_outage(attempt).await } else { attempt().await }
     }
 }
 

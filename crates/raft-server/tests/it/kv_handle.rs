@@ -9,6 +9,7 @@ use raft_api::etcd::kv_client::KvClient;
 use raft_server::KvStore;
 use raft_server::client::{Event, Keys, Op, StoreError, Txn, connect};
 use raft_server::testing::Cluster;
+use test_support::within;
 use tokio::time::timeout;
 
 const SHORT: Duration = Duration::from_millis(300);
@@ -133,7 +134,11 @@ async fn handle_counts_deletes_and_manages_leases() {
 async fn watch_and_lease_outlast_their_call_and_an_outage() {
     let cluster = Cluster::<KvStore>::start(1).await.unwrap();
     let options = cluster.raw_client().options().clone();
-    let options = raft_server::client::Options { operation_timeout: SHORT, ..options };
+    let options = raft_server::client::Options {
+        operation_timeout: SHORT,
+        backoff_max: Duration::MAX,
+        ..options
+    };
     let kv = cluster.kv();
     let hasty = raft_server::client::Client::new(options).kv();
     let limit = Duration::from_secs(3);
@@ -144,7 +149,7 @@ async fn watch_and_lease_outlast_their_call_and_an_outage() {
 
     let lease = kv.lease(limit).within(limit).await.unwrap();
     kv.put_with_lease("up", "yes", lease.id()).await.unwrap();
-    assert!(matches!(watch.next().await.unwrap()[..], [Event::Put(_)]));
+    assert!(matches!(within(watch.next()).await.unwrap()[..], [Event::Put(_)]));
     assert!(timeout(2 * limit, lease.lost()).await.is_err());
     kv.revoke(lease.id()).await.unwrap();
     assert!(matches!(watch.next().await.unwrap()[..], [Event::Delete { .. }]));
