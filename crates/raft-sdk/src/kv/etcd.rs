@@ -120,7 +120,7 @@ impl EtcdRequest {
                     .map(EtcdReply::Leases)
             }
         };
-        response.map(Ok).or_else(classify)
+        response.map(Ok).or_else(|status| classify(self, status))
     }
 }
 
@@ -133,7 +133,10 @@ async fn unary<A: prost::Message + Default>(
 }
 
 /// Classifies a status. The messages are part of etcd's protocol.
-fn classify(status: Status) -> Result<Result<EtcdReply, AttemptError>, Status> {
+fn classify(
+    request: &EtcdRequest,
+    status: Status,
+) -> Result<Result<EtcdReply, AttemptError>, Status> {
     let rejected = |refusal| Ok(Ok(EtcdReply::Rejected(refusal)));
     let failed = |kind, reason| {
         Ok(Err(NodeFault::with_reason(Fault::new(kind, status.message()), reason).into()))
@@ -149,6 +152,10 @@ fn classify(status: Status) -> Result<Result<EtcdReply, AttemptError>, Status> {
         (_, "lease already exists") => rejected(Refusal::LeaseExists),
         (_, "no leader") => failed(FaultKind::NotLeader, Reason::Other),
         (_, "too many requests") => failed(FaultKind::Overloaded, Reason::Other),
+        // etcd has one error for the quota and the disk, but only a grant counts towards the quota.
+        (_, "mvcc: database space exceeded") if !matches!(request, EtcdRequest::Grant(_)) => {
+            failed(FaultKind::DiskFull, Reason::Other)
+        }
         (_, "mvcc: database space exceeded") => failed(FaultKind::Rejected, Reason::OverQuota),
         (_, "permission denied") => failed(FaultKind::Rejected, Reason::Denied),
         (_, "invalid auth token" | "user name is empty") => {
@@ -207,5 +214,34 @@ impl Client {
             Err(RequestError::Final(error)) => Err(error.into()),
             Err(RequestError::SessionExpired) => Err(retry.fail(FailedKind::Rejected).into()),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::FaultCause;
+
+    fn fault(request: &EtcdRequest, status: Status) -> NodeFault {
+        let Ok(Err(error)) = classify(request, status) else { panic!("expected a fault") };
+        error.fault
+    }
+
+    #[test]
+    fn renewal_waits_for_disk_space() {
+        let status = Status::resource_exhausted("etcdserver: mvcc: database space exceeded");
+        assert_eq!(fault(&EtcdRequest::Renew(1), status.clone()).kind, FaultKind::DiskFull);
+        let grant = EtcdRequest::Grant(LeaseGrantRequest::default());
+        assert_eq!(fault(&grant, status).cause, Some(FaultCause::OverQuota));
+    }
+
+    #[test]
+    fn watcher_with_an_expired_token_logs_in_again() {
+        let reason = "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token";
+        let watch = EtcdRequest::Watch(WatchCreateRequest::default(), Sharing::Shared);
+        assert_eq!(
+            fault(&watch, Status::invalid_argument(reason)).cause,
+            Some(FaultCause::Credentials)
+        );
     }
 }
