@@ -18,7 +18,7 @@ use super::{
     undecodable_response, undecodable_result,
 };
 use crate::link::Sharing;
-use crate::{Call, Client};
+use crate::{Call, Client, FaultCause};
 
 /// A lock that this client holds, with its own lease.
 ///
@@ -142,6 +142,24 @@ fn check_holder(first: &RangeResponse) -> Result<(), StoreError> {
     Err(StoreError::Invalid(format!("its name is the prefix of the ordinary key `{key}`")))
 }
 
+/// Like [`retry_during_outage`], but also waits for a password rotation to complete. If the
+/// password stays wrong, renewals fail too, and the loss of the lease ends the wait.
+async fn retry_while_leased<T, F>(operation: impl Fn() -> F) -> Result<T, StoreError>
+where
+    F: Future<Output = Result<T, StoreError>>,
+{
+    loop {
+        match retry_during_outage(&operation).await {
+            Err(StoreError::Failed(failed))
+                if failed.reasons.have_cause(FaultCause::Credentials) =>
+            {
+                sleep(RETRY_DELAY).await;
+            }
+            result => return result,
+        }
+    }
+}
+
 // Applications use these calls through `Kv`.
 #[doc(hidden)]
 impl Client {
@@ -252,7 +270,7 @@ impl Client {
     async fn wait_for_turn(&self, name: &[u8], claim: &Claim) -> Result<(), StoreError> {
         let check = EtcdRequest::Txn(claim.check(name));
         loop {
-            let state = match retry_during_outage(|| self.call(&check)).await? {
+            let state = match retry_while_leased(|| self.call(&check)).await? {
                 EtcdReply::Txn(response) => LockState::from_response(&response),
                 other => return Err(other.into_error()),
             };
@@ -268,7 +286,7 @@ impl Client {
 
     /// Waits, even across outages, for the deletion of a key that existed at this revision.
     async fn wait_for_deletion(&self, key: &Bytes, revision: i64) -> Result<(), StoreError> {
-        while !retry_during_outage(|| self.watch_deletion(key, revision)).await? {
+        while !retry_while_leased(|| self.watch_deletion(key, revision)).await? {
             sleep(self.options().backoff_min.min(RETRY_DELAY)).await;
         }
         Ok(())

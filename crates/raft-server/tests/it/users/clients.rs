@@ -212,3 +212,25 @@ async fn handles_continue_after_authentication_is_disabled() {
     holder.unlock().await.unwrap();
     within(waiter).await.unwrap().unlock().await.unwrap();
 }
+
+#[tokio::test]
+async fn lock_survives_a_password_rotation() {
+    let (cluster, root) = started(1, "").await;
+    let file = cluster.path("web.txt");
+    fs::write(&file, PASSWORD).unwrap();
+    let kv = client(&cluster, Some(Login::from_file("web", &file).unwrap())).kv();
+    let holder = kv.lock("web/lock", TIME_LIMIT).await.unwrap();
+    let waiter = spawn_waiter(&kv, "web/lock", TIME_LIMIT).await;
+    let mut watch = kv.watch(Keys::one("web/k")).await.unwrap();
+
+    root.call("Auth/UserChangePassword", role_request("web", "new")).await.unwrap();
+    for _ in 0..2 {
+        assert_eq!(cause(within(watch.next()).await), Some(FaultCause::Credentials));
+    }
+    fs::write(&file, "new").unwrap();
+    kv.put("web/k", "").await.unwrap();
+    assert_eq!(within(watch.next()).await.unwrap().len(), 1);
+    assert!(!holder.keep_alive().is_lost());
+    holder.unlock().await.unwrap();
+    within(waiter).await.unwrap().unlock().await.unwrap();
+}
