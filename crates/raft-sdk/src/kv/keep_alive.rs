@@ -115,7 +115,11 @@ impl KeepAlive {
 
     /// Whether the holder must no longer rely on the lease.
     pub fn is_lost(&self) -> bool {
-        self.state.borrow().loss().is_some()
+        self.current_loss().is_some()
+    }
+
+    pub(super) fn current_loss(&self) -> Option<StoreError> {
+        self.state.borrow().loss()
     }
 
     /// Completes when the lease is lost. [`KeepAlive::loss`] also returns the reason.
@@ -179,12 +183,17 @@ async fn renew(client: Client, state: watch::Sender<State>) -> StoreError {
         let last = state.borrow().lease;
         sleep_until(last.renewal_due()).await;
         let renewal = client.renew_lease(last.id).await;
+        if renewal == Err(StoreError::LeaseNotFound) {
+            // An expiry after rejected renewals is only their consequence.
+            let state = state.borrow();
+            let cause = state.rejection.clone().filter(|_| state.is_overdue());
+            return cause.unwrap_or(StoreError::LeaseNotFound);
+        }
         state.send_modify(|state| state.record_renewal(renewal.clone()));
         let Err(error) = renewal else { continue };
 
         // A rejection is retried while the lease lasts, for example during a password rotation.
-        let is_final = !error.is_transient() && state.borrow().is_overdue();
-        if is_final || error == StoreError::LeaseNotFound {
+        if !error.is_transient() && state.borrow().is_overdue() {
             return error;
         }
         tracing::debug!(lease = %last.id, %error, "failed to renew the lease");

@@ -100,11 +100,15 @@ impl Lock {
         &self.keep_alive
     }
 
-    /// Changes the value that the winner of an [election](crate::Kv::campaign) publishes. Fails
-    /// with [`StoreError::LockRevoked`] if this client no longer holds the lock.
+    /// Changes the value that the winner of an [election](crate::Kv::campaign) publishes. If the
+    /// lock is lost, it fails with the [reason](KeepAlive::loss).
     pub fn proclaim(&self, value: impl AsRef<[u8]>) -> Call<'static, ()> {
         let txn = self.claim.proclaim(self.lease.id.0.get(), copy(value));
+        let loss = self.keep_alive.current_loss();
         Call::new(&self.lease.client, |client| async move {
+            if let Some(reason) = loss {
+                return Err(reason);
+            }
             let is_held = client.run_txn(txn).await?.value.succeeded;
             if is_held { Ok(()) } else { Err(StoreError::LockRevoked) }
         })
@@ -261,8 +265,8 @@ impl Client {
                 () = keep_alive.lost() => (),
             }
         }
-        if keep_alive.is_lost() {
-            return Err(keep_alive.loss().await);
+        if let Some(reason) = keep_alive.current_loss() {
+            return Err(reason);
         }
         turn.map(|()| keep_alive)
     }

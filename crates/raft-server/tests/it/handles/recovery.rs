@@ -23,6 +23,7 @@ async fn long_outage_ends_a_lock_but_not_a_lease_or_a_waiter() {
     assert!(Instant::now() < holder.keep_alive().expires_at());
     until("the TTL to elapse", async || killed_at.elapsed() > SHORT_TTL).await;
     cluster.start(1);
+    assert_eq!(holder.proclaim("stale").await, Err(StoreError::LeaseLost));
 
     // The holder's handle still exists, but must not renew its lease.
     let successor = within(waiter).await.unwrap();
