@@ -129,6 +129,12 @@ impl Failure {
                 let message = format!("the state machine rejected it: {}", fault.detail);
                 Self { base: exit::Failure::new(ProgramExit::Refused, message), ..error.into() }
             }
+            (FailedKind::Unserved, _)
+                if reasons.iter().any(|(_, fault)| fault.kind == FaultKind::TimedOut) =>
+            {
+                let hint = "use a longer --timeout. The nodes log slow state machine calls";
+                Self::from(error).with_hint(hint.to_owned())
+            }
             (FailedKind::TooLarge, _) => Self::from(error).with_hint(COMMAND_LIMIT_HINT.to_owned()),
             _ => error.into(),
         }
@@ -139,8 +145,11 @@ impl Failure {
         let mut failure = match reason {
             StoreError::LeaseLost => Self::new(
                 ProgramExit::Refused,
-                "the cluster did not renew the lease in time".to_owned(),
-                Some("`raft-client status` shows the nodes. A longer TTL survives longer outages"),
+                "the lease was not renewed in time".to_owned(),
+                Some(
+                    "the cluster was unavailable, or this process was paused. `raft-client status` \
+                     shows the nodes. A longer TTL survives longer outages",
+                ),
             ),
             reason => reason.into(),
         };
@@ -281,7 +290,7 @@ fn exit_code_and_hint(failed: &Failed) -> (ProgramExit, &'static str) {
             ProgramExit::NotReady,
             "the nodes belong to a cluster with a different name. If it is the right \
              cluster, use its cluster file, or correct `cluster.name` in yours. Otherwise \
-             correct the addresses",
+             correct the addresses. After a restore, run the command again",
         ),
         FailedKind::NoLeader if reasons.are_other_cluster() => (
             ProgramExit::NotReady,
