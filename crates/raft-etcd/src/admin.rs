@@ -148,6 +148,7 @@ impl Maintenance for AdminService {
                 .members
                 .iter()
                 .any(|member| member.id == header.member_id && member.is_learner),
+            ..StatusResponse::default()
         }))
     }
 

@@ -163,7 +163,7 @@ async fn forward(
 
 impl ChunkWriter {
     fn send(&self, blob: bytes::Bytes) -> io::Result<()> {
-        let chunk = SnapshotResponse { header: None, remaining_bytes: self.remaining, blob };
+        let chunk = SnapshotResponse { remaining_bytes: self.remaining, blob, ..Default::default() };
         self.chunks.blocking_send(chunk).or(Err(io::ErrorKind::BrokenPipe.into()))
     }
 }
