@@ -14,7 +14,7 @@ mod outline;
 use bytes::Bytes;
 use prost::Message;
 
-pub use self::check::{check_range, check_txn, decode_txn, is_read_only};
+pub use self::check::{check_range, check_txn, decode_txn, has_filter, is_read_only};
 #[doc(hidden)]
 pub use self::outline::Outline;
 use crate::messages::request_op::Request as Op;

@@ -44,7 +44,7 @@ pub use self::image::StoreImage;
 pub use self::leases::Lease;
 use self::leases::Leases;
 pub use self::long_commands::LongCommands;
-pub use self::range::ReadBudget;
+pub use self::range::{RangeScan, ReadBudget};
 pub use self::range_view::RangeView;
 pub use self::version::{Change, KeyInfo, Version};
 use self::version::{Entry, Value};

@@ -11,6 +11,7 @@
 //! * A node has little spare capacity, so the memory per key hardly depends on the order of the
 //!   writes.
 
+mod cursor;
 #[cfg(test)]
 mod tests;
 
@@ -19,6 +20,8 @@ use std::cmp::Ordering;
 use std::{fmt, slice};
 
 use triomphe::Arc;
+
+pub(crate) use self::cursor::Cursor;
 
 /// Maximum number of items per leaf and per branch. While a clone exists, most writes copy a leaf,
 /// and few copy a branch.

@@ -32,6 +32,17 @@ impl Request {
     }
 }
 
+/// Whether a range filters its keys by revision.
+pub fn has_filter(range: &RangeRequest) -> bool {
+    let bounds = [
+        range.min_mod_revision,
+        range.max_mod_revision,
+        range.min_create_revision,
+        range.max_create_revision,
+    ];
+    bounds != [0; 4]
+}
+
 /// Validates a range request.
 pub fn check_range(range: &RangeRequest) -> Result<(), StoreError> {
     check_key(&range.key)?;

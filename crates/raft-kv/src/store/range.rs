@@ -1,18 +1,21 @@
 //! Range reads at the current or a past revision (MVCC).
 
+mod scan;
+
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
+pub use self::scan::RangeScan;
 use super::history::SECTION_CHANGES;
 use super::range_view::{KeyVersion, RangeView};
-use super::version::{Change, Entry, Version};
+use super::version::{Change, Entry, KeyInfo, Version};
 use super::{Store, mix};
 use crate::KeyRange;
 use crate::key::Key;
 use crate::messages::range_request::{SortOrder, SortTarget};
 use crate::messages::{RangeRequest, RangeResponse, ResponseHeader};
-use crate::request::StoreError;
+use crate::request::{StoreError, has_filter};
 
 /// The work and memory that a read may use before it fails with [`StoreError::ReadsTooMuch`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -167,7 +170,7 @@ impl Store {
             Ok(must_visit_all || !selection.is_complete())
         })?;
         if !visited_all {
-            count = i64::try_from(self.count(range)).expect("all keys are in memory") - past.added;
+            count = self.count_before(range, &past);
         }
 
         let (found, more) = selection.finish();
@@ -194,6 +197,11 @@ impl Store {
             Bound::Unbounded => self.len(),
         };
         end.saturating_sub(self.pairs.rank(range.key))
+    }
+
+    /// The number of keys in a multi-key range before the changes in `past`.
+    fn count_before(&self, range: KeyRange<'_>, past: &PastVersions<'_>) -> i64 {
+        i64::try_from(self.count(range)).expect("all keys are in memory") - past.added
     }
 
     /// Finds the first change to a key after this revision by walking back from its latest change.
@@ -306,6 +314,15 @@ impl Store {
     }
 }
 
+/// Whether a key is within the request's revision bounds. A bound of 0 is not set.
+fn passes_filters(request: &RangeRequest, info: KeyInfo) -> bool {
+    let in_bounds = |revision: i64, min: i64, max: i64| {
+        (min == 0 || min <= revision) && (max == 0 || revision <= max)
+    };
+    in_bounds(info.mod_revision, request.min_mod_revision, request.max_mod_revision)
+        && in_bounds(info.create_revision, request.min_create_revision, request.max_create_revision)
+}
+
 /// The difference between a range at a past revision and its current state.
 #[derive(Default)]
 struct PastVersions<'a> {
@@ -331,16 +348,8 @@ struct Selection<'a, 'r> {
 impl<'a, 'r> Selection<'a, 'r> {
     fn new(request: &'r RangeRequest) -> Self {
         let limit = usize::try_from(request.limit).ok().filter(|&limit| limit > 0);
-        let filters = [
-            request.min_mod_revision,
-            request.max_mod_revision,
-            request.min_create_revision,
-            request.max_create_revision,
-        ];
-        // A bound of 0 is not set.
-        let has_filter = filters != [0; 4];
         let takes_first = match request.sort_order() {
-            SortOrder::None => request.sort_target() == SortTarget::Key || !has_filter,
+            SortOrder::None => request.sort_target() == SortTarget::Key || !has_filter(request),
             SortOrder::Ascend => request.sort_target() == SortTarget::Key,
             SortOrder::Descend => false,
         };
@@ -355,18 +364,8 @@ impl<'a, 'r> Selection<'a, 'r> {
 
     /// Returns whether the key may be in the result.
     fn offer(&mut self, found: KeyVersion<'a>) -> bool {
-        let request = self.request;
         let (_, Version { info, .. }) = found;
-        let in_bounds = |revision: i64, min: i64, max: i64| {
-            (min == 0 || min <= revision) && (max == 0 || revision <= max)
-        };
-        let is_selected = !self.is_complete()
-            && in_bounds(info.mod_revision, request.min_mod_revision, request.max_mod_revision)
-            && in_bounds(
-                info.create_revision,
-                request.min_create_revision,
-                request.max_create_revision,
-            );
+        let is_selected = !self.is_complete() && passes_filters(self.request, info);
         if is_selected {
             self.found.push(found);
             if self.found.len() / 2 > self.keys_max.max(UNSORTED_MIN) {

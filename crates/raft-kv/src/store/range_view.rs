@@ -1,6 +1,6 @@
 //! A zero-copy range response, which borrows its keys from the store until it is encoded.
 
-use bytes::BytesMut;
+use bytes::{BufMut, BytesMut};
 use prost::encoding::{self, WireType};
 
 use super::version::Version;
@@ -36,8 +36,7 @@ enum Field<'a> {
 impl RangeView<'_> {
     /// The length of the encoding.
     pub fn encoded_len(&self) -> usize {
-        let key_values =
-            self.found.iter().map(|found| delimited_len(len(&self.key_value_fields(found))));
+        let key_values = self.found.iter().map(|found| key_value_len(found, self.keys_only));
         encoding::message::encoded_len(HEADER, &self.header)
             + key_values.sum::<usize>()
             + len(&self.last_fields())
@@ -47,9 +46,7 @@ impl RangeView<'_> {
     pub fn encode(&self, out: &mut BytesMut) {
         encoding::message::encode(HEADER, &self.header, out);
         for found in &self.found {
-            let fields = self.key_value_fields(found);
-            put_delimiter(KVS, len(&fields), out);
-            put(&fields, out);
+            put_key_value(found, self.keys_only, out, BytesMut::extend_from_slice);
         }
         put(&self.last_fields(), out);
     }
@@ -62,21 +59,44 @@ impl RangeView<'_> {
         RangeResponse { header: Some(header), kvs: kvs.collect(), more, count }
     }
 
-    /// The fields of a `KeyValue`.
-    fn key_value_fields<'a>(&self, (key, version): &KeyVersion<'a>) -> [Field<'a>; 6] {
-        [
-            Field::Data(1, key),
-            Field::Number(2, version.info.create_revision),
-            Field::Number(3, version.info.mod_revision),
-            Field::Number(4, version.info.version),
-            Field::Data(5, if self.keys_only { &[] } else { version.value() }),
-            Field::Number(6, version.info.lease),
-        ]
-    }
-
     fn last_fields(&self) -> [Field<'static>; 2] {
         [Field::Number(MORE, self.more.into()), Field::Number(COUNT, self.count)]
     }
+}
+
+/// The encoded length of an element of `kvs`.
+pub(super) fn key_value_len(found: &KeyVersion<'_>, keys_only: bool) -> usize {
+    delimited_len(len(&key_value_fields(found, keys_only)))
+}
+
+/// Encodes an element of `kvs`. `put_value` appends the bytes of a non-empty value.
+pub(super) fn put_key_value<B: BufMut>(
+    found: &KeyVersion<'_>,
+    keys_only: bool,
+    out: &mut B,
+    put_value: impl FnOnce(&mut B, &[u8]),
+) {
+    let fields = key_value_fields(found, keys_only);
+    put_delimiter(KVS, len(&fields), out);
+    let [before_value @ .., value, lease] = fields;
+    put(&before_value, out);
+    if let Field::Data(tag, value @ [_, ..]) = value {
+        put_delimiter(tag, value.len(), out);
+        put_value(out, value);
+    }
+    put(&[lease], out);
+}
+
+/// The fields of a `KeyValue`.
+fn key_value_fields<'a>((key, version): &KeyVersion<'a>, keys_only: bool) -> [Field<'a>; 6] {
+    [
+        Field::Data(1, key),
+        Field::Number(2, version.info.create_revision),
+        Field::Number(3, version.info.mod_revision),
+        Field::Number(4, version.info.version),
+        Field::Data(5, if keys_only { &[] } else { version.value() }),
+        Field::Number(6, version.info.lease),
+    ]
 }
 
 fn len<const N: usize>(fields: &[Field<'_>; N]) -> usize {
@@ -88,14 +108,14 @@ fn len<const N: usize>(fields: &[Field<'_>; N]) -> usize {
     lengths.sum()
 }
 
-fn put<const N: usize>(fields: &[Field<'_>; N], out: &mut BytesMut) {
+fn put<const N: usize>(fields: &[Field<'_>; N], out: &mut impl BufMut) {
     for field in fields {
         match *field {
             Field::Number(_, 0) | Field::Data(_, []) => (),
             Field::Number(tag, number) => encoding::int64::encode(tag, &number, out),
             Field::Data(tag, data) => {
                 put_delimiter(tag, data.len(), out);
-                out.extend_from_slice(data);
+                out.put_slice(data);
             }
         }
     }
@@ -106,7 +126,7 @@ fn delimited_len(content: usize) -> usize {
     1 + encoding::encoded_len_varint(content as u64) + content
 }
 
-fn put_delimiter(tag: u32, content: usize, out: &mut BytesMut) {
+fn put_delimiter(tag: u32, content: usize, out: &mut impl BufMut) {
     encoding::encode_key(tag, WireType::LengthDelimited, out);
     encoding::encode_varint(content as u64, out);
 }

@@ -11,6 +11,7 @@ mod outline;
 mod released;
 mod requests;
 mod revisions;
+mod scan;
 
 use bytes::Bytes;
 use proptest::prelude::*;
