@@ -30,10 +30,17 @@ pub fn put(message: &impl Message, out: &mut BytesMut) {
 pub fn put_with(length: usize, out: &mut BytesMut, encode: impl FnOnce(&mut BytesMut)) {
     let end = out.len() + PREFIX_BYTES + length;
     out.reserve(PREFIX_BYTES + length);
-    out.put_u8(UNCOMPRESSED);
-    out.put_u32(u32::try_from(length).expect("a message is smaller than 4 GiB"));
+    put_prefix(length, out);
     encode(out);
     assert_eq!(out.len(), end, "a message has the declared length");
+}
+
+/// Appends gRPC's prefix for a message of `length` bytes. Internal.
+#[doc(hidden)]
+#[inline]
+pub fn put_prefix(length: usize, out: &mut BytesMut) {
+    out.put_u8(UNCOMPRESSED);
+    out.put_u32(u32::try_from(length).expect("a message is smaller than 4 GiB"));
 }
 
 /// Assembles a body that must consist of a single message.

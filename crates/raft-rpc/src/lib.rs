@@ -51,7 +51,7 @@ pub use timeout::{Received, timeout_of};
 #[doc(hidden)]
 pub use {
     call_stream::{CallStream, Loss, StreamedCall},
-    frame::put_with,
+    frame::{put_prefix, put_with},
     headers::header,
     limit::{Limit, LimitedSemaphore},
 };

@@ -49,7 +49,7 @@ pub use self::threads::{ConnectionThread, ConnectionThreads, with_batched_wakeup
 #[doc(hidden)]
 pub use self::unary::is_ours;
 #[doc(hidden)]
-pub use self::unary_handler::UnaryHandler;
+pub use self::unary_handler::{ResponseBody, UnaryHandler};
 use crate::budget::Budget;
 use crate::response_budget::GlobalResponseBudget;
 use crate::stream::StreamHandler;

@@ -221,8 +221,7 @@ where
         self.send_results();
         self.poll_in_flight(context);
         for completed in self.completed.drain(..RESPONSES_PER_TURN.min(self.completed.len())) {
-            if let Some(sending) = completed.send(&self.memory) {
-                let sending = until_evicted(sending, self.handler.answer_eviction());
+            if let Some(sending) = completed.send(&self.memory, &self.handler) {
                 self.deferred.push(Box::pin(sending.map(|()| None)));
             }
         }
@@ -540,7 +539,7 @@ pub(super) fn respond_with(
 }
 
 /// Returns the headers of a successful response.
-fn response_head() -> Response<()> {
+pub(super) fn response_head() -> Response<()> {
     let mut head = Response::new(());
     head.headers_mut().insert(CONTENT_TYPE, GRPC);
     head

@@ -37,12 +37,14 @@ impl ConnectionMemory {
         Self { requests, responses, bulk_responses: Arc::default() }
     }
 
-    /// Counts a bulk response until its last byte is sent. Resetting its stream does not free it if
-    /// the socket is blocked in the middle of a frame.
+    /// Tracks a complete response if it is large enough to be a bulk response.
     pub(super) fn track(&self, bytes: Bytes) -> Bytes {
-        if bytes.len() < BULK_BYTES_MIN {
-            return bytes;
-        }
+        if bytes.len() < BULK_BYTES_MIN { bytes } else { self.track_bulk(bytes) }
+    }
+
+    /// Counts a bulk response, or a chunk of one, until its last byte is sent. Resetting its stream
+    /// does not free it if the socket is blocked in the middle of a frame.
+    pub(super) fn track_bulk(&self, bytes: Bytes) -> Bytes {
         Bytes::from_owner(BulkResponse { bytes, _count: Arc::downgrade(&self.bulk_responses) })
     }
 

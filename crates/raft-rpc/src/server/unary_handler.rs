@@ -7,11 +7,14 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
-use h2::Reason;
+use futures_util::stream::{BoxStream, StreamExt as _};
 use h2::server::SendResponse;
+use h2::{Reason, SendStream};
+use tokio::time::timeout;
 use tonic::Status;
 
-use super::connection::{LargeResponse, respond_with};
+use super::Handler;
+use super::connection::{LargeResponse, respond_with, response_head, until_evicted};
 use super::fallback::{deadline_exceeded, expired, reject};
 use super::memory::ConnectionMemory;
 use super::unary::Unary;
@@ -28,6 +31,16 @@ pub struct UnaryHandler {
     pub(super) start: Box<dyn FnOnce(UnaryCall) -> PendingCall + Send>,
 }
 
+/// The length-prefixed messages of a response. Internal.
+#[doc(hidden)]
+pub enum ResponseBody {
+    /// One complete message.
+    Message(Bytes),
+    /// Messages that are encoded as the client reads, in chunks with arbitrary boundaries. An error
+    /// becomes the call's status. The stream must bound its own memory.
+    Chunks(BoxStream<'static, Result<Bytes, Status>>),
+}
+
 /// A call whose headers have arrived.
 pub(super) struct UnaryCall {
     pub(super) unary: Unary,
@@ -39,7 +52,7 @@ pub(super) struct UnaryCall {
 /// A call whose response is ready to be sent.
 pub(super) struct ReadyResponse {
     respond: SendResponse<Bytes>,
-    response: Result<Bytes, Status>,
+    response: Result<ResponseBody, Status>,
     deadline: Option<Instant>,
 }
 
@@ -51,15 +64,14 @@ pub(super) fn read_timeout(bytes: usize) -> Duration {
 
 impl UnaryHandler {
     /// Creates a handler for a request of up to `message_bytes_max` bytes. `handler` receives the
-    /// message and the connection's response budget. Its future returns bytes framed by
-    /// [`crate::put`], and must complete by the caller's deadline. It is dropped if the call is
-    /// cancelled.
-    pub fn new<F>(
+    /// message and the connection's response budget. Its future must complete by the caller's
+    /// deadline. It is dropped if the call is cancelled.
+    pub fn new<F, B: Into<ResponseBody> + 'static>(
         message_bytes_max: usize,
         handler: impl FnOnce(Bytes, ResponseBudget) -> F + Send + 'static,
     ) -> Self
     where
-        F: Future<Output = Result<Bytes, Status>> + Send + 'static,
+        F: Future<Output = Result<B, Status>> + Send + 'static,
     {
         let start = Box::new(|call: UnaryCall| Box::pin(call.serve(handler)) as PendingCall);
         Self { message_bytes_max, start }
@@ -67,12 +79,12 @@ impl UnaryHandler {
 }
 
 impl UnaryCall {
-    async fn serve<F>(
+    async fn serve<F, B: Into<ResponseBody>>(
         self,
         handler: impl FnOnce(Bytes, ResponseBudget) -> F,
     ) -> Option<ReadyResponse>
     where
-        F: Future<Output = Result<Bytes, Status>>,
+        F: Future<Output = Result<B, Status>>,
     {
         let Self { mut unary, mut respond, budget, deadline } = self;
         let in_flight = async move {
@@ -81,7 +93,7 @@ impl UnaryCall {
             if deadline.is_some_and(|deadline| deadline <= Instant::now()) {
                 return Err(deadline_exceeded());
             }
-            handler(message, budget).await
+            handler(message, budget).await.map(Into::into)
         };
         let response = tokio::select! {
             biased;
@@ -95,16 +107,48 @@ impl UnaryCall {
 impl ReadyResponse {
     /// Sends the response. For a large one, returns a future that sends it subject to flow control.
     pub(super) fn send(
-        self,
+        mut self,
         memory: &ConnectionMemory,
-    ) -> Option<impl Future<Output = ()> + use<>> {
-        match self.response.map(|message| memory.track(message)) {
-            Ok(message) => Some(send_large(respond_with(self.respond, message)?, self.deadline)),
+        handler: &impl Handler,
+    ) -> Option<BoxFuture<'static, ()>> {
+        match self.response {
+            Ok(ResponseBody::Message(message)) => {
+                let response = respond_with(self.respond, memory.track(message))?;
+                let sending = send_large(response, self.deadline);
+                Some(Box::pin(until_evicted(sending, handler.answer_eviction())))
+            }
+            Ok(ResponseBody::Chunks(chunks)) => {
+                let mut stream = self.respond.send_response(response_head(), false).ok()?;
+                let memory = memory.clone();
+                let deadline = self.deadline;
+                Some(Box::pin(async move {
+                    let sent = tokio::select! {
+                        biased;
+                        () = expired(deadline) => None,
+                        sent = send_chunks(chunks, &mut stream, &memory) => sent,
+                    };
+                    if sent.is_none() {
+                        stream.send_reset(Reason::CANCEL);
+                    }
+                }))
+            }
             Err(status) => {
                 reject(self.respond, status);
                 None
             }
         }
+    }
+}
+
+impl From<Bytes> for ResponseBody {
+    fn from(message: Bytes) -> Self {
+        Self::Message(message)
+    }
+}
+
+impl fmt::Debug for ResponseBody {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("ResponseBody")
     }
 }
 
@@ -129,4 +173,27 @@ async fn send_large(
             stream.send_reset(Reason::CANCEL);
         }
     }
+}
+
+/// Sends the chunks and the trailers. Returns `None` if the client has cancelled the call or
+/// stopped reading.
+async fn send_chunks(
+    mut chunks: BoxStream<'static, Result<Bytes, Status>>,
+    stream: &mut SendStream<Bytes>,
+    memory: &ConnectionMemory,
+) -> Option<()> {
+    let result = loop {
+        let next = tokio::select! {
+            biased;
+            next = chunks.next() => next,
+            _reset = poll_fn(|context| stream.poll_reset(context)) => return None,
+        };
+        let chunk = match next {
+            Some(Ok(chunk)) => memory.track_bulk(chunk),
+            Some(Err(status)) => break Err(status),
+            None => break Ok(()),
+        };
+        timeout(read_timeout(chunk.len()), send(chunk, stream)).await.ok()?.ok()?;
+    };
+    stream.send_trailers(frame::trailers(result)).ok()
 }
