@@ -24,10 +24,11 @@ fn converted(path: &str, json: &str) -> Result<Bytes, String> {
 }
 
 #[test]
-fn every_method_has_a_path() {
+fn every_method_but_range_stream_has_a_path() {
     let table = include_str!("paths.rs");
     for MethodType { path, .. } in &SCHEMA.methods {
-        assert!(table.contains(&format!("=> \"{path}\"")), "{path}");
+        let has_path = table.contains(&format!("=> \"{path}\""));
+        assert_eq!(has_path, path != "/etcdserverpb.KV/RangeStream", "{path}");
     }
 }
 

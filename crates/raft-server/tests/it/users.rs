@@ -35,6 +35,13 @@ struct Caller {
     token: Option<String>,
 }
 
+/// The field that the responses of `Backup` and `Snapshot` have in common.
+#[derive(Message)]
+struct FileChunk {
+    #[prost(bytes = "bytes", tag = "3")]
+    blob: bytes::Bytes,
+}
+
 /// Starts a cluster with a root password, in which `web` may use the `web/` prefix.
 async fn started(size: usize, more: &str) -> (Cluster, Caller) {
     let mut cluster = Cluster::with(size, &format!("{AUTH}{more}"));

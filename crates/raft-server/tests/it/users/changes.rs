@@ -140,7 +140,7 @@ async fn restored_cluster_has_the_passwords_but_no_tokens_and_its_leases_expire(
     root.call("KV/Put", etcd::PutRequest { lease: 7, ..put("web/a") }).await.unwrap();
     let mut files = Vec::new();
     for method in ["/raft.v1.ClusterRpc/Backup", "Maintenance/Snapshot"] {
-        let chunks = root.start_call::<etcd::SnapshotResponse>(method, (), false).await.unwrap();
+        let chunks = root.start_call::<FileChunk>(method, (), false).await.unwrap();
         files.push(chunks.map(|chunk| chunk.unwrap().blob.to_vec()).concat().await);
     }
     for (at, file) in files.into_iter().enumerate() {
@@ -254,8 +254,7 @@ async fn restore_invalidates_tokens_from_a_configured_key() {
         .unwrap();
     cluster.start(1);
     let mut earlier = vec![set_up(&cluster).await];
-    let chunks =
-        earlier[0].start_call::<etcd::SnapshotResponse>("/raft.v1.ClusterRpc/Backup", (), false);
+    let chunks = earlier[0].start_call::<FileChunk>("/raft.v1.ClusterRpc/Backup", (), false);
     let backup = chunks.await.unwrap().map(|chunk| chunk.unwrap().blob.to_vec()).concat().await;
     for name in ["second", "third"] {
         restore(&mut cluster, &backup, name, &auth);

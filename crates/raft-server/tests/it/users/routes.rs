@@ -203,9 +203,7 @@ async fn no_log_backup_recording_or_metric_contains_a_password_or_a_token() {
     web.put("web/a").await.unwrap();
     let mut all = root.log_in("web", ROOT_PASSWORD).await.err().unwrap().to_string().into_bytes();
     for method in ["/raft.v1.ClusterRpc/Backup", "Maintenance/Snapshot"] {
-        // Field 3 of both messages contains the file's bytes.
-        let mut chunks =
-            root.start_call::<etcd::SnapshotResponse>(method, (), false).await.unwrap();
+        let mut chunks = root.start_call::<FileChunk>(method, (), false).await.unwrap();
         while let Some(chunk) = chunks.message().await.unwrap() {
             all.extend(chunk.blob);
         }
