@@ -237,6 +237,15 @@ async fn full_quota_shows_at_every_node_until_keys_are_deleted() {
     assert_eq!(alarms(leader).await, (vec![], 0));
     let rejected = kv.put(with_long_timeout(put_request("d", vec![0; 30_000]))).await;
     assert_error(rejected, Code::ResourceExhausted, "etcdserver: mvcc: database space exceeded");
+    let mut txn = TxnRequest {
+        success: ops([Op::RequestPut(put_request("d", vec![0; 30_000]))]),
+        ..TxnRequest::default()
+    };
+    for _depth in 0..3 {
+        let rejected = kv.txn(with_long_timeout(txn.clone())).await;
+        assert_error(rejected, Code::ResourceExhausted, "database space exceeded");
+        txn = TxnRequest { success: ops([Op::RequestTxn(txn)]), ..TxnRequest::default() };
+    }
     let full = (vec![format!("memberID:{leader} alarm:NOSPACE ")], 1);
     for id in cluster.ids() {
         until("the alarm", async || alarms(id).await == full).await;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use raft_api::etcd::request_op::Request as Op;
 use raft_api::pb;
 use raft_api::reason::{ProposeAnswer, Reason};
 use raft_kv::auth::{Auth, Identity};
@@ -159,6 +160,30 @@ async fn every_route_checks_the_keys_of_a_user_at_leader_and_follower() {
             web.call("/raft.v1.ManagementRpc/Propose", as_node).await,
             Err(Code::PermissionDenied)
         );
+    }
+}
+
+/// Read-only transactions bypass the log, so they are authorized separately from writes.
+#[tokio::test]
+async fn nested_transaction_cannot_compare_read_or_write_beyond_the_grants() {
+    let (_cluster, root) = started(1, "").await;
+    let web = root.log_in("web", PASSWORD).await.unwrap();
+    let txn = |ops: &[Op]| etcd::TxnRequest {
+        success: ops.iter().map(|op| etcd::RequestOp { request: Some(op.clone()) }).collect(),
+        ..Default::default()
+    };
+    for (key, expected) in [("web/a", Ok(())), ("secret", Err(Code::PermissionDenied))] {
+        let compare = vec![etcd::Compare { key: key.into(), ..Default::default() }];
+        for nested in [
+            etcd::TxnRequest { compare, ..Default::default() },
+            txn(&[Op::RequestRange(etcd::RangeRequest { key: key.into(), ..Default::default() })]),
+            txn(&[Op::RequestPut(put(key))]),
+        ] {
+            let ops = [Op::RequestTxn(nested), Op::RequestPut(put("web/b"))];
+            for ops in [&ops[..1], &ops] {
+                assert_eq!(web.call("KV/Txn", txn(ops)).await, expected, "{ops:?}");
+            }
+        }
     }
 }
 
