@@ -96,8 +96,10 @@ pub(crate) async fn pump<B>(
     loop {
         let next = tokio::select! {
             biased;
-            frame = poll_fn(|context| body.as_mut().poll_frame(context)) => frame,
+            // A reset cancels the body by dropping it. If it were polled first, it could fail to
+            // read its requests, and the call would count as failed.
             _reset = poll_fn(|context| stream.poll_reset(context)) => return,
+            frame = poll_fn(|context| body.as_mut().poll_frame(context)) => frame,
         };
         // Ignore errors: if sending fails, the stream has closed and there is no receiver.
         match next.map(|frame| frame.map(Frame::into_data)) {

@@ -60,8 +60,9 @@ pub(super) async fn serve(
     };
     let response = tokio::select! {
         biased;
-        response = call => response,
+        // As in `pump`, a reset drops the call before it can fail to read its request.
         _reset = poll_fn(|context| respond.poll_reset(context)) => return,
+        response = call => response,
         () = expired(deadline) => {
             reject(respond, deadline_exceeded());
             return;

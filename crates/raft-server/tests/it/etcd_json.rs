@@ -42,7 +42,7 @@ impl HttpClient {
         Self::Http1 { sender, _task: task }
     }
 
-    async fn both(cluster: &Cluster) -> [Self; 2] {
+    pub(crate) async fn both(cluster: &Cluster) -> [Self; 2] {
         [Self::http1(cluster).await, Self::Http2(connect(&cluster.client_address(1)).await)]
     }
 

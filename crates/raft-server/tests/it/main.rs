@@ -13,6 +13,7 @@ mod disk_faults;
 mod diverged;
 mod empty_nodes;
 mod environment;
+mod etcd_alerts;
 mod etcd_json;
 mod etcd_kv;
 mod etcd_watch;
