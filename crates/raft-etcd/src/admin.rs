@@ -4,7 +4,7 @@ use raft_api::etcd::alarm_request::AlarmAction;
 use raft_api::etcd::maintenance_server::Maintenance;
 use raft_api::etcd::{
     AlarmMember, AlarmRequest, AlarmResponse, AlarmType, DefragmentRequest, DefragmentResponse,
-    HashKvRequest, HashKvResponse, HashRequest, HashResponse, MoveLeaderRequest,
+    DowngradeInfo, HashKvRequest, HashKvResponse, HashRequest, HashResponse, MoveLeaderRequest,
     MoveLeaderResponse, ResponseHeader, SnapshotRequest, StatusRequest, StatusResponse,
 };
 use raft_kv::{ReadBudget, Store};
@@ -17,22 +17,26 @@ use crate::errors::etcd_error;
 use crate::snapshot::SnapshotChunks;
 use crate::{Backend, Freshness, LeaderQuery, NodeError, check_admin, until_of};
 
-/// The etcd version whose API the services implement. Clients use it for feature detection.
-pub const VERSION: &str = "3.5.30";
+/// The etcd version whose API the services implement. Clients use it for feature detection,
+/// and some cannot parse a suffix.
+pub const VERSION: &str = "3.7.1";
+
+/// The cluster and storage version of an etcd at [`VERSION`]. etcd reports the lowest version of
+/// all members. Here, a member serves the additions since 3.5 on its own, even among older members.
+pub(crate) const MINOR_VERSION: &str = "3.7.0";
+
+/// The database size reported for an empty store, because etcdctl and etcd's alerts divide by it.
+pub const DB_SIZE_MIN: u64 = 1;
 
 /// Serves cluster and node maintenance calls.
 #[derive(Clone, Debug)]
 pub(crate) struct AdminService(pub(crate) Backend);
 
-/// The error for an unimplemented etcd method. It gives the reason or an alternative.
+/// The error for an unimplemented etcd method. It gives the reason.
 pub fn unsupported(path: &str) -> Option<Status> {
-    let (service, method) = path.strip_prefix("/etcdserverpb.")?.split_once('/')?;
-    let hint = match (service, method) {
-        ("Maintenance", "Downgrade") => "the format version of a cluster cannot be lowered",
-        ("KV", "RangeStream") => "use `Range` with a limit",
-        _ => return None,
-    };
-    Some(Status::unimplemented(format!("raft-server does not support {method}: {hint}")))
+    let message = "raft-server does not support Downgrade: the format version of a cluster cannot \
+                   be lowered";
+    (path == "/etcdserverpb.Maintenance/Downgrade").then(|| Status::unimplemented(message))
 }
 
 impl AdminService {
@@ -129,7 +133,8 @@ impl Maintenance for AdminService {
         let alarm = self.current_alarm(until_of(&request)).await;
         let status = self.0.node().status().await?;
         let leader = self.0.view().leader;
-        let bytes = i64::try_from(self.0.node().quota().bytes).unwrap_or(i64::MAX);
+        let quota = self.0.node().quota();
+        let bytes = i64::try_from(quota.bytes.max(DB_SIZE_MIN)).unwrap_or(i64::MAX);
         let errors = [
             leader.is_err().then(|| Status::from(NodeError::NoLeader).message().to_owned()),
             alarm.map(|alarm| format!("memberID:{} alarm:NOSPACE ", alarm.member_id)),
@@ -148,7 +153,9 @@ impl Maintenance for AdminService {
                 .members
                 .iter()
                 .any(|member| member.id == header.member_id && member.is_learner),
-            ..StatusResponse::default()
+            storage_version: MINOR_VERSION.to_owned(),
+            db_size_quota: i64::try_from(quota.bytes_max).unwrap_or(i64::MAX),
+            downgrade_info: Some(DowngradeInfo::default()),
         }))
     }
 

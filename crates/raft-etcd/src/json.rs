@@ -33,7 +33,7 @@ use tonic::{Code, Status};
 use self::lines::Lines;
 use self::messages::{Messages, PREFIX_BYTES};
 use self::response::JsonWriter;
-use crate::admin::VERSION;
+use crate::admin::{MINOR_VERSION, VERSION};
 use crate::caller::DEFAULT_TIMEOUT;
 use crate::kv::KvMethod;
 use crate::schema::{MessageType, MethodType, SCHEMA};
@@ -73,8 +73,11 @@ impl Backend {
     ) -> Response<Body> {
         let HttpRequest { head, body, routes, budget } = request;
         if head.uri.path() == "/version" && !head.headers.contains_key(ORIGIN) {
-            let (minor, _patch) = VERSION.rsplit_once('.').expect("a version has three parts");
-            let text = json!({ "etcdserver": VERSION, "etcdcluster": format!("{minor}.0") });
+            let text = json!({
+                "etcdserver": VERSION,
+                "etcdcluster": MINOR_VERSION,
+                "storage": MINOR_VERSION,
+            });
             return respond(StatusCode::OK, full_body(text.to_string()));
         }
 

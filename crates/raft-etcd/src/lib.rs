@@ -31,7 +31,7 @@ mod testing;
 mod watch;
 mod worker;
 
-pub use self::admin::{VERSION, unsupported};
+pub use self::admin::{DB_SIZE_MIN, VERSION, unsupported};
 pub use self::auth::root::{RootState, read_root_password};
 pub use self::auth::{SigningKey, TokenHash, TokenState, Tokens, check_admin, token_of};
 pub use self::backend::Backend;

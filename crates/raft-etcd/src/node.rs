@@ -147,6 +147,8 @@ pub struct View {
 pub struct QuotaUse {
     /// The bytes counted against the quota.
     pub bytes: u64,
+    /// The effective quota.
+    pub bytes_max: u64,
     /// Whether the node, as leader, would reject writes for exceeding its quota.
     pub is_full: bool,
 }

@@ -1,4 +1,4 @@
-//! The flags of etcd 3.4 to 3.6, and how each is handled.
+//! The flags of etcd 3.4 to 3.7, and how each is handled.
 
 /// How a flag affects startup.
 #[derive(Clone, Copy, Debug)]

@@ -462,5 +462,5 @@ fn help_lists_only_known_flags() {
     let Ok(Invocation::Print(text)) = parse(&args("-version"), &Environment::new()) else {
         panic!("expected the version to be printed");
     };
-    assert!(text.starts_with("etcd Version: 3.5."), "{text}");
+    assert!(text.starts_with("etcd Version: 3.7."), "{text}");
 }

@@ -17,6 +17,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tonic::Status;
 
 use super::export::Export;
+use crate::admin::MINOR_VERSION;
 use crate::errors::status_of;
 use crate::responses::{ResponseSender, Responses};
 use crate::{Backend, Freshness, Node, NodeError, check_admin};
@@ -163,7 +164,12 @@ async fn forward(
 
 impl ChunkWriter {
     fn send(&self, blob: bytes::Bytes) -> io::Result<()> {
-        let chunk = SnapshotResponse { remaining_bytes: self.remaining, blob, ..Default::default() };
+        let chunk = SnapshotResponse {
+            header: None,
+            remaining_bytes: self.remaining,
+            blob,
+            version: MINOR_VERSION.to_owned(),
+        };
         self.chunks.blocking_send(chunk).or(Err(io::ErrorKind::BrokenPipe.into()))
     }
 }

@@ -207,7 +207,7 @@ impl Node for EtcdNode {
     fn quota(&self) -> QuotaUse {
         let budget = &self.context.node.budget;
         let [bytes, ..] = budget.usage();
-        QuotaUse { bytes, is_full: budget.is_quota_full() }
+        QuotaUse { bytes, bytes_max: budget.quota(), is_full: budget.is_quota_full() }
     }
 
     fn view(&self) -> &watch::Receiver<View> {

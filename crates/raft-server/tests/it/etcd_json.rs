@@ -196,13 +196,41 @@ async fn streams_and_missing_bodies_time_out() {
 }
 
 #[tokio::test]
+async fn empty_cluster_reports_its_versions_and_no_size_of_zero() {
+    let mut cluster = Cluster::with(1, "  quota: 100KiB\n");
+    cluster.start(1);
+    cluster.leader().await;
+    let mut client = HttpClient::http1(&cluster).await;
+    let (_, status) = client.call("maintenance/status", &json!({})).await;
+    for (field, expected) in [
+        ("version", json!("3.7.1")),
+        ("storageVersion", json!("3.7.0")),
+        ("dbSize", json!("1")),
+        ("dbSizeInUse", json!("1")),
+        ("dbSizeQuota", json!("102400")),
+        ("downgradeInfo", json!({})),
+    ] {
+        assert_eq!(status[field], expected, "{field}");
+    }
+    let mut snapshot = client.stream("maintenance/snapshot", &json!({})).await;
+    assert_eq!(snapshot.next().await.unwrap()["result"]["version"], "3.7.0");
+
+    let scrape = Scrape::of(&cluster, 1).await;
+    assert_eq!(scrape.count("etcd_cluster_version", &[("cluster_version", "3.7")]), 1);
+    for name in ["etcd_mvcc_db_total_size_in_bytes", "etcd_mvcc_db_total_size_in_use_in_bytes"] {
+        assert_eq!(scrape.count(name, &[]), 1);
+    }
+}
+
+#[tokio::test]
 async fn pages_are_served_without_a_leader() {
     let mut cluster = Cluster::new(3);
     cluster.start(1);
     Scrape::of(&cluster, 1).await;
     for mut client in HttpClient::both(&cluster).await {
         for (path, code, text) in [
-            ("/version", 200, r#""etcdcluster":"3.5.0""#),
+            ("/version", 200, r#""etcdcluster":"3.7.0""#),
+            ("/version", 200, r#""storage":"3.7.0""#),
             ("/livez", 200, "ok"),
             ("/readyz", 503, "no leader"),
             ("/health", 503, r#""health":"false""#),

@@ -105,7 +105,7 @@ async fn every_node_serves_and_describes_the_cluster() {
         assert_eq!((header.cluster_id, header.member_id, header.revision), expected);
         let mut maintenance = MaintenanceClient::new(channel(&cluster, id).await);
         let status = maintenance.status(StatusRequest {}).await.unwrap().into_inner();
-        assert_eq!((&*status.version, status.db_size), ("3.5.30", 8 + 160));
+        assert_eq!((&*status.version, status.db_size), ("3.7.1", 8 + 160));
         let hash = maintenance.hash_kv(HashKvRequest { revision: 15 }).await.unwrap().into_inner();
         hashes.insert((hash.hash, hash.hash_revision));
         let scrape = Scrape::of(&cluster, id).await;
@@ -125,9 +125,9 @@ async fn every_node_serves_and_describes_the_cluster() {
     assert_error(login, Code::FailedPrecondition, "etcdserver: authentication is not enabled");
     let mut grpc = Grpc::new(channel);
     grpc.ready().await.unwrap();
-    let path = "/etcdserverpb.KV/RangeStream".try_into().unwrap();
+    let path = "/etcdserverpb.Maintenance/Downgrade".try_into().unwrap();
     let response = grpc.unary::<(), (), _>(Request::new(()), path, ProstCodec::default()).await;
-    assert_error(response, Code::Unimplemented, "`Range`");
+    assert_error(response, Code::Unimplemented, "Downgrade");
 }
 
 #[tokio::test]

@@ -1,7 +1,7 @@
 //! etcd-compatible metrics, as used by the alerts and dashboard in etcd's monitoring mixin.
 
 use raft_core::NodeId;
-use raft_etcd::{Backend, MethodCounts, VERSION};
+use raft_etcd::{Backend, DB_SIZE_MIN, MethodCounts, VERSION};
 
 use super::text::{Labels, MetricsText};
 use super::{Instruments, read, stage_buckets};
@@ -31,7 +31,7 @@ impl Instruments {
         let [state, ..] = node.budget.usage();
         for name in ["etcd_mvcc_db_total_size_in_bytes", "etcd_mvcc_db_total_size_in_use_in_bytes"]
         {
-            text.gauge(name, "The same as raft_state_bytes.", state);
+            text.gauge(name, "The same as raft_state_bytes, but never 0.", state.max(DB_SIZE_MIN));
         }
         for (name, help, stage) in [
             ("etcd_disk_wal_fsync_duration_seconds", "WAL fsync latency.", &node.stages.fsync),

@@ -62,7 +62,7 @@ async fn symlink_named_etcd_reads_variables_and_listens_on_all_urls() {
     let link = cluster.dir.path().join("etcd");
     std::os::unix::fs::symlink(raft_server(), &link).unwrap();
     let version = Command::new(&link).arg("--version").output().unwrap();
-    assert!(version.stdout.starts_with(b"etcd Version: 3.5."), "{version:?}");
+    assert!(version.stdout.starts_with(b"etcd Version: 3.7."), "{version:?}");
 
     let [first, second] = [1, 2].map(|id| cluster.client_address(id));
     let by_name = first.replace("127.0.0.1", "localhost");
