@@ -5,6 +5,7 @@
 //! key     revision · "_" · number · "t" if deleted     KeyValue
 //! lease   id                                           StoredLease
 //! meta    finishedCompactRev, scheduledCompactRev      revision · "_" · 0
+//!         storageVersion (since etcd 3.6)              text, such as "3.6.0"
 //! auth    authEnabled                                  0 or 1
 //!         authRevision                                 revision
 //! authUsers, authRoles: name                           User, Role
@@ -36,6 +37,9 @@ pub use self::users::AuthSummary;
 const FINISHED_COMPACTION: &[u8] = b"finishedCompactRev";
 const SCHEDULED_COMPACTION: &[u8] = b"scheduledCompactRev";
 
+/// The export omits this key, because etcd rejects a storage version above its own.
+const STORAGE_VERSION: &[u8] = b"storageVersion";
+
 /// The length of a SHA-256.
 const CHECKSUM_BYTES: usize = 32;
 
@@ -60,6 +64,9 @@ pub enum SnapshotError {
     /// The file is a database from a data directory, or its tail is corrupt.
     #[error("is an etcd database, but does not end with a checksum")]
     NoChecksum,
+    /// The database has a format that the importer could misread. Holds the version's prefix.
+    #[error("has the unsupported etcd storage version {0}")]
+    UnknownVersion(String),
     /// The database is too large. The size is only accurate if the file is intact.
     #[error("describes a database of {}, but the limit is {}", ByteSize(*.0), ByteSize(bolt::FILE_BYTES_MAX))]
     TooLarge(u64),
@@ -93,6 +100,9 @@ impl SnapshotError {
             Self::NoChecksum => {
                 "take a snapshot with `etcdctl snapshot save`. To use member/snap/db from a \
                  cleanly stopped member, add --skip-hash-check"
+            }
+            Self::UnknownVersion(_) => {
+                "upgrade raft-server, or downgrade etcd to 3.7 and save a new snapshot"
             }
             Self::TooLarge(_) | Self::TooManyDeletions => {
                 "run `etcdctl compaction` and `etcdctl defrag`, and save a new snapshot"

@@ -14,7 +14,7 @@ use raft_console::exit::Failure;
 use super::data_dir::ETCD_DIR;
 use super::urls::{PEER_PORT, url_to_address};
 use super::{Flags, StoredMember};
-use crate::snapshot::{RestoredMember, index_and_members};
+use crate::snapshot::{RestoredMember, SnapshotError, index_and_members};
 
 /// A marker file: the previous start used `--force-new-cluster`.
 const FORCED_START_FILE: &str = "force-new-cluster.done";
@@ -70,7 +70,7 @@ impl Flags {
     /// Adopts the membership from a directory written by `etcdutl snapshot restore`. The member
     /// whose name sorts first imports the database, and the others join it.
     pub fn take_over(&mut self) -> Result<Option<Takeover>, Failure> {
-        let Some((database, mut members)) = self.restored_members() else { return Ok(None) };
+        let Some((database, mut members)) = self.restored_members()? else { return Ok(None) };
         members.sort_by(|one, other| one.name.cmp(&other.name));
         let local_index = members.iter().position(|member| member.name == self.name());
         if members.len() > 1 && local_index.is_none() {
@@ -128,20 +128,27 @@ impl Flags {
 
     /// The database and its members, if no server has run in the data directory since the restore.
     /// Once etcd has run, the database may be missing writes that are only in etcd's WAL.
-    fn restored_members(&self) -> Option<(PathBuf, Vec<RestoredMember>)> {
+    fn restored_members(&self) -> Result<Option<(PathBuf, Vec<RestoredMember>)>, Failure> {
         let dir = self.data_dir().join(ETCD_DIR).join("snap");
         let database = dir.join("db");
-        let file = File::open(&database).ok()?;
+        let Ok(file) = File::open(&database) else { return Ok(None) };
         if self.node_dir().join("IDENTITY").exists() {
-            return None;
+            return Ok(None);
         }
         let read_at = |offset, buffer: &mut [u8]| file.read_at(buffer, offset);
-        let (index, members) = index_and_members(&read_at).ok()?;
+        let (index, members) = match index_and_members(&read_at) {
+            Ok(found) => found,
+            Err(error @ SnapshotError::UnknownVersion(_)) => {
+                let failure = Failure::usage(format!("{} {error}", database.display()));
+                return Err(failure.maybe_hint(error.hint()));
+            }
+            Err(_) => return Ok(None),
+        };
         // The restored log has one term-1 entry per member, and a snapshot of these entries. A
         // later index means that etcd has run, because a new leader appends an entry immediately.
         // etcd 3.4 does not list members in the database.
         let is_complete = index == 1 || index == members.len() as u64;
         let snapshot = dir.join(format!("{:016x}-{index:016x}.snap", 1));
-        (is_complete && snapshot.exists()).then_some((database, members))
+        Ok((is_complete && snapshot.exists()).then_some((database, members)))
     }
 }

@@ -12,8 +12,12 @@ use ring::digest::{Context, SHA256};
 use super::SnapshotError::{self, Damaged};
 use super::bolt::{Database, Item, LEAF_BYTES_MAX, ReadAt};
 use super::{
-    AuthSummary, CHECKSUM_BYTES, FINISHED_COMPACTION, SCHEDULED_COMPACTION, StoredLease, users,
+    AuthSummary, CHECKSUM_BYTES, FINISHED_COMPACTION, SCHEDULED_COMPACTION, STORAGE_VERSION,
+    StoredLease, users,
 };
+
+/// The storage versions that the importer can read. Older databases have no version.
+const KNOWN_VERSIONS: [&[u8]; 2] = [b"3.6.0", b"3.7.0"];
 
 /// The largest accepted revision or version. It leaves enough headroom that no counter overflows.
 const NUMBER_MAX: i64 = 1 << 62;
@@ -27,8 +31,8 @@ const TOMBSTONE_OVERHEAD: u64 = 64;
 /// The minimum memory budget for tombstones, even if the data limit is lower.
 const TOMBSTONE_BUDGET_MIN: u64 = 64 << 20;
 
-/// How many bytes of a key an error message shows.
-const KEY_EXCERPT_BYTES: usize = 100;
+/// How many bytes of a key or version an error message shows.
+const EXCERPT_BYTES: usize = 100;
 
 /// The settings for reading a snapshot.
 #[derive(Clone, Copy, Debug)]
@@ -65,8 +69,9 @@ impl Importer {
             let [state, users, roles] = users::BUCKETS;
             find_buckets(&mut database, ["key", "lease", "meta", state, users, roles])?
         };
-        let (Some(keys), Some(leases), Some(meta)) = (keys, leases, meta) else {
-            return Err(Damaged("the `key`, `lease` or `meta` bucket is missing"));
+        let meta = Meta::read(&mut database, meta)?;
+        let (Some(keys), Some(leases)) = (keys, leases) else {
+            return Err(Damaged("the `key` or `lease` bucket is missing"));
         };
         let (table, auth) = users::read(&mut database, auth_buckets, self.drops_auth)?;
 
@@ -78,7 +83,7 @@ impl Importer {
         let last_change = self.add_keys(&mut store, &mut database, &keys)?;
         // Compaction removes tombstones, so the newest change in the file can be older than the
         // compaction revision. Use whichever is later.
-        let revision = last_change.max(compact_revision(&mut database, &meta)?);
+        let revision = last_change.max(meta.compact_revision);
         store.skip_revisions(revision - store.revision());
         Ok(Imported { store, auth })
     }
@@ -156,25 +161,16 @@ pub(crate) fn index_and_members(
     read_at: ReadAt<'_>,
 ) -> Result<(u64, Vec<RestoredMember>), SnapshotError> {
     let mut database = Database::open(read_at)?;
-    let mut index = 0;
     let mut members = Vec::new();
     let [meta, members_bucket] = find_buckets(&mut database, ["meta", "members"])?;
-    database.visit_backwards(
-        &meta.ok_or(Damaged("the `meta` bucket is missing"))?,
-        |mut item| {
-            if item.key == "consistent_index" {
-                index = item.value.try_get_u64().or(Err(Damaged("invalid consistent index")))?;
-            }
-            Ok(())
-        },
-    )?;
+    let meta = Meta::read(&mut database, meta)?;
     if let Some(members_bucket) = members_bucket {
         database.visit_backwards(&members_bucket, |item| {
             members.push(serde_json::from_slice(&item.value).or(Err(Damaged("invalid member")))?);
             Ok(())
         })?;
     }
-    Ok((index, members))
+    Ok((meta.applied_index, members))
 }
 
 fn add_key(store: &mut Store, put: &KeyValue, revision: i64) -> Result<(), SnapshotError> {
@@ -190,13 +186,18 @@ fn add_key(store: &mut Store, put: &KeyValue, revision: i64) -> Result<(), Snaps
     let lease = store.lease(lease).map_or(0, |lease| lease.id);
     let info = KeyInfo { create_revision, mod_revision, version, lease };
     store.import_key(key, value, info).map_err(|error| {
-        let excerpt = format!("`{}`", key[..key.len().min(KEY_EXCERPT_BYTES)].escape_ascii());
+        let excerpt = excerpt(key);
         match error {
             StoreError::KeyTooLong => SnapshotError::KeyTooLong(excerpt, key.len()),
             StoreError::ValueTooLong => SnapshotError::ValueTooLong(excerpt, value.len()),
             _ => Damaged("invalid key"),
         }
     })
+}
+
+/// Quotes untrusted bytes for an error message.
+fn excerpt(bytes: &[u8]) -> String {
+    format!("`{}`", bytes[..bytes.len().min(EXCERPT_BYTES)].escape_ascii())
 }
 
 /// Compares the SHA-256 of the pages with the end of the file.
@@ -249,17 +250,38 @@ fn find_buckets<const COUNT: usize>(
     Ok(found)
 }
 
-/// The revision of the last compaction, even if it is unfinished.
-fn compact_revision(database: &mut Database<'_>, bucket: &Bytes) -> Result<i64, SnapshotError> {
-    let mut revision = 0;
-    database.visit_backwards(bucket, |item| {
-        if [FINISHED_COMPACTION, SCHEDULED_COMPACTION].contains(&&item.key[..]) {
-            let (compaction, _) = parse_revision(&item.value)?;
-            revision = revision.max(compaction);
-        }
-        Ok(())
-    })?;
-    Ok(revision)
+/// The content of the `meta` bucket.
+#[derive(Default)]
+struct Meta {
+    applied_index: u64,
+    /// The revision of the last compaction, even if it is unfinished.
+    compact_revision: i64,
+}
+
+impl Meta {
+    /// Rejects an unknown storage version, so it must precede reading any other bucket.
+    fn read(database: &mut Database<'_>, bucket: Option<Bytes>) -> Result<Self, SnapshotError> {
+        let bucket = bucket.ok_or(Damaged("the `meta` bucket is missing"))?;
+        let mut meta = Self::default();
+        database.visit_backwards(&bucket, |Item { key, mut value, .. }| {
+            match &key[..] {
+                STORAGE_VERSION if !KNOWN_VERSIONS.contains(&&value[..]) => {
+                    return Err(SnapshotError::UnknownVersion(excerpt(&value)));
+                }
+                FINISHED_COMPACTION | SCHEDULED_COMPACTION => {
+                    let (revision, _) = parse_revision(&value)?;
+                    meta.compact_revision = meta.compact_revision.max(revision);
+                }
+                b"consistent_index" => {
+                    meta.applied_index =
+                        value.try_get_u64().or(Err(Damaged("invalid consistent index")))?;
+                }
+                _ => (),
+            }
+            Ok(())
+        })?;
+        Ok(meta)
+    }
 }
 
 /// Returns the revision of a change, and whether it is a deletion.

@@ -1,6 +1,7 @@
 //! Reading and writing snapshots. The `raft-server` tests pass them to a real etcd.
 
 use std::cell::Cell;
+use std::fs;
 use std::time::Duration;
 
 use futures_util::{StreamExt as _, TryStreamExt as _};
@@ -20,6 +21,7 @@ use super::export::{Export, change_key};
 use raft_kv::auth::Rights;
 
 use super::*;
+use crate::flags::{self, Environment, Invocation};
 use crate::testing::Fixture;
 
 /// An etcd snapshot with authentication, inline buckets, a branch, history, and a bumped revision.
@@ -225,6 +227,41 @@ fn unfinished_compaction_gives_the_revision_and_revives_no_key() {
     let meta = meta.map(|(name, revision)| (name.to_vec(), change_key(revision, 0, "")));
     let store = read(IMPORTER, &with_history(&changes, &meta)).unwrap();
     assert_eq!((store.revision(), store.len()), (9, 0));
+}
+
+/// A freshly restored database with this storage version.
+fn with_version(version: &str) -> Vec<u8> {
+    let index = (b"consistent_index".to_vec(), 1_u64.to_be_bytes().to_vec());
+    with_history(&[put(2, b"a", b"v", 0)], &[index, (STORAGE_VERSION.to_vec(), version.into())])
+}
+
+#[test]
+fn unknown_storage_version_is_rejected() {
+    for version in ["3.6.0", crate::admin::MINOR_VERSION] {
+        assert_eq!(read(IMPORTER, &with_version(version)).unwrap().len(), 1);
+    }
+    for version in ["3.8.0", "3.70.0", "4.0.0", ""] {
+        let rejected = read(Importer { skips_checksum: true, ..IMPORTER }, &with_version(version));
+        assert!(matches!(rejected, Err(SnapshotError::UnknownVersion(_))), "{version}");
+    }
+}
+
+#[test]
+fn restored_directory_with_an_unknown_storage_version_is_rejected() {
+    let dir = tempfile::tempdir().unwrap();
+    let snap = dir.path().join("member/snap");
+    fs::create_dir_all(&snap).unwrap();
+    let take_over = |version| {
+        fs::write(snap.join("db"), with_version(version)).unwrap();
+        let parsed = flags::parse(&["--data-dir".into(), dir.path().into()], &Environment::new());
+        let Ok(Invocation::Start(mut flags)) = parsed else { panic!("invalid flags") };
+        flags.take_over()
+    };
+    // etcdutl 3.8 writes no `.snap` file.
+    take_over("3.8.0").unwrap_err();
+    fs::write(snap.join("0000000000000001-0000000000000001.snap"), "").unwrap();
+    take_over("3.8.0").unwrap_err();
+    assert!(take_over("3.7.0").unwrap().is_some());
 }
 
 #[test]
