@@ -10,7 +10,7 @@ use raft_kv::messages::ResponseHeader;
 use raft_kv::request::{OPERATIONS_MAX, Request, Response, StoreError};
 use raft_kv::{ReadBudget, Store};
 use raft_rpc::{LimitedSemaphore, ResponseBudget};
-use tokio::sync::{OwnedSemaphorePermit, SemaphorePermit, oneshot, watch};
+use tokio::sync::{Mutex, OwnedSemaphorePermit, SemaphorePermit, oneshot, watch};
 use tokio::time::{Instant, sleep_until, timeout_at};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -38,7 +38,7 @@ const LEADERLESS_TIMEOUTS: u32 = 3;
 /// expensive read.
 const MEDIUM_READ_BUDGET: ReadBudget = ReadBudget::new(10_000, 4 << 20);
 
-/// The step budget for a long read, the last tier in [`Backend::read`]. Only the response size
+/// The step budget for a long read, the last tier in [`Backend::read`]. Only memory
 /// limits such a read.
 pub(crate) const LONG_READ_STEPS: u64 = u64::MAX;
 
@@ -71,6 +71,8 @@ struct BackendState {
     /// The memory budget for streams served by tonic.
     streams: LimitedSemaphore,
     large_responses: ResponseBudget,
+    /// Held by the one blocked response that polls the free memory.
+    memory_monitor: Mutex<()>,
     /// Whether the store is known to have reached state machine version 2, which the etcd API
     /// requires.
     is_upgraded: AtomicBool,
@@ -120,6 +122,7 @@ impl Backend {
             calls,
             streams,
             large_responses,
+            memory_monitor: Mutex::default(),
             is_upgraded: AtomicBool::new(false),
             watchers: AtomicU64::new(0),
             counters: CallCounters::new(),
@@ -224,6 +227,14 @@ impl Backend {
     /// The memory budget for responses that exceed the per-connection limit.
     pub(crate) fn large_responses(&self) -> &ResponseBudget {
         &self.0.large_responses
+    }
+
+    pub(crate) fn medium_reads(&self) -> &Worker {
+        &self.0.medium_reads
+    }
+
+    pub(crate) fn memory_monitor(&self) -> &Mutex<()> {
+        &self.0.memory_monitor
     }
 
     /// Builds a complete response header. Clients treat an ID or term of 0 as unset.
@@ -363,7 +374,7 @@ impl Backend {
     ///
     /// 1. a *short* read, with a small budget, directly on the node's live store;
     /// 2. a *medium* read, with a larger budget, on a clone of the store in a thread pool;
-    /// 3. a *long* read, limited only by the response size, on a clone in one dedicated thread.
+    /// 3. a *long* read, limited only by memory, on a clone in one dedicated thread.
     pub(crate) async fn read<R: Send + 'static>(
         &self,
         freshness: Freshness,
@@ -395,9 +406,18 @@ impl Backend {
         let (_, ReadBudget { bytes, .. }, result) =
             self.read_on(&self.0.long_reads, deadline, read, long).await?;
         match result {
-            Err(StoreError::ReadsTooMuch) if bytes < max => Err(NodeError::ShortOfMemory.into()),
+            Err(StoreError::ReadsTooMuch) if bytes < max => {
+                Err(self.fail_read(NodeError::ShortOfMemory).into())
+            }
+            Err(StoreError::ReadsTooMuch) => Err(self.fail_read(NodeError::ReadTooLarge).into()),
             result => Ok(result?),
         }
+    }
+
+    /// Logs and returns the error of a read that lacks memory.
+    pub(crate) fn fail_read(&self, error: NodeError) -> NodeError {
+        self.node().report_failed_read(Status::from(error).message());
+        error
     }
 
     /// Runs a read on a clone of the store. `budget` receives the largest response size that fits

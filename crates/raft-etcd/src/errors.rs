@@ -19,6 +19,8 @@ pub(crate) enum CallError {
     Auth(AuthError),
     /// The node did not serve the request.
     Node(NodeError),
+    /// The method does not support an option of the request.
+    Unsupported(&'static str),
 }
 
 impl From<StoreError> for CallError {
@@ -48,6 +50,7 @@ impl From<CallError> for Status {
             CallError::Store(error) => status_of(error),
             CallError::Auth(error) => etcd_error(auth_error_code(error), error),
             CallError::Node(error) => error.into(),
+            CallError::Unsupported(message) => Self::unimplemented(message),
         }
     }
 }
@@ -60,7 +63,22 @@ impl From<NodeError> for Status {
             NodeError::Overloaded => etcd_error(Code::ResourceExhausted, "too many requests"),
             NodeError::ShortOfMemory => etcd_error(
                 Code::ResourceExhausted,
-                "the member is low on memory: read fewer keys at a time, or try again later",
+                "the member is low on memory: read fewer keys at a time, try again later, or \
+                 raise `storage.memory`",
+            ),
+            NodeError::ReadTooLarge => etcd_error(
+                Code::ResourceExhausted,
+                "the request reads too many keys or bytes: it needs more than a quarter of \
+                 `storage.memory`; read fewer keys at a time, or raise this setting",
+            ),
+            NodeError::MessageTooLarge => etcd_error(
+                Code::ResourceExhausted,
+                "the response exceeds gRPC's limit of 2 GiB: paginate, or use RangeStream",
+            ),
+            NodeError::Evicted => etcd_error(
+                Code::Unavailable,
+                "the member must reclaim the memory that this response holds: try again, read \
+                 faster, or raise `storage.memory`",
             ),
             NodeError::NoSpace => {
                 etcd_error(Code::ResourceExhausted, "mvcc: database space exceeded")

@@ -9,14 +9,13 @@ mod response;
 #[cfg(test)]
 mod tests;
 
-use std::future::ready;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use futures_util::stream::{self, Stream, StreamExt as _, TryStreamExt as _};
 use http_body::Frame;
 use http_body_util::{Full, StreamBody};
-use raft_rpc::server::{Handler, HttpRequest};
+use raft_rpc::server::{Handler, HttpRequest, ResponseBody};
 use raft_rpc::{Received, ResponseBudget, timeout_of};
 use serde_json::json;
 use tokio::sync::Semaphore;
@@ -31,7 +30,7 @@ use tonic::service::Routes;
 use tonic::{Code, Status};
 
 use self::lines::Lines;
-use self::messages::{Messages, PREFIX_BYTES};
+use self::messages::{Messages, PREFIX_BYTES, message_len};
 use self::response::JsonWriter;
 use crate::admin::{MINOR_VERSION, VERSION};
 use crate::caller::DEFAULT_TIMEOUT;
@@ -132,7 +131,17 @@ impl Backend {
             let response =
                 self.kv_call(kv, call.headers(), &client.identity, client.admission_delay);
             let response = response.serve(call.into_body().slice(PREFIX_BYTES..), budget).await?;
-            return message_body(method.response, response.slice(PREFIX_BYTES..));
+            return match response {
+                ResponseBody::Message(message) => {
+                    message_body(method.response, message.slice(PREFIX_BYTES..))
+                }
+                ResponseBody::Chunks(mut chunks) => {
+                    let mut first = chunks.try_next().await?.ok_or(NodeError::Stopped)?;
+                    let length = message_len(&first.split_to(PREFIX_BYTES));
+                    let chunks = stream::iter([Ok(first)]).chain(chunks);
+                    Ok(large_message_body(JsonWriter::new("", method.response, length), chunks))
+                }
+            };
         }
         let Ok(response) = routes.call(call.map(Full::new)).await;
         let messages = Messages::from_response(response, self.clone(), budget)?;
@@ -246,22 +255,34 @@ async fn convert<R: Send + 'static>(
     converting.await.or(Err(NodeError::Stopped))?
 }
 
-/// The body for a single message. A large message is converted only as fast as the client reads.
+/// The body for a single message.
 fn message_body(kind: MessageType, message: Bytes) -> Result<Body, Status> {
     let mut writer = JsonWriter::new("", kind, message.len());
     if message.len() <= INLINE_BYTES_MAX {
         return Ok(full_body(with_reservation(writer.convert(message.clone())?, message)));
     }
-    let chunks = stream::try_unfold((writer, message.clone()), async |(mut writer, mut rest)| {
-        if writer.is_done() {
-            return Ok(None);
-        }
-        let chunk = rest.split_to(rest.len().min(CHUNK_BYTES));
-        convert(CHUNK_BYTES, move || Ok(Some((writer.convert(chunk)?, (writer, rest))))).await
-    });
-    Ok(chunked_body(
-        chunks.and_then(move |chunk| ready(Ok(with_reservation(chunk, message.clone())))),
-    ))
+    Ok(large_message_body(writer, stream::iter([Ok(message)])))
+}
+
+/// The body for a message that arrives in chunks. It is converted only as fast as the client reads.
+fn large_message_body(
+    writer: JsonWriter,
+    chunks: impl Stream<Item = Result<Bytes, Status>> + Send + Unpin + 'static,
+) -> Body {
+    let split = |mut rest: Bytes| {
+        let count = rest.len().div_ceil(CHUNK_BYTES);
+        stream::repeat_with(move || Ok::<_, Status>(rest.split_to(rest.len().min(CHUNK_BYTES))))
+            .take(count)
+    };
+    let chunks = chunks.map_ok(split).try_flatten();
+    chunked_body(stream::try_unfold((writer, chunks), async |(mut writer, mut chunks)| {
+        let Some(chunk) = chunks.try_next().await? else { return Ok(None) };
+        let (text, writer) = convert(chunk.len(), move || {
+            Ok((with_reservation(writer.convert(chunk.clone())?, chunk), writer))
+        })
+        .await?;
+        Ok(Some((text, (writer, chunks))))
+    }))
 }
 
 /// Ties `message` to its JSON text, so that the message's memory stays reserved until the text is

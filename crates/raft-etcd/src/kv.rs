@@ -1,5 +1,6 @@
 //! etcd's `KV` service. This is the hot path, so raft-rpc serves it without tonic.
 
+mod range;
 #[cfg(test)]
 mod tests;
 
@@ -9,19 +10,19 @@ use std::time::Duration;
 use bytes::{Bytes, BytesMut};
 use prost::{Message, encoding};
 use raft_kv::auth::{Identity, Rights};
+use raft_kv::messages::TxnRequest;
 use raft_kv::messages::request_op::Request as Op;
-use raft_kv::messages::{RangeRequest, TxnRequest};
 use raft_kv::request::{
-    KeyUse, Request, Response, StoreError, check_range, check_txn, decode_txn, is_read_only,
-    keys_of_txn,
+    Request, Response, StoreError, check_txn, decode_txn, is_read_only, keys_of_txn,
 };
-use raft_kv::{KeyRange, ReadBudget, Store};
-use raft_rpc::server::{UnaryHandler, is_ours};
+use raft_kv::{ReadBudget, Store};
+use raft_rpc::server::{ResponseBody, UnaryHandler, is_ours};
 use raft_rpc::{Reservation, ResponseBudget};
 use tokio::time::{Instant, timeout_at};
 use tonic::codegen::http::HeaderMap;
 use tonic::{Code, Status};
 
+use self::range::Scan;
 use crate::caller::{WriteDeadline, requires_leader, send_timeout, time_limit};
 use crate::errors::CallError;
 use crate::services::MESSAGE_SLACK;
@@ -37,9 +38,13 @@ pub(crate) const OPERATION_BYTES: usize = 256;
 /// they would block its other calls.
 const CONNECTION_RESPONSE_MAX: usize = 2 << 20;
 
+/// The field number of `header` in every response.
+const HEADER_TAG: u32 = 1;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum KvMethod {
     Range,
+    RangeStream,
     Put,
     DeleteRange,
     Txn,
@@ -80,16 +85,32 @@ struct Encoder {
     reserved: Option<Reservation>,
 }
 
-/// An encoded response, or its size if there is currently not enough memory.
-type Encoded = Result<Bytes, usize>;
+/// The result of a call.
+#[derive(Debug)]
+enum Reply {
+    /// A message with gRPC's prefix.
+    Message(Bytes),
+    Scan(Box<Scan>),
+}
+
+/// A response, unless there is currently not enough memory.
+type Encoded<T> = Result<T, Shortage>;
+
+/// The memory that a response must wait for.
+#[derive(Debug)]
+struct Shortage {
+    budget: ResponseBudget,
+    bytes: usize,
+}
 
 impl KvMethod {
-    pub(crate) const ALL: [Self; 5] =
-        [Self::Range, Self::Put, Self::DeleteRange, Self::Txn, Self::Compact];
+    pub(crate) const ALL: [Self; 6] =
+        [Self::Range, Self::RangeStream, Self::Put, Self::DeleteRange, Self::Txn, Self::Compact];
 
     pub(crate) fn from_path(path: &str) -> Option<Self> {
         Some(match path.strip_prefix("/etcdserverpb.KV/")? {
             "Range" => Self::Range,
+            "RangeStream" => Self::RangeStream,
             "Put" => Self::Put,
             "DeleteRange" => Self::DeleteRange,
             "Txn" => Self::Txn,
@@ -139,12 +160,11 @@ impl Backend {
 }
 
 impl StartedCall {
-    /// Returns the response with gRPC's prefix.
     pub(crate) async fn serve(
         self,
         message: Bytes,
         connection: ResponseBudget,
-    ) -> Result<Bytes, Status> {
+    ) -> Result<ResponseBody, Status> {
         let Self {
             backend,
             method,
@@ -158,15 +178,26 @@ impl StartedCall {
         let deadline = WriteDeadline::new(deadline, send_timeout);
         let encoder = Encoder { backend, connection, reserved: None };
         let call = KvCall { encoder, identity, deadline, requires_leader, serializable_freshness };
-        let response = call.serve(method, message).await.map_err(Status::from);
+        let reply = call.serve(method, message).await;
+
+        let backend = call.encoder.backend;
+        let response = match reply {
+            Ok(Reply::Message(message)) => Ok(ResponseBody::Message(message)),
+            Ok(Reply::Scan(scan)) => {
+                return Ok(ResponseBody::Chunks(Box::pin(
+                    scan.spawn(backend, started_at.elapsed()),
+                )));
+            }
+            Err(error) => Err(Status::from(error)),
+        };
         let code = response.as_ref().map_or_else(Status::code, |_| Code::Ok);
-        call.encoder.backend.counters().count_kv(method, code, started_at.elapsed());
+        backend.counters().count_kv(method, code, started_at.elapsed());
         response
     }
 }
 
 impl KvCall {
-    async fn serve(&self, method: KvMethod, message: Bytes) -> Result<Bytes, CallError> {
+    async fn serve(&self, method: KvMethod, message: Bytes) -> Result<Reply, CallError> {
         let backend = &self.encoder.backend;
         let mut memory = backend.try_reserve_memory(CALL_BYTES + message.len())?;
         // Box the leader wait and the read paths, so that they do not enlarge the future of every
@@ -175,7 +206,9 @@ impl KvCall {
             Box::pin(backend.require_leader(self.deadline.response)).await?;
         }
         let request = match method {
-            KvMethod::Range => return Box::pin(self.range(decode(message)?)).await,
+            KvMethod::Range | KvMethod::RangeStream => {
+                return Box::pin(self.range(method, decode(message)?)).await;
+            }
             KvMethod::Put => Request::Put(decode(message)?),
             KvMethod::DeleteRange => Request::DeleteRange(decode(message)?),
             KvMethod::Compact => Request::Compact(decode(message)?),
@@ -183,25 +216,13 @@ impl KvCall {
                 let txn = decode_txn(message)?;
                 memory.merge(backend.try_reserve_memory(OPERATION_BYTES * operation_count(&txn))?);
                 if is_read_only(&txn) {
-                    return Box::pin(self.read_txn(txn)).await;
+                    return Box::pin(self.read_txn(txn)).await.map(Reply::Message);
                 }
                 Request::Txn(txn)
             }
         };
         let result = backend.write_encoded(&self.identity, &request, self.deadline).await?;
-        self.encode_write_response(result).await
-    }
-
-    async fn range(&self, range: RangeRequest) -> Result<Bytes, CallError> {
-        check_range(&range)?;
-        let is_serializable = range.serializable;
-        let read = move |store: &Store, permissions: &Rights, budget, encoder: &Encoder| {
-            permissions.check(KeyRange::new(&range.key, &range.range_end), KeyUse::Read)?;
-            let mut view = store.view_range(&range, budget)?;
-            view.header = encoder.backend.header(view.header.revision);
-            Ok(encoder.encode(view.encoded_len(), |out| view.encode(out)))
-        };
-        self.read(is_serializable, read).await
+        self.encode_write_response(result).await.map(Reply::Message)
     }
 
     async fn read_txn(&self, txn: TxnRequest) -> Result<Bytes, CallError> {
@@ -222,9 +243,13 @@ impl KvCall {
 
     /// Runs a read, checking permissions against the same state, and encodes the response. If the
     /// response does not fit, waits for memory and retries.
-    async fn read<R>(&self, is_serializable: bool, read: R) -> Result<Bytes, CallError>
+    async fn read<T: Send + 'static, R>(
+        &self,
+        is_serializable: bool,
+        read: R,
+    ) -> Result<T, CallError>
     where
-        R: Fn(&Store, &Rights, ReadBudget, &Encoder) -> Result<Encoded, StoreError>
+        R: Fn(&Store, &Rights, ReadBudget, &Encoder) -> Result<Encoded<T>, StoreError>
             + Send
             + Sync
             + 'static,
@@ -245,9 +270,9 @@ impl KvCall {
                 .read(freshness, self.deadline.response, attempt)
                 .await?
             {
-                Ok(message) => return Ok(message),
+                Ok(response) => return Ok(response),
                 // Reserve an eighth extra, because the response may grow before the next attempt.
-                Err(bytes) => self.reserve(bytes, bytes / 8).await?,
+                Err(Shortage { budget, bytes }) => self.reserve(&budget, bytes + bytes / 8).await?,
             };
         }
     }
@@ -256,7 +281,6 @@ impl KvCall {
     /// fields after the header keep the store's encoding, because decoding many keys would delay
     /// heartbeats.
     async fn encode_write_response(&self, result: Bytes) -> Result<Bytes, CallError> {
-        const HEADER_TAG: u32 = 1;
         let (header, other_fields) =
             Response::split_header(&result).ok_or(NodeError::TimedOut)??;
         let header = self.encoder.backend.header(header.revision);
@@ -277,13 +301,13 @@ impl KvCall {
         }
         let _memory =
             self.encoder.backend.try_reserve_memory(bytes).or(Err(NodeError::TimedOut))?;
-        let encoder = Box::pin(self.reserve(bytes, 0)).await?;
+        let encoder = Box::pin(self.reserve(self.encoder.budget_for(bytes), bytes)).await?;
         Ok(encoder.encode(bytes, write).expect("the reservation is large enough"))
     }
 
-    /// Waits to reserve `bytes` for a response, plus an extra `margin` bytes.
-    async fn reserve(&self, bytes: usize, margin: usize) -> Result<Encoder, NodeError> {
-        let reserving = self.encoder.budget_for(bytes).take(bytes + margin);
+    /// Waits to reserve `bytes` for a response.
+    async fn reserve(&self, budget: &ResponseBudget, bytes: usize) -> Result<Encoder, NodeError> {
+        let reserving = budget.take(bytes);
         let reserved =
             timeout_at(self.deadline.response, reserving).await.or(Err(NodeError::TimedOut))?;
         Ok(Encoder { reserved: Some(reserved), ..self.encoder.clone() })
@@ -293,17 +317,26 @@ impl KvCall {
 impl Encoder {
     /// Encodes a response of `bytes`, which `write` appends. Its memory stays reserved until it is
     /// sent.
-    fn encode(&self, bytes: usize, write: impl FnOnce(&mut BytesMut)) -> Encoded {
-        let mut reserved = self.reserved.clone().filter(|reserved| reserved.fits(bytes));
-        if reserved.is_none() && Reservation::is_needed(bytes) {
-            reserved = Some(self.budget_for(bytes).try_take(bytes).ok_or(bytes)?);
-        }
+    fn encode(&self, bytes: usize, write: impl FnOnce(&mut BytesMut)) -> Encoded<Bytes> {
+        let reserved = if Reservation::is_needed(bytes) {
+            Some(self.try_reserve(self.budget_for(bytes), bytes)?)
+        } else {
+            None
+        };
         let mut out = BytesMut::new();
         raft_rpc::put_with(bytes, &mut out, write);
         Ok(match reserved {
             Some(reserved) => reserved.hold(out.freeze()),
             None => out.freeze(),
         })
+    }
+
+    /// Uses the call's reservation if it is large enough, or else tries to make a new one.
+    fn try_reserve(&self, budget: &ResponseBudget, bytes: usize) -> Result<Reservation, Shortage> {
+        let reserved = self.reserved.clone().filter(|reserved| reserved.fits(bytes));
+        reserved
+            .or_else(|| budget.try_take(bytes))
+            .ok_or_else(|| Shortage { budget: budget.clone(), bytes })
     }
 
     fn budget_for(&self, bytes: usize) -> &ResponseBudget {

@@ -86,6 +86,9 @@ pub trait Node: Debug + Send + Sync + 'static {
     /// password.
     fn report_failed_login(&self, user: Option<&str>, from: Option<SocketAddr>);
 
+    /// Logs that a read failed for lack of memory.
+    fn report_failed_read(&self, reason: &str);
+
     /// Whether `id` is a member, in this node's view.
     fn is_member(&self, id: u64) -> bool;
 
@@ -175,6 +178,12 @@ pub enum NodeError {
     Overloaded,
     /// There is currently not enough memory for a large read.
     ShortOfMemory,
+    /// A read needs more memory than [`Settings::response_bytes_max`].
+    ReadTooLarge,
+    /// A response does not fit in a gRPC message.
+    MessageTooLarge,
+    /// The node aborted a partially sent response to free its memory.
+    Evicted,
     /// The quota or the disk is full.
     NoSpace,
     /// The command exceeds the size limit.
@@ -213,7 +222,7 @@ pub struct Settings {
     pub call_bytes_max: Limit,
     /// The memory budget for the watchers and unsent responses of all streams.
     pub stream_bytes_max: Limit,
-    /// The maximum size of a read response, and of all unsent large responses combined.
+    /// The memory limit for one read, and for all unsent large responses combined.
     pub response_bytes_max: Limit,
     /// The bcrypt cost for new passwords.
     pub bcrypt_cost: u32,

@@ -39,6 +39,9 @@ pub(crate) struct MemoryNode {
     auth: watch::Receiver<Arc<Auth>>,
     has_caught_up: AtomicBool,
     pub(crate) free_memory: AtomicU64,
+    pub(crate) replaces_store: AtomicBool,
+    /// The reasons that were logged.
+    pub(crate) failed_reads: Mutex<Vec<String>>,
     pub(crate) unread_from: AtomicI64,
     /// Whether a read completes without yielding, as it can if the store is on another thread.
     pub(crate) responds_immediately: AtomicBool,
@@ -244,7 +247,7 @@ impl Node for MemoryNode {
     }
 
     fn replaces_store(&self) -> bool {
-        false
+        self.replaces_store.load(Ordering::Relaxed)
     }
 
     fn quota(&self) -> QuotaUse {
@@ -260,6 +263,10 @@ impl Node for MemoryNode {
     }
 
     fn report_failed_login(&self, _user: Option<&str>, _from: Option<SocketAddr>) {}
+
+    fn report_failed_read(&self, reason: &str) {
+        self.failed_reads.lock().push(reason.to_owned());
+    }
 
     fn is_member(&self, id: u64) -> bool {
         id == MEMBER_ID
@@ -347,6 +354,8 @@ impl Fixture {
             auth,
             has_caught_up: AtomicBool::new(true),
             free_memory: AtomicU64::new(u64::MAX),
+            replaces_store: AtomicBool::new(false),
+            failed_reads: Mutex::default(),
             unread_from: AtomicI64::new(i64::MAX),
             responds_immediately: AtomicBool::new(false),
             write_errors: Mutex::default(),

@@ -84,7 +84,7 @@ impl Messages {
         if !self.fill().await? {
             return Ok(None);
         }
-        Ok(Some(self.read(PREFIX_BYTES).await?.slice(1..).get_u32() as usize))
+        Ok(Some(message_len(&self.read(PREFIX_BYTES).await?)))
     }
 
     async fn read(&mut self, length: usize) -> Result<Bytes, Status> {
@@ -122,6 +122,11 @@ impl Messages {
         }
         Ok(true)
     }
+}
+
+/// Reads the length from gRPC's message prefix.
+pub(super) fn message_len(prefix: &[u8]) -> usize {
+    (&prefix[1..]).get_u32() as usize
 }
 
 fn check_status(headers: &HeaderMap) -> Result<(), Status> {

@@ -153,3 +153,26 @@ async fn line_that_does_not_fit_into_the_memory_arrives_in_chunks() {
     assert!(parts.iter().all(|part| part.len() < 2 * CHUNK_BYTES));
     assert!(parts.concat() == whole[0], "{} chunks differ from the line", parts.len());
 }
+
+#[tokio::test]
+async fn range_beyond_the_response_budget_is_converted_in_chunks() {
+    let fixture = Fixture::with(|settings| settings.response_bytes_max = (256 << 10).into());
+    let groups = [1, 100_000, 1000, 20_000, 1];
+    for (key, count) in groups.iter().enumerate() {
+        fixture.node.put(&key.to_string(), &"aaa".repeat(*count));
+    }
+    let range = method("kv/range");
+    let all = request::to_grpc(range, br#"{"key":"AA==","range_end":"AA=="}"#).unwrap();
+    let mut call = Request::new(all);
+    *call.extensions_mut() = fixture.request(()).into_parts().1;
+    let budget = ResponseBudget::shared(1 << 20);
+    let body = fixture.backend.call(range, call, fixture.routes.clone(), budget, None).await;
+    let chunks: Vec<_> = BodyDataStream::new(body.unwrap()).try_collect().await.unwrap();
+    assert!(chunks.iter().all(|chunk| chunk.len() < 2 * CHUNK_BYTES));
+
+    let response: Value = serde_json::from_slice(&chunks.concat()).unwrap();
+    assert_eq!([&response["header"]["revision"], &response["count"]], ["6", "5"]);
+    for (key, count) in groups.iter().enumerate() {
+        assert!(response["kvs"][key]["value"] == "YWFh".repeat(*count), "key {key}");
+    }
+}

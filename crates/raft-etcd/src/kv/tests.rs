@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use raft_kv::messages::{
-    CompactionRequest, Compare, DeleteRangeRequest, PutRequest, PutResponse, RangeResponse,
-    RequestOp, ResponseHeader, TxnResponse,
+    CompactionRequest, Compare, DeleteRangeRequest, PutRequest, PutResponse, RangeRequest,
+    RangeResponse, RequestOp, ResponseHeader, TxnResponse,
 };
 use raft_kv::{RULES_MAX, prefix_end};
 use tokio::time::timeout;
@@ -34,7 +34,10 @@ fn call(fixture: &Fixture) -> KvCall {
 
 impl KvCall {
     async fn send(&self, method: KvMethod, message: &impl Message) -> Result<Bytes, CallError> {
-        self.serve(method, message.encode_to_vec().into()).await
+        match self.serve(method, message.encode_to_vec().into()).await? {
+            Reply::Message(message) => Ok(message),
+            Reply::Scan(_) => panic!("the response is not buffered"),
+        }
     }
 }
 
@@ -53,6 +56,10 @@ fn prefix(key: &'static str) -> RangeRequest {
 fn txn(success: Vec<Op>, failure: Vec<Op>) -> TxnRequest {
     let ops = |ops: Vec<Op>| ops.into_iter().map(|op| RequestOp { request: Some(op) }).collect();
     TxnRequest { compare: Vec::new(), success: ops(success), failure: ops(failure) }
+}
+
+fn read_txn(key: &'static str) -> TxnRequest {
+    txn(vec![Op::RequestRange(prefix(key))], vec![])
 }
 
 #[tokio::test]
@@ -83,6 +90,7 @@ async fn restricted_client_uses_only_its_keys() {
     let rejected = [
         call.send(KvMethod::Range, &prefix("web")).await,
         call.send(KvMethod::Range, &prefix("inbox/")).await,
+        call.send(KvMethod::RangeStream, &prefix("inbox/")).await,
         call.send(KvMethod::Put, &put("shared/a", 1)).await,
         call.send(KvMethod::Put, &PutRequest { prev_kv: true, ..put("inbox/a", 1) }).await,
         call.send(KvMethod::DeleteRange, &delete("\0")).await,
@@ -97,6 +105,7 @@ async fn restricted_client_uses_only_its_keys() {
     assert_eq!(fixture.node.store().revision(), 2, "the secret is the only write");
     assert_eq!(fixture.node.store().compacted(), -1, "the store was never compacted");
     call.send(KvMethod::Range, &prefix("shared/")).await.unwrap();
+    call.send(KvMethod::RangeStream, &prefix("shared/")).await.unwrap();
     call.send(KvMethod::Put, &put("inbox/a", 1)).await.unwrap();
     call.send(KvMethod::DeleteRange, &delete("web0")).await.unwrap();
     call.send(KvMethod::Txn, &txn(vec![write("web/a")], vec![read("shared/")])).await.unwrap();
@@ -118,7 +127,7 @@ async fn request_beyond_a_limit_is_rejected() {
         assert_eq!(rejected, Err(StoreError::TooManyOperations.into()));
     }
     let malformed = call.serve(KvMethod::Txn, Bytes::from_static(b"\x12\x7f")).await;
-    assert_eq!(malformed, Err(StoreError::Malformed.into()));
+    assert_eq!(malformed.map(drop), Err(StoreError::Malformed.into()));
 }
 
 #[tokio::test]
@@ -152,8 +161,9 @@ async fn long_read_runs_on_its_thread_within_the_budget() {
     let call = call(&fixture);
     let read: RangeResponse = decoded(&call.send(KvMethod::Range, &prefix("a")).await.unwrap());
     assert_eq!(read.kvs.len(), 3000);
-    let rejected = call.send(KvMethod::Range, &prefix("b")).await;
-    assert_eq!(rejected, Err(StoreError::ReadsTooMuch.into()));
+    let rejected = call.send(KvMethod::Txn, &read_txn("b")).await;
+    assert_eq!(rejected, Err(NodeError::ReadTooLarge.into()));
+    assert!(fixture.node.failed_reads.lock()[0].contains("storage.memory"));
 
     for (key, is_long) in [("a1234", false), ("a", true)] {
         let read = move |store: &Store, budget| {
@@ -269,7 +279,7 @@ async fn call_waits_for_the_state_machine_version_only_in_a_new_cluster() {
 }
 
 #[tokio::test]
-async fn node_low_on_memory_rejects_only_large_reads() {
+async fn node_low_on_memory_rejects_only_large_transactions() {
     let fixture = Fixture::start();
     let call = call(&fixture);
     for key in ["a", "aa", "b"] {
@@ -279,7 +289,7 @@ async fn node_low_on_memory_rejects_only_large_reads() {
     // The prefix "a" holds 400 000 bytes, and encoding a response takes twice its size.
     for (free, expected) in [(0, short), (700_000, short), (900_000, Ok(()))] {
         fixture.node.free_memory.store(free, std::sync::atomic::Ordering::Relaxed);
-        assert_eq!(call.send(KvMethod::Range, &prefix("a")).await.map(drop), expected);
-        call.send(KvMethod::Range, &prefix("b")).await.unwrap();
+        assert_eq!(call.send(KvMethod::Txn, &read_txn("a")).await.map(drop), expected);
+        call.send(KvMethod::Txn, &read_txn("b")).await.unwrap();
     }
 }

@@ -19,8 +19,8 @@ use tonic::Status;
 use super::export::Export;
 use crate::admin::MINOR_VERSION;
 use crate::errors::status_of;
-use crate::responses::{ResponseSender, Responses};
-use crate::{Backend, Freshness, Node, NodeError, check_admin};
+use crate::responses::{PinningSender, Responses};
+use crate::{Backend, Freshness, NodeError, check_admin};
 
 /// The chunk size.
 const CHUNK_BYTES: usize = 256 << 10;
@@ -34,13 +34,6 @@ const TIME_PER_CHUNK: Duration = Duration::from_millis(250);
 
 /// How far a client may fall behind the minimum rate before the transfer is aborted.
 const DELAY_MAX: Duration = Duration::from_mins(1);
-
-/// A client is considered slow once the node has waited this long for it in total. The node then
-/// aborts the transfer if memory is low.
-const SLOW_CLIENT_THRESHOLD: Duration = Duration::from_millis(250);
-
-/// How often free memory is checked while waiting for the client.
-const MEMORY_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 
 const NO_MEMORY: &str = "the member must reclaim the memory that this snapshot holds for old values: read faster, try \
      again under a lighter write load, or use `raft-client backup`";
@@ -94,7 +87,7 @@ impl SnapshotSender {
                 drop(permit);
                 result
             });
-            forward(shared.node(), receiver, responses, delay_max).await?;
+            forward(receiver, PinningSender::new(&shared, responses), delay_max).await?;
             writing.await.ok().and_then(Result::ok).ok_or_else(|| NodeError::Stopped.into())
         })
     }
@@ -129,32 +122,17 @@ fn write(mut store: Store, chunks: mpsc::Sender<SnapshotResponse>) -> io::Result
 }
 
 async fn forward(
-    node: &dyn Node,
     mut chunks: mpsc::Receiver<SnapshotResponse>,
-    responses: ResponseSender<SnapshotResponse>,
+    mut responses: PinningSender<SnapshotResponse>,
     delay_max: Duration,
 ) -> Result<(), Status> {
     let mut delay_budget = delay_max;
-    let mut total_wait = Duration::ZERO;
     while let Some(chunk) = chunks.recv().await {
         let started_at = Instant::now();
-        let slot = loop {
-            let is_slow = SLOW_CLIENT_THRESHOLD <= total_wait + started_at.elapsed();
-            if node.replaces_store() || (is_slow && node.free_memory() == 0) {
-                return Err(Status::resource_exhausted(NO_MEMORY));
-            }
-            match timeout(MEMORY_CHECK_INTERVAL, responses.reserve()).await {
-                Ok(Ok(slot)) => break slot,
-                Err(_elapsed) if started_at.elapsed() < delay_budget => (),
-                _ => {
-                    return Err(Status::deadline_exceeded(
-                        "the client is reading the snapshot too slowly",
-                    ));
-                }
-            }
-        };
-        slot.send(Ok(chunk));
-        total_wait += started_at.elapsed();
+        let too_slow =
+            |_elapsed| Status::deadline_exceeded("the client is reading the snapshot too slowly");
+        let sent = timeout(delay_budget, responses.send(chunk)).await.map_err(too_slow)?;
+        sent.map_err(|_evicted| Status::resource_exhausted(NO_MEMORY))?;
         delay_budget =
             (delay_budget.saturating_sub(started_at.elapsed()) + TIME_PER_CHUNK).min(delay_max);
         sleep(CHUNK_DELAY).await;

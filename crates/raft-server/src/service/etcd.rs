@@ -30,6 +30,7 @@ use super::{ServiceContext, members, peer};
 use crate::handle::{
     Handle, OperationKind, RequestError, SMALL_REQUEST_BYTES_MAX, SharedInspection, Write,
 };
+use crate::logging::throttle::LogThrottle;
 
 /// The delay before retrying a rejected read. A leader change cuts it short.
 const RETRY_DELAY: Duration = Duration::from_millis(10);
@@ -51,6 +52,7 @@ struct EtcdNode {
     forwarder: Arc<Forwarder>,
     view: watch::Receiver<View>,
     auth: watch::Receiver<Arc<Auth>>,
+    failed_reads: LogThrottle<String>,
 }
 
 /// Starts the backend for the etcd services.
@@ -223,6 +225,12 @@ impl Node for EtcdNode {
         node.counters.failed_logins.report(node.id, user, from);
     }
 
+    fn report_failed_read(&self, reason: &str) {
+        if self.failed_reads.allows(reason.to_owned()) {
+            tracing::warn!(node = %self.context.node.id, "a large read failed: {reason}");
+        }
+    }
+
     fn is_member(&self, id: u64) -> bool {
         self.context.node.address_book.members().contains(&NodeId(id))
     }
@@ -294,6 +302,7 @@ impl EtcdNode {
             forwarder: Arc::clone(forwarder),
             view: context.handle.signals().view.subscribe(),
             auth: context.handle.signals().auth.subscribe(),
+            failed_reads: LogThrottle::default(),
         }
     }
 

@@ -278,6 +278,16 @@ async fn large_requests_are_rejected_and_large_responses_are_not() {
     }
     let all = range(&kv, prefix("key")).await;
     assert!(all.kvs.len() == 14 && all.kvs.iter().all(|pair| pair.value == value));
+    // Each part fits in gRPC's default message limit.
+    let mut limited = KvClient::new(channel(&cluster, follower).await);
+    let parts = limited.range_stream(with_long_timeout(prefix("key"))).await;
+    let mut parts = parts.unwrap().into_inner();
+    let mut streamed = Vec::new();
+    while let Some(part) = parts.message().await.unwrap() {
+        streamed.extend(part.range_response.unwrap().kvs);
+    }
+    assert!(streamed == all.kvs);
+
     // Kubernetes gets the current value like this when it has lost a race.
     let create = TxnRequest {
         compare: vec![Compare { key: "key00".into(), ..Compare::default() }],
