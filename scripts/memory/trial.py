@@ -197,7 +197,7 @@ class Trial:
 
     async def expect_reads(self, when: str) -> None:
         for node in self.cluster.nodes:
-            await self.expect(node, f"read {when}", messages.RANGE, messages.read(messages.EVERYTHING, limit=1))
+            await self.expect(node, f"read all keys {when}", messages.RANGE, messages.read(messages.EVERYTHING))
 
     async def expect(self, node: Node, action: str, method: str, request: bytes) -> None:
         """Repeats a call until it succeeds."""
