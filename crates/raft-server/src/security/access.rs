@@ -2,7 +2,7 @@
 //!
 //! A node looks up the client once per connection, and closes the connection if its entry changes.
 //!
-//! [`requirement_for`] is the method allowlist for restricted clients. For a client listed in the
+//! [`requirement_for`] is the method allowlist of the client port. For a client listed in the
 //! file, the node checks messages before they reach the log. For an RBAC user, the store checks
 //! them, using the same [`Rights`].
 
@@ -80,8 +80,13 @@ impl Requirement {
     }
 }
 
-/// The services that reveal nothing about the data.
-const PUBLIC_SERVICES: [&str; 2] = ["/grpc.health.v1.", "/grpc.reflection."];
+/// gRPC's standard methods, which reveal nothing about the data.
+const PUBLIC_METHODS: [&str; 4] = [
+    "/grpc.health.v1.Health/Check",
+    "/grpc.health.v1.Health/Watch",
+    "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
+    "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo",
+];
 
 /// The packages of etcd's services.
 const ETCD_PACKAGES: [&str; 3] = ["/etcdserverpb.", "/v3lockpb.", "/v3electionpb."];
@@ -89,16 +94,20 @@ const ETCD_PACKAGES: [&str; 3] = ["/etcdserverpb.", "/v3lockpb.", "/v3electionpb
 /// The denial text for an undecodable message, command or query.
 const UNDECODABLE: &str = "may not send a request that this node cannot decode";
 
-/// Denies by default: unlisted methods require full access, so a new method is never exposed by
-/// accident.
-pub(crate) fn requirement_for(path: &str) -> Requirement {
-    if let Some(method) = etcd_method(path) {
-        return etcd_requirement_for(method);
+/// Returns `None` for an unknown method. No client can call it, even if a service implements it, so
+/// a new method is never exposed by accident.
+pub(crate) fn requirement_for(path: &str) -> Option<Requirement> {
+    if let Some(method) = path.strip_prefix("/raft.v1.") {
+        native_requirement_for(method)
+    } else if is_etcd(path) {
+        etcd_requirement_for(path)
+    } else {
+        PUBLIC_METHODS.contains(&path).then_some(Requirement::Nothing)
     }
-    if PUBLIC_SERVICES.iter().any(|service| path.starts_with(service)) {
-        return Requirement::Nothing;
-    }
-    match path.strip_prefix("/raft.v1.").unwrap_or_default() {
+}
+
+fn native_requirement_for(method: &str) -> Option<Requirement> {
+    Some(match method {
         "ClusterRpc/GetIdentity"
         | "ClusterRpc/GetMemory"
         | "ManagementRpc/GetConfiguration"
@@ -136,36 +145,70 @@ pub(crate) fn requirement_for(path: &str) -> Requirement {
         "ManagementRpc/Query" | "Reads/QueryStream" => Requirement::Reads(|keys, message| {
             keys.query(&decode::<pb::QueryRequest>(message)?.data)
         }),
-        _ => Requirement::FullAccess,
-    }
+        "ClusterRpc/Backup"
+        | "ClusterRpc/Found"
+        | "ClusterRpc/GetStopNotice"
+        | "ClusterRpc/SetStopNotice"
+        | "ClusterRpc/Upgrade"
+        | "ManagementRpc/SetConfiguration"
+        | "ManagementRpc/TransferLeadership" => Requirement::FullAccess,
+        _ => return None,
+    })
 }
 
 /// Whether this is an etcd method, whose clients match on etcd's error strings.
 pub(crate) fn is_etcd(path: &str) -> bool {
-    etcd_method(path).is_some()
+    ETCD_PACKAGES.iter().any(|package| path.starts_with(package))
 }
 
-fn etcd_method(path: &str) -> Option<&str> {
-    ETCD_PACKAGES.iter().find_map(|package| path.strip_prefix(package))
+/// Whether the method exists only if the state machine is the built-in key-value store.
+pub(crate) fn needs_store(path: &str) -> bool {
+    is_etcd(path) || path.starts_with("/raft.v1.Kv/")
 }
 
-fn etcd_requirement_for(method: &str) -> Requirement {
-    match method.split_once('/').unwrap_or_default() {
-        ("KV", "Put" | "DeleteRange")
-        | ("Lease", "LeaseGrant" | "LeaseKeepAlive" | "LeaseRevoke")
-        | ("Lock", "Lock" | "Unlock")
-        | ("Election", "Campaign" | "Proclaim" | "Resign") => Requirement::SomeWrite,
-        ("KV", "Txn") => Requirement::Transaction,
-        ("KV", "Range")
-        | ("Lease", "LeaseTimeToLive")
-        | ("Election", "Leader" | "Observe")
-        | ("Auth", "UserGet" | "RoleGet")
-        | ("Cluster", "MemberList")
-        | ("Maintenance", "Alarm" | "Status") => Requirement::Client,
-        ("Watch", "Watch") => Requirement::WatcherKeys,
-        ("Auth", "AuthStatus" | "Authenticate") => Requirement::Nothing,
-        _ => Requirement::FullAccess,
-    }
+fn etcd_requirement_for(path: &str) -> Option<Requirement> {
+    Some(match path.strip_prefix('/')?.split_once('/')? {
+        ("etcdserverpb.KV", "Put" | "DeleteRange")
+        | ("etcdserverpb.Lease", "LeaseGrant" | "LeaseKeepAlive" | "LeaseRevoke")
+        | ("v3lockpb.Lock", "Lock" | "Unlock")
+        | ("v3electionpb.Election", "Campaign" | "Proclaim" | "Resign") => Requirement::SomeWrite,
+        ("etcdserverpb.KV", "Txn") => Requirement::Transaction,
+        ("etcdserverpb.KV", "Range" | "RangeStream")
+        | ("etcdserverpb.Lease", "LeaseTimeToLive")
+        | ("v3electionpb.Election", "Leader" | "Observe")
+        | ("etcdserverpb.Auth", "UserGet" | "RoleGet")
+        | ("etcdserverpb.Cluster", "MemberList")
+        | ("etcdserverpb.Maintenance", "Alarm" | "Status") => Requirement::Client,
+        ("etcdserverpb.Watch", "Watch") => Requirement::WatcherKeys,
+        ("etcdserverpb.Auth", "AuthStatus" | "Authenticate") => Requirement::Nothing,
+        ("etcdserverpb.KV", "Compact")
+        | ("etcdserverpb.Lease", "LeaseLeases")
+        | (
+            "etcdserverpb.Cluster",
+            "MemberAdd" | "MemberPromote" | "MemberRemove" | "MemberUpdate",
+        )
+        | (
+            "etcdserverpb.Maintenance",
+            "Defragment" | "Hash" | "HashKV" | "MoveLeader" | "Snapshot",
+        )
+        | (
+            "etcdserverpb.Auth",
+            "AuthEnable"
+            | "AuthDisable"
+            | "UserAdd"
+            | "UserChangePassword"
+            | "UserDelete"
+            | "UserGrantRole"
+            | "UserList"
+            | "UserRevokeRole"
+            | "RoleAdd"
+            | "RoleDelete"
+            | "RoleGrantPermission"
+            | "RoleList"
+            | "RoleRevokePermission",
+        ) => Requirement::FullAccess,
+        _ => return None,
+    })
 }
 
 fn decode<M: Message + Default>(message: &Bytes) -> Result<M, &'static str> {
@@ -233,7 +276,7 @@ impl Access {
     /// The per-message check for a call that the gate has admitted.
     pub(crate) fn message_check(&self, path: &str) -> Option<MessageCheck> {
         let Self::Keys(keys) = self else { return None };
-        let (Requirement::Reads(decide) | Requirement::Writes(decide)) = requirement_for(path)
+        let (Requirement::Reads(decide) | Requirement::Writes(decide)) = requirement_for(path)?
         else {
             return None;
         };
@@ -384,15 +427,15 @@ mod tests {
         let reader = Access::Keys(client(&[""], &[]).into());
         for (access, method, is_allowed) in [
             (&reader, "KV/Range", true),
+            (&reader, "KV/RangeStream", true),
             (&reader, "Maintenance/Status", true),
             (&reader, "Lease/LeaseGrant", false),
             (&web, "Lease/LeaseGrant", true),
             (&web, "Lease/LeaseLeases", false),
             (&web, "KV/Compact", false),
-            (&web, "KV/NewMethod", false),
             (&web, "Maintenance/HashKV", false),
         ] {
-            let requirement = requirement_for(&format!("/etcdserverpb.{method}"));
+            let requirement = requirement_for(&format!("/etcdserverpb.{method}")).unwrap();
             assert_eq!(file_allows(access, &requirement), is_allowed, "{access:?} {method}");
         }
     }
@@ -455,14 +498,13 @@ mod tests {
         for (access, method, is_allowed) in [
             (&Access::Full, admin, true),
             (&web, admin, false),
-            (&web, "ManagementRpc/NewMethod", false),
             (&web, "ManagementRpc/OpenSession", true),
             (&reader, "ManagementRpc/OpenSession", false),
             (&reader, "Kv/OpenSession", false),
             (&reader, status, true),
             (&Access::None(Reason::Denied, "unknown client".into()), status, false),
         ] {
-            let requirement = requirement_for(&format!("/raft.v1.{method}"));
+            let requirement = requirement_for(&format!("/raft.v1.{method}")).unwrap();
             assert_eq!(file_allows(access, &requirement), is_allowed, "{access:?} {method}");
         }
     }

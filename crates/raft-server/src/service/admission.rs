@@ -20,7 +20,7 @@ use tonic::codegen::http::{HeaderMap, HeaderValue};
 
 use super::calls::Calls;
 use super::rbac::RbacError;
-use crate::security::access::{Requirement, is_etcd, requirement_for};
+use crate::security::access::{Access, Requirement, is_etcd, needs_store, requirement_for};
 use crate::security::gate::{AuthFreshness, Decision, GateError, Missing, Users, decide};
 
 /// The empty auth state used for custom state machines.
@@ -38,9 +38,13 @@ struct Call {
 impl Calls {
     pub(super) fn admission(&self, path: &str, headers: &HeaderMap) -> Admission<Self> {
         let etcd = self.connection.etcd.as_ref();
+        let requirement = requirement_for(path).filter(|_| etcd.is_some() || !needs_store(path));
+        let Some(requirement) = requirement else {
+            return Admission::Refused(self.unknown_method_error(path));
+        };
         let token = token_of(headers);
         let call = Call {
-            requirement: requirement_for(path),
+            requirement,
             is_etcd: is_etcd(path),
             token: etcd.map_or(TokenState::Absent, |etcd| state_of(etcd, token)),
             has_caught_up: false,
@@ -72,6 +76,15 @@ impl Calls {
                 }))
             }
         }
+    }
+
+    /// Clients detect features by `UNIMPLEMENTED`. As in etcd, it therefore depends on neither
+    /// tokens nor permissions. Only a rejected certificate takes precedence.
+    fn unknown_method_error(&self, path: &str) -> Status {
+        if let access @ Access::None(..) = &self.connection.access {
+            return access.denial_status(&Requirement::Nothing, is_etcd(path));
+        }
+        raft_etcd::unsupported(path).unwrap_or_else(|| Status::unimplemented("unknown method"))
     }
 
     /// A write only waits for as long as it may still be sent to a leader.

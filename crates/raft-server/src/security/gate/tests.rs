@@ -101,7 +101,7 @@ fn assert_always(rule: impl Fn(&Access, &TokenState, &Users<'_>, &Requirement, D
         for access in &accesses() {
             for token in &tokens {
                 for method in METHODS {
-                    let requirement = requirement_for(method);
+                    let requirement = requirement_for(method).unwrap();
                     let decision = decide(access, token, &users, &requirement);
                     let holds = rule(access, token, &users, &requirement, decision.clone());
                     assert!(holds, "{decision:?} for {access:?} {token:?} {method} {users:?}");

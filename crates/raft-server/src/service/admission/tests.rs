@@ -1,14 +1,16 @@
-//! How long a call waits at the auth gate of a node that cannot catch up, on a paused clock.
+//! Admission on a node that cannot catch up, on a paused clock.
 
 use std::sync::atomic::Ordering;
 
 use raft_etcd::{NodeError, SigningKey};
+use raft_kv::auth::Rights;
 use raft_replica::Owner;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
+use tonic::Code;
 
 use super::*;
-use crate::security::access::Access;
+use crate::security::access::{Access, KeyAccess};
 use crate::service::calls::ClientConnection;
 use crate::service::etcd;
 use crate::service::forwarding::testing::{Fixture, SILENT, timed};
@@ -68,5 +70,60 @@ async fn optional_catch_up_leaves_half_the_time_for_the_write() {
         let (admitted, millis) = timed(admission.handler()).await;
         assert_eq!(millis, expected_ms);
         assert_eq!(admitted.unwrap().unwrap().admission_delay.as_millis(), expected_ms);
+    }
+}
+
+/// Every kind of client whose connection the node accepts.
+fn accesses() -> [Access; 5] {
+    let rights = Rights::limited(&["web/"], &["web/"]);
+    [
+        Access::Full,
+        Access::Open(None),
+        Access::Open(Some("web".into())),
+        Access::Unlisted("web".into()),
+        Access::Keys(KeyAccess { client: "web".to_owned(), rights, has_keys: true }.into()),
+    ]
+}
+
+/// The status code, if the call is rejected immediately.
+fn rejection(calls: &Calls, path: &str) -> Option<Code> {
+    match calls.admission(path, &HeaderMap::new()) {
+        Admission::Refused(status) => Some(status.code()),
+        _ => None,
+    }
+}
+
+/// Only admitted calls are dispatched, so a service that gains a method cannot expose it by
+/// accident.
+#[tokio::test(start_paused = true)]
+async fn method_without_an_access_rule_is_never_admitted() {
+    let fixture = Fixture::new(None, &[]);
+    for access in accesses() {
+        let calls = connect(&fixture, access.clone());
+        for path in [
+            "/grpc.health.v1.Health/NewMethod",
+            "/etcdserverpb.KV/NewMethod",
+            "/etcdserverpb.KV/Range/",
+            "/etcdserverpb.Maintenance/Downgrade",
+            "/v3lockpb.KV/Compact",
+            "/raft.v1.ManagementRpc/NewMethod",
+            "/raft.v1.Forward/Propose",
+            "/new.Service/Method",
+            "/",
+        ] {
+            assert_eq!(rejection(&calls, path), Some(Code::Unimplemented), "{access:?} {path}");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn custom_state_machine_implements_no_method_of_the_store() {
+    let fixture = Fixture::new(None, &[]);
+    for access in accesses() {
+        let mut calls = connect(&fixture, access.clone());
+        Arc::get_mut(&mut calls.connection).unwrap().etcd = None;
+        for path in [READ, WRITE, "/etcdserverpb.KV/Compact", "/raft.v1.Kv/OpenSession"] {
+            assert_eq!(rejection(&calls, path), Some(Code::Unimplemented), "{access:?} {path}");
+        }
     }
 }

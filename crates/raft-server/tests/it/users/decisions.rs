@@ -92,13 +92,22 @@ impl Setup {
             }
             for (certificate, client) in &clients {
                 for (name, token) in &tokens {
-                    let responses =
-                        responses(&Caller { token: token.clone(), ..client.clone() }).await;
+                    let caller = Caller { token: token.clone(), ..client.clone() };
+                    check_unknown_methods(&caller, certificate).await;
+                    let responses = responses(&caller).await;
                     add_row(&mut table, [users, certificate, name].into_iter().chain(responses));
                 }
             }
         }
         table
+    }
+}
+
+/// An unknown method is unimplemented for every client, unless its certificate is rejected.
+async fn check_unknown_methods(caller: &Caller, certificate: &str) {
+    let expected = if certificate == "n9" { Code::PermissionDenied } else { Code::Unimplemented };
+    for method in ["KV/NewMethod", "/raft.v1.PeerRpc/Stream", "/new.Service/Method"] {
+        assert_eq!(caller.call(method, ()).await, Err(expected), "{certificate} {method}");
     }
 }
 

@@ -28,15 +28,15 @@ const OPEN: [&str; 9] = [
 /// This service rejects individual watchers instead of the stream.
 const WATCH: &str = "/etcdserverpb.Watch/Watch";
 
-/// The paths of all methods in the descriptors.
+/// The paths of the client port's methods.
 fn methods() -> Vec<String> {
     let sets =
         [pb::FILE_DESCRIPTOR_SET, etcd::FILE_DESCRIPTOR_SET, tonic_health::pb::FILE_DESCRIPTOR_SET];
     let files =
         sets.into_iter().flat_map(|set| prost_types::FileDescriptorSet::decode(set).unwrap().file);
-    let mut paths = Vec::new();
+    let mut paths = vec![pb::QUERY_STREAM.to_owned()];
     for file in files {
-        for service in &file.service {
+        for service in file.service.iter().filter(|service| service.name() != "PeerRpc") {
             let path = |method: &str| format!("/{}.{}/{method}", file.package(), service.name());
             paths.extend(service.method.iter().map(|method| path(method.name())));
         }
@@ -76,7 +76,9 @@ async fn every_json_route_rejects_a_caller_without_credentials_or_is_open_by_des
     let mut http = HttpClient::http1(&cluster).await;
     let mut rejected = 0;
     for (route, path) in routes.map(|(route, path)| (route, path.trim_end_matches(['"', ',']))) {
-        if !OPEN.contains(&path) && path != WATCH {
+        if raft_etcd::unsupported(path).is_some() {
+            assert_eq!(http.call(route, &json!({})).await.0, 501, "{route}");
+        } else if !OPEN.contains(&path) && path != WATCH {
             let (code, response) = http.call(route, &json!({})).await;
             assert_eq!(
                 (code, &response["message"]),
@@ -99,7 +101,7 @@ async fn user_without_the_role_root_administers_nothing() {
     let is_for_users = |path: &str| {
         let services = ["/v3", "/raft.v1.Kv/", "/etcdserverpb.KV/", "/etcdserverpb.Lease/", WATCH];
         let methods = "Propose ProposeStream Query OpenSession GetDigest GetTrace GetMessageTrace \
-                       MemberList Alarm Status";
+                       QueryStream MemberList Alarm Status";
         let name = path.rsplit('/').next().unwrap();
         !["Compact", "LeaseLeases"].contains(&name)
             && (services.iter().any(|service| path.starts_with(service))
@@ -183,6 +185,26 @@ async fn nested_transaction_cannot_compare_read_or_write_beyond_the_grants() {
             for ops in [&ops[..1], &ops] {
                 assert_eq!(web.call("KV/Txn", txn(ops)).await, expected, "{ops:?}");
             }
+        }
+    }
+}
+
+#[tokio::test]
+async fn requests_that_ask_for_forwarding_check_the_keys_of_a_user() {
+    let (_cluster, root) = started(1, "").await;
+    let token = root.log_in("web", PASSWORD).await.unwrap().token.unwrap();
+    for (key, expected) in [("web/a", Ok(())), ("secret", Err(Code::PermissionDenied))] {
+        let write = Command::Put { key: key.into(), value: "1".into() }.encode();
+        let read = Query::Get { key: key.into() }.encode();
+        for (method, data) in [("Propose", write), ("Query", read)] {
+            let mut request = Request::new(data);
+            request.metadata_mut().insert("token", token.parse().unwrap());
+            request.metadata_mut().insert(pb::FORWARD, "1".parse().unwrap());
+            let path = format!("/raft.v1.ManagementRpc/{method}").try_into().unwrap();
+            let mut grpc = Grpc::new(root.channel.clone());
+            grpc.ready().await.unwrap();
+            let response = grpc.unary::<_, (), _>(request, path, ProstCodec::default()).await;
+            assert_eq!(response.map(drop).map_err(|status| status.code()), expected, "{method}");
         }
     }
 }
