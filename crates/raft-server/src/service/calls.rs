@@ -24,9 +24,10 @@ use tonic::codegen::http::{Extensions, HeaderMap, Version};
 use super::forwarding::Forwarder;
 use super::owners::{self, ForwardedRequest, INTERNAL_OWNER};
 use super::pages::{self, PageQueries};
+use super::rbac::denial_status;
 use super::readiness::Readiness;
 use super::request_stream::{Read, RequestStream, StreamedRequest};
-use super::{ServiceContext, command, consistency};
+use super::{ServiceContext, consistency};
 use crate::handle::{Operation, OperationKind, ReplyMessage, RequestError, Write};
 use crate::security::access::Access;
 use crate::transport::security::Remote;
@@ -92,15 +93,6 @@ impl Handler for Calls {
 
     fn admit(&self, path: &str, headers: &HeaderMap) -> Admission<Self> {
         self.admission(path, headers)
-    }
-
-    fn permit(&self, path: &str) -> Result<(), Status> {
-        if self.connection.etcd.is_some()
-            && let Some(error) = raft_etcd::unsupported(path)
-        {
-            return Err(error);
-        }
-        Ok(())
     }
 
     fn unary_handler(&self, path: &str, headers: &HeaderMap) -> Option<UnaryHandler> {
@@ -209,10 +201,8 @@ impl Handler for Calls {
         out: &mut BytesMut,
     ) -> Result<(), Status> {
         let context = &self.connection.context;
-        if let Some(reply) = &reply
-            && let Some(error) = context.rbac_error(&reply.result)
-        {
-            return Err(error.into());
+        if let Some(reply) = &reply {
+            context.check_denial(&reply.result)?;
         }
         encode_response(context, method, reply, out)
     }
@@ -291,13 +281,7 @@ pub(super) fn submit(
         Method::Propose => {
             let request =
                 ForwardedRequest::decode(message).map_err(|error| decode_error(&error))?;
-            let client = request.owner(sender);
-            let delay_max = request.delay_max();
-            let data = match identity {
-                Some(identity) => context.command_for(identity, request.data)?,
-                None => request.data,
-            };
-            command(data, request.session).map(|kind| Write { client, kind, delay_max }.into())
+            Write::from_message(request, context, sender, identity).map(Operation::from)
         }
         Method::ForwardedOpenSession => {
             let request =
@@ -307,14 +291,16 @@ pub(super) fn submit(
                 .into())
         }
         Method::Query => {
-            let pb::QueryRequest { data, consistency: wire } =
+            let request =
                 pb::QueryRequest::decode(message).map_err(|error| decode_error(&error))?;
-            let query = context.query_for(identity.unwrap_or(&Identity::Anonymous), data)?;
-            Ok(Operation::query(query, consistency(wire)))
+            let consistency = consistency(request.consistency);
+            Read::from_message(request, context, sender, identity)
+                .map(|Read(query)| Operation::query(query, consistency))
         }
     };
     Ok(match operation {
         Ok(operation) => context.handle.call(operation, responder),
+        Err(RequestError::Denied(reason, message)) => return Err(denial_status(reason, message)),
         Err(error) => {
             responder.tell(ReplyMessage { result: Err(error), applied: None });
             None

@@ -15,7 +15,7 @@ use raft_rpc::{Reservation, ResponseBudget};
 use tonic::{Request, Response, Status};
 
 use super::forwarding::Forwarder;
-use super::rbac::identity_of;
+use super::rbac::{Payload, identity_of};
 use super::{consistency, owners};
 
 /// `raft.v1.Kv`. A failed request returns an error status, never a response that could be mistaken
@@ -134,10 +134,10 @@ impl KvService {
         session: Option<pb::Session>,
         KvCall { identity, client, deadline }: KvCall,
     ) -> Result<(pb::Header, Reply), Status> {
-        let command = self.0.context.command_for(&identity, change.encode())?;
-        let written = self.0.write(command, session, client, deadline).await;
+        let write = |command| self.0.write(command, session, client, deadline);
+        let written =
+            self.0.context.run_as(&identity, Payload::Command(change.encode()), write).await?;
         let written = written.map_err(|failure| failure.into_status(deadline.send))?;
-        self.0.context.check_result(&written.result)?;
         match Reply::decode(&written.result).map_err(|error| decode_error(&error))? {
             Reply::Invalid(reason) => {
                 Err(self.0.invalid_request_error(&reason).into_status(deadline.response))
@@ -154,10 +154,9 @@ impl KvService {
         budget: Option<ResponseBudget>,
     ) -> Result<(pb::Header, Answer, Option<Reservation>), Status> {
         let deadline = deadline.response;
-        let query = self.0.context.query_for(&identity, query.encode())?;
-        let read = self.0.read(query, consistency(wire), deadline, budget).await;
+        let read = |query| self.0.read(query, consistency(wire), deadline, budget);
+        let read = self.0.context.run_as(&identity, Payload::Query(query.encode()), read).await?;
         let (read, reservation) = read.map_err(|failure| failure.into_status(deadline))?;
-        self.0.context.check_result(&read.result)?;
         let answer = Answer::decode(&read.result).map_err(|error| decode_error(&error))?;
         Ok((self.header(read.index), answer, reservation))
     }

@@ -11,10 +11,9 @@ use raft_replica::{Outcome, Refused, RequestKind};
 use tokio::sync::oneshot;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::rbac::identity_of;
+use super::rbac::{Payload, identity_of};
 use super::{
-    ServiceContext, command, consistency, owners, relay, transfer_error_message,
-    unexpected_outcome, wire_id,
+    ServiceContext, consistency, owners, relay, transfer_error_message, unexpected_outcome, wire_id,
 };
 use crate::driver::{HealthQuery, NodeHealth, STALL_THRESHOLD};
 use crate::handle::{RequestError, Write};
@@ -126,25 +125,12 @@ impl ManagementRpc for Management {
         self.context.open_session_response(result).map(Response::new)
     }
 
-    async fn propose(
-        &self,
-        mut request: Request<pb::ProposeRequest>,
-    ) -> Reply<pb::ProposeResponse> {
-        let data = std::mem::take(&mut request.get_mut().data);
-        request.get_mut().data = self.context.command_for(&identity_of(&request), data)?;
-        if let Some(forwarder) = relay::requested_forwarder(&request) {
-            return Ok(relay::propose(&forwarder, request).await?.into());
-        }
-        let client = owners::from_call(&request);
-        let pb::ProposeRequest { data, session } = request.into_inner();
-        let result = match command(data, session) {
-            Ok(kind) => self.context.handle.propose(Write::new(kind, client)).await,
-            Err(error) => Err(error),
+    /// The fast path serves every write that does not request forwarding.
+    async fn propose(&self, request: Request<pb::ProposeRequest>) -> Reply<pb::ProposeResponse> {
+        let Some(forwarder) = relay::requested_forwarder(&request) else {
+            return Err(Status::internal("the write bypassed the fast path"));
         };
-        if let Some(error) = self.context.rbac_error(&result) {
-            return Err(error.into());
-        }
-        self.context.propose_response(result).map(Response::from)
+        Ok(relay::propose(&forwarder, request).await?.into())
     }
 
     type ProposeStreamStream = futures_util::stream::Empty<Result<pb::ProposeResponse, Status>>;
@@ -161,11 +147,8 @@ impl ManagementRpc for Management {
     async fn query(&self, request: Request<pb::QueryRequest>) -> Reply<pb::QueryResponse> {
         let identity = identity_of(&request);
         let pb::QueryRequest { data, consistency: wire } = request.into_inner();
-        let query = self.context.query_for(&identity, data)?;
-        let result = self.context.handle.query(query, consistency(wire)).await;
-        if let Some(error) = self.context.rbac_error(&result) {
-            return Err(error.into());
-        }
+        let read = |query| self.context.handle.query(query, consistency(wire));
+        let result = self.context.run_as(&identity, Payload::Query(data), read).await?;
         self.context.query_response(result).map(Response::new)
     }
 

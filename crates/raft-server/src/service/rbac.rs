@@ -1,5 +1,8 @@
 //! Applies the key-value store's RBAC to `raft.v1` requests. Other state machines have no users,
 //! and receive commands and queries unchanged.
+//!
+//! Every transport passes its requests through [`ServiceContext::attach_identity`], and their
+//! results through [`ServiceContext::check_denial`]. [`ServiceContext::run_as`] does both.
 
 use bytes::Bytes;
 use raft_api::reason::Reason;
@@ -8,14 +11,49 @@ use raft_etcd::{Client, count_denial};
 use raft_kv::auth::Identity;
 use raft_kv::request::StoreError;
 use raft_replica::{Consistency, Outcome};
+use raft_rpc::Reservation;
 use tonic::Status;
 
+use super::forwarding::ServedRequest;
 use super::{ServiceContext, Services};
-use crate::handle::{OperationKind, RequestError, RequestResult, SharedInspection};
+use crate::handle::{OperationKind, RequestError, SharedInspection};
 
 /// An RBAC check failed: permission denied, or invalid credentials. The request had no effect.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct RbacError(pub(super) StoreError);
+
+/// An encoded request for the state machine.
+pub(super) enum Payload {
+    Command(Bytes),
+    Query(Bytes),
+}
+
+/// The outcome of a request that reached the state machine.
+pub(super) trait Executed {
+    /// The state machine's encoded result.
+    fn result(&self) -> &[u8];
+}
+
+impl Executed for Outcome {
+    fn result(&self) -> &[u8] {
+        match self {
+            Self::Applied { result, .. } | Self::Read { result, .. } => result,
+            _ => &[],
+        }
+    }
+}
+
+impl Executed for ServedRequest {
+    fn result(&self) -> &[u8] {
+        &self.result
+    }
+}
+
+impl Executed for (ServedRequest, Option<Reservation>) {
+    fn result(&self) -> &[u8] {
+        &self.0.result
+    }
+}
 
 /// The caller's identity for a call served by tonic. An unknown client has no permissions.
 pub(super) fn identity_of<T>(request: &tonic::Request<T>) -> Identity {
@@ -27,38 +65,48 @@ impl ServiceContext {
         self.node.services == Services::WithKv
     }
 
-    /// The command to append to the log on behalf of this client.
-    pub(super) fn command_for(
+    /// Adds the client's identity to a request, so that the store can authorize it. A command from
+    /// the peer port has no `identity`, because the forwarding node has already added it.
+    pub(super) fn attach_identity(
         &self,
-        identity: &Identity,
-        command: Bytes,
+        identity: Option<&Identity>,
+        payload: Payload,
     ) -> Result<Bytes, RbacError> {
-        if !self.has_users() {
-            return Ok(command);
-        }
-        self.handle.signals().auth.borrow().command_for(identity, command).map_err(RbacError)
-    }
-
-    /// The query to run on behalf of this client.
-    pub(super) fn query_for(&self, identity: &Identity, query: Bytes) -> Result<Bytes, RbacError> {
-        if self.has_users() { identity.query(query).map_err(RbacError) } else { Ok(query) }
+        let identified = match (payload, identity) {
+            (Payload::Command(data) | Payload::Query(data), _) if !self.has_users() => Ok(data),
+            (Payload::Command(command), None) => Ok(command),
+            (Payload::Command(command), Some(identity)) => {
+                self.handle.signals().auth.borrow().command_for(identity, command)
+            }
+            (Payload::Query(query), _) => identity.unwrap_or(&Identity::Anonymous).query(query),
+        };
+        identified.map_err(RbacError)
     }
 
     /// Fails if the store denied the request, so that the client does not mistake the result for a
     /// success.
-    pub(super) fn check_result(&self, result: &[u8]) -> Result<(), RbacError> {
-        match StoreError::denial_in(result) {
+    pub(super) fn check_denial<E>(
+        &self,
+        outcome: &Result<impl Executed, E>,
+    ) -> Result<(), RbacError> {
+        let Ok(executed) = outcome else { return Ok(()) };
+        match StoreError::denial_in(executed.result()) {
             Some(error) if self.has_users() => Err(RbacError(error)),
             _ => Ok(()),
         }
     }
 
-    /// Like [`ServiceContext::check_result`], but for a [`RequestResult`].
-    pub(super) fn rbac_error(&self, result: &RequestResult) -> Option<RbacError> {
-        let Ok(Outcome::Applied { result, .. } | Outcome::Read { result, .. }) = result else {
-            return None;
-        };
-        self.check_result(result).err()
+    /// Runs a request on behalf of a client. The inner error is that of `run`.
+    pub(super) async fn run_as<T: Executed, E, F: Future<Output = Result<T, E>>>(
+        &self,
+        identity: &Identity,
+        payload: Payload,
+        run: impl FnOnce(Bytes) -> F,
+    ) -> Result<Result<T, E>, RbacError> {
+        let data = self.attach_identity(Some(identity), payload)?;
+        let outcome = run(data).await;
+        self.check_denial(&outcome)?;
+        Ok(outcome)
     }
 
     /// Fails unless the client has full access according to this node's applied state.
@@ -107,9 +155,15 @@ impl From<RbacError> for RequestError {
 
 impl From<RbacError> for Status {
     fn from(error: RbacError) -> Self {
-        match error.report() {
-            (Reason::Denied, message) => Reason::Denied.attach(Self::permission_denied(message)),
-            (reason, message) => reason.attach(Self::unauthenticated(message)),
-        }
+        let (reason, message) = error.report();
+        denial_status(reason, message)
     }
+}
+
+/// The status of a unary call that failed with [`RequestError::Denied`].
+pub(super) fn denial_status(reason: Reason, message: String) -> Status {
+    reason.attach(match reason {
+        Reason::Denied => Status::permission_denied(message),
+        _ => Status::unauthenticated(message),
+    })
 }

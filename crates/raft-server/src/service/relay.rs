@@ -13,7 +13,7 @@ use tonic::Request;
 
 use super::forwarding::{Forwarder, ServedRequest};
 use super::owners;
-use super::rbac::RbacError;
+use super::rbac::{Payload, RbacError, identity_of};
 
 /// Returns the forwarder if the client requested forwarding.
 pub(super) fn requested_forwarder<T>(request: &Request<T>) -> Option<Arc<Forwarder>> {
@@ -42,12 +42,13 @@ pub(super) async fn propose(
     forwarder: &Arc<Forwarder>,
     request: Request<pb::ProposeRequest>,
 ) -> Result<ProposeAnswer, RbacError> {
+    let identity = identity_of(&request);
     let client = owners::from_call(&request);
     let deadline = WriteDeadline::from_request(&request, forwarder.context.election_timeout());
     let pb::ProposeRequest { data, session } = request.into_inner();
-    Ok(match forwarder.write(data, session, client, deadline).await {
+    let write = |command| forwarder.write(command, session, client, deadline);
+    Ok(match forwarder.context.run_as(&identity, Payload::Command(data), write).await? {
         Ok(ServedRequest { index, result, duplicate, .. }) => {
-            forwarder.context.check_result(&result)?;
             ProposeAnswer::done(forwarder.context.header(index), result, duplicate)
         }
         Err(failure) => {

@@ -165,7 +165,7 @@ impl<R: StreamedRequest> RequestStream<R> {
             && let Some(ReplyMessage { mut result, .. }) = self.unsent.pop_front()
         {
             if self.identity.is_some()
-                && let Some(error) = self.context.rbac_error(&result)
+                && let Err(error) = self.context.check_denial(&result)
             {
                 result = Err(error.into());
             }

@@ -9,9 +9,10 @@ use smallvec::SmallVec;
 
 use crate::handle::{Operation, OperationKind, RequestError, Write};
 use crate::service::owners::ForwardedRequest;
+use crate::service::rbac::Payload;
 use crate::service::{ServiceContext, command};
 
-/// A request in a stream.
+/// A request in a stream. Unary calls on the fast path share its conversion.
 pub(in crate::service) trait StreamedRequest: Send + Sized + 'static {
     type Message: Message + Default;
     const KIND: OperationKind;
@@ -45,10 +46,7 @@ impl StreamedRequest for Write {
     ) -> Result<Self, RequestError> {
         let client = message.owner(sender);
         let delay_max = message.delay_max();
-        let data = match identity {
-            Some(identity) => context.command_for(identity, message.data)?,
-            None => message.data,
-        };
+        let data = context.attach_identity(identity, Payload::Command(message.data))?;
         Ok(Self { client, kind: command(data, message.session)?, delay_max })
     }
 
@@ -62,7 +60,7 @@ impl StreamedRequest for Write {
 }
 
 /// A query for the state machine. In a stream, every read is linearizable.
-pub(in crate::service) struct Read(Bytes);
+pub(in crate::service) struct Read(pub(in crate::service) Bytes);
 
 impl StreamedRequest for Read {
     type Message = pb::QueryRequest;
@@ -75,7 +73,7 @@ impl StreamedRequest for Read {
         _sender: &Owner,
         identity: Option<&Identity>,
     ) -> Result<Self, RequestError> {
-        Ok(Self(context.query_for(identity.unwrap_or(&Identity::Anonymous), message.data)?))
+        Ok(Self(context.attach_identity(identity, Payload::Query(message.data))?))
     }
 
     fn bytes(&self) -> usize {
