@@ -26,6 +26,8 @@ pub(crate) mod members;
 mod owners;
 pub(crate) mod pages;
 pub(crate) mod peer;
+#[cfg(test)]
+mod proto_tests;
 mod rbac;
 mod readiness;
 mod relay;

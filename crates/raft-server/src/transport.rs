@@ -24,7 +24,7 @@ pub(crate) mod ports;
 pub(crate) mod resolver;
 pub(crate) mod security;
 pub(crate) mod socket;
-mod with_sender;
+pub(crate) mod with_sender;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

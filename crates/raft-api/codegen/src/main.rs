@@ -65,6 +65,13 @@ fn generate(proto: &Path, out: &Path) {
     tonic_prost_build::configure().out_dir(out).bytes(".").compile_fds(descriptors).unwrap();
 }
 
+/// Describes the internal protocol, so that tests can compare it with its handwritten types.
+fn describe_internal(proto: &Path, out: &Path) {
+    let mut compiler = protox::Compiler::new([proto]).unwrap();
+    compiler.open_files(["raft/metadata.proto", "raft/internal.proto"]).unwrap();
+    fs::write(out.join("internal_descriptor.bin"), compiler.encode_file_descriptor_set()).unwrap();
+}
+
 /// Compiles the store messages into `store`, and the etcd services that use them into `api`.
 fn generate_etcd(proto: &Path, store: &Path, api: &Path) {
     const MESSAGES: &str = "::raft_kv::messages";
@@ -107,6 +114,7 @@ fn main() {
     let proto = package.join("../../proto");
     let [own, store, etcd] = [(); 3].map(|()| tempfile::tempdir().unwrap());
     generate(&proto, own.path());
+    describe_internal(&proto, own.path());
     generate_etcd(&proto, store.path(), etcd.path());
     compare(own.path(), &package.join("generated"));
     compare(store.path(), &package.join("../raft-kv/generated"));

@@ -38,7 +38,7 @@ const RESPONSE_BYTES_MAX: usize = 1 << 20;
 
 /// The leader's response to a change.
 #[derive(Clone, PartialEq, prost::Message)]
-struct ChangeResponse {
+pub(super) struct ChangeResponse {
     #[prost(message, optional, tag = "1")]
     changed: Option<ChangedMembers>,
     /// The reason, if `changed` is missing.

@@ -1,7 +1,8 @@
 //! Serves the peer port: Raft streams, and requests forwarded to the leader.
 //!
-//! The write methods of `raft.v1.Forward` use the same messages as their counterparts on the client
-//! port. The paths differ so that a client on the wrong port still receives a helpful error.
+//! `proto/raft/internal.proto` declares `raft.v1.Forward`. Its write methods use the same messages
+//! as their counterparts on the client port. The paths differ so that a client on the wrong port
+//! still receives a helpful error.
 
 use bytes::{Bytes, BytesMut};
 use prost::Message as _;
