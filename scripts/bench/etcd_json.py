@@ -16,10 +16,10 @@ CLIENT = 1
 CALL_S = 5
 
 
-def call(cluster: Cluster, member: int, path: str, request: dict[str, object]) -> dict[str, Any] | None:
+def call(cluster: Cluster, member: int, path: str, request: dict[str, object], timeout_s: float = CALL_S) -> dict[str, Any] | None:
     """Returns nothing if the call fails. It is an error if a server has exited."""
     cluster.require_running()
-    connection = http.client.HTTPConnection(HOST, Cluster.port(cluster, member, CLIENT), timeout=CALL_S)
+    connection = http.client.HTTPConnection(HOST, Cluster.port(cluster, member, CLIENT), timeout=timeout_s)
     with contextlib.closing(connection), contextlib.suppress(OSError, http.client.HTTPException):
         connection.request("POST", f"/v3/{path}", json.dumps(request))
         response = connection.getresponse()

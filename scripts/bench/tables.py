@@ -55,6 +55,7 @@ class Run:
         self.large_kills: dict[str, dict[str, Any]] = data["large_kills"]
         self.long: dict[str, float] = data["long"]
         self.costs: costs.Costs = data.get("costs", {})
+        self.steady_state: dict[str, dict[str, dict[str, float]]] = data.get("steady_state", {})
         self.cells: dict[Key, dict[str, dict[str, list[float]]]] = {
             Key(cell["what"], cell["value_bytes"], cell["clients"], cell["connections"]): cell["figures"] for cell in data["cells"]
         }
@@ -223,22 +224,6 @@ def memory(run: Run) -> str:
     return table(["highest RSS of any node, MiB", "this project", "etcd", "this project / etcd"], rows)
 
 
-def long_load(run: Run) -> str:
-    if not run.long:
-        return ""
-    long = run.long
-    rows: list[list[object]] = [
-        [METRICS["per_s"], figure(long["per_s"])],
-        ["slowest write, ms", figure(long["longest_gap_ms"])],
-        ["failed or unknown", long["not_done"]],
-        ["outages", long["outages"]],
-        ["longest time without a write, ms", figure(long["longest_pause_ms"])],
-        ["peak memory of a server, MiB", figure(long["peak"] / goals.MIB)],
-        ["keys and values, MiB", figure(long["state"] / goals.MIB)],
-    ]
-    return table([f"{figure(long['minutes'])} minutes of large writes", "this project"], rows)
-
-
 def failover(run: Run) -> str:
     faults = {
         "SIGKILL": run.kills,
@@ -313,7 +298,6 @@ def report(run: Run) -> str:
         table(["the project's own goals (×: divided by the figure of etcd)", "measured", "minimum (worst acceptable)", "goal", "reached"], reached),
         *(compared(run, metric) for metric in METRICS if metric != "per_s"),
         memory(run),
-        long_load(run),
         failover_steps(run),
         failover(run),
         builds(run),

@@ -20,6 +20,7 @@ import etcd_benchmark
 import failover
 import goals
 import pages
+import steady_state
 import tables
 from common import Cluster, Etcd, Refused, say
 from goals import Key
@@ -54,8 +55,17 @@ parts, for --only:
   distance   puts and linearizable gets at the leader and at a follower, by 1 and 100 clients of etcd's API, with a
              delay between the members
   join       time until a new member serves, with a round trip of 60 ms between the members
+  steady     all of the following steady-state parts. Each runs once, regardless of --rounds and -z
+    updates           memory and disk writes of a single member with 50 MB, after 50 000 and 400 000 updates
+    large-updates     the same with 500 MB and 800 000 updates
+    history           memory after 25 000 overwrites without compaction
+    defrag            memory after deleting, compacting and defragmenting 200 MB
+    small-keys        memory with a million keys
+    restart           memory and bytes read after a restart with 50 MB
+    sustained         throughput, tail latency, memory and disk writes of three members across several snapshots
+    sustained-native  the same with the native API and a cluster file, without etcd
 
-  scripts/bench-vs-etcd.sh                           all parts except stale, mixed and long: about an hour
+  scripts/bench-vs-etcd.sh                           all parts except stale, mixed and long: about 75 minutes
   scripts/bench-vs-etcd.sh --only writes -c "1 10"   one minute
   scripts/bench-vs-etcd.sh --only reads -c 100 --separate 100   one connection against 100: one minute
   scripts/bench-vs-etcd.sh --only "distance join" --rounds 5   ten minutes
@@ -77,7 +87,7 @@ LOADS = {
 }
 PARTS_ALL = [
     *LOADS, "api", "benchmark", "threads", "costs", "streams", "keys", "large", "long", "memory",
-    "kills", "freezes", "large-kills", *distance.PARTS,
+    "kills", "freezes", "large-kills", *distance.PARTS, *steady_state.PARTS,
 ]
 PARTS_DEFAULT = [part for part in PARTS_ALL if part not in ("stale", "mixed", "long")]
 
@@ -116,15 +126,18 @@ def parsed():
     add("--value-sizes", type=common.listed(common.size), default=[256], metavar='"64 4k"',
         help="sizes of a value [256]")
     add("--keys", type=common.number, default=10_000, metavar="10k", help="number of keys; the benchmark first writes all of them")
-    add("--only", type=common.listed(common.one_of(PARTS_ALL)), default=PARTS_DEFAULT, metavar="PARTS", help="run only these parts, see below")
+    add("--only", type=common.listed(common.one_of([*PARTS_ALL, "steady"])), default=PARTS_DEFAULT, metavar="PARTS", help="run only these parts, see below")
     add("--in-flight", type=common.listed(common.number), default=[1000], metavar='"10 100"',
         help="numbers of concurrent writes over one stream [1000]")
     add("--long", dest="long_s", type=common.seconds, default=600, metavar="10m", help="duration of the part `long`")
+    add("--sustained", dest="sustained_s", type=common.seconds, default=60, metavar="1m",
+        help="minimum duration of a sustained load; it runs up to three times as long to span three snapshots")
+    add("--shrink", type=common.number, default=1, metavar="1", help="divide the single-member steady-state workloads by this number, for a smoke test")
     add("--kills", type=common.number, default=15, metavar="15", help="number of leaders to kill or freeze in each system")
     add("--round-trips", type=common.listed(common.number), default=[2, 60, 130], metavar='"2 60"',
         help="round trips between the members in the part `distance`, in ms [2 60 130]")
     add("--join-size", type=common.size, default=1 << 30, metavar="1GiB", help="size of the data in the parts `join` and `large-kills`")
-    add("--other-build", type=Path, metavar="DIR", help="also measure the rates with the programs in DIR, such as target/release")
+    add("--other-build", type=Path, metavar="DIR", help="also measure the rates and the steady state with the programs in DIR, such as target/release")
     add("--dir", default=common.ROOT / ".raft/vs-etcd", metavar="DIR",
         help="directory for the data of the clusters, on a real disk [.raft/vs-etcd in the project]")
     add("--out", type=Path, metavar="FILE", help="write the figures of every round to this file, as JSON, except those of `distance` and `join`")
@@ -148,6 +161,7 @@ class Results:
         self.large_kills = {}
         self.long = {}
         self.costs = {}
+        self.steady_state = {}
 
     def add(self, key, system, figures):
         for metric, value in figures.items():
@@ -174,8 +188,11 @@ def run():
     client = "costs" in args.only and etcd_api.client_in(bin_dir)
     far = distance.Options([part for part in distance.PARTS if part in args.only], args.round_trips, args.rounds, args.measured_s, args.join_size)
     far_programs = far.parts and distance.programs_in(bin_dir, etcd)
+    steady_parts = [part for part in steady_state.PARTS if part in args.only or "steady" in args.only]
+    steady = steady_state.Options(steady_parts, args.sustained_s, args.keys, args.shrink)
+    further_s = distance.estimated_s(far) + steady_state.estimated_s(steady, builds=2 if other else 1) + publishes * OTHER_SCRIPTS_S
     command = shlex.join(["scripts/bench-vs-etcd.sh", *sys.argv[1:]])
-    say(f"this takes about {max(1, minutes(args) + (distance.estimated_s(far) + publishes * OTHER_SCRIPTS_S) / 60):.0f} min")
+    say(f"this takes about {max(1, minutes(args) + further_s / 60):.0f} min")
     results, before, commit = Results(), common.load(), common.commit()
     with common.Workplace(args.dir) as place:
         machine = common.machine(place)
@@ -197,8 +214,9 @@ def run():
                     for name, program in ((OURS, bin_dir / "raft-server"), (ETCD, etcd))
                 }
                 results.costs = costs.measure(client, members, args.rounds)
+        results.steady_state = steady_state.measure(steady, bin_dir, Path(etcd), other, place)
         if "long" in args.only:
-            results.long = long_run(args, systems[OURS]())
+            long_run(args, systems[OURS](), results)
         if "kills" in args.only:
             results.kills = failover.kill_leaders(chaos_ctl, etcd, args.kills, place / "kills")
         if "freezes" in args.only:
@@ -214,12 +232,13 @@ def run():
         "profile": bin_dir.name, "other_profile": other and other.name,
         "profile_guided": (bin_dir / "profile-guided").exists(),
         "rounds": args.rounds, "measured_s": args.measured_s, "keys": args.keys, "large_bytes": args.join_size,
+        "shrink": args.shrink,
     }
     told = data(about, results)
     if args.out:
         write(args.out, told)
     near_report = "" if set(args.only) == set(far.parts) else tables.report(tables.Run(told))
-    print(tables.paragraphs(near_report, far_report), flush=True)
+    print(tables.paragraphs(near_report, steady_state.report(tables.Run(told)), far_report), flush=True)
     if publishes:
         publish(told, far_report, bin_dir)
 
@@ -360,21 +379,20 @@ def measure(cluster, key, keys, measured_s):
     return common.measure(cluster, [*LOADS.get(key.what, LOADS["writes"]), *options], 0, measured_s)
 
 
-def long_run(args, servers):
-    """Writes large values without a pause. Returns the size of the data and the peak memory of a server."""
+def long_run(args, servers, results):
+    """Writes large values without a pause. `results.long` repeats some results under their released JSON names."""
     say(f"{args.long_s / 60:g} minutes of {common.bytes_in_words(LARGE_BYTES)} by {LARGE_CLIENTS} clients")
-    options = ["--value-size", LARGE_BYTES, "--keys", args.keys, "--put", "-c", LARGE_CLIENTS]
+    options = ["--value-size", LARGE_BYTES, "--keys", args.keys, "-c", LARGE_CLIENTS]
     with servers:
-        report = servers.bench(*options, "-z", f"{args.long_s}s")
-        return {
+        steady_state.await_members(servers)
+        metrics = steady_state.sustain(servers, options, args.long_s, args.long_s)
+        results.steady_state["long"] = {OURS: metrics}
+        results.long = {
             "minutes": args.long_s / 60,
             "state": args.keys * LARGE_BYTES,
             "peak": servers.memory("VmHWM"),
-            "per_s": report["ops_per_s"],
-            "not_done": report["failed"] + report["unknown"],
-            "outages": report["writes"]["outages"],
-            "longest_pause_ms": report["writes"]["longest_gap_us"] / 1000,
-            "longest_gap_ms": (report["latency_us"]["max"] or 0) / 1000,
+            **{name: metrics[name] for name in ("per_s", "not_done", "outages", "longest_pause_ms")},
+            "longest_gap_ms": metrics["max_ms"],
         }
 
 
@@ -383,6 +401,7 @@ def data(about, results):
     return {
         "about": about, "floors": results.floors, "rest_mib": results.rest_mib, "cells": cells, "kills": results.kills,
         "freezes": results.freezes, "large_kills": results.large_kills, "long": results.long, "costs": results.costs,
+        "steady_state": results.steady_state,
     }
 
 

@@ -192,6 +192,33 @@ fn benchmark_compares_with_etcd() {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
+fn the_steady_state_is_measured_in_both_systems() {
+    if !can_measure() || installed("etcd").is_none() {
+        return;
+    }
+    let _permit = Permit::load();
+    let dir = tempfile::tempdir().unwrap();
+    let work_dir = work_dir(&dir);
+    let file = dir.path().join("results.json");
+    let mut args = vec!["--only", "updates sustained", "--shrink", "1000", "--sustained", "300ms"];
+    args.extend(["--keys", "20", "--dir", work_dir.to_str().unwrap()]);
+    args.extend(["--out", file.to_str().unwrap()]);
+    let shown = printed("bench-vs-etcd.sh", &args);
+    assert!(shown.contains("\n| 50 MB, ") && shown.contains("\n| p99.9 "), "{shown}");
+
+    let results: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+    for workload in ["updates-50k", "updates-400k", "sustained"] {
+        for system in ["raft", "etcd"] {
+            let metrics = &results["steady_state"][workload][system];
+            assert!(metrics["memory_mib"].as_f64() > Some(0.0), "{results:#}");
+            assert!(metrics["disk_bytes_per_write"].is_number(), "{results:#}");
+        }
+    }
+    assert!(!work_dir.exists());
+}
+
+#[test]
+#[ignore = "long: scripts/check runs it"]
 fn leaders_are_paused_and_killed_with_data_in_both_systems() {
     if !can_measure() || installed("etcd").is_none() {
         return;
