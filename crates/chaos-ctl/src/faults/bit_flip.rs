@@ -2,6 +2,7 @@
 
 use std::fs::{self, OpenOptions};
 use std::io;
+use std::ops::Range;
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -81,26 +82,25 @@ impl FaultInjector {
     }
 }
 
-/// Flips a bit in the first half of the oldest WAL segment's data, and describes its position.
-/// Returns `None` if there is no suitable file.
+/// Flips a bit in the first half of the newest WAL segment's frames, and describes its position.
+/// Older segments may be retired, and a node does not read those. Returns `None` if there is no
+/// suitable file.
 fn flip_in(dir: &Path, random_bits: u64) -> io::Result<Option<String>> {
     let mut files = Vec::new();
     collect(&dir.join("wal"), &mut files)?;
     files.retain(|file| file.extension().is_some_and(|extension| extension == "log"));
     files.sort();
-    let Some(file) = files.first() else { return Ok(None) };
+    let Some(file) = files.last() else { return Ok(None) };
     let bytes = fs::read(file)?;
-    let used = bytes.iter().rposition(|byte| *byte != 0).unwrap_or(0);
-    // Stay away from the tail: recovery treats an invalid tail as a torn write, and truncates it.
-    // Invalid data before the tail is always reported as corruption.
-    let end = u64::try_from(used / 2).unwrap_or(0);
-    let Some(span) = end.checked_sub(HEADER_BYTES).filter(|span| *span > 0) else {
+    let mut frames = frames_in(&bytes);
+    // Stay away from the tail: recovery treats an invalid tail as a torn write, and truncates it. A
+    // segment's first frame is never torn.
+    frames.truncate((frames.len() / 2).max(1));
+    let len = frames.iter().map(ExactSizeIterator::len).sum();
+    let chosen = usize::try_from(random_bits).unwrap_or_default().checked_rem(len);
+    let Some(index) = chosen.and_then(|chosen| frames.into_iter().flatten().nth(chosen)) else {
         return Ok(None);
     };
-    let chosen = usize::try_from(HEADER_BYTES + random_bits % span).unwrap_or_default();
-    // Zeros between frames are only sector padding, where a flipped bit would have no effect.
-    let index =
-        bytes.iter().skip(chosen).position(|byte| *byte != 0).map_or(chosen, |n| chosen + n);
     let offset = u64::try_from(index).unwrap_or_default();
     let bit = u8::try_from(random_bits % 8).unwrap_or(0);
     let flipped = [bytes[index] ^ (1 << bit)];
@@ -111,8 +111,27 @@ fn flip_in(dir: &Path, random_bits: u64) -> io::Result<Option<String>> {
     Ok(Some(format!("{name}, byte {offset}, bit {bit}")))
 }
 
-/// The size of the file header, which is left intact.
-const HEADER_BYTES: u64 = 128;
+/// The byte ranges of a segment's frames, without padding or the stale frames of a recycled file.
+/// See `docs/dev/storage-formats.md`.
+fn frames_in(segment: &[u8]) -> Vec<Range<usize>> {
+    const SECTOR_BYTES: usize = 512;
+    const HEADER_BYTES: usize = 24;
+    let mut frames = Vec::new();
+    let mut start = SECTOR_BYTES;
+    // Each frame repeats the previous frame's checksum. The first repeats the segment's seed.
+    let mut previous = segment.get(12..16);
+    while let Some(header) = segment.get(start..start + HEADER_BYTES) {
+        let len = u32::from_le_bytes([header[0], header[1], header[2], header[3]]);
+        let end = start + HEADER_BYTES + len as usize;
+        if len == 0 || segment.len() < end || header.get(16..20) != previous {
+            break;
+        }
+        frames.push(start..end);
+        previous = header.get(4..8);
+        start = end.next_multiple_of(SECTOR_BYTES);
+    }
+    frames
+}
 
 fn collect(dir: &Path, files: &mut Vec<PathBuf>) -> io::Result<()> {
     for entry in fs::read_dir(dir)? {
@@ -124,4 +143,33 @@ fn collect(dir: &Path, files: &mut Vec<PathBuf>) -> io::Result<()> {
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The newest segment is a recycled file: stale frames follow its first four.
+    #[test]
+    fn a_bit_flips_in_an_early_frame_of_the_newest_segment() {
+        let golden = Path::new(env!("CARGO_MANIFEST_DIR"))
+            .join("../raft-replica/tests/golden/id3-wal3-snap2-state4");
+        let names = ["wal/0000000000000002.log", "wal/0000000000000003.log"];
+        let [stale, mut newest] = names.map(|name| fs::read(golden.join(name)).unwrap());
+        let frames = frames_in(&newest);
+        let end = frames[4].start;
+        newest[end..].copy_from_slice(&stale[end..]);
+
+        let dir = tempfile::tempdir().unwrap();
+        let [older_path, newest_path] = names.map(|name| dir.path().join(name));
+        fs::create_dir(dir.path().join("wal")).unwrap();
+        fs::write(older_path, stale).unwrap();
+        for random_bits in (0..2000).step_by(199) {
+            fs::write(&newest_path, &newest).unwrap();
+            flip_in(dir.path(), random_bits).unwrap();
+            let flipped = fs::read(&newest_path).unwrap();
+            let at = flipped.iter().zip(&newest).position(|(new, old)| new != old).unwrap();
+            assert!(frames[..2].iter().any(|frame| frame.contains(&at)), "byte {at}");
+        }
+    }
 }
