@@ -263,9 +263,13 @@ pub fn inspect(disk: &Arc<dyn Disk>, root: &Path) -> Result<Inspection, StorageE
     let options = inspection.identity.as_ref().map(|identity| identity.wal_options(0));
     // Even without an identity, the WAL header identifies the owner.
     if let Some(options) = options.or_else(|| log::owner(&**disk, root)) {
-        let (found, problem) = log::inspect(&**disk, root, &options);
+        let (found, error) = log::inspect(&**disk, root, &options);
         inspection.log = found;
-        inspection.problems.extend(problem);
+        if inspection.log.broken {
+            inspection.problems.extend(error);
+        } else {
+            inspection.flaws.extend(error);
+        }
         inspect_snapshots(disk, root, options.cluster, &mut inspection)?;
     }
     Ok(inspection)

@@ -96,9 +96,9 @@ pub struct Recovered {
 /// What recovery read and removed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RecoveryReport {
-    /// Number of segments.
+    /// Number of segments, including retired ones.
     pub segments: u64,
-    /// Number of frames.
+    /// Number of frames read.
     pub frames: u64,
     /// The bytes after the last frame that recovery cleared.
     pub cut: Option<Cut>,
@@ -202,8 +202,8 @@ impl Wal {
         start_segment(disk, &dir, spare, &header, &mut frame, 1).map(drop)
     }
 
-    /// Opens the WAL in the data directory `root`. Reads and verifies all segments, discards a torn
-    /// write at the end, and syncs everything before returning.
+    /// Opens the WAL in the data directory `root`. Reads and verifies the needed segments, discards
+    /// a torn write at the end, and syncs everything before returning.
     pub fn open(
         disk: Arc<dyn Disk>,
         root: &Path,

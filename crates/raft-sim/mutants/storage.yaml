@@ -194,6 +194,22 @@
       find: if let Some(later) = self.find_later_frame()? {
       replace: if let Some(later) = self.find_later_frame()?.filter(|_| false) {
 
+- name: a restart skips a segment that holds needed entries
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/wal/recover.rs
+      find: self.first_index() == self.log_metadata.base.index.next()
+      replace: self.first_index() <= self.log_metadata.base.index.next().next()
+
+- name: a restart restores entries that a later segment replaced
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/wal/recover.rs
+      find: earlier.truncate_from(Some(self.first_index()));
+      replace: ''
+
 - name: a vote is not restored after a restart
   found_by:
     - simulation

@@ -1,4 +1,4 @@
-//! Read-only WAL inspection. Reads as much as recovery could.
+//! Read-only WAL inspection. Unlike recovery, it also verifies the retired segments.
 
 use std::path::{Path, PathBuf};
 
@@ -14,7 +14,7 @@ use crate::error::StorageError;
 /// The WAL on disk.
 #[derive(Debug, Default)]
 pub struct LogInspection {
-    /// The segments that could be opened.
+    /// The segments that could be opened. Excludes the retired ones if only those are corrupt.
     pub segments: Vec<SegmentInspection>,
     /// Number of frames read. Each is a batch or the start of a segment.
     pub frames: u64,
@@ -61,7 +61,8 @@ impl LogInspection {
     }
 }
 
-/// Reads the WAL in the data directory `root`. Returns its contents and the first problem.
+/// Reads the WAL in the data directory `root`. Returns its contents and the first error, which
+/// prevents startup only if the WAL is [broken](LogInspection::broken).
 pub(crate) fn inspect(
     disk: &dyn Disk,
     root: &Path,
@@ -69,15 +70,15 @@ pub(crate) fn inspect(
 ) -> (LogInspection, Option<StorageError>) {
     let mut inspection = LogInspection::default();
     let dir = root.join("wal");
-    let problem = read_into(disk, &dir, &options.owner(), &mut inspection).err();
-    if problem.is_some() {
+    let read = read_into(disk, &dir, &options.owner(), &mut inspection);
+    if read.is_err() {
         inspection.broken = true;
         let is_read = |path: &PathBuf| inspection.segments.iter().any(|read| read.path == *path);
         let numbers = recover::numbers(disk, &dir).unwrap_or_default().into_iter();
         let paths = numbers.map(|number| segment_path(&dir, number));
         inspection.unread = paths.filter(|path| !is_read(path)).collect();
     }
-    (inspection, problem)
+    (inspection, read.unwrap_or_else(Some))
 }
 
 /// The cluster and node that the WAL belongs to, according to its first segment.
@@ -89,17 +90,27 @@ pub(crate) fn owner(disk: &dyn Disk, root: &Path) -> Option<WalOptions> {
     Some(WalOptions { cluster, node, incarnation, segment_bytes: 0 })
 }
 
+/// Fails if recovery would. Otherwise returns the first error in a retired segment, if any.
 fn read_into(
     disk: &dyn Disk,
     dir: &Path,
     owner: &LogOwner,
     inspection: &mut LogInspection,
-) -> Result<(), StorageError> {
+) -> Result<Option<StorageError>, StorageError> {
     let spares = recover::names(disk, dir)?.into_iter().filter(|name| is_temporary(name));
     inspection.spares = spares.map(|name| dir.join(name)).collect();
     let mut segments = Vec::new();
     let mut replay = Replay::default();
-    let read = recover::read(disk, dir, owner, &mut segments, &mut replay);
+    let mut problem = recover::read_all(disk, dir, owner, &mut segments, &mut replay).err();
+    let mut flaw = None;
+    if problem.is_some()
+        && let Ok(needed) = recover::read_needed(disk, dir, owner)
+    {
+        flaw = problem.take();
+        (segments, replay) = needed;
+        segments.drain(..segments.len() - replay.spans.len());
+    }
+
     inspection.segments = segments
         .iter()
         .enumerate()
@@ -115,11 +126,12 @@ fn read_into(
     inspection.hard_state = replay.log_metadata.hard_state.clone();
     inspection.snapshot.clone_from(&replay.log_metadata.snapshot);
     inspection.base = replay.log_metadata.base;
-    inspection.entries.clone_from(&replay.entries);
-    read?;
-    inspection.entries = replay.finish(dir)?.entries;
+    inspection.entries = replay.entries.into();
+    if let Some(problem) = problem {
+        return Err(problem);
+    }
     if let Some(last) = segments.last_mut() {
         inspection.cut = last.find_cut()?;
     }
-    Ok(())
+    Ok(flaw)
 }

@@ -6,6 +6,9 @@
 //! corruption, and recovery fails, because truncating the WAL in the middle would lose votes and
 //! entries. A crash cannot change a segment's length either, because the file is preallocated
 //! before the rename.
+//!
+//! Each segment starts with a checkpoint of everything but the entries. Recovery therefore reads
+//! the segments newest first, and stops once it has all entries that are not compacted.
 
 use std::collections::VecDeque;
 use std::io;
@@ -38,20 +41,22 @@ pub(super) fn recover(
     dir: &Path,
     owner: &LogOwner,
 ) -> Result<RecoveredLog, StorageError> {
-    let mut segments = Vec::new();
-    let mut replay = Replay::default();
-    read(disk, dir, owner, &mut segments, &mut replay)?;
+    let (mut segments, replay) =
+        read_needed(disk, dir, owner).map_err(|error| diagnose(disk, dir, owner, error))?;
     let cut = segments.last_mut().expect("there is at least one segment").rewrite_end()?;
     sync(disk, &mut segments)?;
     let report = RecoveryReport { segments: segments.len() as u64, frames: replay.frames, cut };
+    let Replay { log_metadata, mut extents, entries, .. } = replay;
+    for retired in segments.iter().rev().skip(extents.len()) {
+        extents.push_front(empty_extent(retired));
+    }
     let last = segments.pop().expect("there is at least one segment");
-    let Replay { log_metadata, mut extents, entries, .. } = replay.finish(dir)?;
     let segment_info = extents.pop_back().expect("every segment has an extent");
     let recovered = Recovered {
         hard_state: log_metadata.hard_state.clone(),
         snapshot: log_metadata.snapshot.clone(),
         base: log_metadata.base,
-        entries,
+        entries: entries.into(),
     };
     let active = ActiveSegment {
         segment_info,
@@ -76,9 +81,42 @@ fn sync(disk: &dyn Disk, segments: &mut [Segment]) -> Result<(), DiskError> {
     synced.map_err(|(position, error)| DiskError::new("sync", &segments[position].path, error))
 }
 
-/// Reads the whole WAL. After an error, `segments` and `replay` hold its valid prefix, and the
-/// error reports the last valid entry.
-pub(super) fn read(
+/// Opens all segments, and replays those that are not retired.
+pub(super) fn read_needed(
+    disk: &dyn Disk,
+    dir: &Path,
+    owner: &LogOwner,
+) -> Result<(Vec<Segment>, Replay), StorageError> {
+    let mut segments = Vec::new();
+    open_segments(disk, dir, owner, &mut segments)?;
+    let (last, sealed) = segments.split_last_mut().expect("there is at least one segment");
+    let mut replay = Replay::default();
+    last.read_last(&mut replay)?;
+
+    let mut next = last.header;
+    for segment in sealed.iter_mut().rev() {
+        if replay.is_complete() {
+            segment.check_len()?;
+        } else {
+            replay.prepend(segment, &next)?;
+        }
+        next = segment.header;
+    }
+    replay.check_complete(dir)?;
+    Ok((segments, replay))
+}
+
+/// Finds the first corruption and the last valid entry, which requires reading from the start.
+fn diagnose(disk: &dyn Disk, dir: &Path, owner: &LogOwner, error: StorageError) -> StorageError {
+    if matches!(error, StorageError::Disk(_)) {
+        return error;
+    }
+    read_all(disk, dir, owner, &mut Vec::new(), &mut Replay::default()).err().unwrap_or(error)
+}
+
+/// Reads the whole WAL, oldest segment first. After an error, `segments` and `replay` hold its
+/// valid prefix, and the error reports the last valid entry.
+pub(super) fn read_all(
     disk: &dyn Disk,
     dir: &Path,
     owner: &LogOwner,
@@ -95,7 +133,8 @@ pub(super) fn read(
         };
         read.map_err(|error| replay.add_last_good(error))?;
     }
-    opened.map_err(|error| replay.add_last_good(error))
+    opened.map_err(|error| replay.add_last_good(error))?;
+    replay.check_complete(dir)
 }
 
 /// The names in a directory. Empty if the directory does not exist.
@@ -158,17 +197,32 @@ pub(super) fn is_untouched(disk: &dyn Disk, path: &Path) -> Result<bool, DiskErr
     Ok(frame.records == 1 && rest.iter().all(|&byte| byte == 0))
 }
 
+/// Describes a segment as holding no needed entries.
+fn empty_extent(segment: &Segment) -> SegmentInfo {
+    SegmentInfo {
+        number: segment.header.number,
+        path: segment.path.clone(),
+        len: segment.len,
+        last: Index(0),
+    }
+}
+
 /// The state of the WAL replay so far.
 #[derive(Default)]
 pub(super) struct Replay {
+    /// The log summary before the oldest replayed record.
+    head: LogMetadata,
+    /// The log summary after the newest replayed record.
     pub(super) log_metadata: LogMetadata,
     /// The segments that have been read.
     extents: VecDeque<SegmentInfo>,
     /// The first and the last entry in each segment, as written. Later records may have replaced
     /// some of them.
-    pub(super) spans: Vec<Option<(LogId, LogId)>>,
-    /// The newest entries, without a gap. Earlier entries were in segments that have been removed.
-    pub(super) entries: Vec<Entry>,
+    pub(super) spans: VecDeque<Option<(LogId, LogId)>>,
+    /// The newest entries, without a gap. Earlier entries are compacted, or in older segments.
+    pub(super) entries: VecDeque<Entry>,
+    /// A later segment compacts the entries up to this index, so they are checked but not kept.
+    compacted: Index,
     pub(super) frames: u64,
     /// The arena for the entries' commands.
     arena: BytesArena,
@@ -176,13 +230,27 @@ pub(super) struct Replay {
 
 impl Replay {
     pub(super) fn add_segment(&mut self, segment: &Segment) {
-        self.spans.push(None);
-        self.extents.push_back(SegmentInfo {
-            number: segment.header.number,
-            path: segment.path.clone(),
-            len: segment.len,
-            last: Index(0),
-        });
+        self.spans.push_back(None);
+        self.extents.push_back(empty_extent(segment));
+    }
+
+    /// Adds the segment before those replayed so far. `next` is its successor's header.
+    fn prepend(&mut self, segment: &mut Segment, next: &SegmentHeader) -> Result<(), StorageError> {
+        let mut earlier = Self { compacted: self.log_metadata.base.index, ..Self::default() };
+        segment.read_sealed(next, &mut earlier)?;
+        if earlier.log_metadata != self.head {
+            let reason = "it does not match the head record of the next segment";
+            return Err(StorageError::corrupt(&segment.path, Some(segment.end), reason));
+        }
+        // Later segments have replaced or truncated everything from their first entry onwards.
+        earlier.truncate_from(Some(self.first_index()));
+
+        self.head = earlier.head;
+        self.frames += earlier.frames;
+        extend_front(&mut self.extents, earlier.extents);
+        extend_front(&mut self.spans, earlier.spans);
+        extend_front(&mut self.entries, earlier.entries);
+        Ok(())
     }
 
     pub(super) fn apply_frame(&mut self, records: Vec<Record>, first: bool) -> Result<(), String> {
@@ -199,7 +267,10 @@ impl Replay {
 
     fn apply_record(&mut self, record: Record) -> Result<(), String> {
         match record {
-            Record::Head(log_metadata) if self.frames == 0 => self.log_metadata = log_metadata,
+            Record::Head(log_metadata) if self.frames == 0 => {
+                self.head.clone_from(&log_metadata);
+                self.log_metadata = log_metadata;
+            }
             Record::Head(log_metadata) if self.log_metadata == log_metadata => (),
             Record::Head(log_metadata) => {
                 return Err(format!(
@@ -221,8 +292,7 @@ impl Replay {
                 self.truncate_from(dropped_from);
             }
             Record::HardState(state) => self.log_metadata.set_hard_state(&state)?,
-            Record::Entries(mut entries) => {
-                self.arena.take_out(&mut entries);
+            Record::Entries(entries) => {
                 for entry in entries {
                     self.append(entry)?;
                 }
@@ -231,17 +301,20 @@ impl Replay {
         Ok(())
     }
 
-    fn append(&mut self, entry: Entry) -> Result<(), String> {
+    fn append(&mut self, mut entry: Entry) -> Result<(), String> {
         let dropped_from = self.log_metadata.append(&entry)?;
         self.truncate_from(dropped_from);
         if let Some(segment_info) = self.extents.back_mut() {
             segment_info.last = entry.id.index;
         }
-        if let Some(span) = self.spans.last_mut() {
+        if let Some(span) = self.spans.back_mut() {
             let (_first, last) = span.get_or_insert((entry.id, entry.id));
             *last = entry.id;
         }
-        self.entries.push(entry);
+        if self.compacted < entry.id.index {
+            self.arena.take_out(std::slice::from_mut(&mut entry));
+            self.entries.push_back(entry);
+        }
         Ok(())
     }
 
@@ -257,25 +330,36 @@ impl Replay {
         self.entries.drain(..self.entries.partition_point(|entry| entry.id.index <= base));
     }
 
-    /// Removes entries that are no longer needed, and checks that the others are complete.
-    pub(super) fn finish(mut self, dir: &Path) -> Result<Self, StorageError> {
-        self.drop_compacted();
-        let base = self.log_metadata.base.index;
-        let last = self.log_metadata.last.index;
-        let first = self.entries.first().map_or(last.next(), |entry| entry.id.index);
-        if first != base.next() {
-            let reason = format!(
-                "entries {} to {} are in none of the segments: the oldest ones are missing",
-                base.next(),
-                first.prev()
-            );
-            return Err(StorageError::corrupt(dir, None, reason));
+    /// The index at which `entries` starts.
+    fn first_index(&self) -> Index {
+        self.entries.front().map_or(self.log_metadata.last.index.next(), |entry| entry.id.index)
+    }
+
+    /// Whether the replay has found all entries that are not compacted.
+    fn is_complete(&self) -> bool {
+        self.first_index() == self.log_metadata.base.index.next()
+    }
+
+    fn check_complete(&self, dir: &Path) -> Result<(), StorageError> {
+        if self.is_complete() {
+            return Ok(());
         }
-        Ok(self)
+        let reason = format!(
+            "entries {} to {} are in none of the segments: the oldest ones are missing",
+            self.log_metadata.base.index.next(),
+            self.first_index().prev()
+        );
+        Err(StorageError::corrupt(dir, None, reason))
     }
 
     /// Adds the last valid entry to an error.
     fn add_last_good(&self, error: StorageError) -> StorageError {
         if self.frames == 0 { error } else { error.with_last_good(self.log_metadata.last) }
+    }
+}
+
+fn extend_front<T>(items: &mut VecDeque<T>, earlier: VecDeque<T>) {
+    for item in earlier.into_iter().rev() {
+        items.push_front(item);
     }
 }

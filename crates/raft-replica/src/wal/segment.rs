@@ -24,16 +24,15 @@ pub(super) struct Segment {
     pub(super) end: u64,
     pub(super) next_frame: u64,
     pub(super) checksum: u32,
+    /// Whether the bytes after `end` are known to be zero.
+    is_tail_zero: bool,
 }
 
 impl Segment {
     /// The cluster and node to which the segment belongs.
     pub(super) fn owner(disk: &dyn Disk, path: &Path) -> Result<LogOwner, StorageError> {
         let file = disk.open(path).during("open", path)?;
-        let mut sector = [0; SECTOR];
-        let count = file.read_at(0, &mut sector).during("read", path)?;
-        let header = SegmentHeader::decode(&sector[..count]);
-        header.map(|header| header.owner).map_err(|reason| reason.in_file(path, 0))
+        Ok(read_header(&*file, path)?.owner)
     }
 
     pub(super) fn open(
@@ -44,9 +43,7 @@ impl Segment {
     ) -> Result<Self, StorageError> {
         let file = disk.open(&path).during("open", &path)?;
         let len = file.len().during("read", &path)?;
-        let mut window = Window::default();
-        let sector = window.get(&*file, 0, SECTOR).during("read", &path)?;
-        let header = SegmentHeader::decode(sector).map_err(|reason| reason.in_file(&path, 0))?;
+        let header = read_header(&*file, &path)?;
         if header.owner != *owner {
             let found = header.owner.to_string();
             let expected = owner.to_string();
@@ -61,11 +58,12 @@ impl Segment {
             file,
             len,
             header,
-            window,
+            window: Window::default(),
             last_frame: FIRST_FRAME,
             end: FIRST_FRAME,
             next_frame: header.first_frame,
             checksum: header.seed(),
+            is_tail_zero: false,
         })
     }
 
@@ -105,6 +103,10 @@ impl Segment {
         if self.end == FIRST_FRAME {
             return Err(self.corrupt("invalid first frame"));
         }
+        self.is_tail_zero = self.rest_is_zero()?;
+        if self.is_tail_zero {
+            return Ok(());
+        }
         if let Some(later) = self.find_later_frame()? {
             let reason = format!("invalid frame, followed by an intact one at byte {later}");
             return Err(self.corrupt(&reason));
@@ -114,7 +116,7 @@ impl Segment {
 
     /// Checks the file length. A truncated file may have lost frames, which zero-filling would
     /// hide. Call this after reading the frames, so that the error can report the last valid entry.
-    fn check_len(&self) -> Result<(), StorageError> {
+    pub(super) fn check_len(&self) -> Result<(), StorageError> {
         let found = self.len;
         let expected = self.header.len;
         if found == expected {
@@ -170,16 +172,10 @@ impl Segment {
     /// previous one is durable, so finding one indicates corruption rather than a torn write.
     fn find_later_frame(&mut self) -> Result<Option<u64>, StorageError> {
         let first = self.end + SECTOR as u64;
-        let mut checksums = None;
+        let mut checksums = Checksums::new(first);
         let mut offset = first;
         while offset < self.len {
             if let Some(header) = self.header_at(offset)? {
-                let checksums = match &mut checksums {
-                    Some(checksums) => checksums,
-                    none => none.insert(
-                        Checksums::read(&*self.file, first, self.len).during("read", &self.path)?,
-                    ),
-                };
                 let from = offset + FRAME_HEADER as u64;
                 let to = from + u64::from(header.len);
                 let before = header.checksum_of_fields(self.header.seed());
@@ -211,7 +207,7 @@ impl Segment {
 
     /// Describes the bytes after the last frame, unless all are zero.
     pub(super) fn find_cut(&mut self) -> Result<Option<Cut>, StorageError> {
-        if self.rest_is_zero()? {
+        if self.is_tail_zero {
             return Ok(None);
         }
         let Self { window, file, path, .. } = self;
@@ -243,6 +239,12 @@ impl Segment {
     }
 }
 
+fn read_header(file: &dyn DiskFile, path: &Path) -> Result<SegmentHeader, StorageError> {
+    let mut sector = [0; SECTOR];
+    let count = file.read_at(0, &mut sector).during("read", path)?;
+    SegmentHeader::decode(&sector[..count]).map_err(|reason| reason.in_file(path, 0))
+}
+
 /// A read-ahead buffer, which saves a system call for each small frame.
 #[derive(Default)]
 struct Window {
@@ -259,16 +261,28 @@ impl Window {
         let at = match self.position(offset, count) {
             Some(at) => at,
             None => {
-                if self.buffer.len() < count.max(READ_AHEAD_BYTES) {
-                    self.buffer = vec![0; count.max(READ_AHEAD_BYTES)];
-                }
-                self.count = file.read_at(offset, &mut self.buffer)?;
-                self.start = offset;
+                self.slide(file, offset, count.max(READ_AHEAD_BYTES))?;
                 0
             }
         };
         let end = (at + count).min(self.count);
         Ok(&self.buffer[at..end])
+    }
+
+    /// Moves the window to the `count` bytes at `offset`, and reads those that it lacks.
+    fn slide(&mut self, file: &dyn DiskFile, offset: u64, count: usize) -> io::Result<()> {
+        let kept = self.position(offset, 0).unwrap_or(self.count)..self.count;
+        self.start = offset;
+        self.count = kept.len();
+        if self.buffer.len() < count {
+            let old = std::mem::replace(&mut self.buffer, vec![0; count]);
+            self.buffer[..self.count].copy_from_slice(&old[kept]);
+        } else {
+            self.buffer.copy_within(kept, 0);
+        }
+        let missing = &mut self.buffer[self.count..count];
+        self.count += file.read_at(offset + self.count as u64, missing)?;
+        Ok(())
     }
 
     /// The position of these bytes in the buffer, if it contains all of them.

@@ -34,4 +34,5 @@ mod volatile_disk;
 mod wal;
 mod wal_corruption;
 mod wal_crash;
+mod wal_restart;
 mod wal_space;
