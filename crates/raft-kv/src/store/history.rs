@@ -170,7 +170,9 @@ impl History {
     pub(super) fn trim(&mut self, compacted: i64, newest: i64, deletable: u64, bytes: u64) {
         let stop = self.start + bytes + 2 * BLOCK_BYTES;
         let limits = self.limits;
-        while (limits.bytes < self.bytes() || self.complete_from < compacted) && self.start < stop {
+        // The revision before `complete_from` may span further blocks.
+        while (limits.bytes < self.bytes() || self.complete_from <= compacted) && self.start < stop
+        {
             let Some(first) = self.closed.front() else { return };
             let is_surplus = limits.bytes < self.bytes()
                 && WINDOW_BYTES <= self.open.end - first.end
