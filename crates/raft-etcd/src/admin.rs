@@ -8,7 +8,7 @@ use raft_api::etcd::{
     MoveLeaderResponse, ResponseHeader, SnapshotRequest, StatusRequest, StatusResponse,
 };
 use raft_kv::{ReadBudget, Store};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 use tonic::{Code, Request, Response, Status};
 
 use crate::backend::LONG_READ_STEPS;
@@ -159,12 +159,17 @@ impl Maintenance for AdminService {
         }))
     }
 
-    /// A no-op: the store has no database file and frees memory automatically.
+    /// Returns freed memory to the system; there is no database file to shrink. After half the
+    /// remaining time, the call succeeds and the work continues in the background.
     async fn defragment(
         &self,
         request: Request<DefragmentRequest>,
     ) -> Result<Response<DefragmentResponse>, Status> {
-        Ok(Response::new(DefragmentResponse { header: self.header(&request).await? }))
+        let deadline = until_of(&request);
+        let header = self.header(&request).await?;
+        let remaining = deadline.saturating_duration_since(Instant::now());
+        let _elapsed = timeout(remaining / 2, self.0.node().return_freed_memory()).await;
+        Ok(Response::new(DefragmentResponse { header }))
     }
 
     async fn hash(&self, request: Request<HashRequest>) -> Result<Response<HashResponse>, Status> {

@@ -68,6 +68,13 @@ pub trait Node: Debug + Send + Sync + 'static {
     /// Measures the memory headroom for reads and streams, in bytes. 0 under memory pressure.
     fn free_memory(&self) -> u64;
 
+    /// Returns freed memory to the system, while the node continues to serve requests.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe. The work continues in the background.
+    async fn return_freed_memory(&self);
+
     /// Whether the node is replacing its store, in which case all clones of the old store must be
     /// dropped.
     fn replaces_store(&self) -> bool;

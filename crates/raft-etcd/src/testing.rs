@@ -246,6 +246,8 @@ impl Node for MemoryNode {
         self.free_memory.load(Ordering::Relaxed)
     }
 
+    async fn return_freed_memory(&self) {}
+
     fn replaces_store(&self) -> bool {
         self.replaces_store.load(Ordering::Relaxed)
     }

@@ -11,15 +11,16 @@
 //! server's memory usage.
 //!
 //! **Both retain freed memory.** By default they would return it to the kernel in bulk and from any
-//! thread, causing pauses and then page faults. The node releases it only when the process
-//! approaches its memory limit.
+//! thread, causing pauses and then page faults. The node decides when to return it: gradually after
+//! a peak, and at once near its memory limit.
 //!
 //! mimalloc also uses huge pages, which save many page faults for a large state. But they inflate a
 //! small process by two megabytes per size class, and the first thread to touch a huge page blocks
-//! while the kernel zeroes it. The start of the heap therefore uses small pages, and the rest huge
-//! pages.
+//! while the kernel zeroes it. The start of the heap and of each thread's memory therefore uses
+//! small pages, and the rest huge pages.
 
 use std::alloc::{GlobalAlloc, Layout, System};
+use std::sync::OnceLock;
 
 use mimalloc::MiMalloc;
 use rustix::mm::{Advice, madvise};
@@ -29,7 +30,7 @@ use rustix::mm::{Advice, madvise};
 pub struct Allocator;
 
 /// The maximum size of a small block.
-const SMALL_BLOCK_BYTES_MAX: usize = 32 << 10;
+pub(crate) const SMALL_BLOCK_BYTES_MAX: usize = 32 << 10;
 
 #[expect(unsafe_code, reason = "an allocator has no safe interface")]
 // SAFETY: each block goes back to the allocator that it came from, because the layout of a block
@@ -100,6 +101,17 @@ const PURGE_DELAY: libmimalloc_sys::mi_option_t = 15;
 #[cfg(target_env = "gnu")]
 const MMAP_THRESHOLD: libc::c_int = 32 << 20;
 
+/// The trim threshold at which the system allocator never shrinks its heap.
+#[cfg(target_env = "gnu")]
+pub(crate) const NEVER_TRIM: libc::c_int = -1;
+
+/// The size and alignment of a segment: the unit in which mimalloc assigns memory to threads.
+pub(crate) const SEGMENT_BYTES: usize =
+    if cfg!(target_pointer_width = "64") { 32 << 20 } else { 4 << 20 };
+
+/// The size of mimalloc's first reservation, which it fills from the start.
+const FIRST_ARENA_BYTES: usize = 1 << 30;
+
 /// How many bytes at the start of the heap use small pages.
 const SMALL_PAGE_REGION_BYTES: usize = 256 << 20;
 
@@ -110,11 +122,27 @@ const HUGE_PAGE_BYTES: usize = 2 << 20;
 /// which memory it can release on demand.
 const RETENTION_MS: libc::c_long = i32::MAX as libc::c_long;
 
+/// The [`program_break`] when the settings were applied.
+pub(crate) static INITIAL_BREAK: OnceLock<usize> = OnceLock::new();
+
 /// Applies the settings. [`Allocator`] must be the global allocator, and the process must still be
 /// single-threaded.
 pub(crate) fn configure() {
     retain_freed_memory();
     start_with_small_pages();
+    INITIAL_BREAK.get_or_init(program_break);
+}
+
+/// Whether the settings were applied. An application with its own `main` has its own allocator.
+pub(crate) fn retains_memory() -> bool {
+    INITIAL_BREAK.get().is_some()
+}
+
+/// The end of the system allocator's heap.
+#[expect(unsafe_code, reason = "sbrk has no safe interface")]
+pub(crate) fn program_break() -> usize {
+    // SAFETY: an increment of 0 only reads the address.
+    unsafe { libc::sbrk(0) }.addr()
 }
 
 /// Retains freed memory for reuse. All threads share one arena for large blocks.
@@ -126,7 +154,7 @@ fn retain_freed_memory() {
     // SAFETY: the function accepts any number, and no other thread exists yet.
     unsafe {
         libc::mallopt(libc::M_ARENA_MAX, 1);
-        libc::mallopt(libc::M_TRIM_THRESHOLD, -1);
+        libc::mallopt(libc::M_TRIM_THRESHOLD, NEVER_TRIM);
         libc::mallopt(libc::M_MMAP_THRESHOLD, MMAP_THRESHOLD);
     }
 }
@@ -135,11 +163,19 @@ fn retain_freed_memory() {
 /// ignored.
 #[expect(unsafe_code, reason = "madvise has no safe interface")]
 fn start_with_small_pages() {
-    // The allocator has already reserved its first gigabyte, and fills it from the start.
     let first = Box::new(0_u8);
     let first = std::ptr::from_ref(first.as_ref());
-    let heap_start = first.wrapping_byte_sub(first.addr() % HUGE_PAGE_BYTES).cast_mut().cast();
-    // SAFETY: this advice does not change the content of any memory, and the kernel skips unmapped
-    // pages.
-    let _ignored = unsafe { madvise(heap_start, SMALL_PAGE_REGION_BYTES, Advice::LinuxNoHugepage) };
+    let heap_start = first.wrapping_byte_sub(first.addr() % SEGMENT_BYTES).cast_mut();
+    let use_small_pages = |offset: usize, len: usize| {
+        let start = heap_start.wrapping_add(offset).cast();
+        // SAFETY: this advice does not change the content of any memory, and the kernel skips
+        // unmapped pages.
+        let _ignored = unsafe { madvise(start, len, Advice::LinuxNoHugepage) };
+    };
+
+    use_small_pages(0, SMALL_PAGE_REGION_BYTES);
+    // Each thread has its own segment, and most use only a few kilobytes at its start.
+    for offset in (SMALL_PAGE_REGION_BYTES..FIRST_ARENA_BYTES).step_by(SEGMENT_BYTES) {
+        use_small_pages(offset, HUGE_PAGE_BYTES);
+    }
 }

@@ -5,4 +5,23 @@ pub(crate) mod available;
 pub(crate) mod budget;
 mod fragmentation;
 pub(crate) mod gauge;
+#[cfg(feature = "mimalloc")]
+mod purge;
 mod release;
+mod scavenger;
+
+/// With its default settings, the system allocator returns memory by itself.
+#[cfg(not(feature = "mimalloc"))]
+mod purge {
+    pub(super) fn is_needed() -> bool {
+        false
+    }
+
+    pub(super) fn own_segments() -> impl Future<Output = ()> {
+        std::future::ready(())
+    }
+
+    pub(super) fn unowned_segments() {}
+
+    pub(super) fn large_blocks() {}
+}

@@ -30,6 +30,7 @@ use tokio::sync::{Notify, watch};
 use super::available::allocated;
 use super::fragmentation::{Fragmentation, Sample};
 use super::release::{release, release_current_thread};
+use super::scavenger::Scavenger;
 use crate::logging::throttle::LogThrottle;
 
 /// The watermarks, as percentages of the limit.
@@ -64,6 +65,7 @@ const STAGE_DURATION: Duration = Duration::from_millis(500);
 #[derive(Debug, Default)]
 pub(crate) struct MemoryGauge {
     state: Mutex<GaugeState>,
+    pub(crate) scavenger: Scavenger,
     eviction: Notify,
     warnings: LogThrottle<Relief>,
 }
@@ -74,6 +76,8 @@ struct GaugeState {
     limit: u64,
     is_enforced: bool,
     used: u64,
+    /// The total of the replica's estimates.
+    estimate: u64,
     next_sample_at: Option<Instant>,
     /// The size of the process after the last release, and when the next may follow without growth.
     used_after_release: u64,
@@ -122,6 +126,7 @@ impl MemoryGauge {
     pub(super) fn relief(&self, replica: ReplicaLoad) -> Relief {
         let now = Instant::now();
         let mut state = self.state.lock();
+        state.estimate = replica.estimates.total();
         self.measure_if_due(&mut state, now);
         if state.advance(now, replica) {
             self.evict(&mut state);
@@ -181,9 +186,18 @@ impl MemoryGauge {
         }
     }
 
-    /// Releases the memory of the calling thread whenever another thread releases memory. Never
-    /// returns.
+    /// Returns freed memory to the system after each peak, regardless of the watermarks.
+    pub(crate) async fn run_scavenger(&self) {
+        self.scavenger.run(|| self.state.lock().estimate).await;
+    }
+
+    /// Releases the memory of the calling thread whenever the scavenger or another thread releases
+    /// memory. Never returns.
     pub(crate) async fn watch_releases(&self) {
+        tokio::join!(self.scavenger.assist(), self.follow_releaser());
+    }
+
+    async fn follow_releaser(&self) {
         let mut releaser = self.state.lock().releaser.subscribe();
         while releaser.changed().await.is_ok() {
             if *releaser.borrow_and_update() != Some(thread::current().id()) {

@@ -1,4 +1,4 @@
-//! Returns freed memory to the system.
+//! Returns freed memory to the system at once, under memory pressure. This pauses the node.
 //!
 //! The allocators retain freed memory, which avoids pauses and page faults. But each allocator and
 //! each thread stays at its own high-water mark. These would add up after a shift from small to

@@ -202,6 +202,10 @@ impl Node for EtcdNode {
         self.context.node.budget.gauge.free()
     }
 
+    async fn return_freed_memory(&self) {
+        self.context.node.budget.gauge.scavenger.scavenge().await;
+    }
+
     fn replaces_store(&self) -> bool {
         self.context.node.budget.gauge.replaces_state()
     }

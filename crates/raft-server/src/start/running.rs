@@ -240,7 +240,9 @@ impl Running {
         network.spawn(dialing.run());
         network.spawn(copies.run());
         network.spawn(Arc::clone(&budget).watch_limit(node));
-        network.spawn(async move { budget.gauge.watch_releases().await });
+        network.spawn(async move {
+            tokio::join!(budget.gauge.watch_releases(), budget.gauge.run_scavenger());
+        });
 
         network.spawn(withdrawn.map(move |()| driver_stop.cancel()));
         let mut driver = JoinSet::new();

@@ -1,10 +1,14 @@
 //! Workloads whose memory use the node's estimates miss. The node must measure its actual usage,
-//! and stay within twice `storage.memory`.
+//! stay within twice `storage.memory`, and return freed memory after a peak.
 
 use bytes::{BufMut as _, Bytes};
 use raft_api::etcd::kv_client::KvClient;
+use raft_api::etcd::maintenance_client::MaintenanceClient;
 use raft_api::etcd::request_op::Request as Op;
-use raft_api::etcd::{DeleteRangeRequest, PutRequest, RequestOp, TxnRequest};
+use raft_api::etcd::{
+    CompactionRequest, DefragmentRequest, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp,
+    TxnRequest,
+};
 use test_support::{Cluster, TIME_LIMIT, connect, until};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -20,15 +24,19 @@ async fn started() -> Cluster {
     cluster
 }
 
-/// File-backed pages do not count, because the kernel can reclaim them.
-fn assert_within_limit(cluster: &Cluster) {
+/// Reads a size from the process status, in bytes.
+fn status_bytes(cluster: &Cluster, field: &str) -> usize {
     let status = std::fs::read_to_string(format!("/proc/{}/status", cluster.pid(1)));
     let status = status.expect("the node is running");
     let kibibytes = status.lines().find_map(|line| {
-        line.strip_prefix("RssFile:")?.trim().strip_suffix(" kB")?.parse::<usize>().ok()
+        line.strip_prefix(field)?.trim().strip_suffix(" kB")?.parse::<usize>().ok()
     });
-    let file_backed = 1024 * kibibytes.expect("the kernel reports RssFile");
-    let peak = peak_memory(cluster, 1) - file_backed;
+    1024 * kibibytes.expect("the kernel reports the field")
+}
+
+/// File-backed pages do not count, because the kernel can reclaim them.
+fn assert_within_limit(cluster: &Cluster) {
+    let peak = peak_memory(cluster, 1) - status_bytes(cluster, "RssFile:");
     assert!(peak <= 128 << 20, "{} MiB", peak >> 20);
 }
 
@@ -98,4 +106,60 @@ async fn node_recovers_from_heap_fragmentation() {
         }
     }
     assert_within_limit(&cluster);
+}
+
+/// Writes 40 MB to each allocator, far below the memory limit. Then deletes and compacts all but a
+/// few scattered values.
+async fn after_peak() -> Cluster {
+    let mut cluster = Cluster::with(1, "  memory: 2GiB\n");
+    cluster.start(1);
+    cluster.put("first", b"").await;
+    let mut kv = KvClient::new(connect(&cluster.client_address(1)).await);
+    for batch in 0..80 {
+        let len = if batch % 2 == 0 { 8000 } else { 100_000 };
+        let puts = (0..1_000_000 / len).map(|number| {
+            let prefix = if number == 0 && batch % 9 == 0 { "kept" } else { "peak" };
+            let key = format!("{prefix}/{batch}/{number}").into();
+            Op::RequestPut(PutRequest { key, value: vec![7; len].into(), ..Default::default() })
+        });
+        assert!(write(&mut kv, puts).await);
+    }
+    assert!(check_shrunk(&cluster).is_err());
+
+    let peak =
+        DeleteRangeRequest { key: "peak/".into(), range_end: "peak0".into(), prev_kv: false };
+    let deleted_at = kv.delete_range(peak).await.unwrap().into_inner().header.unwrap().revision;
+    cluster.put("later", b"").await;
+    kv.compact(CompactionRequest { revision: deleted_at + 1, physical: true }).await.unwrap();
+    cluster
+}
+
+fn check_shrunk(cluster: &Cluster) -> Result<(), String> {
+    let mebibytes = status_bytes(cluster, "RssAnon:") >> 20;
+    if mebibytes < 36 { Ok(()) } else { Err(format!("{mebibytes} MiB")) }
+}
+
+#[tokio::test]
+async fn node_returns_freed_memory_after_a_peak() {
+    let cluster = after_peak().await;
+    until("a small process", async || check_shrunk(&cluster)).await;
+}
+
+/// Consecutive calls leave no time for an automatic pass.
+#[tokio::test]
+async fn defragment_returns_freed_memory_and_keeps_the_data() {
+    let cluster = after_peak().await;
+    let channel = connect(&cluster.client_address(1)).await;
+    let mut maintenance = MaintenanceClient::new(channel.clone());
+    until("a small process", async || {
+        maintenance.defragment(DefragmentRequest {}).await.unwrap();
+        check_shrunk(&cluster)
+    })
+    .await;
+
+    let kept =
+        RangeRequest { key: "kept/".into(), range_end: "kept0".into(), ..Default::default() };
+    let kept = KvClient::new(channel).range(kept).await.unwrap().into_inner().kvs;
+    assert_eq!(kept.len(), 9);
+    assert!(kept.iter().all(|pair| pair.value.iter().all(|&byte| byte == 7)));
 }
