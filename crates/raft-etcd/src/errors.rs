@@ -77,8 +77,13 @@ impl From<NodeError> for Status {
             ),
             NodeError::Evicted => etcd_error(
                 Code::Unavailable,
-                "the member must reclaim the memory that this response holds: try again, read \
-                 faster, or raise `storage.memory`",
+                "the member aborted this response, because it is loading a snapshot or is low on \
+                 memory (`storage.memory`): try again",
+            ),
+            NodeError::UnreadResponses => etcd_error(
+                Code::Unavailable,
+                "request timed out, because unread responses fill their share of \
+                 `storage.memory`: look for stalled clients, or raise this setting",
             ),
             NodeError::NoSpace => {
                 etcd_error(Code::ResourceExhausted, "mvcc: database space exceeded")
@@ -122,7 +127,10 @@ pub fn status_of(error: StoreError) -> Status {
         StoreError::NotUpgraded | StoreError::LeaseRenewed => {
             etcd_error(Code::FailedPrecondition, error)
         }
-        StoreError::ReadsTooMuch => etcd_error(Code::ResourceExhausted, error),
+        StoreError::ReadsTooMuch => etcd_error(
+            Code::ResourceExhausted,
+            format_args!("{error}: a write may read 250000 keys and return 15 MiB"),
+        ),
     }
 }
 

@@ -238,7 +238,7 @@ impl KvCall {
             encoder.backend.fill_header(&mut response.header);
             Ok(encoder.encode(response.encoded_len(), |out| response.encode_raw(out)))
         };
-        self.read(is_serializable, read).await
+        self.read(is_serializable, &Arc::new(read)).await
     }
 
     /// Runs a read, checking permissions against the same state, and encodes the response. If the
@@ -246,7 +246,7 @@ impl KvCall {
     async fn read<T: Send + 'static, R>(
         &self,
         is_serializable: bool,
-        read: R,
+        read: &Arc<R>,
     ) -> Result<T, CallError>
     where
         R: Fn(&Store, &Rights, ReadBudget, &Encoder) -> Result<Encoded<T>, StoreError>
@@ -256,10 +256,9 @@ impl KvCall {
     {
         let freshness =
             if is_serializable { self.serializable_freshness } else { Freshness::Linearizable };
-        let read = Arc::new(read);
         let mut encoder = self.encoder.clone();
         loop {
-            let read = Arc::clone(&read);
+            let read = Arc::clone(read);
             let identity = self.identity.clone();
             let attempt = move |store: &Store, budget| {
                 read(store, &store.rights(&identity)?, budget, &encoder)
@@ -272,7 +271,12 @@ impl KvCall {
             {
                 Ok(response) => return Ok(response),
                 // Reserve an eighth extra, because the response may grow before the next attempt.
-                Err(Shortage { budget, bytes }) => self.reserve(&budget, bytes + bytes / 8).await?,
+                Err(Shortage { budget, bytes }) => {
+                    let reserved = Box::pin(self.reserve(&budget, bytes + bytes / 8)).await;
+                    reserved.map_err(|_timed_out| {
+                        self.encoder.backend.fail_read(NodeError::UnreadResponses)
+                    })?
+                }
             };
         }
     }

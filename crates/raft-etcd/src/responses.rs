@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep};
 use tonic::Status;
 
 use crate::caller::Caller;
-use crate::{Backend, NodeError};
+use crate::{Backend, Node, NodeError};
 
 /// The memory overhead of an open stream: its task, its queue and tonic's buffers.
 pub(crate) const STREAM_BYTES: usize = 32 << 10;
@@ -112,6 +112,11 @@ impl<T> PinningSender<T> {
     }
 }
 
+/// Whether the node cannot afford a snapshot for a slow client.
+pub(crate) fn needs_memory(node: &dyn Node) -> bool {
+    node.replaces_store() || node.free_memory() == 0
+}
+
 /// Waits until the node replaces its store, or is low on memory after `slow_at`.
 async fn eviction(backend: &Backend, slow_at: Instant) {
     let node = backend.node();
@@ -123,7 +128,7 @@ async fn eviction(backend: &Backend, slow_at: Instant) {
     }
     // Each measurement is a system call, so only the response that has been blocked longest polls.
     let _monitor = backend.memory_monitor().lock().await;
-    while !node.replaces_store() && node.free_memory() > 0 {
+    while !needs_memory(node) {
         sleep(MEMORY_CHECK_INTERVAL).await;
     }
 }

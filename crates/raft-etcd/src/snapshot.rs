@@ -102,7 +102,7 @@ impl SnapshotError {
                  cleanly stopped member, add --skip-hash-check"
             }
             Self::UnknownVersion(_) => {
-                "upgrade raft-server, or downgrade etcd to 3.7 and save a new snapshot"
+                "use a snapshot from etcd 3.7 or earlier, or upgrade raft-server"
             }
             Self::TooLarge(_) | Self::TooManyDeletions => {
                 "run `etcdctl compaction` and `etcdctl defrag`, and save a new snapshot"

@@ -62,6 +62,8 @@ impl JsonWriter {
         self.remaining -= bytes.len();
         self.input =
             if self.input.is_empty() { bytes } else { [&self.input[..], &bytes].concat().into() };
+        // Base64 adds a third. Growing the text instead could double its size.
+        self.text.reserve(self.input.len() * 3 / 2);
         while self.step().is_some() {}
         if self.remaining == 0 && !self.is_done() {
             return Err(Status::internal("the response cannot be written as JSON"));

@@ -7,6 +7,7 @@
 #[cfg(test)]
 mod tests;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
@@ -18,18 +19,28 @@ use raft_kv::request::{KeyUse, StoreError, check_range, has_filter};
 use raft_kv::{KeyRange, RangeScan, ReadBudget, Store};
 use raft_rpc::Reservation;
 use tokio::runtime::Handle;
+use tokio::time::{Instant, sleep_until};
 use tonic::{Code, Status};
 
 use super::{CONNECTION_RESPONSE_MAX, Encoded, Encoder, HEADER_TAG, KvCall, KvMethod, Reply};
+use crate::backend::LONG_READ_STEPS;
 use crate::errors::CallError;
-use crate::responses::{PinningSender, Responses};
+use crate::responses::{PinningSender, Responses, needs_memory};
 use crate::{Backend, NodeError};
 
 /// A part ends with the key that reaches this size.
-const PART_BYTES: usize = 256 << 10;
+const PART_BYTES: usize = 128 << 10;
 
-/// The memory for a scan's unsent parts: in its task, its queue and the HTTP/2 send buffer.
-const UNSENT_BYTES_MAX: usize = 5 * PART_BYTES;
+/// A longer chunk is a value of the store. It is sent in copied pieces, because the transport would
+/// otherwise pin all of it after an eviction.
+const CHUNK_BYTES_MAX: usize = PART_BYTES * 3 / 2;
+
+/// The delay before a scan is retried on a node that is low on memory.
+const RETRY_DELAY: Duration = Duration::from_millis(100);
+
+/// The memory for a scan's unsent parts: in its task, its queue and the HTTP/2 send buffer, and as
+/// JSON text.
+const UNSENT_BYTES_MAX: usize = 10 * PART_BYTES;
 
 /// The largest message that gRPC clients accept.
 const MESSAGE_BYTES_MAX: usize = i32::MAX as usize;
@@ -71,11 +82,22 @@ impl KvCall {
             permissions.check(KeyRange::new(&range.key, &range.range_end), KeyUse::Read)?;
             encoder.encode_range(method, store, &range, budget)
         };
-        match self.read(is_serializable, read).await? {
-            Reply::Scan(scan) if scan.exceeds_message_limit() => {
-                Err(NodeError::MessageTooLarge.into())
+        let read = Arc::new(read);
+        let backend = &self.encoder.backend;
+        loop {
+            match self.read(is_serializable, &read).await? {
+                Reply::Scan(scan) if scan.exceeds_message_limit() => {
+                    return Err(NodeError::MessageTooLarge.into());
+                }
+                // The scan would add to the pressure, and then be evicted.
+                Reply::Scan(_) if needs_memory(backend.node()) => (),
+                reply => return Ok(reply),
             }
-            reply => Ok(reply),
+            let retry_at = Instant::now() + RETRY_DELAY;
+            if self.deadline.response < retry_at + RETRY_DELAY {
+                return Err(backend.fail_read(NodeError::ShortOfMemory).into());
+            }
+            Box::pin(sleep_until(retry_at)).await;
         }
     }
 }
@@ -89,9 +111,11 @@ impl Encoder {
         budget: ReadBudget,
     ) -> Result<Encoded<Reply>, StoreError> {
         let buffered_bytes = budget.bytes.min(CONNECTION_RESPONSE_MAX as u64);
+        // The next attempt may have the memory to buffer the response, which avoids the scan queue.
+        let is_final = buffered_bytes < budget.bytes || budget.steps == LONG_READ_STEPS;
         let mut view = match store.view_range(range, ReadBudget::new(budget.steps, buffered_bytes))
         {
-            Err(StoreError::ReadsTooMuch) if budget != ReadBudget::SHORT => {
+            Err(StoreError::ReadsTooMuch) if is_final => {
                 return Ok(self.admit_scan(method, store.scan(range, budget)?));
             }
             view => view?,
@@ -139,7 +163,9 @@ impl Scan {
             let (chunks, scan) = worker.run(permit, move || (self.next_part(), self)).await?;
             self = scan;
             for chunk in chunks {
-                responses.send(self.reservation.clone().hold(chunk)).await?;
+                for piece in pieces(&chunk) {
+                    responses.send(self.reservation.clone().hold(piece)).await?;
+                }
             }
         }
         Ok(())
@@ -217,6 +243,13 @@ fn check_streamable(range: &RangeRequest) -> Result<(), CallError> {
         return Err(CallError::Unsupported("RangeStream does not support revision filters"));
     }
     Ok(())
+}
+
+/// Splits a chunk that exceeds [`CHUNK_BYTES_MAX`] into copies.
+fn pieces(chunk: &Bytes) -> impl Iterator<Item = Bytes> {
+    chunk.chunks(CHUNK_BYTES_MAX).map(|piece| {
+        if piece.len() == chunk.len() { chunk.clone() } else { Bytes::copy_from_slice(piece) }
+    })
 }
 
 fn header_len(header: &ResponseHeader) -> usize {

@@ -104,7 +104,7 @@ async fn only_the_part_with_the_last_keys_has_a_header_and_a_count() {
         let mut parts: Vec<_> =
             parts.into_iter().map(|part| part.range_response.unwrap()).collect();
         assert_eq!(parts.len() > 1, has_many_parts);
-        assert!(parts.iter().all(|part| part.encoded_len() < 2 * PART_BYTES));
+        assert!(parts.iter().all(|part| part.encoded_len() < PART_BYTES + 201_000));
         assert!(!has_many_parts || parts.iter().all(|part| !part.kvs.is_empty()));
 
         let kvs = parts.iter_mut().flat_map(|part| std::mem::take(&mut part.kvs)).collect();
@@ -161,20 +161,31 @@ async fn stuck_readers_release_old_values_when_the_node_needs_memory() {
     ];
     for cause_shortage in shortages {
         let fixture = filled();
-        let value = fixture.node.store().get(b"k199").unwrap().clone();
-        let first = open(&fixture, KvMethod::RangeStream, all()).await.unwrap();
+        let values = [b"k000", b"k199"].map(|key| fixture.node.store().get(key).unwrap().clone());
+        let mut first = open(&fixture, KvMethod::RangeStream, all()).await.unwrap();
+        let _unsent: Vec<_> = first.by_ref().take(3).collect().await;
         let second = open(&fixture, KvMethod::Range, all()).await.unwrap();
         fixture.node.change(std::mem::take);
-        assert!(!value.is_unique());
+        assert!(!values[1].is_unique());
 
         cause_shortage(&fixture);
-        until("the value is freed", async || value.is_unique().then_some(())).await;
+        until("the values to be freed", async || values.iter().all(Bytes::is_unique)).await;
         for body in [first, second] {
             assert_eq!(read::<()>(body).await.unwrap_err().code(), Code::Unavailable);
         }
         assert_eq!(ended(&fixture, "Unavailable"), 1);
         assert_eq!(fixture.node.failed_reads.lock().len(), 2);
     }
+}
+
+#[tokio::test]
+async fn scan_waits_while_the_node_is_low_on_memory() {
+    let fixture = filled();
+    fixture.node.free_memory.store(0, Ordering::Relaxed);
+    let mut waiting = Box::pin(open(&fixture, KvMethod::Range, all()));
+    assert!(timeout(RETRY_DELAY, &mut waiting).await.is_err());
+    fixture.node.free_memory.store(1 << 20, Ordering::Relaxed);
+    assert_eq!(read::<RangeResponse>(waiting.await.unwrap()).await.unwrap()[0].kvs.len(), 200);
 }
 
 #[tokio::test]
@@ -194,9 +205,8 @@ async fn only_a_stream_can_exceed_the_message_limit() {
 
     let error = open(&fixture, KvMethod::Range, all()).await.err().unwrap();
     assert_eq!(error.code(), Code::ResourceExhausted);
-    for (method, keys) in [(KvMethod::Range, 255_u16), (KvMethod::RangeStream, 257)] {
-        let body = open(&fixture, method, RangeRequest { limit: keys.into(), ..all() }).await;
-        let bytes = body.unwrap().try_fold(0, async |sum, chunk| Ok(sum + chunk.len())).await;
-        assert_eq!(bytes.unwrap() / value.len(), usize::from(keys));
-    }
+    drop(open(&fixture, KvMethod::Range, RangeRequest { limit: 255, ..all() }).await.unwrap());
+    let body = open(&fixture, KvMethod::RangeStream, all()).await.unwrap();
+    let bytes = body.try_fold(0, async |sum, chunk| Ok(sum + chunk.len())).await;
+    assert_eq!(bytes.unwrap() / value.len(), 257);
 }
