@@ -132,7 +132,9 @@ impl MemoryGauge {
             self.evict(&mut state);
         }
         let relief = state.relief();
-        state.replaces_state = replica.is_loading || relief == Relief::Reload;
+        // On a full disk, a reload can wait indefinitely for its snapshot.
+        let reloads_soon = relief == Relief::Reload && replica.is_building;
+        state.replaces_state = replica.is_loading || reloads_soon;
         if relief != Relief::None && self.warnings.allows(relief) {
             state.warn(match relief {
                 Relief::None | Relief::DropHistory => "dropping the history",
