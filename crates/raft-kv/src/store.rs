@@ -322,13 +322,14 @@ impl Store {
     /// existed. If `buffer` contains the value, the store may share it instead of copying it.
     fn set(&mut self, key: &[u8], value: &[u8], lease: i64, buffer: Option<&Bytes>) -> bool {
         let shared_value = buffer.and_then(|buffer| share_buffer(value, buffer));
-        // The map and the history share a long value.
-        let shared_value = shared_value
-            .or_else(|| History::is_shared(value).then(|| Bytes::copy_from_slice(value)));
         let existing = match Key::short(key) {
             Some(short) => self.pairs.get_mut(&short),
             None => self.pairs.get_mut(key),
         };
+        // The map and the history share a long value.
+        let shared_value = shared_value.or_else(|| {
+            History::is_shared(value, existing.is_some()).then(|| Bytes::copy_from_slice(value))
+        });
 
         let mut info = KeyInfo::FIRST;
         if self.rules >= RULES_WITH_REVISIONS {

@@ -4,9 +4,9 @@
 //! them, so a command may depend on them. Older changes are a cache, which each node bounds
 //! independently.
 //!
-//! Changes are copied into byte blocks, so memory is written sequentially and a put can overwrite
-//! the old value in the map in place. Large values are referenced instead of copied. A deletion can
-//! cover the whole store, so it references every key and value that is larger than a reference.
+//! Changes are written sequentially into byte blocks. A value is stored once: the map, the change
+//! that wrote it and the change that replaced it all reference it. Small values are copied instead,
+//! so that an overwrite can reuse the old value's buffer in the map.
 //!
 //! ```text
 //! change   revision i64 · key length u32 · key · old version · new version
@@ -37,9 +37,12 @@ const LIMIT_DEFAULT: u64 = 64 << 20;
 /// A block is closed once its changes reach this size.
 const BLOCK_BYTES: u64 = 32 << 10;
 
-/// The longest value stored inline in a block, for puts and for deletions.
-const INLINE_BYTES_MAX: usize = 2 << 10;
-const DELETED_INLINE_BYTES_MAX: usize = 64;
+/// The longest value that a creation or deletion copies into a block. A reference and its count
+/// would be no smaller.
+const INLINE_BYTES_MAX: usize = 64;
+
+/// The longest value that an overwrite copies into a block, which saves two allocations.
+const OVERWRITE_INLINE_BYTES_MAX: usize = 256;
 
 /// Set in the length of a referenced key or value.
 const SHARED: u32 = 1 << 31;
@@ -111,9 +114,9 @@ impl History {
         }
     }
 
-    /// Whether the history refers to this value instead of copying it.
-    pub(super) fn is_shared(value: &[u8]) -> bool {
-        value.len() > INLINE_BYTES_MAX
+    /// Whether a change refers to this value instead of copying it.
+    pub(super) fn is_shared(value: &[u8], is_overwrite: bool) -> bool {
+        value.len() > if is_overwrite { OVERWRITE_INLINE_BYTES_MAX } else { INLINE_BYTES_MAX }
     }
 
     pub(super) fn complete_from(&self) -> i64 {
@@ -126,16 +129,17 @@ impl History {
     }
 
     pub(super) fn push(&mut self, change: &Change<'_>) {
-        self.push_sharing(change, None, INLINE_BYTES_MAX);
+        self.push_sharing(change, None);
     }
 
     pub(super) fn push_deletion(&mut self, revision: i64, key: &Key, old: &Entry) {
         let change = Change { revision, key: key.as_slice(), old: Some(old.version()), new: None };
         let shared_key = if let Key::Long(key) = key { Some(key) } else { None };
-        self.push_sharing(&change, shared_key, DELETED_INLINE_BYTES_MAX);
+        self.push_sharing(&change, shared_key);
     }
 
-    fn push_sharing(&mut self, change: &Change<'_>, key: Option<&Arc<[u8]>>, inline_max: usize) {
+    fn push_sharing(&mut self, change: &Change<'_>, key: Option<&Arc<[u8]>>) {
+        let is_overwrite = change.old.is_some() && change.new.is_some();
         let open = &mut self.open;
         open.data.extend_from_slice(&change.revision.to_le_bytes());
         open.put_len(change.key, key.is_some());
@@ -143,8 +147,8 @@ impl History {
             Some(key) => open.shared_keys.push(Arc::clone(key)),
             None => open.data.extend_from_slice(change.key),
         }
-        open.put_version(change.old, inline_max);
-        open.put_version(change.new, inline_max);
+        open.put_version(change.old, is_overwrite);
+        open.put_version(change.new, is_overwrite);
         open.last_revision = change.revision;
         open.end += change.size();
         open.count += 1;
@@ -266,14 +270,14 @@ impl Block {
         self.data.extend_from_slice(&(len | if is_shared { SHARED } else { 0 }).to_le_bytes());
     }
 
-    fn put_version(&mut self, version: Option<Version<'_>>, inline_max: usize) {
+    fn put_version(&mut self, version: Option<Version<'_>>, is_overwrite: bool) {
         let Some(version) = version else {
             self.data.extend_from_slice(&ABSENT.to_le_bytes());
             return;
         };
         let value = version.value();
         let info = version.info;
-        let is_shared = inline_max < value.len();
+        let is_shared = History::is_shared(value, is_overwrite);
         self.put_len(value, is_shared);
         let numbers = [info.create_revision, info.mod_revision, info.version, info.lease];
         self.data.extend_from_slice(numbers.map(i64::to_le_bytes).as_flattened());

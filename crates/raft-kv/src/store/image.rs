@@ -147,7 +147,14 @@ impl Store {
                 _ => Err(corrupt("a version has an unknown flag")),
             };
             let old = version()?;
-            let new = version()?;
+            let mut new = version()?;
+            // The image has a second copy of a current value. Share the map's instead.
+            if let Some(current) = self.entry(&key)
+                && History::is_shared(&current.value, old.is_some())
+                && new.as_ref() == Some(current)
+            {
+                new = Some(current.clone());
+            }
             self.history.push(&Change {
                 revision,
                 key: &key,

@@ -263,3 +263,20 @@ fn lease_and_history_share_the_keys_and_values_of_the_store() {
         assert_eq!(change.old.unwrap().value().as_ptr(), value.as_ptr());
     }
 }
+
+#[test]
+fn map_and_history_store_each_value_once_even_after_a_restore() {
+    let mut store = Store::new();
+    store.use_rules(raft_kv::RULES_MAX);
+    for (key, byte, length) in [("created", 1, 100), ("updated", 2, 300), ("updated", 3, 300)] {
+        store.apply(&raft_kv::Command::Put { key: key.into(), value: vec![byte; length].into() });
+    }
+    let mut image = Vec::new();
+    store.image().write_to(&mut image).unwrap();
+    for store in [store, Store::restore(&mut &image[..]).unwrap()] {
+        let versions = store.changes(2).unwrap().flat_map(|change| [change.old, change.new]);
+        let past = versions.flatten().map(|version| version.value().as_ptr());
+        let current = store.iter().map(|(_, value)| value.as_ptr());
+        assert_eq!(past.chain(current).collect::<std::collections::BTreeSet<_>>().len(), 3);
+    }
+}
