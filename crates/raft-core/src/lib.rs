@@ -125,6 +125,7 @@ mod effects;
 mod election;
 mod entries;
 mod error;
+mod eviction;
 mod failover;
 mod incarnations;
 mod input;

@@ -14,6 +14,8 @@
 //! core does not need access to storage. Entries stay in the batches in which they arrived, so that
 //! disk writes and messages can share them.
 //!
+//! For a prefix of [evicted](crate::eviction) entries, only the terms and sizes are in memory.
+//!
 //! # Invariants
 //!
 //! * Indexes are contiguous from `base`, and terms never decrease.
@@ -31,7 +33,7 @@ use crate::types::{Entry, Index, LogId, Term};
 /// The log after `base`.
 ///
 /// Invariants: indexes are contiguous from `base.index + 1`; terms never decrease; `marks` has a
-/// mark for each entry in `batches`; and no batch is empty.
+/// mark for each entry; `batches` has the entries after `evicted`; and no batch is empty.
 #[derive(Clone, Debug)]
 pub(crate) struct Log {
     base: LogId,
@@ -40,6 +42,8 @@ pub(crate) struct Log {
     /// The cumulative size of all entries up to and including `base`.
     base_bytes: u64,
     marks: VecDeque<Mark>,
+    /// The last entry whose payload is not in memory. At least `base`.
+    evicted: Index,
     /// The entries, in the batches in which they were appended.
     batches: VecDeque<Batch>,
 }
@@ -65,12 +69,24 @@ struct Mark {
 impl Log {
     /// An empty log after `base`.
     pub(crate) fn new(base: LogId) -> Self {
-        Self { base, last: base, base_bytes: 0, marks: VecDeque::new(), batches: VecDeque::new() }
+        Self {
+            base,
+            last: base,
+            base_bytes: 0,
+            marks: VecDeque::new(),
+            evicted: base.index,
+            batches: VecDeque::new(),
+        }
     }
 
     /// The entry just before the first entry in memory.
     pub(crate) fn base(&self) -> LogId {
         self.base
+    }
+
+    /// The last entry that is evicted or compacted.
+    pub(crate) fn evicted(&self) -> Index {
+        self.evicted
     }
 
     /// The last entry, or `base` if the log is empty.
@@ -105,7 +121,7 @@ impl Log {
     /// The entries starting at `from`, within both limits. Returns at least one entry if any
     /// exists.
     pub(crate) fn slice(&self, from: Index, bytes_max: usize, entries_max: usize) -> Entries {
-        let Some(start) = self.position(from) else { return Entries::default() };
+        let Some(start) = self.resident_position(from) else { return Entries::default() };
         let bytes_max = u64::try_from(bytes_max).unwrap_or(u64::MAX);
         let bound = self.end_bytes(from.prev()).saturating_add(bytes_max);
         let limit = start.saturating_add(entries_max).min(self.marks.len());
@@ -135,7 +151,7 @@ impl Log {
 
     /// The entries in memory with an index in `(after, upto]`.
     pub(crate) fn between(&self, after: Index, upto: Index) -> impl Iterator<Item = &Entry> {
-        let first = after.max(self.base.index).next();
+        let first = after.max(self.evicted).next();
         let start = self.batch_position(first).unwrap_or(self.batches.len());
         let is_in_range = move |entry: &&Entry| first <= entry.id.index;
         self.batches
@@ -161,7 +177,7 @@ impl Log {
 
     /// The first batch of the entries in memory with an index in `(after, upto]`.
     pub(crate) fn first_batch_between(&self, after: Index, upto: Index) -> Entries {
-        let first = after.max(self.base.index).next();
+        let first = after.max(self.evicted).next();
         let position = if first <= upto { self.batch_position(first) } else { None };
         let Some(batch) = position.and_then(|position| self.batches.get(position)) else {
             return Entries::default();
@@ -289,19 +305,27 @@ impl Log {
         let last_removed = Index(first_kept.0.saturating_sub(1).min(self.last.index.0));
         let Some(position) = self.position(last_removed) else { return };
         let base = self.id_at(last_removed).expect("the entry is in memory");
+        self.evict(last_removed);
         self.base_bytes = self.end_bytes(last_removed);
         self.marks.drain(..=position);
         self.base = base;
-        // Use only the batch lengths, because reading old entries would miss the CPU cache.
-        let mut to_remove = position.saturating_add(1);
-        while let Some(batch) =
-            self.batches.pop_front_if(|batch| batch.entries.count() <= to_remove)
-        {
-            to_remove = to_remove.saturating_sub(batch.entries.count());
+    }
+
+    /// Frees the entries up to `last`, except for their terms and sizes.
+    pub(crate) fn evict(&mut self, last: Index) {
+        if last <= self.evicted {
+            return;
         }
-        if let Some(batch) = self.batches.front_mut() {
-            batch.entries = batch.entries.part(to_remove..usize::MAX);
-            batch.first = base.index.next();
+        self.evicted = last;
+        let first_kept = last.next();
+        // Use only the batch lengths, because reading old entries would miss the CPU cache.
+        let is_evicted = |batch: &mut Batch| batch.entries.count() <= batch.offset_of(first_kept);
+        while self.batches.pop_front_if(is_evicted).is_some() {}
+        if let Some(batch) = self.batches.front_mut().filter(|batch| batch.first < first_kept) {
+            // Copy the rest, because a slice would keep the whole batch alive.
+            let kept = batch.entries.iter().skip(batch.offset_of(first_kept));
+            batch.entries = kept.cloned().collect();
+            batch.first = first_kept;
         }
     }
 
@@ -309,12 +333,17 @@ impl Log {
     pub(crate) fn reset(&mut self, base: LogId) {
         self.marks.clear();
         self.batches.clear();
+        self.evicted = base.index;
         self.base = base;
         self.last = base;
     }
 
     fn position(&self, index: Index) -> Option<usize> {
         self.offset(index).filter(|&position| position < self.marks.len())
+    }
+
+    fn resident_position(&self, index: Index) -> Option<usize> {
+        self.position(index).filter(|_| self.evicted < index)
     }
 
     fn mark(&self, index: Index) -> Option<&Mark> {
@@ -330,7 +359,7 @@ impl Log {
 
     /// The position of the batch with the entry at `index`, if the entry is in memory.
     fn batch_position(&self, index: Index) -> Option<usize> {
-        let before = self.position(index)?;
+        let before = self.resident_position(index)?;
         // Every batch has at least one entry, so the entry's distance from each end of the log
         // bounds its batch's distance from that end. These bounds usually identify the batch
         // without a search, because the entry is near the tail.

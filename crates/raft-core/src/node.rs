@@ -10,8 +10,8 @@
 //!
 //! * The term never decreases. On a role change, every request pending in the old role completes as
 //!   rejected or unknown.
-//! * Only committed entries are applied or compacted: base ≤ `applying` ≤ `commit` ≤ last entry,
-//!   and `applied` ≤ `applying`.
+//! * Only committed entries are applied or compacted: base ≤ evicted ≤ `applying` ≤ `commit` ≤ last
+//!   entry, and `applied` ≤ `applying`.
 //! * The durable index is never beyond the last entry, and a snapshot covers all entries before the
 //!   log.
 //! * A message that depends on persistent state is held until the term, vote and log are durable.
@@ -603,7 +603,8 @@ impl Node {
         let Self { applied, applying, commit, .. } = *self;
         assert!(applying <= commit, "applying {applying} > {commit}");
         assert!(applied <= applying, "applied {applied} > {applying}");
-        assert!(base.index <= applying, "base {base} is beyond applying {applying}");
+        let evicted = self.log.evicted();
+        assert!(evicted <= applying, "evicted {evicted} > applying {applying}");
         assert!(self.disk.durable() <= last.index, "durable {} > {last}", self.disk.durable());
         let covered = self.snapshot.as_ref().map_or(LogId::ZERO, |meta| meta.last);
         assert!(base.index <= covered.index, "nothing covers the log before {base}: {covered}");

@@ -126,7 +126,7 @@ impl Peer {
     }
 
     /// Handles an acknowledgement: the peer's durable log matches up to `index`. `base` is the last
-    /// entry before the leader's log.
+    /// entry that the leader can no longer send.
     pub(crate) fn on_matched(&mut self, index: Index, base: Index) {
         self.matched = self.matched.max(index);
         let matched = self.matched;

@@ -15,6 +15,7 @@
 //! step       now u64 · input
 //! keep       byte limit for the entries retained behind a snapshot u64
 //! commit     committed index u64 · term of the reporting node u64
+//! evict      last entry to evict u64
 //! turn       digest of the effects u64 · digest of the state summary u64
 //! state      digest of the state without the log's entries u64
 //! end        digest of the state with them u64
@@ -44,8 +45,8 @@ use crate::node::Node;
 use crate::types::{Index, Instant, Term};
 
 /// The recording format version, incremented on every format change. Format 2 added the `keep`
-/// frame, and format 3 the `commit` frame.
-const FORMAT: u32 = 3;
+/// frame, format 3 the `commit` frame, and format 4 the `evict` frame.
+const FORMAT: u32 = 4;
 
 /// The number of turns between full state digests, which exclude the log entries. A turn ends each
 /// time the driver takes the node's effects.
@@ -200,6 +201,16 @@ impl<S: Sink> Recorded<S> {
             });
         }
         self.node.learn_commit(index, term);
+    }
+
+    /// Frees the applied entries up to `index`. From then on, the driver must build a snapshot
+    /// whenever [`Node::peer_needs_new_snapshot`]. Internal.
+    #[doc(hidden)]
+    pub fn evict(&mut self, index: Index) {
+        if let Some(recorder) = &mut self.recorder {
+            recorder.write(frame::EVICT, |out| out.extend_from_slice(&index.0.to_le_bytes()));
+        }
+        self.node.evict(index);
     }
 
     /// Like [`Node::take_effects`].

@@ -140,9 +140,11 @@ impl Node {
             Progress::Probe { .. } | Progress::Snapshot { .. } => return false,
         };
 
-        let Some(prev) = self.log.id_at(next.prev()) else {
-            // The peer needs entries that have been compacted.
-            self.start_snapshot(to);
+        let Some(prev) = self.log.id_at(next.prev()).filter(|_| self.log.evicted() < next) else {
+            // The peer needs entries that have been compacted or evicted.
+            if self.snapshot_covers_evicted() {
+                self.start_snapshot(to);
+            }
             return false;
         };
         let entries =
@@ -198,11 +200,11 @@ impl Node {
             self.drop_message(from, DropReason::Malformed);
             return;
         }
-        let base = self.log.base().index;
+        let evicted = self.log.evicted();
         let last = self.log.last().index;
         let Role::Leader(leader) = &mut self.role else { return };
         if let Some(peer) = leader.peers.get_mut(from) {
-            peer.on_matched(index, base);
+            peer.on_matched(index, evicted);
             if peer.catches_up {
                 let matched = peer.matched;
                 peer.catches_up =

@@ -12,6 +12,7 @@ use proptest::prelude::*;
 struct Model {
     base: LogId,
     entries: Vec<Entry>,
+    evicted: Index,
 }
 
 impl Model {
@@ -34,7 +35,7 @@ impl Model {
     }
 
     fn slice(&self, from: Index, bytes_max: usize, entries_max: usize) -> Vec<Entry> {
-        if from <= self.base.index {
+        if from <= self.evicted {
             return Vec::new();
         }
         let mut slice: Vec<Entry> = Vec::new();
@@ -59,10 +60,12 @@ impl Model {
 enum Op {
     /// Appends a batch of entries, each given as a term increment and a command length.
     Append(Vec<(u64, usize)>),
-    /// Truncates the log at this distance after the base.
+    /// Truncates the log at this distance after the evicted entries.
     Truncate(u64),
     /// Compacts the log at this distance after the base.
     Compact(u64),
+    /// Evicts entries up to this distance after the base.
+    Evict(u64),
     /// Replaces the log with a snapshot that ends at this distance after its last entry.
     Reset(u64),
 }
@@ -72,6 +75,7 @@ fn ops() -> impl Strategy<Value = Vec<Op>> {
         8 => proptest::collection::vec((0_u64..2, 0_usize..40), 1..5).prop_map(Op::Append),
         2 => (1_u64..12).prop_map(Op::Truncate),
         2 => (0_u64..12).prop_map(Op::Compact),
+        2 => (0_u64..12).prop_map(Op::Evict),
         1 => (1_u64..5).prop_map(Op::Reset),
     ];
     proptest::collection::vec(op, 0..24)
@@ -89,7 +93,7 @@ fn perform(log: &mut Log, model: &mut Model, op: &Op) {
             log.append(model.entries.iter().skip(held).cloned().collect());
         }
         Op::Truncate(ahead) => {
-            let from = Index(model.base.index.0 + ahead);
+            let from = Index(model.evicted.0 + ahead);
             model.entries.retain(|entry| entry.id.index < from);
             log.truncate_from(from);
         }
@@ -99,12 +103,18 @@ fn perform(log: &mut Log, model: &mut Model, op: &Op) {
             let base = model.ids().rfind(gone);
             model.base = base.unwrap_or(model.base);
             model.entries.retain(|entry| first_kept <= entry.id.index);
+            model.evicted = model.evicted.max(model.base.index);
             log.compact(first_kept);
+        }
+        Op::Evict(ahead) => {
+            let last = Index(model.base.index.0 + ahead).min(model.last().index);
+            model.evicted = model.evicted.max(last);
+            log.evict(last);
         }
         Op::Reset(ahead) => {
             let last = model.last();
             let base = LogId::new(last.term, Index(last.index.0 + ahead));
-            *model = Model { base, entries: Vec::new() };
+            *model = Model { base, entries: Vec::new(), evicted: base.index };
             log.reset(base);
         }
     }
@@ -120,7 +130,7 @@ fn compare(log: &Log, model: &Model) -> Result<(), TestCaseError> {
         prop_assert_eq!(log.id_at(index), id);
         prop_assert_eq!(log.term_at(index), id.map(|id| id.term));
         let entry = model.entries.iter().find(|entry| entry.id.index == index);
-        prop_assert_eq!(log.get(index), entry);
+        prop_assert_eq!(log.get(index), entry.filter(|_| model.evicted < index));
         for term in (0..model.last().term.0 + 2).map(Term) {
             let asked = LogId { term, index };
             prop_assert_eq!(log.contains(asked), id == Some(asked));
@@ -135,7 +145,7 @@ fn compare(log: &Log, model: &Model) -> Result<(), TestCaseError> {
         }
         for upto in indexes.clone().map(Index) {
             let between: Vec<Entry> = log.between(index, upto).cloned().collect();
-            prop_assert_eq!(&between, &model.between(index, upto));
+            prop_assert_eq!(&between, &model.between(index.max(model.evicted), upto));
             let mut batches = log.batches_between(index, upto).collect();
             prop_assert_eq!(&*Entries::concat(&mut batches), &*between);
             prop_assert_eq!(log.bytes_between(index, upto), model.bytes_between(index, upto));
@@ -162,7 +172,7 @@ proptest! {
     fn log_behaves_as_a_vector((base, term) in (0_u64..4, 0_u64..3), ops in ops()) {
         let base = LogId::new(Term(term), Index(base));
         let mut log = Log::new(base);
-        let mut model = Model { base, entries: Vec::new() };
+        let mut model = Model { base, entries: Vec::new(), evicted: base.index };
         compare(&log, &model)?;
         for op in &ops {
             perform(&mut log, &mut model, op);
@@ -202,4 +212,17 @@ fn appending_a_lower_term_panics() {
 #[should_panic(expected = "cannot truncate")]
 fn truncation_within_the_snapshot_panics() {
     Log::new(LogId::new(Term(2), Index(5))).truncate_from(Index(5));
+}
+
+#[test]
+fn evicting_part_of_a_batch_frees_its_commands() {
+    let commands = [1, 2].map(|byte| Bytes::from(alloc::vec![byte]));
+    let entries = (1..).zip(&commands).map(|(index, command)| Entry {
+        id: LogId::new(Term(1), Index(index)),
+        payload: Payload::Data(command.clone()),
+    });
+    let mut log = Log::new(LogId::ZERO);
+    log.append(entries.collect());
+    log.evict(Index(1));
+    assert_eq!(commands.each_ref().map(Bytes::is_unique), [true, false]);
 }

@@ -13,6 +13,7 @@ pub(super) const STATE: u8 = 3;
 pub(super) const END: u8 = 4;
 pub(super) const KEEP: u8 = 5;
 pub(super) const COMMIT: u8 = 6;
+pub(super) const EVICT: u8 = 7;
 
 /// Length, inverted length and checksum.
 const HEADER_BYTES: usize = 16;

@@ -215,6 +215,10 @@ impl Player {
                 let node = self.node.as_mut().ok_or(ReplayError::Empty)?;
                 node.learn_commit(Index(index), Term(term));
             }
+            frame::EVICT => {
+                let index = body.try_get_u64_le().ok().ok_or_else(|| self.corrupt_error())?;
+                self.node.as_mut().ok_or(ReplayError::Empty)?.evict(Index(index));
+            }
             frame::STATE => {
                 let node = self.node.as_ref().ok_or(ReplayError::Empty)?;
                 let state = self.digest.hash_state(node);

@@ -1,0 +1,78 @@
+//! Log eviction: frees the entries that every member has, without waiting for a snapshot.
+//!
+//! A large state needs a long log between snapshots, or they would dominate the disk writes. But
+//! once an entry is applied here and durable everywhere, only a new member can need it. The log
+//! then keeps just its term and size. The WAL is unaffected.
+//!
+//! A peer that needs an evicted entry waits for a snapshot that covers it. Evicting too much
+//! therefore costs time, but is never unsafe.
+//!
+//! The leader tells its followers how far to evict, so that any successor still has the entries for
+//! an absent member. The notice is a ReadIndex response with an ID that no request has, which older
+//! versions ignore.
+
+use alloc::vec::Vec;
+
+use crate::message::{Body, Message, ReadId};
+use crate::node::Node;
+use crate::role::Role;
+use crate::types::Index;
+
+/// ReadIndex requests are numbered from 1.
+const NOTICE_ID: ReadId = ReadId { start: 0, number: 0 };
+
+/// The trailing entries stay in memory up to this size, so that a young cluster can add members
+/// without a snapshot.
+const TRAILING_BYTES_MAX: u64 = 2 << 20;
+
+/// Internal.
+#[doc(hidden)]
+impl Node {
+    /// The last entry that is evicted or compacted.
+    pub fn evicted_index(&self) -> Index {
+        self.log.evicted()
+    }
+
+    /// On a leader, the last entry that the members may evict, if any.
+    pub fn evictable_index(&self) -> Option<Index> {
+        let Role::Leader(leader) = &self.role else { return None };
+        let matched = leader.peers.iter().map(|(_, peer)| peer.matched);
+        let replicated = matched.fold(self.applied.min(self.disk.durable()), Index::min);
+        let trailing = self.log.first_retained_index(replicated, &self.config);
+        let trailing = self.log.first_within(trailing, replicated, TRAILING_BYTES_MAX);
+        let last = trailing.prev().max(self.log.base().index).min(replicated);
+        (last != Index(0)).then_some(last)
+    }
+
+    /// A leader's messages that let its peers evict the entries up to `index`.
+    pub fn eviction_notices(&self, index: Index) -> Vec<Message> {
+        let Role::Leader(leader) = &self.role else { return Vec::new() };
+        let body = Body::ReadIndexReply { id: NOTICE_ID, index };
+        leader.peers.iter().map(|(to, _)| self.message(to, self.term(), body.clone())).collect()
+    }
+
+    /// The index in an eviction notice from the current leader.
+    pub fn eviction_notice_in(&self, message: &Message) -> Option<Index> {
+        let Body::ReadIndexReply { id: NOTICE_ID, index } = message.body else { return None };
+        (self.leader() == Some(message.from) && self.term() == message.term).then_some(index)
+    }
+
+    /// Whether a peer cannot catch up until this node builds a snapshot.
+    pub fn peer_needs_new_snapshot(&self) -> bool {
+        let Role::Leader(leader) = &self.role else { return false };
+        !self.snapshot_covers_evicted()
+            && leader.peers.iter().any(|(_, peer)| peer.next() <= self.log.evicted())
+    }
+}
+
+impl Node {
+    /// Evicts the entries up to `index`, as far as a snapshot could replace them.
+    pub(crate) fn evict(&mut self, index: Index) {
+        self.log.evict(index.min(self.applied).min(self.disk.durable()));
+    }
+
+    /// Whether the entries after the newest snapshot are in memory.
+    pub(crate) fn snapshot_covers_evicted(&self) -> bool {
+        self.log.evicted() <= self.snapshot.as_ref().map_or(Index(0), |meta| meta.last.index)
+    }
+}
