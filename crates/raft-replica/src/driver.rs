@@ -21,6 +21,7 @@
 mod announce;
 mod clock;
 mod delayed;
+mod eviction;
 mod held_appends;
 mod in_flight;
 mod parked;
@@ -37,6 +38,7 @@ use raft_core::{Instant, Membership, Message, NodeId, Token};
 
 use self::clock::Pauses;
 use self::delayed::DelayedWrites;
+use self::eviction::EvictionRound;
 use self::held_appends::HeldAppends;
 pub use self::held_appends::INFLIGHT_BYTES_MAX;
 use self::in_flight::InFlight;
@@ -73,6 +75,7 @@ pub struct Driver<S: StateMachine> {
     heartbeat: Option<(Instant, Message)>,
     /// When to announce the commit index to all followers that have not seen it.
     announce_at: Option<Instant>,
+    eviction: EvictionRound,
     wal_watchdog: Watchdog,
     snapshot_watchdog: Watchdog,
     shutdown: Option<Shutdown>,
@@ -169,6 +172,7 @@ impl<S: StateMachine> Driver<S> {
             pre_vote: None,
             heartbeat: None,
             announce_at: None,
+            eviction: EvictionRound::default(),
             wal_watchdog: Watchdog::default(),
             snapshot_watchdog: Watchdog::default(),
             shutdown: None,
@@ -233,7 +237,11 @@ impl<S: StateMachine> Driver<S> {
 
     /// Applies the committed entries, and takes the effects since the last turn.
     pub fn take(&mut self, now: Instant, env: &impl Environment<S>) -> Effects<S> {
+        let notices = self.evict_if_due(now);
         let mut turn = self.replica.take();
+        if self.replica.divergence().is_none() {
+            turn.send.extend(notices);
+        }
         self.announce_commit(now, &mut turn.send, env);
         if let Some(persist) = &turn.persist {
             self.wal_watchdog.record_started(self.replica_time(now), persist.seq);

@@ -7,6 +7,7 @@ mod durability;
 mod durable_match;
 mod elected;
 mod election_safety;
+mod eviction;
 mod leader_completeness;
 mod ledger;
 mod log_matching;
@@ -30,7 +31,7 @@ use raft_replica::{Answer, OpenReport, Replica};
 
 use crate::machine::SimStore;
 use crate::scenario::{Sabotage, Scenario};
-use crate::sometimes::{Mark, Sometimes};
+use crate::sometimes::{Mark, Sometimes, StoreMark};
 use crate::trace::Trace;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `RecoveredState`")]
@@ -135,6 +136,7 @@ impl Witness {
             Box::<own_term::OwnTerm>::default(),
             Box::<vote_up_to_date::VoteUpToDate>::default(),
             Box::<durable_match::DurableMatch>::default(),
+            Box::<eviction::Eviction>::default(),
             Box::<one_step::OneStep>::default(),
             Box::<monotonicity::Monotonicity>::default(),
             Box::<durability::Durability>::default(),
@@ -183,6 +185,9 @@ impl Witness {
             .map_err(Violation::named("snapshots cover only committed entries"))?;
         milestones::count(&self.ledger, known, view, &mut self.sometimes);
         self.halves.count(&self.ledger, view, &mut self.sometimes);
+        if view.node().peer_needs_new_snapshot() {
+            self.sometimes.hit_store(StoreMark::EvictedEntryNeeded);
+        }
         let newly_committed = &self.ledger.all_committed()[committed..];
         let committed_later =
             newly_committed.iter().filter(|new| new.entry.id.term < new.in_term).count();

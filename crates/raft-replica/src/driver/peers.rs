@@ -26,6 +26,9 @@ impl<S: StateMachine> Driver<S> {
         }
         let may_be_stale = self.pauses.may_be_stale(now);
         let now = self.advance_clock(now);
+        if let Some(index) = self.replica.node().eviction_notice_in(&message) {
+            self.replica.evict(index);
+        }
         match &message.body {
             // The leader may have abandoned this transfer. If not, it repeats the message.
             Body::TimeoutNow if may_be_stale => (),

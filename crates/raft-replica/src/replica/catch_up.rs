@@ -58,7 +58,7 @@ impl<S: StateMachine> Replica<S> {
         let oldest = useful.min_by_key(|(meta, offset)| (meta.last.index, *offset));
         let previous = self.catch_up.awaited.take();
         let Some((meta, offset)) = oldest else { return };
-        let used = self.memory_use().log;
+        let used = self.budgeted_log_bytes();
         let limit = self.log_memory_max();
         if self.is_frozen() || now < self.catch_up.backoff_until || limit < used {
             return;

@@ -14,6 +14,8 @@
 //! * After a snapshot, older entries retained for peers fill at most a third.
 //! * When the log budget is exhausted, the driver must not add entries; see [`Replica::room`].
 //!
+//! Evicted entries still count against the log budget, because a restart loads them again.
+//!
 //! All these numbers are estimates. If the driver measures higher usage, it requests [`Relief`].
 
 use bytes::Bytes;
@@ -38,6 +40,9 @@ pub struct MemoryUse {
     pub log: u64,
     /// Old data pinned only by an in-progress snapshot.
     pub snapshot: u64,
+    /// The memory saved by evicting log entries. Not part of the total. Internal.
+    #[doc(hidden)]
+    pub evicted: u64,
 }
 
 impl MemoryUse {
@@ -101,6 +106,9 @@ struct FrozenState {
 
 /// The memory for an entry's slot in the log, on top of [`raft_core::Entry::size`].
 const ENTRY_OVERHEAD: u64 = 64;
+
+/// The memory for the term and the size of an evicted entry.
+const EVICTED_ENTRY_BYTES: u64 = 16;
 
 /// Modifying a frozen state triggers copy-on-write, for example of a tree node. Each copy costs
 /// about the overhead of this many items.
@@ -196,8 +204,18 @@ impl<S: StateMachine> Replica<S> {
             replaced.min(frozen.bytes) + frozen.history
         });
         let history = self.state.machine.history_bytes();
-        let log = self.log_bytes_with(Index(0), ENTRY_OVERHEAD);
-        MemoryUse { data, state, history, log, snapshot }
+        let last_evicted = self.node.evicted_index();
+        let log = self.log_bytes_with(last_evicted, ENTRY_OVERHEAD)
+            + EVICTED_ENTRY_BYTES * (last_evicted.next().0 - self.node.first_index().0);
+        let evicted = self.budgeted_log_bytes() - log;
+        MemoryUse { data, state, history, log, snapshot, evicted }
+    }
+
+    /// Frees the applied entries up to `index`.
+    pub(crate) fn evict(&mut self, index: Index) {
+        if self.node.evicted_index() < index {
+            self.node.evict(index);
+        }
     }
 
     /// The remaining memory budget for new entries, in bytes. At 0, the driver must apply
@@ -208,10 +226,10 @@ impl<S: StateMachine> Replica<S> {
         if Relief::StopWrites <= self.memory.relief {
             return 0;
         }
-        let MemoryUse { log, snapshot, .. } = self.memory_use();
+        let MemoryUse { log, evicted, snapshot, .. } = self.memory_use();
         // While the leader is waiting for a snapshot transfer, the log only grows in step with it.
         let limit = self.catch_up.log_limit().unwrap_or_else(|| self.log_budget());
-        match limit.saturating_sub(log + snapshot) {
+        match limit.saturating_sub(log + evicted + snapshot) {
             // If a snapshot cannot free anything, the log may be full of uncommitted entries, which
             // only a new entry can commit or replace. Report one free byte, so that the driver
             // admits it.
@@ -280,6 +298,11 @@ impl<S: StateMachine> Replica<S> {
     /// Whether a command would grow the state while the process has no memory to spare.
     pub(super) fn exceeds_memory(&self, command: &[u8]) -> bool {
         Relief::RefuseGrowth <= self.memory.relief && self.state.machine.growth(command) != 0
+    }
+
+    /// The memory for the whole log, including evicted entries.
+    pub(super) fn budgeted_log_bytes(&self) -> u64 {
+        self.log_bytes_with(Index(0), ENTRY_OVERHEAD)
     }
 
     /// The size of the log entries after `index`, plus `overhead` bytes each.
@@ -365,7 +388,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// Whether the log needs so much memory that writes will soon wait for a snapshot.
     pub(super) fn needs_compaction(&self) -> bool {
-        self.log_memory_max() < self.log_bytes_with(Index(0), ENTRY_OVERHEAD)
+        self.log_memory_max() < self.budgeted_log_bytes()
     }
 }
 

@@ -15,7 +15,7 @@ use crate::state_machine::StateMachine;
 const INITIAL_BACKOFF: Duration = Duration::from_secs(1);
 const BACKOFF_EXPONENT_MAX: u32 = 6;
 
-/// The maximum backoff while a backup or writes are waiting for the snapshot.
+/// The maximum backoff while a backup, a peer or writes are waiting for the snapshot.
 const AWAITED_BACKOFF_MAX: Duration = Duration::from_secs(2);
 
 /// After a restart, replaying the log should not take longer than loading the snapshot. Both were
@@ -79,7 +79,7 @@ impl<S: StateMachine> Replica<S> {
     /// space is freed, so the backoff is capped while clients are waiting.
     fn is_backing_off(&self) -> bool {
         let Some((since, duration)) = self.failed_snapshots.backoff else { return false };
-        let is_awaited = self.backups.need_snapshot() || self.needs_compaction();
+        let is_awaited = self.is_snapshot_requested() || self.needs_compaction();
         let duration = if is_awaited { duration.min(AWAITED_BACKOFF_MAX) } else { duration };
         self.node.now() < since.after(duration)
     }
@@ -147,8 +147,13 @@ impl<S: StateMachine> Replica<S> {
         self.has_new_state() || self.state.applied.index < self.node.commit_index()
     }
 
+    /// Whether a backup or a peer is waiting for a new snapshot.
+    fn is_snapshot_requested(&self) -> bool {
+        self.backups.need_snapshot() || self.node.peer_needs_new_snapshot()
+    }
+
     fn is_snapshot_due(&self) -> bool {
-        if self.backups.need_snapshot() || self.must_reload() {
+        if self.is_snapshot_requested() || self.must_reload() {
             return true;
         }
         let (last, size) = self.newest_snapshot();

@@ -94,6 +94,8 @@ pub(crate) struct MemoryBudget {
     state: AtomicU64,
     history: AtomicU64,
     log: AtomicU64,
+    /// The log size including evicted entries, which paces snapshots.
+    whole_log: AtomicU64,
     snapshot: AtomicU64,
     /// The number of bytes by which the replica may grow.
     free: AtomicU64,
@@ -240,6 +242,7 @@ impl MemoryBudget {
         set(&self.state, used.state);
         set(&self.history, used.history);
         set(&self.log, used.log);
+        set(&self.whole_log, used.log + used.evicted);
         set(&self.snapshot, used.snapshot);
         set(&self.free, capacity);
     }
@@ -344,13 +347,13 @@ impl MemoryBudget {
 
     /// How many bytes the log has grown since the current snapshot job started.
     fn log_growth(&self) -> u64 {
-        get(&self.log).saturating_sub(get(&self.log_before))
+        get(&self.whole_log).saturating_sub(get(&self.log_before))
     }
 
     /// Records the start of a job on the snapshot thread. Writes are paced against it only if it
     /// builds a snapshot.
     pub(crate) fn begin_job(&self, is_building: bool) {
-        set(&self.log_before, get(&self.log));
+        set(&self.log_before, get(&self.whole_log));
         set(&self.free_before, get(&self.free).saturating_sub(self.small_write_reserve()));
         set(&self.written, 0);
         self.is_blocking_writes.store(false, Ordering::Relaxed);
@@ -394,7 +397,7 @@ mod tests {
 
     fn publish(budget: &MemoryBudget, state: u64, log: u64) {
         set(&budget.state, state * MIB);
-        set(&budget.log, log * MIB);
+        set(&budget.whole_log, log * MIB);
     }
 
     /// Sets the cgroup limit, and returns the resulting budget and quota in MiB.

@@ -438,3 +438,39 @@ async fn empty_node_that_bootstrapped_alone_stops_for_its_former_peer() {
     cluster.start(1);
     assert_eq!(cluster.ended(1).await.code(), Some(1), "{}", cluster.log(1));
 }
+
+/// The members keep entries in memory only while one of them lacks these entries, even across a
+/// leader change. Only a new member then needs a snapshot.
+#[tokio::test]
+async fn only_a_new_member_needs_a_snapshot_after_log_eviction() {
+    let mut cluster = Cluster::with_newcomers(3, 1);
+    for id in 1..=3 {
+        cluster.start(id);
+    }
+    cluster.put("key", b"").await;
+    caught_up(&cluster, 3).await;
+    cluster.kill(3);
+    for _ in 0..20 {
+        cluster.put("key", &vec![7; 256 << 10]).await;
+    }
+    for id in [1, 2] {
+        caught_up(&cluster, id).await;
+        assert!(cluster.memory(id).await.log_bytes > 5 << 20);
+    }
+
+    let leader = cluster.leader().await;
+    cluster.kill(leader);
+    cluster.start(3);
+    cluster.put("key", b"").await;
+    cluster.start(leader);
+    for id in 1..=3 {
+        caught_up(&cluster, id).await;
+        until("the eviction", async || cluster.memory(id).await.log_bytes < 3 << 20).await;
+        assert_eq!(cluster.status(id).await.snapshot_index, 0);
+    }
+
+    cluster.join(4);
+    reconfigure(&cluster, (1..=4).map(|id| cluster.member(id, Voter)).collect()).await;
+    caught_up(&cluster, 4).await;
+    assert_ne!(cluster.status(4).await.snapshot_index, 0);
+}

@@ -71,7 +71,7 @@ impl fmt::Display for Finder {
 }
 
 /// The definition files, in the order in which their mutants run.
-const FILES: [&str; 9] = [
+const FILES: [&str; 10] = [
     "elections",
     "replication",
     "clients",
@@ -81,6 +81,7 @@ const FILES: [&str; 9] = [
     "revisions",
     "users",
     "driver",
+    "eviction",
 ];
 
 /// All mutants.

@@ -1,13 +1,15 @@
-//! Coverage marks for runs with revisions.
+//! Coverage marks for runs with revisions, and for log eviction.
 
 sometimes! {
-    /// A transaction, watch or lease event. The public [`super::Mark`] cannot gain variants.
+    /// A store or log eviction event. The public [`super::Mark`] cannot gain variants.
     pub(crate) enum StoreMark;
 
     /// A non-empty store was upgraded to state machine version 2.
     UpgradedWithKeys = "non-empty stores upgraded to revisions",
     /// A node dropped uncompacted history.
     HistoryDropped = "turns in which a node dropped history",
+    /// A peer waited for a new snapshot, because the leader had evicted its next entry.
+    EvictedEntryNeeded = "turns in which a peer needed an evicted entry",
     /// A snapshot omitted uncompacted history.
     HistoryCut = "snapshots loaded with partial history",
     /// A command was rejected because it read a revision older than the history window that every
