@@ -149,6 +149,10 @@ impl Peer {
             // The log still has the next entry that the peer needs, so the snapshot is no longer
             // necessary.
             Progress::Snapshot { .. } if base <= matched => self.probe(matched.next()),
+            // Delayed appends have taken the peer past this snapshot, so it needs a newer one.
+            Progress::Snapshot { meta, .. } if meta.last.index < matched => {
+                self.probe(matched.next());
+            }
             Progress::Snapshot { .. } => (),
         }
     }

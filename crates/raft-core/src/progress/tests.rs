@@ -232,3 +232,15 @@ proptest! {
         }
     }
 }
+
+/// The leader has compacted its log beyond both the snapshot and the acknowledged entry.
+#[test]
+fn acknowledgement_beyond_the_snapshot_ends_its_transfer() {
+    let last = LogId::new(Term(1), Index(5));
+    let meta =
+        SnapshotMeta { last, membership: Membership::default().into(), size: 9, checksum: 0 };
+    let mut peer = Peer::new(Index(1), Instant(0), 0);
+    peer.progress = Progress::Snapshot { meta, flow: ChunkFlow::default() };
+    peer.on_matched(Index(6), Index(9));
+    assert_eq!((peer.state(), peer.next()), ("probe", Index(7)));
+}
