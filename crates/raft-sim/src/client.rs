@@ -178,7 +178,13 @@ impl Client {
                     || (operation.maybe_applied && !is_retryable)
                 {
                     let next = self.give_up(context);
-                    return if context.faulty { next } else { self.wait(OVERLOAD_BACKOFF_US) };
+                    if context.faulty {
+                        return next;
+                    }
+                    // The liveness checks rely on this client, and its node may be down
+                    // permanently.
+                    self.target = self.rng.pick(&self.nodes);
+                    return self.wait(OVERLOAD_BACKOFF_US);
                 }
                 if operation.attempts > 0 {
                     context.sometimes.hit(Mark::Retried);

@@ -197,6 +197,11 @@ impl Network {
         self.bandwidth = bandwidth;
     }
 
+    /// When the last queued message will have left its sender.
+    pub(crate) fn idle_at_us(&self) -> u64 {
+        self.links.values().map(|link| link.busy_until_us).max().unwrap_or_default()
+    }
+
     /// Clears all faults: messages are no longer lost, delayed or reordered.
     pub fn heal(&mut self) {
         self.cut.clear();

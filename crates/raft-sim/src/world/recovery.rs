@@ -88,12 +88,17 @@ impl World {
         self.heal_count += 1; // Invalidates the scheduled link repairs.
     }
 
+    /// When the last fault ends. Healing does not speed up the messages queued on a narrow link.
+    fn healed_at_us(&self) -> u64 {
+        self.env.now_us.max(self.env.network.idle_at_us())
+    }
+
     /// Checks that a write started after recovery completes in time, and that no membership change
     /// is left unfinished.
     fn check_progress(&mut self) -> Result<(), Violation> {
         let write_count = |world: &Self| world.env.witness.sometimes.count(Mark::WriteDone);
         let before = write_count(self);
-        let deadline_us = self.env.now_us + RECOVERY_TIMEOUT_US;
+        let deadline_us = self.healed_at_us() + RECOVERY_TIMEOUT_US;
         // Each client may have started a write before recovery, so the first writes prove nothing.
         let required = before + self.clients.len() as u64 + 1;
         if !self.run_until(deadline_us, |world| required <= write_count(world))? {
@@ -119,7 +124,7 @@ impl World {
         if let Some(applications) = &mut self.applications {
             applications.close();
         }
-        let deadline_us = self.env.now_us + CONVERGENCE_TIMEOUT_US;
+        let deadline_us = self.healed_at_us() + CONVERGENCE_TIMEOUT_US;
         let is_quiescent = |world: &Self| world.clients_done() && world.has_converged();
         // A pending membership change may still alter the set of members that must agree.
         let has_pending = |world: &Self| world.env.witness.pending.waiting().next().is_some();
