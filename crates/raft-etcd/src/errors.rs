@@ -80,11 +80,6 @@ impl From<NodeError> for Status {
                 "the member aborted this response, because it is loading a snapshot or is low on \
                  memory (`storage.memory`): try again",
             ),
-            NodeError::UnreadResponses => etcd_error(
-                Code::Unavailable,
-                "request timed out, because unread responses fill their share of \
-                 `storage.memory`: look for stalled clients, or raise this setting",
-            ),
             NodeError::NoSpace => {
                 etcd_error(Code::ResourceExhausted, "mvcc: database space exceeded")
             }

@@ -38,6 +38,10 @@ pub(crate) const OPERATION_BYTES: usize = 256;
 /// they would block its other calls.
 const CONNECTION_RESPONSE_MAX: usize = 2 << 20;
 
+/// Why a queued read timed out. It is only logged, because clients match on etcd's timeout message.
+const UNREAD_RESPONSES: &str = "timed out, because unread responses fill their share of \
+                                `storage.memory`: look for stalled clients, or raise this setting";
+
 /// The field number of `header` in every response.
 const HEADER_TAG: u32 = 1;
 
@@ -273,8 +277,8 @@ impl KvCall {
                 // Reserve an eighth extra, because the response may grow before the next attempt.
                 Err(Shortage { budget, bytes }) => {
                     let reserved = Box::pin(self.reserve(&budget, bytes + bytes / 8)).await;
-                    reserved.map_err(|_timed_out| {
-                        self.encoder.backend.fail_read(NodeError::UnreadResponses)
+                    reserved.inspect_err(|_timed_out| {
+                        self.encoder.backend.node().report_failed_read(UNREAD_RESPONSES);
                     })?
                 }
             };

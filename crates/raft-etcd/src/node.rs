@@ -187,8 +187,6 @@ pub enum NodeError {
     ShortOfMemory,
     /// A read needs more memory than [`Settings::response_bytes_max`].
     ReadTooLarge,
-    /// A read timed out because other responses held the memory for its own.
-    UnreadResponses,
     /// A response does not fit in a gRPC message.
     MessageTooLarge,
     /// The node aborted a partially sent response to free its memory.

@@ -221,6 +221,16 @@ async fn response_waits_for_memory() {
     assert_eq!(fixture.node.store().revision(), 3);
 }
 
+#[tokio::test(start_paused = true)]
+async fn read_behind_unread_responses_times_out_like_etcd_and_logs_the_cause() {
+    let fixture = Fixture::start();
+    fixture.node.put("a", &"1".repeat(10_000));
+    let call = call(&fixture);
+    let _unread = call.encoder.connection.take(1 << 20).await;
+    assert_eq!(call.send(KvMethod::Range, &prefix("a")).await, Err(NodeError::TimedOut.into()));
+    assert_eq!(*fixture.node.failed_reads.lock(), [UNREAD_RESPONSES]);
+}
+
 #[tokio::test]
 async fn only_serializable_reads_work_without_a_leader() {
     let fixture = Fixture::start();
