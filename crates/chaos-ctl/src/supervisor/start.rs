@@ -224,9 +224,12 @@ impl Supervisor {
                 Ok(status) => {
                     let role = status.role;
                     let term = status.term;
-                    let leader = status.leader_id;
+                    let leader = match status.leader_id {
+                        0 => "no leader".to_owned(),
+                        leader => format!("leader n{leader}"),
+                    };
                     let commit = status.commit_index;
-                    format!("  {id}  {role}, term {term}, leader n{leader}, commit {commit}")
+                    format!("  {id}  {role}, term {term}, {leader}, commit {commit}")
                 }
                 Err(reason) => format!("  {id}  {reason}"),
             });

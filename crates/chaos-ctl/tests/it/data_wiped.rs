@@ -3,6 +3,7 @@
 
 use std::fs;
 use std::path::PathBuf;
+use std::process::Output;
 
 use nix::sys::signal::Signal;
 use test_support::{Cluster, built, finish, signal, text, wait_for};
@@ -25,23 +26,45 @@ pub(crate) fn wiped() -> (Cluster, PathBuf) {
     (cluster, server)
 }
 
+/// Whether `chaos-ctl up` timed out during an election. The two intact nodes can split the vote any
+/// number of times, so no ready timeout guarantees a leader.
+fn timed_out_without_leader(output: &Output) -> bool {
+    let lacks_leader = |line: &str| line.contains(", no leader, ") && !line.contains("  n2  ");
+    output.status.code() == Some(3) && text(&output.stderr).lines().any(lacks_leader)
+}
+
+/// Runs `chaos-ctl up` until the intact nodes have elected a leader by its ready timeout.
+pub(crate) fn up_with_leader(cluster: &Cluster, args: &[&str]) -> Output {
+    wait_for("a start with a leader", || {
+        let output = cluster.run_chaos_ctl(&[&["up"], args].concat());
+        (!timed_out_without_leader(&output)).then_some(output)
+    })
+}
+
 /// Two of three nodes are enough to serve clients, but not for planned faults.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn cluster_keeps_serving_and_reports_a_wiped_node() {
     let (cluster, server) = wiped();
     let server = server.to_str().unwrap();
-    let output = cluster.run_chaos_ctl(&["up", "--duration", "5s", "--bin", server]);
+    let output = up_with_leader(&cluster, &["--duration", "5s", "--bin", server]);
     assert_eq!(output.status.code(), Some(3), "{output:?}");
     let printed = text(&output.stderr);
     assert!(printed.contains("n2 responds, but is at index 0 of "), "{printed}");
     assert!(printed.contains(": its data directory may have been replaced"), "{printed}");
 
     // In the foreground, the supervisor reports the node and continues.
-    let child = cluster.chaos_ctl(&["up", "--bin", server]).spawn().unwrap();
     let file = cluster.path(".raft/test/events.jsonl");
-    let since = events(&file).len();
+    let start =
+        || (events(&file).len(), cluster.chaos_ctl(&["up", "--bin", server]).spawn().unwrap());
+    let (mut since, mut child) = start();
     wait_for("the cluster to become ready", || {
+        if child.try_wait().unwrap().is_some() {
+            let (next_since, next) = start();
+            since = next_since;
+            let output = finish(std::mem::replace(&mut child, next));
+            assert!(timed_out_without_leader(&output), "{output:?}");
+        }
         !of_kind(&events(&file)[since..], "ready").is_empty()
     });
     let seen = events(&file);
@@ -52,7 +75,7 @@ fn cluster_keeps_serving_and_reports_a_wiped_node() {
     assert!(printed.contains(&note), "{printed}");
 
     // In the background, the output must explain what to do.
-    let output = cluster.run_chaos_ctl(&["up", "--detach", "--wait", "--bin", server]);
+    let output = up_with_leader(&cluster, &["--detach", "--wait", "--bin", server]);
     let printed = text(&output.stdout);
     assert_eq!(output.status.code(), Some(8), "{output:?}");
     assert!(printed.contains("n2 responds, but is at index 0 of "), "{printed}");

@@ -5,7 +5,7 @@ use std::process::Command;
 use serde_json::Value;
 use test_support::{Cluster, built, output, text, wait_for};
 
-use super::data_wiped::wiped;
+use super::data_wiped::{up_with_leader, wiped};
 
 /// The exit code and the whole output.
 fn code_and_output(cluster: &Cluster, args: &[&str]) -> (Option<i32>, String) {
@@ -19,8 +19,9 @@ fn code_and_output(cluster: &Cluster, args: &[&str]) -> (Option<i32>, String) {
 #[ignore = "long: scripts/check runs it"]
 fn member_with_a_lost_disk_stays_a_member() {
     let (cluster, server) = wiped();
-    let up = ["up", "--detach", "--wait", "--bin", server.to_str().unwrap()];
-    assert_eq!(cluster.run_chaos_ctl(&up).status.code(), Some(8));
+    let up = ["--detach", "--wait", "--bin", server.to_str().unwrap()];
+    let started = up_with_leader(&cluster, &up);
+    assert_eq!(started.status.code(), Some(8), "{started:?}");
     let (code, printed) = code_and_output(&cluster, &["set-config", "--add", "2"]);
     assert_eq!(code, Some(2), "{printed}");
     assert!(printed.contains("error: n2 is already a voter\n"), "{printed}");
