@@ -13,6 +13,7 @@ mod outline;
 
 use bytes::Bytes;
 use prost::Message;
+use prost::encoding::{WireType, decode_varint};
 
 pub use self::check::{check_range, check_txn, decode_txn, has_filter, is_read_only};
 #[doc(hidden)]
@@ -204,6 +205,10 @@ impl Request {
 
     /// Decodes a command without copying keys or values. See also [`Request::check`].
     pub fn decode(command: &Bytes) -> Result<Self, StoreError> {
+        if let Some((key, value)) = plain_put(command) {
+            let [key, value] = [key, value].map(|field| command.slice_ref(field));
+            return Ok(Self::Put(PutRequest { key, value, ..PutRequest::default() }));
+        }
         let (tag, message) = split(command)?;
         match tag {
             PUT => decode(message).map(Self::Put),
@@ -352,10 +357,24 @@ impl Response {
         let [PUT..=REVOKE, FIRST_FIELD, ..] = result[..] else {
             return Self::decode(result)?.err().map(Err);
         };
-        let mut rest = result.slice(2..);
+        let mut rest = &result[2..];
         let header = ResponseHeader::decode_length_delimited(&mut rest).ok()?;
-        Some(Ok((header, rest)))
+        Some(Ok((header, result.slice_ref(rest))))
     }
+}
+
+/// Returns the key and value of a put that has no other fields. This is the most common command,
+/// and the generic decoder takes several times as long.
+fn plain_put(command: &[u8]) -> Option<(&[u8], &[u8])> {
+    let mut rest = command.strip_prefix(&[PUT])?;
+    let mut field = |number: u8| {
+        rest = rest.strip_prefix(&[number << 3 | WireType::LengthDelimited as u8])?;
+        let length = usize::try_from(decode_varint(&mut rest).ok()?).ok()?;
+        rest.split_off(..length)
+    };
+    let key = field(1)?;
+    let value = field(2)?;
+    rest.is_empty().then_some((key, value))
 }
 
 fn encode_tagged(tag: u8, message: &impl Message) -> Bytes {
@@ -371,4 +390,33 @@ fn split(bytes: &Bytes) -> Result<(u8, Bytes), StoreError> {
 
 fn decode<M: Message + Default>(message: Bytes) -> Result<M, StoreError> {
     M::decode(message).ok().ok_or(StoreError::Malformed)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Nodes of different versions must agree on every command, even a malformed one.
+    #[test]
+    fn fast_path_for_puts_agrees_with_the_generic_decoder() {
+        let check = |command: &[u8]| {
+            let command = Bytes::copy_from_slice(command);
+            let expected = decode(command.slice(1..)).map(Request::Put);
+            assert_eq!(Request::decode(&command), expected, "{command:?}");
+        };
+        for (length, lease) in [(0, 0), (3, 0), (3, 7), (130, 0)] {
+            let value = vec![0x12; length].into();
+            let put = PutRequest { key: "key".into(), value, lease, ..PutRequest::default() };
+            let command = Request::Put(put).encode();
+            assert_eq!(plain_put(&command).is_some(), length > 0 && lease == 0);
+            for position in 1..command.len() {
+                check(&command[..position]);
+                for byte in 0..=u8::MAX {
+                    let mut changed = command.to_vec();
+                    changed[position] = byte;
+                    check(&changed);
+                }
+            }
+        }
+    }
 }

@@ -4,7 +4,7 @@
 //! duplicate fields or explicit default values, they can be too high, but never too low.
 
 use super::check::{DEPTH_MAX, visit_all_fields, visit_fields};
-use super::{DELETE_RANGE, PUT, REVOKE, StoreError, TXN};
+use super::{DELETE_RANGE, PUT, REVOKE, StoreError, TXN, plain_put};
 
 /// Field numbers of a transaction, an operation, and their nested messages.
 const COMPARE: u32 = 1;
@@ -35,6 +35,7 @@ impl Outline {
     pub fn of(command: &[u8]) -> Self {
         let simple = Self { items_written_max: 1, may_take_long: false };
         let outline = match command.split_first() {
+            _ if plain_put(command).is_some() => Ok(simple),
             Some((&PUT, put)) => {
                 put_items(put).map(|items| Self { items_written_max: items, ..simple })
             }
