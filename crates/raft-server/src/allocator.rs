@@ -38,8 +38,17 @@ pub(crate) const SMALL_BLOCK_BYTES_MAX: usize = 32 << 10;
 unsafe impl GlobalAlloc for Allocator {
     #[inline]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
-        // SAFETY: the caller upholds the same contract.
-        unsafe { if is_small(layout) { MiMalloc.alloc(layout) } else { System.alloc(layout) } }
+        // SAFETY: the caller upholds the same contract, and all mimalloc blocks are word-aligned.
+        unsafe {
+            if !is_small(layout) {
+                System.alloc(layout)
+            } else if layout.align() <= align_of::<usize>() {
+                // `MiMalloc` always takes the slower path for custom alignments.
+                libmimalloc_sys::mi_malloc(layout.size()).cast()
+            } else {
+                MiMalloc.alloc(layout)
+            }
+        }
     }
 
     #[inline]
