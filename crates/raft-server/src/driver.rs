@@ -26,6 +26,7 @@ mod inspections;
 mod requests;
 #[cfg(test)]
 mod tests;
+mod token_map;
 mod trace;
 
 use std::pin::Pin;

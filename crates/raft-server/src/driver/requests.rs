@@ -1,6 +1,5 @@
 //! Routes the driver's responses to the waiting clients, and records write latencies.
 
-use std::collections::BTreeMap;
 use std::mem;
 
 use raft_core::Token;
@@ -10,6 +9,7 @@ use raft_replica::{Answer, Outcome};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 use super::TurnTimes;
+use super::token_map::TokenMap;
 use crate::handle::{QueuedRequest, ReplyChannel, ReplyMessage, RequestError, SharedInspection};
 use crate::latency::{StdInstant, WriteLatency};
 use crate::process::clock::Clock;
@@ -20,7 +20,7 @@ pub(crate) struct Requests {
     /// The last token assigned to a request.
     last_token: u64,
     /// The requests and batches, keyed by their last token.
-    pending: BTreeMap<Token, PendingRequest>,
+    pending: TokenMap<PendingRequest>,
 }
 
 #[derive(Debug)]
@@ -54,27 +54,24 @@ impl Requests {
             queue_slots,
             inspection,
         };
-        self.pending.insert(Token(self.last_token), pending);
+        self.pending.push(Token(self.last_token), pending);
         ClientRequest { token, operation, arrived_at: clock.at(since), stream }
     }
 
     /// Returns the request or batch that contains `token`, and its last token.
     fn find(&mut self, token: Token) -> (Token, &mut PendingRequest) {
-        let (&last, pending) = self.pending.range_mut(token..).next().expect(COMPLETES_ONCE);
-        (last, pending)
+        self.pending.get_mut(token).expect(COMPLETES_ONCE)
     }
 
     /// Whether a request's client has disconnected, cancelled the call, or reached its deadline.
     pub(super) fn is_cancelled(&self, token: Token) -> bool {
-        let (_, pending) = self.pending.range(token..).next().expect(COMPLETES_ONCE);
-        pending.reply_channel.is_closed()
+        self.pending.get(token).expect(COMPLETES_ONCE).reply_channel.is_closed()
     }
 
     /// Takes a pending request's inspection, if its caller is still waiting.
     pub(super) fn take_inspection(&self, token: Token) -> Option<Inspection> {
-        let pending =
-            self.pending.get(&token).filter(|pending| !pending.reply_channel.is_closed())?;
-        pending.inspection.as_ref()?.take()
+        let pending = self.pending.get(token).expect(COMPLETES_ONCE);
+        pending.inspection.as_ref().filter(|_| !pending.reply_channel.is_closed())?.take()
     }
 
     /// Records that these requests have reached the replica.
@@ -97,8 +94,7 @@ impl Requests {
 
     /// Forwards the driver's rejection of a request or a whole batch.
     pub(super) fn reject(&mut self, token: Token, rejection: Rejection) {
-        let (last, _) = self.find(token);
-        let pending = self.pending.remove(&last).expect(COMPLETES_ONCE);
+        let pending = self.pending.remove(token).expect(COMPLETES_ONCE);
         pending.reply_channel.send_reply(Err(rejection.into()));
     }
 
@@ -125,7 +121,7 @@ impl Requests {
             }
         }
 
-        let pending = self.pending.remove(&last).expect(COMPLETES_ONCE);
+        let pending = self.pending.remove(token).expect(COMPLETES_ONCE);
         if pending.applied != 0
             && let Some(since) = pending.since
         {
