@@ -385,11 +385,19 @@ impl Backend {
             Err(StoreError::ReadsTooMuch) => Err(read),
             result => Ok(result),
         };
-        let read = match self.inspect(freshness, deadline, short).await? {
-            Ok(result) => return Ok(result?),
-            Err(read) => read,
-        };
+        match self.inspect(freshness, deadline, short).await? {
+            Ok(result) => Ok(result?),
+            // Boxing the rare path keeps the future small.
+            Err(read) => Box::pin(self.read_in_background(deadline, read)).await,
+        }
+    }
 
+    /// Makes the second and third attempts of [`Backend::read`].
+    async fn read_in_background<R: Send + 'static>(
+        &self,
+        deadline: Instant,
+        read: impl Fn(&Store, ReadBudget) -> Result<R, StoreError> + Send + 'static,
+    ) -> Result<R, CallError> {
         // A medium read leaves most of the free memory for responses on other threads.
         let max = self.settings().response_bytes_max.get() as u64;
         let bytes_max = MEDIUM_READ_BUDGET.bytes.min(max);
@@ -446,16 +454,19 @@ impl Backend {
     }
 
     /// Like [`Backend::inspect`], at any state machine version.
-    pub(crate) async fn run<R: Send + 'static>(
+    pub(crate) fn run<R: Send + 'static>(
         &self,
         freshness: Freshness,
         deadline: Instant,
         function: impl FnOnce(&Store) -> R + Send + 'static,
-    ) -> Result<R, NodeError> {
+    ) -> impl Future<Output = Result<R, NodeError>> {
         let (sender, result) = oneshot::channel();
         let inspection = Box::new(move |store: &Store| drop(sender.send(function(store))));
-        self.node().inspect(freshness, deadline, inspection).await?;
-        result.await.or(Err(NodeError::Stopped))
+        let inspected = self.node().inspect(freshness, deadline, inspection);
+        async move {
+            inspected.await?;
+            result.await.or(Err(NodeError::Stopped))
+        }
     }
 
     /// Waits for the random cluster ID, which a new cluster sets together with its state machine

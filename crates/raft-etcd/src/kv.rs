@@ -164,11 +164,12 @@ impl Backend {
 }
 
 impl StartedCall {
-    pub(crate) async fn serve(
+    /// Not an `async fn`, because its future would also store `self`.
+    pub(crate) fn serve(
         self,
         message: Bytes,
         connection: ResponseBudget,
-    ) -> Result<ResponseBody, Status> {
+    ) -> impl Future<Output = Result<ResponseBody, Status>> {
         let Self {
             backend,
             method,
@@ -182,9 +183,22 @@ impl StartedCall {
         let deadline = WriteDeadline::new(deadline, send_timeout);
         let encoder = Encoder { backend, connection, reserved: None };
         let call = KvCall { encoder, identity, deadline, requires_leader, serializable_freshness };
-        let reply = call.serve(method, message).await;
+        async move {
+            let reply = call.serve(method, message).await;
+            call.finish(method, started_at, reply)
+        }
+    }
+}
 
-        let backend = call.encoder.backend;
+impl KvCall {
+    /// Converts the result into a response, and records the call's metrics.
+    fn finish(
+        self,
+        method: KvMethod,
+        started_at: Instant,
+        reply: Result<Reply, CallError>,
+    ) -> Result<ResponseBody, Status> {
+        let backend = self.encoder.backend;
         let response = match reply {
             Ok(Reply::Message(message)) => Ok(ResponseBody::Message(message)),
             Ok(Reply::Scan(scan)) => {
@@ -198,20 +212,17 @@ impl StartedCall {
         backend.counters().count_kv(method, code, started_at.elapsed());
         response
     }
-}
 
-impl KvCall {
     async fn serve(&self, method: KvMethod, message: Bytes) -> Result<Reply, CallError> {
         let backend = &self.encoder.backend;
         let mut memory = backend.try_reserve_memory(CALL_BYTES + message.len())?;
-        // Box the leader wait and the read paths, so that they do not enlarge the future of every
-        // write.
+        // Box the rare paths, so that they do not enlarge the future of every call.
         if self.requires_leader && backend.view().leader.is_err() {
             Box::pin(backend.require_leader(self.deadline.response)).await?;
         }
         let request = match method {
             KvMethod::Range | KvMethod::RangeStream => {
-                return Box::pin(self.range(method, decode(message)?)).await;
+                return self.range(method, decode(message)?)?.await;
             }
             KvMethod::Put => Request::Put(decode(message)?),
             KvMethod::DeleteRange => Request::DeleteRange(decode(message)?),

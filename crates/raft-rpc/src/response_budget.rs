@@ -14,7 +14,10 @@ use crate::Limit;
 /// A connection's memory budget for responses. It is available to tonic services as a request
 /// extension.
 #[derive(Clone, Debug)]
-pub struct ResponseBudget {
+pub struct ResponseBudget(Arc<Semaphores>);
+
+#[derive(Debug)]
+struct Semaphores {
     local: Arc<Semaphore>,
     global: Arc<Semaphore>,
     global_max: Limit,
@@ -58,12 +61,15 @@ impl GlobalResponseBudget {
     }
 
     pub(crate) fn connection(&self) -> ResponseBudget {
-        let local = Arc::new(Semaphore::new(TOTAL_PERMITS / CONNECTION_SHARES));
-        ResponseBudget {
-            local,
+        self.with_local_limit(TOTAL_PERMITS / CONNECTION_SHARES)
+    }
+
+    fn with_local_limit(&self, permits: usize) -> ResponseBudget {
+        ResponseBudget(Arc::new(Semaphores {
+            local: Arc::new(Semaphore::new(permits)),
             global: Arc::clone(&self.global),
             global_max: self.global_max.clone(),
-        }
+        }))
     }
 }
 
@@ -71,15 +77,14 @@ impl ResponseBudget {
     /// Creates a budget of `bytes` without a per-connection limit. Internal.
     #[doc(hidden)]
     pub fn shared(bytes: impl Into<Limit>) -> Self {
-        let local = Arc::new(Semaphore::new(Semaphore::MAX_PERMITS));
-        Self { local, ..GlobalResponseBudget::new(bytes.into()).connection() }
+        GlobalResponseBudget::new(bytes.into()).with_local_limit(Semaphore::MAX_PERMITS)
     }
 
     /// Reserves memory for a response of this size, if it is available immediately.
     pub fn try_take(&self, bytes: usize) -> Option<Reservation> {
         let [local, global] = self.costs(bytes);
-        let local = Arc::clone(&self.local).try_acquire_many_owned(local).ok()?;
-        let global = Arc::clone(&self.global).try_acquire_many_owned(global).ok()?;
+        let local = Arc::clone(&self.0.local).try_acquire_many_owned(local).ok()?;
+        let global = Arc::clone(&self.0.global).try_acquire_many_owned(global).ok()?;
         Some(Reservation::new(bytes, local, global))
     }
 
@@ -87,15 +92,16 @@ impl ResponseBudget {
     pub async fn take(&self, bytes: usize) -> Reservation {
         const NEVER_CLOSED: &str = "the semaphore is never closed";
         let [local, global] = self.costs(bytes);
-        let local = Arc::clone(&self.local).acquire_many_owned(local).await.expect(NEVER_CLOSED);
-        let global = Arc::clone(&self.global).acquire_many_owned(global).await.expect(NEVER_CLOSED);
+        let local = Arc::clone(&self.0.local).acquire_many_owned(local).await.expect(NEVER_CLOSED);
+        let global =
+            Arc::clone(&self.0.global).acquire_many_owned(global).await.expect(NEVER_CLOSED);
         Reservation::new(bytes, local, global)
     }
 
     /// Whether this connection holds memory while at least half of the global budget is in use.
     pub(crate) fn may_starve_others(&self) -> bool {
-        self.local.available_permits() < TOTAL_PERMITS / CONNECTION_SHARES
-            && self.global.available_permits() <= TOTAL_PERMITS / 2
+        self.0.local.available_permits() < TOTAL_PERMITS / CONNECTION_SHARES
+            && self.0.global.available_permits() <= TOTAL_PERMITS / 2
     }
 
     /// A response's cost against the per-connection and the global budget. A response that exceeds
@@ -105,7 +111,7 @@ impl ResponseBudget {
             return [0; 2];
         }
         let permits = (bytes as u64).saturating_mul(TOTAL_PERMITS as u64)
-            / self.global_max.get().max(1) as u64;
+            / self.0.global_max.get().max(1) as u64;
         let cost =
             |max: usize| u32::try_from(permits.min(max as u64)).expect("`TOTAL_PERMITS` fits");
         [cost(TOTAL_PERMITS / CONNECTION_SHARES), cost(TOTAL_PERMITS)]

@@ -23,6 +23,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
+use futures_util::{TryFutureExt as _, future};
 use raft_core::{Index, MembershipChange, Node, NodeId, RoleName, Term};
 use raft_replica::driver::REQUEST_OVERHEAD_BYTES;
 pub(crate) use raft_replica::driver::{
@@ -219,9 +220,9 @@ impl Handle {
         (handle, channels)
     }
 
-    /// Appends a command to the log and waits for its result.
-    pub(crate) async fn propose(&self, write: Write) -> RequestResult {
-        self.send(write.into(), OperationKind::Write)?.await
+    /// Submits a write immediately, and returns the future of its result.
+    pub(crate) fn propose(&self, write: Write) -> impl Future<Output = RequestResult> {
+        future::ready(self.send(write.into(), OperationKind::Write)).try_flatten()
     }
 
     /// Submits a batch to the driver, or rejects it. Batches from the same stream stay in order.

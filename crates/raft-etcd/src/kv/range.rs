@@ -68,11 +68,12 @@ struct CountedScan {
 }
 
 impl KvCall {
-    pub(super) async fn range(
+    /// Validates the request, and returns the future of its read.
+    pub(super) fn range(
         &self,
         method: KvMethod,
         range: RangeRequest,
-    ) -> Result<Reply, CallError> {
+    ) -> Result<impl Future<Output = Result<Reply, CallError>>, CallError> {
         check_range(&range)?;
         if method == KvMethod::RangeStream {
             check_streamable(&range)?;
@@ -84,21 +85,23 @@ impl KvCall {
         };
         let read = Arc::new(read);
         let backend = &self.encoder.backend;
-        loop {
-            match self.read(is_serializable, &read).await? {
-                Reply::Scan(scan) if scan.exceeds_message_limit() => {
-                    return Err(NodeError::MessageTooLarge.into());
+        Ok(async move {
+            loop {
+                match self.read(is_serializable, &read).await? {
+                    Reply::Scan(scan) if scan.exceeds_message_limit() => {
+                        return Err(NodeError::MessageTooLarge.into());
+                    }
+                    // The scan would add to the pressure, and then be evicted.
+                    Reply::Scan(_) if needs_memory(backend.node()) => (),
+                    reply => return Ok(reply),
                 }
-                // The scan would add to the pressure, and then be evicted.
-                Reply::Scan(_) if needs_memory(backend.node()) => (),
-                reply => return Ok(reply),
+                let retry_at = Instant::now() + RETRY_DELAY;
+                if self.deadline.response < retry_at + RETRY_DELAY {
+                    return Err(backend.fail_read(NodeError::ShortOfMemory).into());
+                }
+                Box::pin(sleep_until(retry_at)).await;
             }
-            let retry_at = Instant::now() + RETRY_DELAY;
-            if self.deadline.response < retry_at + RETRY_DELAY {
-                return Err(backend.fail_read(NodeError::ShortOfMemory).into());
-            }
-            Box::pin(sleep_until(retry_at)).await;
-        }
+        })
     }
 }
 

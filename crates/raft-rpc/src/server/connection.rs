@@ -34,7 +34,7 @@ use super::http_handler::HttpService;
 use super::memory::ConnectionMemory;
 use super::ping_ack::PingAckDelay;
 use super::read_limit::{MeteredSocket, ReadLimit, yield_task};
-use super::unary_handler::ReadyResponse;
+use super::unary_handler::{PendingCall, ReadyResponse};
 use super::wakeups::{FutureSet, MutingWaker};
 use super::{Handler, Options, http1, preface};
 use crate::batching::BatchingSocket;
@@ -60,10 +60,10 @@ pub(super) struct Connection<T, D: Handler> {
     /// The calls in progress.
     calls: Slab<Call<D>>,
     /// Work that cannot be finished in one step.
-    deferred: FutureSet<Option<Step<D>>>,
+    deferred: FutureSet<DeferredWork<D>>,
     deferred_waker: MutingWaker,
     /// In-flight calls served by a [`super::UnaryHandler`].
-    in_flight: FutureSet<Option<ReadyResponse>>,
+    in_flight: FutureSet<PendingCall>,
     /// Unary handler responses that have not been sent yet.
     completed: VecDeque<ReadyResponse>,
     pinger: Option<Pinger>,
@@ -163,11 +163,14 @@ where
 
         let read_limit = ReadLimit::default();
         let cancelled = CancelledStreams::default();
-        read_limit.reset();
         let batching = BatchingSocket::new(socket);
         let socket = FrameFilter::new(batching.clone(), cancelled.clone());
-        let handshake =
+        let mut handshake =
             h2_builder(&options).handshake(MeteredSocket::new(socket, read_limit.clone()));
+        let handshake = poll_fn(|context| {
+            read_limit.reset();
+            handshake.poll_unpin(context)
+        });
         // Ignore errors: the client does not use HTTP/2, or has disconnected.
         let Ok(mut http) = handshake.await else {
             queue.close();

@@ -7,7 +7,7 @@
 use std::io;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::task::{Context, Poll};
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -21,9 +21,17 @@ pub(super) struct MeteredSocket<T> {
     read_limit: ReadLimit,
 }
 
-/// The number of bytes that may still be read in this turn.
+/// How much may still be read in this turn.
 #[derive(Clone, Debug, Default)]
-pub(super) struct ReadLimit(Arc<AtomicUsize>);
+pub(super) struct ReadLimit(Arc<TurnState>);
+
+#[derive(Debug, Default)]
+struct TurnState {
+    remaining_bytes: AtomicUsize,
+    /// Whether a read has returned `Pending`, and thereby registered the waker. h2 would otherwise
+    /// poll the socket again for each call that it accepts.
+    is_drained: AtomicBool,
+}
 
 /// The approximate number of bytes per turn.
 const BYTES_PER_TURN: usize = 128 << 10;
@@ -41,13 +49,14 @@ impl<T> MeteredSocket<T> {
 impl ReadLimit {
     /// Starts a new turn.
     pub(super) fn reset(&self) {
-        self.0.store(BYTES_PER_TURN, Ordering::Relaxed);
+        self.0.remaining_bytes.store(BYTES_PER_TURN, Ordering::Relaxed);
+        self.0.is_drained.store(false, Ordering::Relaxed);
     }
 
     /// Whether the budget is exhausted. If so, there may be more data to read, and the task must
     /// wake itself.
     pub(super) fn is_exhausted(&self) -> bool {
-        self.0.load(Ordering::Relaxed) == 0
+        self.0.remaining_bytes.load(Ordering::Relaxed) == 0
     }
 }
 
@@ -63,14 +72,16 @@ impl<T: AsyncRead + Unpin> AsyncRead for MeteredSocket<T> {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        if self.read_limit.is_exhausted() {
+        if self.read_limit.is_exhausted() || self.read_limit.0.is_drained.load(Ordering::Relaxed) {
             return Poll::Pending;
         }
         let before = buffer.filled().len();
         let polled = Pin::new(&mut self.socket).poll_read(context, buffer);
         let read = buffer.filled().len() - before + FRAME_COST * self.socket.take_frame_count();
-        let remaining = self.read_limit.0.load(Ordering::Relaxed);
-        self.read_limit.0.store(remaining.saturating_sub(read), Ordering::Relaxed);
+        let TurnState { remaining_bytes, is_drained } = &*self.read_limit.0;
+        let remaining = remaining_bytes.load(Ordering::Relaxed);
+        remaining_bytes.store(remaining.saturating_sub(read), Ordering::Relaxed);
+        is_drained.store(polled.is_pending(), Ordering::Relaxed);
         polled
     }
 }

@@ -2,7 +2,9 @@
 //! it can wait and retry, yet still bypasses tonic's layers.
 
 use std::fmt;
-use std::future::poll_fn;
+use std::future::{poll_fn, ready};
+use std::pin::Pin;
+use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -21,14 +23,13 @@ use super::unary::Unary;
 use crate::body::send;
 use crate::{ResponseBudget, frame};
 
-/// A call in progress. The result is `None` if the caller has cancelled the call.
-pub(super) type PendingCall = BoxFuture<'static, Option<ReadyResponse>>;
+type ResponseFuture = BoxFuture<'static, Result<ResponseBody, Status>>;
 
 /// Handles one unary call. Internal.
 #[doc(hidden)]
 pub struct UnaryHandler {
     pub(super) message_bytes_max: usize,
-    pub(super) start: Box<dyn FnOnce(UnaryCall) -> PendingCall + Send>,
+    handler: Box<dyn FnOnce(Bytes, ResponseBudget) -> ResponseFuture + Send>,
 }
 
 /// The length-prefixed messages of a response. Internal.
@@ -41,12 +42,15 @@ pub enum ResponseBody {
     Chunks(BoxStream<'static, Result<Bytes, Status>>),
 }
 
-/// A call whose headers have arrived.
-pub(super) struct UnaryCall {
-    pub(super) unary: Unary,
-    pub(super) respond: SendResponse<Bytes>,
-    pub(super) budget: ResponseBudget,
-    pub(super) deadline: Option<Instant>,
+/// A call in progress. It resolves to `None` if the caller cancels it.
+///
+/// This is not an `async` block, because that would store its arguments twice, and make every call
+/// allocate and copy more memory.
+pub(super) struct PendingCall {
+    /// `None` once the call has completed.
+    respond: Option<SendResponse<Bytes>>,
+    response: ResponseFuture,
+    deadline: Option<Instant>,
 }
 
 /// A call whose response is ready to be sent.
@@ -66,41 +70,57 @@ impl UnaryHandler {
     /// Creates a handler for a request of up to `message_bytes_max` bytes. `handler` receives the
     /// message and the connection's response budget. Its future must complete by the caller's
     /// deadline. It is dropped if the call is cancelled.
-    pub fn new<F, B: Into<ResponseBody> + 'static>(
+    pub fn new<F>(
         message_bytes_max: usize,
         handler: impl FnOnce(Bytes, ResponseBudget) -> F + Send + 'static,
     ) -> Self
     where
-        F: Future<Output = Result<B, Status>> + Send + 'static,
+        F: Future<Output = Result<ResponseBody, Status>> + Send + 'static,
     {
-        let start = Box::new(|call: UnaryCall| Box::pin(call.serve(handler)) as PendingCall);
-        Self { message_bytes_max, start }
+        let handler = |message, budget| Box::pin(handler(message, budget)) as ResponseFuture;
+        Self { message_bytes_max, handler: Box::new(handler) }
+    }
+
+    /// Starts a call whose headers have arrived.
+    pub(super) fn serve(
+        self,
+        context: &mut Context<'_>,
+        mut unary: Unary,
+        respond: SendResponse<Bytes>,
+        budget: ResponseBudget,
+        deadline: Option<Instant>,
+    ) -> PendingCall {
+        let handle = move |message| -> ResponseFuture {
+            match message {
+                Ok(_) if deadline.is_some_and(|deadline| deadline <= Instant::now()) => {
+                    Box::pin(ready(Err(deadline_exceeded())))
+                }
+                Ok(message) => (self.handler)(message, budget),
+                Err(status) => Box::pin(ready(Err(status))),
+            }
+        };
+        let response = match unary.poll_message(context) {
+            Poll::Ready(message) => handle(message),
+            Poll::Pending => Box::pin(async move {
+                let message = poll_fn(|context| unary.poll_message(context)).await;
+                drop(unary);
+                handle(message).await
+            }),
+        };
+        PendingCall { respond: Some(respond), response, deadline }
     }
 }
 
-impl UnaryCall {
-    async fn serve<F, B: Into<ResponseBody>>(
-        self,
-        handler: impl FnOnce(Bytes, ResponseBudget) -> F,
-    ) -> Option<ReadyResponse>
-    where
-        F: Future<Output = Result<B, Status>>,
-    {
-        let Self { mut unary, mut respond, budget, deadline } = self;
-        let in_flight = async move {
-            let message = poll_fn(|context| unary.poll_message(context)).await?;
-            drop(unary);
-            if deadline.is_some_and(|deadline| deadline <= Instant::now()) {
-                return Err(deadline_exceeded());
-            }
-            handler(message, budget).await.map(Into::into)
+impl Future for PendingCall {
+    type Output = Option<ReadyResponse>;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        const IN_PROGRESS: &str = "a completed future is not polled again";
+        let Poll::Ready(response) = self.response.as_mut().poll(context) else {
+            return self.respond.as_mut().expect(IN_PROGRESS).poll_reset(context).map(|_| None);
         };
-        let response = tokio::select! {
-            biased;
-            response = in_flight => response,
-            _reset = poll_fn(|context| respond.poll_reset(context)) => return None,
-        };
-        Some(ReadyResponse { respond, response, deadline })
+        let respond = self.respond.take().expect(IN_PROGRESS);
+        Poll::Ready(Some(ReadyResponse { respond, response, deadline: self.deadline }))
     }
 }
 
@@ -137,12 +157,6 @@ impl ReadyResponse {
                 None
             }
         }
-    }
-}
-
-impl From<Bytes> for ResponseBody {
-    fn from(message: Bytes) -> Self {
-        Self::Message(message)
     }
 }
 

@@ -3,13 +3,13 @@
 //! Each one costs an event-loop iteration (a turn) that does no work. A connection with one call at
 //! a time would incur two per call.
 
-use std::future::pending;
+use std::future::{Pending, pending};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Wake, Waker};
 
 use futures_util::StreamExt as _;
-use futures_util::future::BoxFuture;
+use futures_util::future::Either;
 use futures_util::stream::FuturesUnordered;
 use futures_util::task::AtomicWaker;
 
@@ -64,19 +64,16 @@ impl Wake for WakerState {
 /// [`FuturesUnordered`] wakes its task again whenever it has polled all its futures, which is the
 /// usual case with a single future. To prevent that, the set contains a dummy future that never
 /// wakes.
-#[derive(Debug)]
-pub(super) struct FutureSet<T>(FuturesUnordered<BoxFuture<'static, T>>);
+pub(super) struct FutureSet<F: Future>(FuturesUnordered<Either<F, Pending<F::Output>>>);
 
-impl<T: Send + 'static> FutureSet<T> {
+impl<F: Future> FutureSet<F> {
     pub(super) fn new() -> Self {
-        let set = Self(FuturesUnordered::new());
-        set.push(Box::pin(pending()));
-        set
+        Self(FuturesUnordered::from_iter([Either::Right(pending())]))
     }
 
     /// Adds a future, which starts on the next poll.
-    pub(super) fn push(&self, future: BoxFuture<'static, T>) {
-        self.0.push(future);
+    pub(super) fn push(&self, future: F) {
+        self.0.push(Either::Left(future));
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -84,7 +81,7 @@ impl<T: Send + 'static> FutureSet<T> {
     }
 
     /// Returns the output of a completed future.
-    pub(super) fn poll_next(&mut self, context: &mut Context<'_>) -> Poll<T> {
+    pub(super) fn poll_next(&mut self, context: &mut Context<'_>) -> Poll<F::Output> {
         self.0.poll_next_unpin(context).map(|next| next.expect("the dummy future never completes"))
     }
 }
@@ -138,7 +135,7 @@ mod tests {
         counter.take();
 
         let (sender, receiver) = tokio::sync::oneshot::channel();
-        set.push(Box::pin(receiver));
+        set.push(receiver);
         assert!(set.poll_next(context).is_pending() && !set.is_empty());
         assert_eq!(counter.take(), 0);
         sender.send(7).unwrap();

@@ -5,6 +5,7 @@ mod tests;
 
 use std::error::Error;
 use std::net::SocketAddr;
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -28,7 +29,7 @@ use super::forwarding::{ForwardError, Forwarder, ServedRequest};
 use super::owners::INTERNAL_OWNER;
 use super::{ServiceContext, members, peer};
 use crate::handle::{
-    Handle, OperationKind, RequestError, SMALL_REQUEST_BYTES_MAX, SharedInspection, Write,
+    Handle, NodeView, OperationKind, RequestError, SMALL_REQUEST_BYTES_MAX, SharedInspection, Write,
 };
 use crate::logging::throttle::LogThrottle;
 
@@ -146,7 +147,8 @@ impl Node for EtcdNode {
         inspection: Inspection,
     ) -> Result<(), NodeError> {
         let inspection = SharedInspection::new(inspection);
-        let result = timeout_at(deadline, self.inspect_with_retries(freshness, &inspection)).await;
+        let attempts = pin!(self.inspect_with_retries(freshness, &inspection));
+        let result = timeout_at(deadline, attempts).await;
         let result = result.unwrap_or_else(|_elapsed| Err(self.timeout_error()));
         // Take the closure back, so that it cannot run after an error is returned. If the driver
         // has already taken it, the call has succeeded.
@@ -370,9 +372,8 @@ impl EtcdNode {
         } else {
             OperationKind::Read
         };
-        let mut view = handle.watch();
         loop {
-            let current = *view.borrow_and_update();
+            let current = handle.view();
             let needs_leader = match freshness {
                 Freshness::Applied => false,
                 Freshness::Stale => {
@@ -385,7 +386,7 @@ impl EtcdNode {
                 return Err(NodeError::Stopped);
             }
             if needs_leader && current.leader.is_none() {
-                view.changed().await.or(Err(NodeError::Stopped))?;
+                Box::pin(self.view_changed(current)).await?;
                 continue;
             }
             let consistency =
@@ -396,9 +397,16 @@ impl EtcdNode {
                     return Ok(());
                 }
                 Err(RequestError::Stopping) => return Err(NodeError::Stopped),
-                Err(_no_leader_or_overloaded) => drop(timeout(RETRY_DELAY, view.changed()).await),
+                Err(_no_leader_or_overloaded) => {
+                    _ = Box::pin(timeout(RETRY_DELAY, self.view_changed(current))).await;
+                }
             }
         }
+    }
+
+    async fn view_changed(&self, before: NodeView) -> Result<(), NodeError> {
+        let mut view = self.context.handle.watch();
+        view.wait_for(|view| *view != before).await.map(drop).or(Err(NodeError::Stopped))
     }
 
     async fn query_leader(&self, leader: NodeId, query: LeaderQuery) -> Result<LeaderAnswer, Code> {

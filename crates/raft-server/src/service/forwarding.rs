@@ -20,6 +20,7 @@ pub(super) mod testing;
 #[cfg(test)]
 mod tests;
 
+use std::pin::pin;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -243,14 +244,18 @@ impl Forwarder {
         loop {
             let view = self.context.handle.view();
             let attempt = Attempt::new(deadline.send, append_deadline);
-            let result = tokio::select! {
-                biased;
-                result = self.attempt(task, &attempt) => result,
-                error = self.timed_out(&attempt, deadline) => Err(error),
-            };
-            let failure = match result {
-                Ok(served) => return Ok(served),
-                Err(failure) => failure,
+            let failure = {
+                // `select!` would copy these futures if they were not pinned.
+                let result = pin!(self.attempt(task, &attempt));
+                let timed_out = pin!(self.timed_out(&attempt, deadline));
+                tokio::select! {
+                    biased;
+                    result = result => match result {
+                        Ok(served) => return Ok(served),
+                        Err(failure) => failure,
+                    },
+                    failure = timed_out => failure,
+                }
             };
 
             maybe_applied |= failure.maybe_applied;
@@ -304,7 +309,7 @@ impl Forwarder {
                 if *consistency == Consistency::Linearizable {
                     self.leader().await?;
                 }
-                let read = self.context.handle.query(query.clone(), *consistency).await;
+                let read = Box::pin(self.context.handle.query(query.clone(), *consistency)).await;
                 return self.convert_result(read);
             }
             Task::OpenSession { client } => (RequestKind::OpenSession, client),

@@ -10,7 +10,7 @@ use raft_api::pb;
 use raft_etcd::{Backend, LeaderQuery, time_limit};
 use raft_replica::{Outcome, Owner};
 use raft_rpc::StreamHandler;
-use raft_rpc::server::{Handler, Responder, UnaryHandler};
+use raft_rpc::server::{Handler, Responder, ResponseBody, UnaryHandler};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -110,7 +110,7 @@ impl Handler for PeerService {
             let response = etcd.answer_as_leader(query, deadline).await?;
             let mut out = BytesMut::new();
             raft_rpc::put(&response, &mut out);
-            Ok(out.freeze())
+            Ok(ResponseBody::Message(out.freeze()))
         }))
     }
 

@@ -16,7 +16,6 @@ use crate::body::Incoming;
 use crate::server::encoding::Encoding;
 use crate::server::fallback::{self, reject, rejection_if_not_grpc, unknown_encoding};
 use crate::server::unary::{Unary, is_ours};
-use crate::server::unary_handler::UnaryCall;
 use crate::server::{Admission, Handler, MessageCheck};
 use crate::stream::{BidiStream, Caller, StreamHandler};
 use crate::timeout_of;
@@ -122,9 +121,8 @@ where
             let bytes_max = handler.message_bytes_max;
             let unary =
                 Unary::new(&head.headers, body, bytes_max, self.memory.requests.share(), check);
-            let call =
-                UnaryCall { unary, respond, budget: self.memory.responses.clone(), deadline };
-            self.in_flight.push((handler.start)(call));
+            let budget = self.memory.responses.clone();
+            self.in_flight.push(handler.serve(context, unary, respond, budget, deadline));
             return;
         }
 
