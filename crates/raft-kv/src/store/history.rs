@@ -63,8 +63,7 @@ pub(crate) struct History {
     pub(super) limits: HistoryLimits,
 }
 
-/// How much history a node retains. The shared window is always kept, and so is the last revision
-/// until it is compacted.
+/// How much history a node retains. The shared window and the last revision are always kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HistoryLimits {
     /// The size above which the oldest changes are dropped.
@@ -170,28 +169,27 @@ impl History {
     }
 
     /// Drops blocks that are compacted or over the limit, but not much more than `bytes` per call,
-    /// to avoid stalls. Changes at revision `newest` are kept until it is compacted. Deleting all
-    /// keys would add `deletable` bytes.
+    /// to avoid stalls. Changes at revision `newest` are kept. Deleting all keys would add
+    /// `deletable` bytes.
     pub(super) fn trim(&mut self, compacted: i64, newest: i64, deletable: u64, bytes: u64) {
         let stop = self.start + bytes + 2 * BLOCK_BYTES;
         let limits = self.limits;
         // The revision before `complete_from` may span further blocks.
-        while (limits.bytes < self.bytes() || self.complete_from <= compacted + 1)
-            && self.start < stop
+        while (limits.bytes < self.bytes() || self.complete_from <= compacted) && self.start < stop
         {
             let Some(first) = self.closed.front() else { return };
             let is_surplus = limits.bytes < self.bytes()
                 && WINDOW_BYTES <= self.open.end - first.end
-                && (first.last_revision < newest || compacted == newest);
+                && first.last_revision < newest;
             let is_unread = limits.unread_from <= first.last_revision
                 && self.bytes() + deletable <= limits.unread_bytes;
-            let is_unreadable = first.last_revision < compacted.max(self.complete_from);
-            let may_drop = is_surplus || is_unreadable;
+            let is_compacted = first.last_revision < compacted;
+            let may_drop = is_surplus || is_compacted;
             if is_unread || !may_drop {
                 return;
             }
             self.start = first.end;
-            self.complete_from = self.complete_from.max(first.last_revision + 1);
+            self.complete_from = first.last_revision + 1;
             self.sections.remove_first(first);
             self.closed.pop_front();
         }

@@ -198,6 +198,9 @@ fn history_stays_within_its_limit_but_keeps_the_last_revision() {
     }
     let all = DeleteRangeRequest { key: "\0".into(), range_end: "\0".into(), prev_kv: false };
     run(&mut store, &Request::DeleteRange(all)).unwrap();
+    // Clients watch from the revision of a read, so even a compaction must keep it.
+    let compaction = CompactionRequest { revision: store.revision(), physical: false };
+    run(&mut store, &Request::Compact(compaction)).unwrap();
     assert_eq!(store.changes(store.revision()).unwrap().count(), 8000);
     // This revision is too large for a snapshot.
     let restored = Store::restore(&mut &image_of(&store, 0)[..]).unwrap();
@@ -206,34 +209,6 @@ fn history_stays_within_its_limit_but_keeps_the_last_revision() {
     run(&mut store, &Request::Put(put("a", ""))).unwrap();
     (0..2).for_each(|_| store.limit_history(HistoryLimits::of(2 << 20)));
     assert!(store.history_bytes() <= 2 << 20);
-}
-
-/// This is how etcd's manual frees space: delete the keys, and compact at the current revision.
-#[test]
-fn compaction_at_a_deletion_drops_it_if_it_exceeds_the_history_limit() {
-    for (limit, is_retained) in [(4 << 20, false), (20 << 20, true)] {
-        let mut store = upgraded();
-        for number in 0..80 {
-            run(&mut store, &Request::Put(put(&number.to_string(), vec![0; 100_000]))).unwrap();
-        }
-        let all = DeleteRangeRequest { key: "\0".into(), range_end: "\0".into(), prev_kv: false };
-        run(&mut store, &Request::DeleteRange(all)).unwrap();
-        let revision = store.revision();
-        run(&mut store, &Request::Compact(CompactionRequest { revision, physical: false }))
-            .unwrap();
-        let untrimmed = store.clone();
-
-        // A watcher that has yet to read the deletion keeps it.
-        let watched = HistoryLimits { bytes: limit, unread_from: revision, unread_bytes: 20 << 20 };
-        (0..5).for_each(|_| store.limit_history(watched));
-        assert_eq!(store.changes(revision).unwrap().count(), 80);
-
-        (0..5).for_each(|_| store.limit_history(HistoryLimits::of(limit)));
-        assert_eq!(store.changes(revision).is_ok(), is_retained);
-        assert_eq!(store.history_bytes() > WINDOW_BYTES, is_retained);
-        assert_eq!(read(&store, revision), Ok(Vec::new()));
-        assert!(store == untrimmed);
-    }
 }
 
 /// The store sorts incrementally, to keep few keys in memory.
