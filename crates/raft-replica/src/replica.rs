@@ -299,6 +299,7 @@ impl<S: StateMachine> Replica<S> {
                 self.reject_backups();
                 self.failed_snapshots.add(now);
                 self.make_space_for_snapshot();
+                self.transfer_if_peer_needs_snapshot(now);
             }
         }
     }

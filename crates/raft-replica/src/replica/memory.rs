@@ -211,8 +211,9 @@ impl<S: StateMachine> Replica<S> {
         MemoryUse { data, state, history, log, snapshot, evicted }
     }
 
-    /// Frees the applied entries up to `index`.
-    pub(crate) fn evict(&mut self, index: Index) {
+    /// Frees the applied entries up to `index`. Internal.
+    #[doc(hidden)]
+    pub fn evict(&mut self, index: Index) {
         if self.node.evicted_index() < index {
             self.node.evict(index);
         }

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use raft_core::{Apply, Index, Instant, Membership, SnapshotMeta};
+use raft_core::{Apply, Index, Input, Instant, Membership, SnapshotMeta};
 
-use super::Replica;
+use super::{INTERNAL_TOKEN, Replica};
 use crate::jobs::{Job, RetainedSnapshots, SnapshotJob};
 use crate::snapshot_schedule;
 use crate::state::StateImage;
@@ -59,6 +59,8 @@ pub(super) struct FailedSnapshots {
     count: u32,
     /// The start and duration of the last backoff.
     backoff: Option<(Instant, Duration)>,
+    /// Whether one of these failures has caused a leadership transfer.
+    has_transferred: bool,
 }
 
 impl FailedSnapshots {
@@ -102,6 +104,19 @@ impl<S: StateMachine> Replica<S> {
         if let Some(newest) = self.markers.durable().cloned() {
             let retained = self.retained(newest);
             self.turn.snapshots.push(SnapshotJob(Job::Prune(retained)));
+        }
+    }
+
+    /// Transfers leadership after a failed snapshot that a peer is waiting for. It does so only
+    /// once until a snapshot succeeds, because the other disks may be just as full.
+    pub(super) fn transfer_if_peer_needs_snapshot(&mut self, now: Instant) {
+        if !self.failed_snapshots.has_transferred
+            && self.node.peer_needs_new_snapshot()
+            && self.node.successor().is_none()
+            && let Some(to) = self.node.successor_with_space()
+        {
+            self.failed_snapshots.has_transferred = true;
+            self.node.step(now, Input::Transfer { token: INTERNAL_TOKEN, to: Some(to) });
         }
     }
 

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use raft_core::{NodeId, Token, TransferRefusal};
+use raft_core::{Member, MembershipChange, NodeId, Token, TransferRefusal};
 use raft_replica::{Outcome, Refused};
 
 use crate::replicas::Cluster;
@@ -97,4 +97,52 @@ fn a_new_leader_without_space_transfers_leadership_after_its_first_heartbeat() {
     assert_eq!(cluster.leader(), 1);
     assert_eq!(cluster.replica(1).node().term(), term.next(), "node 3 did not lead");
     cluster.write_all(1, 3);
+}
+
+/// Adds n4 after all nodes have evicted their logs. The nodes in `full` have space for the WAL, but
+/// not for a snapshot. Returns the cluster and the number of elections.
+fn join_after_eviction(full: &[u64]) -> (Cluster, u64) {
+    let mut cluster = Cluster::new(8, &[]);
+    cluster.segment_bytes = 1 << 20;
+    for id in 1..=3 {
+        cluster.start_empty(id, &[1, 2, 3]);
+    }
+    cluster.elect(1);
+    cluster.write_all(1, 3);
+    for process in cluster.processes.values_mut() {
+        process.replica.evict(process.replica.applied());
+    }
+    for id in full {
+        cluster.disks[&NodeId(*id)].leave_space(Some(0));
+    }
+
+    cluster.start_empty(4, &[]);
+    let leader = &mut cluster.processes.get_mut(&NodeId(1)).unwrap().replica;
+    let term = leader.node().term();
+    let mut target = leader.node().membership().clone();
+    target.learners.insert(NodeId(4));
+    target.seats.insert(NodeId(4), Member::default());
+    let change = MembershipChange { token: Token(900), target, from: None, force: false };
+    leader.change_membership(cluster.now, change);
+    cluster.pass(Duration::from_secs(20));
+    let elections = cluster.replica(1).node().term().0 - term.0;
+    (cluster, elections)
+}
+
+#[test]
+fn leader_without_space_for_a_new_members_snapshot_transfers_leadership() {
+    let (cluster, elections) = join_after_eviction(&[1]);
+    assert_eq!(cluster.replica(4).machine().count, 3);
+    assert_eq!(elections, 1);
+}
+
+#[test]
+fn leadership_settles_if_no_node_has_space_for_a_new_members_snapshot() {
+    let (mut cluster, elections) = join_after_eviction(&[1, 2, 3]);
+    assert!(elections <= 3, "{elections}");
+    assert_eq!(cluster.replica(4).machine().count, 0);
+
+    cluster.disks.values().for_each(|disk| disk.leave_space(None));
+    cluster.pass(Duration::from_secs(3));
+    assert_eq!(cluster.replica(4).machine().count, 3);
 }

@@ -81,12 +81,13 @@ pub(crate) struct Process {
 
 /// Three nodes and the network between them.
 pub(crate) struct Cluster {
-    disks: BTreeMap<NodeId, MemDisk>,
+    pub(crate) disks: BTreeMap<NodeId, MemDisk>,
     pub(crate) processes: BTreeMap<NodeId, Process>,
     broken: BTreeSet<NodeId>,
     pub(crate) distrust: BTreeSet<NodeId>,
     check_entries: u64,
     pub(crate) snapshot_entries: u64,
+    pub(crate) segment_bytes: u64,
     pub(crate) now: Instant,
     tokens: u64,
     pub(crate) answers: BTreeMap<Token, Outcome>,
@@ -103,6 +104,7 @@ impl Cluster {
             distrust: BTreeSet::new(),
             check_entries,
             snapshot_entries: 1_000,
+            segment_bytes: options().segment_bytes,
             now: Instant(0),
             tokens: 0,
             answers: BTreeMap::new(),
@@ -137,6 +139,7 @@ impl Cluster {
             check_entries: self.check_entries,
             distrust: self.distrust.clone(),
             snapshot_entries: self.snapshot_entries,
+            segment_bytes: self.segment_bytes,
             ..base
         };
         let disk: Arc<dyn Disk> = Arc::new(self.disks[&id].clone());
