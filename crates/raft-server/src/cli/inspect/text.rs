@@ -186,7 +186,7 @@ fn write_verdict(out: &mut String, inspection: &Inspection) -> fmt::Result {
     if inspection.problems.is_empty() {
         return writeln!(
             out,
-            "the corrupt files are not needed: {}",
+            "the directory is usable despite the corrupt files: {}",
             with_binary_name(START_ADVICE)
         );
     }
