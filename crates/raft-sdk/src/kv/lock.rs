@@ -8,7 +8,7 @@ use raft_kv::locks::{self, Claim, LockState};
 use raft_kv::messages::response_op::Response as OpResult;
 use raft_kv::messages::watch_create_request::FilterType;
 use raft_kv::messages::{RangeResponse, WatchCreateRequest};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use super::background::{RETRY_DELAY, retry_during_outage};
 use super::etcd::{EtcdReply, EtcdRequest};
@@ -207,9 +207,17 @@ impl Client {
             return Err(StoreError::Invalid("the lock name is empty".to_owned()));
         }
 
-        let id = self.grant_lease(ttl).await?.id;
-        let mut lease = OwnedLease { client: self.clone(), id, is_revoked: false };
-        let mut waiter = self.enqueue(&name, id, value.clone()).await?;
+        let (mut lease, mut waiter) = loop {
+            let started_at = Instant::now();
+            let id = self.grant_lease(ttl).await?.id;
+            let lease = OwnedLease { client: self.clone(), id, is_revoked: false };
+            match self.enqueue(&name, id, value.clone()).await {
+                // The lease has expired before its first renewal, for example during a pause.
+                Err(StoreError::LeaseNotFound) if ttl <= started_at.elapsed() => (),
+                Err(StoreError::LeaseNotFound) => return Err(StoreError::LeaseLost),
+                waiter => break (lease, waiter?),
+            }
+        };
         loop {
             match self.wait_in_queue(&name, &waiter).await {
                 Ok(keep_alive) => return Ok(Lock { claim: waiter.claim, keep_alive, lease }),

@@ -2,6 +2,7 @@
 
 use std::time::Instant;
 
+use futures_util::FutureExt as _;
 use raft_sdk::FaultCause;
 use test_support::within;
 
@@ -44,6 +45,28 @@ async fn paused_waiter_rejoins_the_queue_with_a_new_lease() {
     let holder = kv.lock("lock", LONG_TTL).await.unwrap();
     let waiter = spawn_waiter(&kv, "lock", SHORT_TTL).await;
     // This blocks the test's only runtime thread, and thus the renewals.
+    test_support::wait_for("the waiter's lease to expire", || {
+        cluster.run_client(&["get", "--prefix", "lock/", "--count"]).stdout == b"1\n"
+    });
+    holder.unlock().await.unwrap();
+    let successor = within(waiter).await.unwrap();
+    assert_eq!(kv.elected("lock").await.unwrap().unwrap().key, successor.key());
+}
+
+#[tokio::test]
+async fn waiter_paused_before_its_first_renewal_rejoins_the_queue() {
+    let cluster = Cluster::started(1);
+    let kv = connect(&cluster).await;
+    let queued = async || kv.count(Keys::prefix("lock")).await.unwrap();
+    let holder = kv.lock("lock", LONG_TTL).await.unwrap();
+    let mut waiter = Box::pin(kv.lock("lock", SHORT_TTL));
+    until("a waiter in the queue", async || {
+        let is_queued = queued().await == 2;
+        assert!(is_queued || (&mut waiter).now_or_never().is_none());
+        is_queued
+    })
+    .await;
+    // Block the runtime, in case the renewals have already started.
     test_support::wait_for("the waiter's lease to expire", || {
         cluster.run_client(&["get", "--prefix", "lock/", "--count"]).stdout == b"1\n"
     });
