@@ -21,5 +21,5 @@
     - simulation
   places:
     - file: crates/raft-replica/src/replica/snapshots.rs
-      find: self.node.peer_needs_new_snapshot()
-      replace: 'false'
+      find: self.backups.need_snapshot() || self.node.peer_needs_new_snapshot()
+      replace: self.backups.need_snapshot()
