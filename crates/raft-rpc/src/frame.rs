@@ -60,6 +60,10 @@ impl UnaryDecoder {
         Self { share, decompress, ..Self::default() }
     }
 
+    pub(crate) fn may_be_compressed(&self) -> bool {
+        self.decompress.is_some()
+    }
+
     /// Adds the next chunk. Returns an error as soon as the message is known to be invalid or too
     /// large.
     pub(crate) fn add(&mut self, chunk: Bytes, max: usize) -> Result<(), Status> {

@@ -35,6 +35,10 @@ impl Unary {
         Self { body, decoder, bytes_max, is_ours: is_ours(headers), check }
     }
 
+    pub(super) fn may_be_compressed(&self) -> bool {
+        self.decoder.may_be_compressed()
+    }
+
     /// Returns the message when it is complete and has passed the check.
     pub(super) fn poll_message(
         &mut self,

@@ -99,7 +99,10 @@ impl UnaryHandler {
                 Err(status) => Box::pin(ready(Err(status))),
             }
         };
-        let response = match unary.poll_message(context) {
+        // The handler reserves memory on its first poll. Until then, a message stays compressed.
+        let message =
+            if unary.may_be_compressed() { Poll::Pending } else { unary.poll_message(context) };
+        let response = match message {
             Poll::Ready(message) => handle(message),
             Poll::Pending => Box::pin(async move {
                 let message = poll_fn(|context| unary.poll_message(context)).await;
