@@ -7,6 +7,7 @@ from pathlib import Path
 
 import common
 import plot
+import steady_state
 import tables
 from common import Refused
 from tables import Run
@@ -42,6 +43,8 @@ PAGES: dict[str, Parts] = {
         "api": tables.api,
         "benchmark": tables.etcd_benchmark,
         "latency": lambda run: tables.compared(run, "p99_ms"),
+        "sustained": steady_state.sustained_tables,
+        "steady state": steady_state.member_tables,
         "memory": tables.memory,
         "failover": tables.failover,
         "keys": tables.many_keys,

@@ -431,24 +431,29 @@ def comparison(title: str, rows: list[tuple[str, dict[str, Metrics], str]]) -> s
     return tables.table([title, "this project", *baselines, *(f"this project / {system}" for system in baselines)], lines)
 
 
+def member_tables(run: tables.Run) -> str:
+    results = [(name, run.steady_state[workload]) for workload, name in MEMBER_WORKLOADS.items() if workload in run.steady_state]
+    parts = [comparison(title, [(name, systems, metric) for name, systems in results]) for metric, title in MEMBER_METRICS.items()]
+    return tables.paragraphs(*parts)
+
+
+def sustained_tables(run: tables.Run) -> str:
+    parts = [
+        comparison(title, [(name, run.steady_state[workload], metric) for metric, name in SUSTAINED_METRICS.items()])
+        for workload, title in SUSTAINED_WORKLOADS.items()
+        if workload in run.steady_state
+    ]
+    return tables.paragraphs(*parts)
+
+
 def report(run: tables.Run) -> str:
-    results: Results = run.steady_state
-    if not results:
+    if not run.steady_state:
         return ""
 
-    member_tables = [
-        comparison(title, [(name, results[workload], metric) for workload, name in MEMBER_WORKLOADS.items() if workload in results])
-        for metric, title in MEMBER_METRICS.items()
-    ]
-    sustained_tables = [
-        comparison(title, [(name, results[workload], metric) for metric, name in SUSTAINED_METRICS.items()])
-        for workload, title in SUSTAINED_WORKLOADS.items()
-        if workload in results
-    ]
     shrink = run.about["shrink"]
     return tables.paragraphs(
         "Each steady-state result is a single run. Memory is anonymous memory, plus the whole database file for etcd.",
         f"**The single-member workloads ran at 1/{shrink} of the stated size.**" if shrink > 1 else "",
-        *member_tables,
-        *sustained_tables,
+        member_tables(run),
+        sustained_tables(run),
     )

@@ -261,22 +261,19 @@ def machine(run: Run) -> str:
 
 
 def headline(run: Run) -> str:
-    ours, same, theirs = (run.spread(HEADLINE, system, "per_s") for system in (OURS, API, ETCD))
-    our_reads, their_reads = (run.spread(HEADLINE._replace(what="reads"), system, "per_s") for system in (OURS, ETCD))
-    if not (ours and same and theirs and our_reads and their_reads and run.kills and run.large_kills and run.freezes):
+    if not ("sustained" in run.steady_state and run.kills and run.large_kills and run.freezes):
         return ""
 
-    def per_second(throughput: Spread) -> str:
-        return f"{figure(throughput.median)}/s"
+    def sustained(metric: str, unit: str) -> list[str]:
+        return [figure(run.steady_state["sustained"][system][metric]) + unit for system in (OURS, ETCD)]
 
     def outages(systems: dict[str, dict[str, Any]], etcd: str = "etcd") -> list[str]:
         return [f"{figure(systems[name]['median_ms'])} ms" for name in ("ours", etcd)]
 
-    rate = f"write throughput, {HEADLINE.clients} clients on separate connections, etcd API"
     rows: list[list[object]] = [
-        [rate, per_second(same), per_second(theirs)],
-        ["… with the native API", per_second(ours), "–"],
-        ["linearizable read throughput, same clients, each store's native API", per_second(our_reads), per_second(their_reads)],
+        [f"sustained write throughput, {HEADLINE.clients} clients on separate connections, etcd API", *sustained("per_s", "/s")],
+        ["p99 latency under this load", *sustained("p99_ms", " ms")],
+        ["peak memory of a node under this load", *sustained("peak_memory_mib", " MiB")],
         ["write outage after the leader is killed", *outages(run.kills)],
         [f"… with {common.bytes_in_words(run.about['large_bytes'])} of data", *outages(run.large_kills)],
         ["write outage after the leader is paused", *outages(run.freezes)],

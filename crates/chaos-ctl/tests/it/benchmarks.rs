@@ -98,6 +98,8 @@ fn new_results_update_the_pages_with_per_round_ratios() {
             cell["figures"]["etcd"]["per_s"] = json!([1000, 4000, 2000]);
         }
     }
+    data["steady_state"]["sustained"]["raft"]["per_s"] = json!(7000.0);
+    data["steady_state"]["sustained"]["etcd"]["per_s"] = json!(5000.0);
     fs::write(dir.path().join(DATA), data.to_string()).unwrap();
     let stderr = rejected("bench-pages", &["--root", copy, "--check"]);
     assert!(PAGES.iter().all(|page| stderr.contains(page)), "{stderr}");
@@ -106,10 +108,7 @@ fn new_results_update_the_pages_with_per_round_ratios() {
     printed("bench-pages", &["--root", copy]);
     printed("bench-pages", &["--root", copy, "--check"]);
     let [readme, page, ..] = pages(dir.path());
-    assert!(
-        readme.contains("| 2 000/s |\n| … with") && readme.contains("native API | 4 000/s |"),
-        "{readme}"
-    );
+    assert!(readme.contains("etcd API | 7 000/s | 5 000/s |"), "{readme}");
     let row = "| 4 000 (3 000–20 000) | 2 000 (1 000–4 000) | **3.00×** (1.00–10.0) |";
     assert!(page.contains(row), "{page}");
 }
