@@ -30,6 +30,7 @@ use raft_sdk::health::StateHashes;
 use tokio::time::{sleep, sleep_until};
 
 use self::cluster::{Cluster, ClusterSetup};
+use self::expected_exit::ExpectedExits;
 use crate::NodeId;
 use crate::events::{Event, EventSink, Format, Journal};
 use crate::exit::{Failure, ProgramExit};
@@ -85,8 +86,7 @@ struct Node {
     crashes: VecDeque<Instant>,
     /// When the node was paused with SIGSTOP.
     paused_since: Option<Instant>,
-    /// The injected fault that may make the node exit, if there is one.
-    expected_exit: Option<ExpectedExit>,
+    expected_exits: ExpectedExits,
     /// When link faults cut the node off from a quorum.
     cut_off_since: Option<Instant>,
     steps: states::RecordedSteps,
@@ -100,7 +100,7 @@ impl Node {
             applied: 0,
             crashes: VecDeque::new(),
             paused_since: None,
-            expected_exit: None,
+            expected_exits: ExpectedExits::default(),
             cut_off_since: None,
             steps: states::RecordedSteps::default(),
         }

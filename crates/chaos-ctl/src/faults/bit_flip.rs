@@ -61,12 +61,13 @@ impl FaultInjector {
         let report = self.supervisor.cluster().process(id).exit_report();
         let reports_corruption = move |exit: &Exit| report.confirms(exit, ExitKind::CORRUPT);
         let endless_downtime = Duration::MAX;
-        self.supervisor.expect_exit(id, ExpectedExit::new(endless_downtime, reports_corruption));
+        let exit = ExpectedExit::new(endless_downtime, reports_corruption);
+        self.supervisor.expected_exits(id).insert(record.kind, exit);
         self.supervisor.start_now(id).await?;
         let exited = |supervisor: &Supervisor| !supervisor.cluster().process(id).is_running();
         let either = |supervisor: &Supervisor| exited(supervisor) || supervisor.is_healthy();
         self.supervisor.wait_until(DETECTION_TIMEOUT, either).await?;
-        self.supervisor.withdraw_expected_exit(id);
+        self.supervisor.expected_exits(id).remove(record.kind);
         if self.supervisor.take_signal() {
             return Err(Failure::new(ProgramExit::Interrupted, "interrupted"));
         }

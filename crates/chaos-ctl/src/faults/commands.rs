@@ -247,7 +247,8 @@ impl FaultInjector {
         let mut lines = Vec::new();
         for node in exited {
             let ExitedNode { id, pid, role, took, cause, status_text, has_exit_code } = node;
-            if *cause != ExitCause::Crash {
+            // The supervisor has recorded the other exits.
+            if matches!(cause, ExitCause::Requested | ExitCause::Timeout) {
                 let event = Event::Ended {
                     node: id.0,
                     pid: *pid,

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use chaos_files::disk::{Control, Ledger};
+use chaos_files::fault::FaultKind;
 
 use super::FaultInjector;
 use super::active::{ActiveFault, Undo};
@@ -169,7 +170,7 @@ impl FaultInjector {
             for &id in nodes {
                 let report = self.supervisor.cluster().process(id).exit_report();
                 let exit = self.disks().expected_exit(id, report, downtime);
-                self.supervisor.expect_exit(id, exit);
+                self.supervisor.expected_exits(id).insert(FaultKind::DiskError, exit);
             }
         }
         let generations = self.control_disks(nodes, |control| match &effect {
@@ -263,7 +264,7 @@ impl FaultInjector {
         }
         if faults.effect == DiskEffect::IoError {
             for &id in &record.nodes {
-                self.supervisor.end_expected_exit(id);
+                self.supervisor.expected_exits(id).end(FaultKind::DiskError, Instant::now());
             }
         }
         Ok(())
@@ -340,8 +341,6 @@ pub(super) fn describe(effect: &DiskEffect, targets: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use chaos_files::fault::FaultKind;
-
     use super::*;
 
     /// Another fault may kill the node while its disk is full, which resets its counter.

@@ -1,7 +1,7 @@
 //! Resource faults: file descriptor exhaustion, and blocked log output.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use super::FaultInjector;
 use super::active::Undo;
@@ -49,10 +49,13 @@ impl FaultInjector {
                 let report = process.exit_report();
                 // A server under a launcher does not write an exit report.
                 let has_report = !process.is_launcher();
+                // A restarted node does not inherit the limit.
+                let limited_pid = self.supervisor.cluster().pid(id);
                 let exit = ExpectedExit::new(Duration::from_secs(1), move |exit| {
-                    !has_report || report.confirms(exit, ExitKind::OPEN_FILES)
+                    Some(exit.identity.pid) == limited_pid
+                        && (!has_report || report.confirms(exit, ExitKind::OPEN_FILES))
                 });
-                self.supervisor.expect_exit(id, exit);
+                self.supervisor.expected_exits(id).insert(record.kind, exit);
             }
         }
         Undo::OpenFiles(before)
@@ -65,7 +68,7 @@ impl FaultInjector {
     ) {
         for (id, (soft, hard)) in limits {
             // The node exited because of the limit. It may already have restarted without it.
-            if self.supervisor.end_expected_exit(id) {
+            if self.supervisor.expected_exits(id).end(record.kind, Instant::now()) {
                 record.count("nodes that ended for want of files", 1);
                 continue;
             }

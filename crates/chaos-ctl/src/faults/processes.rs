@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use chaos_files::events::LeaderLoss;
-use chaos_files::fault::FaultOutcome;
 use chaos_intercept::PowerLossError;
 use nix::sys::signal::Signal;
 
@@ -152,15 +151,18 @@ impl FaultInjector {
                 election: LeaderLoss::HandOver,
             };
             let exited = self.supervisor.terminate_nodes(&[id].into(), shutdown, view).await?;
-            let Some(exited) = exited.first().filter(|node| node.cause == ExitCause::Requested)
-            else {
-                let message = format!("{id} did not exit cleanly after SIGTERM");
-                return Err(Failure::new(ProgramExit::Crashed, message));
-            };
-            record.count("clean ends after SIGTERM", 1);
+            let Some(exited) = exited.first() else { continue };
+            match exited.cause {
+                ExitCause::Requested => record.count("clean ends after SIGTERM", 1),
+                ExitCause::Fault => continue,
+                ExitCause::Timeout | ExitCause::Crash => {
+                    let message = format!("{id} did not exit cleanly after SIGTERM");
+                    return Err(Failure::new(ProgramExit::Crashed, message));
+                }
+            }
             record.took_us = record.took_us.max(Some(micros(exited.took)));
         }
-        record.outcome = FaultOutcome::Installed;
+        record.conclude("another fault made the node exit first");
         self.report_end(record);
         Ok(None)
     }
@@ -207,14 +209,18 @@ impl FaultInjector {
     }
 }
 
-/// Counts the killed nodes. Fails if a node exited unexpectedly before it was killed.
+/// Counts the killed nodes. Fails if a node crashed just as it was killed. The supervisor has
+/// already judged any earlier exit.
 fn count_kills(record: &mut FaultRecord, exited: &[ExitedNode]) -> Result<(), Failure> {
-    for id in record.nodes.clone() {
-        let killed = exited.iter().find(|node| node.id == id && node.cause != ExitCause::Crash);
-        let Some(killed) = killed else {
-            return Err(Failure::new(ProgramExit::Crashed, format!("{id} exited unexpectedly")));
-        };
-        record.count("killed by SIGKILL", 1);
+    for killed in exited {
+        match killed.cause {
+            ExitCause::Requested | ExitCause::Timeout => record.count("killed by SIGKILL", 1),
+            ExitCause::Fault => continue,
+            ExitCause::Crash => {
+                let message = format!("{} exited unexpectedly", killed.id);
+                return Err(Failure::new(ProgramExit::Crashed, message));
+            }
+        }
         record.took_us = record.took_us.max(Some(micros(killed.took)));
     }
     Ok(())

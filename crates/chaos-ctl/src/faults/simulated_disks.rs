@@ -157,7 +157,7 @@ impl SimulatedDisks {
             return ExpectedExit::new(downtime, move |exit| has_failed_sync(&control_dir, exit));
         }
         ExpectedExit::new(downtime, move |exit| {
-            report.confirms(exit, ExitKind::DISK_ERROR) && exited_on_failed_sync(&control_dir, exit)
+            report.confirms(exit, ExitKind::DISK_ERROR) && has_failed_sync(&control_dir, exit)
         })
     }
 
@@ -175,12 +175,8 @@ fn read_ledger(control_dir: &Path) -> Option<Ledger> {
     serde_json::from_slice(&fs::read(control_dir.join(LEDGER_FILE)).ok()?).ok()
 }
 
-/// Whether a node exited because of a failed fsync, which results in exit code 1. Its counters are
-/// better evidence than its logs, which may be incomplete.
-fn exited_on_failed_sync(control_dir: &Path, exit: &Exit) -> bool {
-    exit.status.code() == Some(1) && has_failed_sync(control_dir, exit)
-}
-
+/// Whether an fsync of the exited process failed. Its counters are better evidence than its logs,
+/// which may be incomplete.
 fn has_failed_sync(control_dir: &Path, exit: &Exit) -> bool {
     read_ledger(control_dir)
         .is_some_and(|ledger| ledger.pid == exit.identity.pid && ledger.syncs_failed > 0)
@@ -238,11 +234,11 @@ mod tests {
                 ends_by_signal: false,
                 tail: Vec::new(),
             };
-            exited_on_failed_sync(dir.path(), &exit)
+            has_failed_sync(dir.path(), &exit)
         };
         assert!(!ended(1), "without counters");
         for (writer, failed, code, expected) in
-            [(pid, 1, 1, true), (pid, 0, 1, false), (pid, 1, 2, false), (pid + 1, 1, 1, false)]
+            [(pid, 1, 1, true), (pid, 0, 1, false), (pid, 1, 2, true), (pid + 1, 1, 1, false)]
         {
             let ledger = format!("{{\"pid\": {writer}, \"syncs_failed\": {failed}}}  \n");
             fs::write(dir.path().join("ledger.json"), &ledger).unwrap();

@@ -10,20 +10,27 @@ use super::node_process::Exit;
 /// The environment variable that specifies the file. Binaries that do not support it write no file.
 pub(crate) const VARIABLE: &str = "RAFT_EXIT_FILE";
 
+/// The exit code after a fatal error in a running or stopping node.
+const FATAL_ERROR: i32 = 1;
+/// The exit code after a failed start.
+const START_FAILED: i32 = 2;
+
 /// An exit that a fault may cause, identified by its exit code and reported cause.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ExitKind {
-    code: i32,
+    codes: &'static [i32],
     cause: &'static str,
 }
 
 impl ExitKind {
-    /// A running node could not open a file.
-    pub(crate) const OPEN_FILES: Self = Self { code: 1, cause: "open_files" };
-    /// The disk of a running node reported an error.
-    pub(crate) const DISK_ERROR: Self = Self { code: 1, cause: "disk_error" };
+    /// A node could not open a file.
+    pub(crate) const OPEN_FILES: Self =
+        Self { codes: &[FATAL_ERROR, START_FAILED], cause: "open_files" };
+    /// A node's disk reported an error.
+    pub(crate) const DISK_ERROR: Self =
+        Self { codes: &[FATAL_ERROR, START_FAILED], cause: "disk_error" };
     /// A node failed to start because a file is corrupt.
-    pub(crate) const CORRUPT: Self = Self { code: 2, cause: "damaged" };
+    pub(crate) const CORRUPT: Self = Self { codes: &[START_FAILED], cause: "damaged" };
 }
 
 /// One node's exit report.
@@ -54,7 +61,7 @@ impl ExitReport {
     pub(crate) fn confirms(&self, exit: &Exit, kind: ExitKind) -> bool {
         let text = fs::read(&self.0).unwrap_or_default();
         let reported = serde_json::from_slice::<ReportedCause>(&text).ok();
-        exit.status.code() == Some(kind.code)
+        exit.status.code().is_some_and(|code| kind.codes.contains(&code))
             && reported.is_none_or(|report| report.cause == kind.cause)
     }
 }
@@ -90,9 +97,13 @@ mod tests {
         let abort = 6;
         for (cause, expected) in [("open_files", true), ("diverged", false), ("later", false)] {
             fs::write(report.path(), format!("{{\"cause\": \"{cause}\"}}\n")).unwrap();
-            assert_eq!([code_1, code_2, abort].map(confirms), [expected, false, false], "{cause}");
+            assert_eq!(
+                [code_1, code_2, abort].map(confirms),
+                [expected, expected, false],
+                "{cause}"
+            );
         }
         report.remove();
-        assert_eq!([code_1, code_2, abort].map(confirms), [true, false, false], "an older version");
+        assert_eq!([code_1, code_2, abort].map(confirms), [true, true, false], "an older version");
     }
 }

@@ -1,7 +1,10 @@
 //! Attributes a node's exit to an injected fault.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::time::{Duration, Instant};
+
+use chaos_files::fault::FaultKind;
 
 use crate::process::node_process::Exit;
 
@@ -17,6 +20,7 @@ pub(crate) struct ExpectedExit {
     caused: Box<dyn Fn(&Exit) -> bool + Send + Sync>,
     /// When the fault ended.
     ended: Option<Instant>,
+    has_occurred: bool,
 }
 
 impl ExpectedExit {
@@ -26,25 +30,50 @@ impl ExpectedExit {
         downtime: Duration,
         caused: impl Fn(&Exit) -> bool + Send + Sync + 'static,
     ) -> Self {
-        Self { downtime, caused: Box::new(caused), ended: None }
-    }
-
-    /// Records that the fault has ended.
-    pub(super) fn end(&mut self, now: Instant) {
-        self.ended.get_or_insert(now);
+        Self { downtime, caused: Box::new(caused), ended: None, has_occurred: false }
     }
 
     /// The downtime after this exit, if the fault caused the exit.
-    pub(super) fn downtime_after(&self, exit: &Exit, now: Instant) -> Option<Duration> {
+    fn attribute(&mut self, exit: &Exit, now: Instant) -> Option<Duration> {
         let in_time =
             self.ended.is_none_or(|ended| now.duration_since(ended) <= ATTRIBUTION_WINDOW);
-        (in_time && (self.caused)(exit)).then_some(self.downtime)
+        let is_cause = in_time && (self.caused)(exit);
+        self.has_occurred |= is_cause;
+        is_cause.then_some(self.downtime)
+    }
+}
+
+/// The faults that may make a node exit. Faults of different types can overlap, and each may also
+/// hit the restarted node.
+#[derive(Debug, Default)]
+pub(crate) struct ExpectedExits(BTreeMap<FaultKind, ExpectedExit>);
+
+impl ExpectedExits {
+    pub(crate) fn insert(&mut self, fault: FaultKind, exit: ExpectedExit) {
+        self.0.insert(fault, exit);
+    }
+
+    /// Records that a fault has ended. Returns whether it has caused an exit.
+    pub(crate) fn end(&mut self, fault: FaultKind, now: Instant) -> bool {
+        let Some(exit) = self.0.get_mut(&fault) else { return false };
+        exit.ended.get_or_insert(now);
+        exit.has_occurred
+    }
+
+    /// Stops attributing exits to a fault immediately.
+    pub(crate) fn remove(&mut self, fault: FaultKind) {
+        self.0.remove(&fault);
+    }
+
+    /// The downtime after this exit, if one of the faults caused it.
+    pub(super) fn attribute(&mut self, exit: &Exit, now: Instant) -> Option<Duration> {
+        self.0.values_mut().find_map(|expected| expected.attribute(exit, now))
     }
 }
 
 impl fmt::Debug for ExpectedExit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { downtime, ended, caused: _ } = self;
+        let Self { downtime, ended, .. } = self;
         f.debug_struct("ExpectedExit")
             .field("downtime", downtime)
             .field("ended", ended)
@@ -73,16 +102,33 @@ mod tests {
         }
     }
 
+    const DOWNTIME: Duration = Duration::from_secs(2);
+
+    fn with_code(code: i32) -> ExpectedExit {
+        ExpectedExit::new(DOWNTIME, move |exit| exit.status.code() == Some(code))
+    }
+
     #[test]
     fn only_exits_with_evidence_near_the_fault_are_expected() {
         let start = Instant::now();
-        let downtime = Duration::from_secs(2);
-        let mut expected = ExpectedExit::new(downtime, |exit| exit.status.code() == Some(1));
+        let mut expected = ExpectedExits::default();
+        expected.insert(FaultKind::DiskError, with_code(1));
         let later = start + 2 * ATTRIBUTION_WINDOW;
-        assert_eq!(expected.downtime_after(&exit(1), later), Some(downtime), "the fault is active");
-        assert_eq!(expected.downtime_after(&exit(2), start), None, "another cause");
-        expected.end(start);
-        assert_eq!(expected.downtime_after(&exit(1), start + ATTRIBUTION_WINDOW), Some(downtime));
-        assert_eq!(expected.downtime_after(&exit(1), later), None, "long after the fault");
+        assert_eq!(expected.attribute(&exit(1), later), Some(DOWNTIME), "the fault is active");
+        assert_eq!(expected.attribute(&exit(2), start), None, "another cause");
+        expected.end(FaultKind::DiskError, start);
+        assert_eq!(expected.attribute(&exit(1), start + ATTRIBUTION_WINDOW), Some(DOWNTIME));
+        assert_eq!(expected.attribute(&exit(1), later), None, "long after the fault");
+    }
+
+    #[test]
+    fn overlapping_faults_explain_only_their_own_exits() {
+        let now = Instant::now();
+        let mut expected = ExpectedExits::default();
+        expected.insert(FaultKind::DiskError, with_code(1));
+        expected.insert(FaultKind::FileDescriptors, with_code(2));
+        assert_eq!(expected.attribute(&exit(1), now), Some(DOWNTIME));
+        assert!(expected.end(FaultKind::DiskError, now));
+        assert!(!expected.end(FaultKind::FileDescriptors, now));
     }
 }

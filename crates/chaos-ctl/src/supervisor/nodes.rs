@@ -9,7 +9,7 @@ use chaos_files::states::Role;
 use nix::sys::signal::Signal;
 use tokio::time::timeout;
 
-use super::{Election, ExpectedExit, MemberStatus, Node, Phase, Supervisor};
+use super::{Election, ExpectedExits, MemberStatus, Node, Phase, Supervisor};
 use crate::NodeId;
 use crate::events::{Event, HumanMicros, micros};
 use crate::exit::Failure;
@@ -45,6 +45,8 @@ pub(crate) enum ExitCause {
     Requested,
     /// The node did not exit within the grace period, and was killed.
     Timeout,
+    /// Another injected fault made the node exit first.
+    Fault,
     /// The node exited unexpectedly at the same moment, or did not shut down cleanly.
     Crash,
 }
@@ -154,7 +156,13 @@ impl Supervisor {
         let exit = exit?;
         // After other signals, such as SIGSEGV, any exit status is acceptable.
         let is_clean = !matches!(signal, Signal::SIGTERM | Signal::SIGKILL) || exit.is_expected();
-        let cause = if is_clean { ExitCause::Requested } else { ExitCause::Crash };
+        let cause = if is_clean {
+            ExitCause::Requested
+        } else if self.attribute_exit(&exit).is_some() {
+            ExitCause::Fault
+        } else {
+            ExitCause::Crash
+        };
         Ok((exit, cause))
     }
 
@@ -294,42 +302,29 @@ impl Supervisor {
         }
     }
 
-    /// Registers that a fault may make this node exit. Such an exit is not a crash.
-    pub(crate) fn expect_exit(&mut self, id: NodeId, exit: ExpectedExit) {
-        self.node(id).expected_exit = Some(exit);
+    /// The faults that may make this node exit. Such an exit is not a crash.
+    pub(crate) fn expected_exits(&mut self, id: NodeId) -> &mut ExpectedExits {
+        &mut self.node(id).expected_exits
     }
 
-    /// Records that the registered fault has ended. Returns whether the node has exited since it
-    /// was registered.
-    pub(crate) fn end_expected_exit(&mut self, id: NodeId) -> bool {
-        let expected_exit = &mut self.node(id).expected_exit;
-        // `on_exit` clears the expectation when the node exits.
-        let has_exited = expected_exit.is_none();
-        if let Some(exit) = expected_exit {
-            exit.end(Instant::now());
-        }
-        has_exited
-    }
-
-    /// Clears the expectation: from now on, any exit of this node is a crash.
-    pub(crate) fn withdraw_expected_exit(&mut self, id: NodeId) {
-        self.node(id).expected_exit = None;
+    /// If an injected fault explains an exit, records the exit and returns the node's downtime.
+    pub(super) fn attribute_exit(&mut self, exit: &Exit) -> Option<Duration> {
+        let downtime = self.expected_exits(exit.id).attribute(exit, Instant::now())?;
+        self.journal.record(&Event::Ended {
+            node: exit.id.0,
+            pid: exit.identity.pid,
+            cause: exit.cause(),
+            is_signal: exit.status.code().is_none(),
+        });
+        Some(downtime)
     }
 
     /// Handles an exit that the supervisor did not request.
     pub(super) fn on_exit(&mut self, exit: Exit) {
         let now = Instant::now();
-        let node = self.node(exit.id);
-        node.paused_since = None;
-        let expected = node.expected_exit.take();
-        if let Some(downtime) = expected.and_then(|expected| expected.downtime_after(&exit, now)) {
-            node.phase = Phase::Down { since: now, restart: now.checked_add(downtime) };
-            self.journal.record(&Event::Ended {
-                node: exit.id.0,
-                pid: exit.identity.pid,
-                cause: exit.cause(),
-                is_signal: exit.status.code().is_none(),
-            });
+        self.node(exit.id).paused_since = None;
+        if let Some(downtime) = self.attribute_exit(&exit) {
+            self.set_phase(exit.id, Phase::Down { since: now, restart: now.checked_add(downtime) });
             self.expect_election(exit.id, now, LeaderLoss::Fault);
             return;
         }

@@ -277,9 +277,9 @@ impl Supervisor {
         }
     }
 
-    /// Records a crash if a node did not exit cleanly after SIGTERM.
+    /// Records a crash if a node did not exit cleanly after SIGTERM, and no fault explains it.
     pub(super) fn on_shutdown_exit(&mut self, exit: Exit) {
-        if !exit.is_expected() && !exit.status.success() {
+        if !exit.is_expected() && !exit.status.success() && self.attribute_exit(&exit).is_none() {
             self.journal.record(&Event::Crash {
                 node: exit.id.0,
                 pid: exit.identity.pid,

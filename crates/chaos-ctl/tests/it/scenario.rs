@@ -319,6 +319,25 @@ fn power_loss_drops_only_unsynced_data() {
     assert_eq!(processes_in(cluster.dir.path()), []);
 }
 
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn disk_faults_during_startup_and_shutdown_cause_no_crash() {
+    let cluster = Cluster::supervised();
+    let file = cluster.path("disk-phases.yaml");
+    std::fs::write(&file, include_str!("scenario/disk-phases.yaml")).unwrap();
+    let (_, results) = scenario(&cluster, &[file.to_str().unwrap()]);
+    let seen = events(&cluster.path("run/events.jsonl"));
+    assert_eq!(of_kind(&seen, "crash").len(), 0, "{results:#}");
+    let failed_start = |event: &&Value| event["cause"] == "exit code 2";
+    assert!(of_kind(&seen, "ended").iter().any(failed_start), "{seen:?}");
+    // The disk is full too briefly to reject a write.
+    let checks = results["claims"].as_array().unwrap().iter();
+    for check in checks.filter(|check| check["claim"] != "the faults bit") {
+        assert_eq!(check["verdict"], "pass", "{results:#}");
+    }
+    assert_ne!(results["verdict"], "FAIL", "{results:#}");
+}
+
 /// A node exits shortly after a failed fsync. A brief fault has already ended by then.
 #[test]
 #[ignore = "long: scripts/check runs it"]
