@@ -44,7 +44,7 @@ pub(super) fn divergence(node: u64, other: u64, index: u64) -> String {
 }
 
 /// Extracts the panic message from a log tail, where a stack trace follows it. Falls back to the
-/// last line.
+/// last line that is not a hint.
 fn crash_message(tail: &[String]) -> Option<String> {
     const MESSAGE_STARTS: [&str; 3] = ["panic: ", "fatal error: ", "Exception in thread "];
     let mut lines = tail.iter().map(|line| line.trim_end());
@@ -56,7 +56,8 @@ fn crash_message(tail: &[String]) -> Option<String> {
             return Some(line.to_owned());
         }
     }
-    tail.last().map(|line| line.trim().to_owned())
+    let mut lines = tail.iter().map(|line| line.trim());
+    lines.rfind(|line| !line.is_empty() && !line.starts_with("hint: ")).map(str::to_owned)
 }
 
 impl Summary {
@@ -150,6 +151,7 @@ mod tests {
                 "thread 'a' panicked at a.rs:1:2: no log",
             ),
             ("Traceback\n  File a.py\nKeyError: 3", "KeyError: 3"),
+            ("error: fsync failed\n\nhint: replace the disk", "error: fsync failed"),
         ];
         for (log, expected) in table {
             let tail: Vec<String> = log.lines().map(str::to_owned).collect();
