@@ -231,7 +231,7 @@ impl Observer for Probes {
             .collect();
         let last = tried.pop().expect("a client has at least two operations");
         let remark =
-            if self.state().only_leader_writes { "; only one node accepts writes" } else { "" };
+            if self.state().only_leader_writes() { "; only one node accepts writes" } else { "" };
         format!("{} and {last} work{remark}", tried.join(", "))
     }
 }

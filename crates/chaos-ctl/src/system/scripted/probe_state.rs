@@ -17,6 +17,20 @@ const RESPONSE_TTL: Duration = Duration::from_secs(3);
 /// accept writes only on its leader.
 const REJECTION_PERIOD: Duration = Duration::from_secs(5);
 
+/// If all nodes accept writes concurrently for this long, followers forward them. One write through
+/// each node does not prove it, because the nodes may have been the leader one after another.
+const FORWARDING_PERIOD: Duration = Duration::from_secs(1);
+
+/// The nodes that accept writes in a healthy cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Writers {
+    Unknown,
+    /// Followers have rejected writes so far. They may just be slow to start.
+    Leader,
+    /// Followers forward writes. This is final: a follower that rejects them later is unhealthy.
+    All,
+}
+
 /// The probe responses of all nodes.
 #[derive(Debug)]
 pub(super) struct ProbeState {
@@ -24,13 +38,12 @@ pub(super) struct ProbeState {
     has_status: bool,
     /// The first status, which shows which optional fields the client reports.
     first_status: Option<Status>,
-    /// The first acknowledged write through any node.
+    /// The first acknowledged write through any node, since the start or the last fault.
     first_write: Option<Instant>,
     /// The sequence number of the latest leadership claim. It stands in for the term if the client
     /// does not report one.
     claims: u64,
-    /// Whether followers reject writes instead of forwarding them to the leader.
-    pub(super) only_leader_writes: bool,
+    writers: Writers,
 }
 
 /// One node's responses, timestamped by when the request was sent.
@@ -44,6 +57,8 @@ struct NodeResponses {
     /// The sequence number of the node's leadership claim, or 0 if it makes none.
     claim: u64,
     acknowledged: Option<Instant>,
+    /// The first in the current streak of acknowledged writes.
+    accepting_since: Option<Instant>,
     /// The first and last in the current streak of rejected writes.
     rejected: Option<(Instant, Instant)>,
     writes: u64,
@@ -60,6 +75,7 @@ impl ProbeState {
             status: None,
             claim: 0,
             acknowledged: None,
+            accepting_since: None,
             rejected: None,
             writes: 0,
             status_error: None,
@@ -72,7 +88,7 @@ impl ProbeState {
             first_status: None,
             first_write: None,
             claims: 0,
-            only_leader_writes: false,
+            writers: Writers::Unknown,
         }
     }
 
@@ -121,22 +137,57 @@ impl ProbeState {
         // Some clients cannot distinguish a follower's rejection from lost leadership.
         let is_follower = node.status(sent_at).is_some_and(|status| !status.leader);
         match response {
-            _ if sent_at < node.writes_since => (),
+            _ if sent_at < node.writes_since => return,
             Answer::Unknown(error) if !is_follower => {
                 node.rejected = None;
+                node.accepting_since = None;
                 node.error = error;
             }
             Answer::Ok(_) => {
                 node.acknowledged = Some(sent_at);
                 node.rejected = None;
+                node.accepting_since.get_or_insert(sent_at);
                 node.writes += 1;
                 self.first_write.get_or_insert(sent_at);
             }
             Answer::Fail(error) | Answer::Unknown(error) => {
                 node.rejected = Some((node.rejected.map_or(sent_at, |(first, _)| first), sent_at));
+                node.accepting_since = None;
                 node.error = error;
             }
         }
+        if self.followers_forward(sent_at) {
+            self.writers = Writers::All;
+        } else if self.writers == Writers::Unknown && self.followers_reject(sent_at) {
+            self.writers = Writers::Leader;
+        }
+    }
+
+    /// Whether all nodes have been accepting writes, other than in a split brain.
+    fn followers_forward(&self, now: Instant) -> bool {
+        let since = self.nodes.values().filter_map(|node| node.accepting_since).max();
+        let until = since.unwrap_or(now) + FORWARDING_PERIOD;
+        let accepts = |node: &NodeResponses| {
+            node.accepting_since.is_some() && Some(until) <= node.acknowledged
+        };
+        self.nodes.values().all(accepts) && self.claimants(now).count() <= 1
+    }
+
+    /// Whether all nodes but one have been rejecting writes.
+    fn followers_reject(&self, now: Instant) -> bool {
+        let first_write = self.first_write.unwrap_or(now);
+        let rejects = |node: &&NodeResponses| {
+            let length = node.rejected.map(|(first, last)| last - first.max(first_write));
+            length.is_some_and(|length| REJECTION_PERIOD <= length)
+        };
+        let rejecting = self.nodes.values().filter(rejects).count();
+        let has_writer = self.nodes.values().any(|node| node.accepts_writes(now));
+        has_writer && rejecting > 0 && rejecting + 1 == self.nodes.len()
+    }
+
+    /// Whether followers reject writes instead of forwarding them to the leader.
+    pub(super) fn only_leader_writes(&self) -> bool {
+        self.writers == Writers::Leader
     }
 
     /// Discards the responses of a node that has exited or is paused.
@@ -150,6 +201,7 @@ impl ProbeState {
 
     /// Makes all nodes prove again that they are serving.
     pub(super) fn forget_writes(&mut self, now: Instant) {
+        self.first_write = None;
         self.nodes.values_mut().for_each(|node| node.forget_writes(now));
     }
 
@@ -172,18 +224,11 @@ impl ProbeState {
             node.rejected.is_some_and(|(_, last)| now.duration_since(last) < RESPONSE_TTL);
         let responds = rejects && (!self.has_status || node.status(now).is_some());
         let other_writes = || self.nodes.values().any(|other| other.accepts_writes(now));
-        self.only_leader_writes && responds && other_writes()
+        self.only_leader_writes() && responds && other_writes()
     }
 
-    /// Whether a new cluster is ready. This also detects whether only the leader accepts writes.
-    pub(super) fn is_ready(&mut self, now: Instant) -> bool {
-        let first_write = self.first_write.unwrap_or(now);
-        let rejects = |node: &&NodeResponses| {
-            let length = node.rejected.map(|(first, last)| last - first.max(first_write));
-            length.is_some_and(|length| REJECTION_PERIOD <= length)
-        };
-        let rejecting = self.nodes.values().filter(rejects).count();
-        self.only_leader_writes = rejecting > 0 && rejecting + 1 == self.nodes.len();
+    /// Whether a new cluster is ready.
+    pub(super) fn is_ready(&self, now: Instant) -> bool {
         let has_leader = !self.has_status || self.claimants(now).count() == 1;
         has_leader && self.nodes.keys().all(|id| self.is_serving(*id, now))
     }
@@ -265,6 +310,7 @@ impl NodeResponses {
 
     fn forget_writes(&mut self, now: Instant) {
         self.acknowledged = None;
+        self.accepting_since = None;
         self.rejected = None;
         self.writes_since = now;
     }
@@ -336,6 +382,32 @@ mod tests {
             });
             assert_eq!((ready, state.latest_writer()), (Some(60), Some(IDS[1])), "{rejection:?}");
         }
+    }
+
+    /// Runs through phases, each with its length in tenths of a second and the nodes that accept
+    /// writes. Returns whether all nodes are serving at the end.
+    fn is_healthy_after(phases: &[(usize, &[u64])]) -> bool {
+        let mut now = Instant::now();
+        let mut state = ProbeState::new(IDS.into_iter(), false, now);
+        let response = |accepts| if accepts { DONE } else { Answer::Fail(String::new()) };
+        for writers in phases.iter().flat_map(|(tenths, writers)| vec![writers; *tenths]) {
+            now += Duration::from_millis(100);
+            for id in IDS {
+                state.record_write(id, now, response(writers.contains(&id.0)));
+            }
+        }
+        IDS.iter().all(|id| state.is_serving(*id, now))
+    }
+
+    #[test]
+    fn followers_may_reject_writes_although_each_node_was_the_leader_at_startup() {
+        assert!(is_healthy_after(&[(2, &[1]), (2, &[2]), (60, &[3])]));
+    }
+
+    #[test]
+    fn followers_that_have_forwarded_writes_must_keep_doing_so() {
+        assert!(!is_healthy_after(&[(20, &[1, 2, 3]), (100, &[1])]));
+        assert!(!is_healthy_after(&[(60, &[1]), (20, &[1, 2, 3]), (100, &[1])]), "a slow start");
     }
 
     #[test]
