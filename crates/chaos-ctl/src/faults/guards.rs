@@ -11,10 +11,8 @@ impl FaultInjector {
     /// The nodes that a fault would hit now. Empty if no node is eligible.
     pub(crate) fn victims(&self, draw: &Draw, leader: Option<NodeId>) -> BTreeSet<NodeId> {
         // Planning has already narrowed the selector to one target, so the random number passed to
-        // `pick` is irrelevant.
-        let Some(target) = draw.fault.target().map(|selector| selector.pick(0)) else {
-            return BTreeSet::new();
-        };
+        // `pick` is irrelevant. A swizzle has no selector, and hits any node.
+        let target = draw.fault.target().map_or(Target::Any, |selector| selector.pick(0));
         let missing = self.missing();
         let mut nodes = self.supervisor.members();
         // A later step of a sequence may target the leader even if an earlier step has made it
@@ -53,7 +51,7 @@ impl FaultInjector {
         victims: &BTreeSet<NodeId>,
         max_down: MaxDown,
     ) -> bool {
-        if fault.target().is_some() && victims.is_empty() {
+        if victims.is_empty() {
             return false;
         }
         if self.list.active_scenario_faults().any(|active| active.excludes(fault, victims)) {

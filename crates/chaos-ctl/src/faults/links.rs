@@ -93,8 +93,9 @@ impl FaultInjector {
         time: Duration,
         random_bits: u64,
     ) -> Result<Undo, Failure> {
-        let steps = swizzle(&self.member_numbers(), random_bits, time);
-        "links cut and healed one by one".clone_into(&mut record.title);
+        let victim = record.nodes.first().map_or(0, |id| id.0);
+        let steps = swizzle(&self.member_numbers(), victim, random_bits, time);
+        record.title = format!("links of n{victim} cut and healed one by one");
         record.set_length(time);
         self.announce(record);
         self.activate_link_faults(LinkFaults { steps, ..LinkFaults::default() }).await
@@ -370,14 +371,11 @@ fn chosen_links(
 /// order during the second.
 fn swizzle(
     nodes: &BTreeSet<u64>,
+    victim: u64,
     random_bits: u64,
     time: Duration,
 ) -> VecDeque<(Instant, Link, Shape)> {
-    // Only one node loses links, so the others keep a quorum.
-    let count = u64::try_from(nodes.len()).unwrap_or(1).max(1);
-    let index = usize::try_from(random_bits % count).unwrap_or_default();
-    let Some(victim) = nodes.iter().nth(index) else { return VecDeque::new() };
-    let order = partition::swizzle(&partition::isolate(nodes, *victim), random_bits);
+    let order = partition::swizzle(&partition::isolate(nodes, victim), random_bits);
     let started = Instant::now();
     let half = time / 2;
     let spread = |links: Vec<Link>, from: Duration, shape: Shape| {

@@ -424,7 +424,7 @@ impl Engine {
 
         let takes_leader = leader.is_some_and(|(leader, _)| nodes.contains(&leader))
             && draw.fault.takes_down()
-            && draw.fault.kind() != FaultKind::Partition;
+            && !matches!(draw.fault.kind(), FaultKind::Partition | FaultKind::Swizzle);
         let mut record = FaultRecord::new(Some(self.fault_count), draw.fault.kind(), nodes.clone());
         record.leader_hit = takes_leader;
         record.before = leader;

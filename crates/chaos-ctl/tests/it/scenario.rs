@@ -229,6 +229,19 @@ fn partitioned_cluster_stays_linearizable() {
     assert_eq!(processes_in(cluster.dir.path()), []);
 }
 
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn guards_count_a_swizzled_node_as_unavailable() {
+    let cluster = Cluster::supervised();
+    let yaml = "version: 1\nname: swizzle\nshows: The quorum stays.\nwarmup: 200ms\n\
+                schedule: [{at: 0s, swizzle: {for: 1s}}, {at: 0s, kill: {downtime: 100ms}}]\n";
+    let file = cluster.path("swizzle.yaml");
+    std::fs::write(&file, yaml).unwrap();
+    let (_, results) = scenario(&cluster, &[file.to_str().unwrap()]);
+    let time = |fault: usize, key: &str| results["faults"][fault][key].as_u64().unwrap();
+    assert!(time(0, "until_mono_us") <= time(1, "at_mono_us"), "{results:#}");
+}
+
 /// A run that cannot start must keep the previous run's files. The same applies if another run is
 /// using the directory.
 fn expect_rejected_runs_keep_the_files(cluster: &Cluster) {
