@@ -334,12 +334,8 @@ impl RunArgs {
             selection.nodes = u16::try_from(config.nodes.len()).ok();
         }
         let (scenario, seed) = selection.scenario_for(&system)?;
-        if scenario.faults().any(|fault| fault.kind() == FaultKind::Membership)
-            && config.as_ref().is_some_and(|(_, fresh)| !fresh)
-        {
-            let message = "a scenario with membership changes must start with the members in the \
-                        cluster file";
-            return Err(Failure::usage(message).hint("use --fresh to remove the existing data"));
+        if let Some((config, false)) = &config {
+            check_data_can_be_kept(&scenario, config)?;
         }
         if self.against_calm && scenario.is_fault_free() {
             let message = format!("--against-calm needs faults, but {} has none", scenario.name);
@@ -386,6 +382,20 @@ impl RunArgs {
         }
         outcome
     }
+}
+
+/// Rejects a scenario that needs `--fresh` to run on the user's cluster.
+fn check_data_can_be_kept(scenario: &Scenario, config: &ClusterSpec) -> Result<(), Failure> {
+    let injects = |kind| scenario.faults().any(|fault| fault.kind() == kind);
+    let has_data = config.nodes.iter().any(|node| node.data_dir.join("IDENTITY").exists());
+    let message = if injects(FaultKind::Membership) {
+        "a scenario with membership changes must start with the members in the cluster file"
+    } else if injects(FaultKind::BitFlip) && has_data {
+        "a scenario with bit flips would corrupt the existing data, and replace members"
+    } else {
+        return Ok(());
+    };
+    Err(Failure::usage(message).hint("use --fresh to remove the existing data"))
 }
 
 /// The default run directory. An earlier run in it is archived if it failed.

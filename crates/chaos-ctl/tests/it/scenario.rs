@@ -318,6 +318,10 @@ fn run_with_a_cluster_file_can_be_verified() {
     assert_eq!(output.status.code(), Some(0), "{output:?}");
     let kills = of_kind(&events(&cluster.path("run/events.jsonl")), "kill").len();
     assert_eq!(kills, 1);
+
+    let output = run_in(&cluster.dir, &["run", "bit-flip", "--config", config.to_str().unwrap()]);
+    assert_eq!(output.status.code(), Some(2), "the data must stay intact: {output:?}");
+    assert!(text(&output.stderr).contains("--fresh"), "{output:?}");
 }
 
 #[test]
