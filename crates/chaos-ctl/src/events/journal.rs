@@ -96,8 +96,9 @@ pub(crate) struct Journal {
     needs_output: bool,
     /// Whether the missing output has been reported.
     reported: bool,
-    /// Maps a fault's number to the one shown in the terminal.
-    ordinal: fn(u32) -> u32,
+    /// Faults below this number belong to a scenario. They are numbered from 0 in the event log,
+    /// and from 1 in the terminal.
+    scenario_faults_max: u32,
 }
 
 impl Journal {
@@ -126,7 +127,7 @@ impl Journal {
             sink: None,
             needs_output: false,
             reported: false,
-            ordinal: std::convert::identity,
+            scenario_faults_max: 0,
         })
     }
 
@@ -135,9 +136,8 @@ impl Journal {
         self.epoch = Instant::now().checked_sub(ago).unwrap_or(self.epoch);
     }
 
-    /// Makes the terminal number faults differently from the event log.
-    pub(crate) fn number_faults(&mut self, ordinal: fn(u32) -> u32) {
-        self.ordinal = ordinal;
+    pub(crate) fn set_scenario_faults_max(&mut self, count: u32) {
+        self.scenario_faults_max = count;
     }
 
     /// The time since the start of the run.
@@ -215,8 +215,10 @@ impl Journal {
             self.output.line(&line);
         } else if self.format.shows_as_text(event) {
             let mut shown = event.clone();
-            if let Event::Fault { number, .. } | Event::Over { number, .. } = &mut shown {
-                *number = (self.ordinal)(*number);
+            if let Event::Fault { number, .. } | Event::Over { number, .. } = &mut shown
+                && *number < self.scenario_faults_max
+            {
+                *number += 1;
             }
             if let Some(text) = text_line(at, &shown, TextWidth::of_stdout()) {
                 self.output.line(&text);

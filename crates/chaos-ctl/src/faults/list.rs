@@ -73,10 +73,10 @@ impl FaultList {
         self.active.iter().filter(|active| active.is_from_scenario)
     }
 
-    /// Whether a higher-numbered fault was injected or skipped.
+    /// Whether a later scenario fault was injected or skipped.
     pub(super) fn has_fault_after(&self, record: &FaultRecord) -> bool {
-        let mut all = self.finished.iter().chain(self.active.iter().map(|fault| &fault.record));
-        all.any(|other| record.number < other.number)
+        let active = self.active_scenario_faults().map(|fault| &fault.record);
+        self.finished.iter().chain(active).any(|other| record.number < other.number)
     }
 
     /// The records of all scenario faults, active ones last.

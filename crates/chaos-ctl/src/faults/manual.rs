@@ -21,7 +21,7 @@ use crate::control::{ControlCommand, Direction, DiskEffect, LinkEffect, Scope};
 use crate::events::{Event, HumanMicros, counted, grouped, monotonic_us};
 use crate::exit::Failure;
 use crate::observe::View;
-use crate::plan::{self, Links, LinksOf, Target};
+use crate::plan::{self, Links, LinksOf, Scenario, Target};
 use crate::supervisor::{Shutdown, Supervisor};
 
 /// How long to collect evidence of a new fault before responding.
@@ -34,9 +34,9 @@ const DISK_ERROR_DOWNTIME: Duration = Duration::from_secs(1);
 impl FaultInjector {
     /// Numbers manual faults separately from scenario faults. The scenario keeps exclusive control
     /// of the disks.
-    pub(crate) fn share_with_scenario(&mut self) {
-        self.manual.numbers = ManualNumbers::in_scenario();
-        self.supervisor.journal().number_faults(ManualNumbers::shown_in_scenario);
+    pub(crate) fn share_with_scenario(&mut self, scenario: &Scenario) {
+        self.manual.numbers = ManualNumbers::in_scenario(scenario);
+        self.supervisor.journal().set_scenario_faults_max(self.manual.numbers.base());
     }
 
     /// Rejects a command that requires proxies or simulated disks if the cluster has none.

@@ -106,7 +106,7 @@ impl Run {
         self.write_scenario(&dir)?;
         init_event_log(&mut supervisor, &dir)?;
         let mut faults = FaultInjector::new(supervisor, capabilities);
-        faults.share_with_scenario();
+        faults.share_with_scenario(&self.scenario);
         if let Some(feed) = &self.feed {
             feed.attach(&mut faults);
             faults.accept_commands();
