@@ -13,7 +13,7 @@ use crate::NodeId;
 use crate::exit::Failure;
 use crate::faults::FaultInjector;
 use crate::faults::capabilities::Capabilities;
-use crate::plan::{Fault, MembershipChange, Scenario};
+use crate::plan::{Fault, MembershipChange, Scenario, Step};
 use crate::process::new_files::{NewFiles, is_unused};
 use crate::process::run_dir::{Lock, RunDir};
 use crate::process::scratch_cluster::{IDS_MAX, ScratchCluster};
@@ -228,11 +228,14 @@ fn highest_id(scenario: &Scenario, system: &SystemFile) -> u16 {
         Some(MembershipChange::Replace) => 1,
         Some(MembershipChange::Shrink) | None => 0,
     };
+    let added_by_sequence = |first: &Step| {
+        first.sequence().map(|step| added_nodes(&step.fault)).fold(0, u16::saturating_add)
+    };
     for step in &scenario.schedule {
-        ids = ids.saturating_add(added_nodes(&step.fault));
+        ids = ids.saturating_add(added_by_sequence(step));
     }
     let random = scenario.random.iter().flat_map(|random| &random.faults);
-    let added_max = random.map(|step| added_nodes(&step.fault)).max().unwrap_or(0);
+    let added_max = random.map(added_by_sequence).max().unwrap_or(0);
     ids.saturating_add(added_max.saturating_mul(rounds)).min(IDS_MAX)
 }
 
@@ -268,4 +271,20 @@ fn check_run_dir(dir: &Path) -> Result<(), Failure> {
         return Err(Failure::usage(message).hint(DIR_HINT));
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn later_steps_of_a_sequence_get_node_ids() {
+        let sequence = "kill: {}, then: [{membership: {change: grow}}, {bit_flip: {}}]";
+        let yaml = format!(
+            "version: 1\nname: x\nshows: X.\nrounds: 2\nschedule: [{{at: 1s, {sequence}}}]\n\
+             random: {{every: 1s, faults: [{{{sequence}}}]}}\n"
+        );
+        let scenario = Scenario::parse(&yaml).unwrap();
+        assert_eq!(highest_id(&scenario, &SystemFile::default()), 3 + 3 * 3);
+    }
 }
