@@ -16,6 +16,10 @@ const EFFECT_WINDOW_US: u64 = 2_000_000;
 /// The maximum number of faults listed for a violation.
 const SUSPECTS_MAX: usize = 3;
 
+/// The fault types that leave all nodes available.
+const NODES_STAY_AVAILABLE: [FaultKind; 4] =
+    [FaultKind::Link, FaultKind::SlowDisk, FaultKind::Clock, FaultKind::Transfer];
+
 /// The order in which failed checks explain a run, the most concrete finding first.
 pub(crate) fn rank(id: CheckId) -> u8 {
     match id {
@@ -71,7 +75,7 @@ pub(super) fn compute(results: &Results) -> Vec<u32> {
     let mut numbers = active_at(&faults, symptom.mono_us);
     if symptom.check == CheckId::NoWriteLost {
         let mut later = faults.iter().filter(|fault| symptom.mono_us < fault.at_mono_us);
-        let next = later.find(|fault| !matches!(fault.kind, FaultKind::Link | FaultKind::SlowDisk));
+        let next = later.find(|fault| !NODES_STAY_AVAILABLE.contains(&fault.kind));
         numbers.extend(next.map(|fault| fault.number));
     }
     numbers
@@ -88,4 +92,28 @@ fn active_at(faults: &[&FaultResult], at_us: u64) -> Vec<u32> {
     let mut numbers: Vec<u32> = near.map(|(_, fault)| fault.number).take(SUSPECTS_MAX).collect();
     numbers.reverse();
     numbers
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lost_write_is_blamed_on_the_next_fault_that_takes_a_node_down() {
+        let kinds = [FaultKind::Clock, FaultKind::Transfer, FaultKind::PowerLoss, FaultKind::Kill];
+        let faults = (0..).zip(kinds).map(|(number, kind)| FaultResult {
+            number,
+            kind,
+            at_mono_us: 10 + u64::from(number),
+            outcome: FaultOutcome::Installed,
+            ..FaultResult::default()
+        });
+        let symptom = Symptom { check: CheckId::NoWriteLost, mono_us: 1, wall: String::new() };
+        let results = Results {
+            faults: faults.collect(),
+            first_symptom: Some(symptom),
+            ..Results::default()
+        };
+        assert_eq!(compute(&results), [2]);
+    }
 }
