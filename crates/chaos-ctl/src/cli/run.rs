@@ -387,7 +387,9 @@ impl RunArgs {
 /// Rejects a scenario that needs `--fresh` to run on the user's cluster.
 fn check_data_can_be_kept(scenario: &Scenario, config: &ClusterSpec) -> Result<(), Failure> {
     let injects = |kind| scenario.faults().any(|fault| fault.kind() == kind);
-    let has_data = config.nodes.iter().any(|node| node.data_dir.join("IDENTITY").exists());
+    // An unreadable directory may hold data too.
+    let mut identities = config.nodes.iter().map(|node| node.data_dir.join("IDENTITY"));
+    let has_data = identities.any(|file| file.try_exists().unwrap_or(true));
     let message = if injects(FaultKind::Membership) {
         "a scenario with membership changes must start with the members in the cluster file"
     } else if injects(FaultKind::BitFlip) && has_data {
