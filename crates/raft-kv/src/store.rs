@@ -327,9 +327,8 @@ impl Store {
             None => self.pairs.get_mut(key),
         };
         // The map and the history share a long value.
-        let shared_value = shared_value.or_else(|| {
-            History::is_shared(value, existing.is_some()).then(|| Bytes::copy_from_slice(value))
-        });
+        let shared_value = shared_value
+            .or_else(|| History::is_shared(value).then(|| Bytes::copy_from_slice(value)));
 
         let mut info = KeyInfo::FIRST;
         if self.rules >= RULES_WITH_REVISIONS {

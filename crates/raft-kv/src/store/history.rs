@@ -13,7 +13,8 @@
 //! version  `ABSENT`, or length u32 · create revision, mod revision, version, lease i64 · value
 //! ```
 //!
-//! If a length has the `SHARED` bit set, the key or value is the next item in a separate list.
+//! If a length has the `SHARED` bit set, the key or value is the next item in a separate list. If
+//! it has the `CREATED` bit set, the four numbers are omitted.
 
 mod sections;
 
@@ -27,6 +28,7 @@ pub(crate) use self::sections::SECTION_CHANGES;
 use self::sections::Sections;
 use super::version::{Change, Entry, KeyInfo, Value, Version};
 use crate::key::Key;
+use crate::request::NO_LEASE;
 
 /// The amount of history that every node retains. State machine behaviour depends on this value.
 pub const WINDOW_BYTES: u64 = 1 << 20;
@@ -37,15 +39,19 @@ const LIMIT_DEFAULT: u64 = 64 << 20;
 /// A block is closed once its changes reach this size.
 const BLOCK_BYTES: u64 = 32 << 10;
 
-/// The longest value that a creation or deletion copies into a block. A reference and its count
-/// would be no smaller.
-const INLINE_BYTES_MAX: usize = 64;
+/// The longest value that a put copies into a block. Sharing it would cost an allocation for its
+/// reference count, and another when it is overwritten.
+const INLINE_BYTES_MAX: usize = 256;
 
-/// The longest value that an overwrite copies into a block, which saves two allocations.
-const OVERWRITE_INLINE_BYTES_MAX: usize = 256;
+/// The longest value that a deletion copies. A reference and its count would be no smaller.
+const DELETED_INLINE_BYTES_MAX: usize = 64;
 
 /// Set in the length of a referenced key or value.
 const SHARED: u32 = 1 << 31;
+
+/// Set in the length of a version that omits its metadata, because its change created the key
+/// without a lease.
+const CREATED: u32 = 1 << 30;
 
 /// The sentinel length that marks an absent version.
 const ABSENT: u32 = u32::MAX;
@@ -114,9 +120,9 @@ impl History {
         }
     }
 
-    /// Whether a change refers to this value instead of copying it.
-    pub(super) fn is_shared(value: &[u8], is_overwrite: bool) -> bool {
-        value.len() > if is_overwrite { OVERWRITE_INLINE_BYTES_MAX } else { INLINE_BYTES_MAX }
+    /// Whether a put refers to this value instead of copying it.
+    pub(super) fn is_shared(value: &[u8]) -> bool {
+        value.len() > INLINE_BYTES_MAX
     }
 
     pub(super) fn complete_from(&self) -> i64 {
@@ -139,16 +145,17 @@ impl History {
     }
 
     fn push_sharing(&mut self, change: &Change<'_>, key: Option<&Arc<[u8]>>) {
-        let is_overwrite = change.old.is_some() && change.new.is_some();
+        let inline_max =
+            if change.new.is_some() { INLINE_BYTES_MAX } else { DELETED_INLINE_BYTES_MAX };
         let open = &mut self.open;
         open.data.extend_from_slice(&change.revision.to_le_bytes());
-        open.put_len(change.key, key.is_some());
+        open.put_len(change.key, if key.is_some() { SHARED } else { 0 });
         match key {
             Some(key) => open.shared_keys.push(Arc::clone(key)),
             None => open.data.extend_from_slice(change.key),
         }
-        open.put_version(change.old, is_overwrite);
-        open.put_version(change.new, is_overwrite);
+        open.put_version(change.old, change.revision, inline_max);
+        open.put_version(change.new, change.revision, inline_max);
         open.last_revision = change.revision;
         open.end += change.size();
         open.count += 1;
@@ -265,22 +272,28 @@ impl History {
 }
 
 impl Block {
-    fn put_len(&mut self, bytes: &[u8], is_shared: bool) {
-        let len = u32::try_from(bytes.len()).expect("keys and values are far below 2 GiB");
-        self.data.extend_from_slice(&(len | if is_shared { SHARED } else { 0 }).to_le_bytes());
+    fn put_len(&mut self, bytes: &[u8], flags: u32) {
+        let len = u32::try_from(bytes.len()).ok().filter(|len| *len < CREATED);
+        let len = len.expect("keys and values are far below 1 GiB");
+        self.data.extend_from_slice(&(len | flags).to_le_bytes());
     }
 
-    fn put_version(&mut self, version: Option<Version<'_>>, is_overwrite: bool) {
+    fn put_version(&mut self, version: Option<Version<'_>>, revision: i64, inline_max: usize) {
         let Some(version) = version else {
             self.data.extend_from_slice(&ABSENT.to_le_bytes());
             return;
         };
         let value = version.value();
         let info = version.info;
-        let is_shared = History::is_shared(value, is_overwrite);
-        self.put_len(value, is_shared);
-        let numbers = [info.create_revision, info.mod_revision, info.version, info.lease];
-        self.data.extend_from_slice(numbers.map(i64::to_le_bytes).as_flattened());
+        let is_shared = inline_max < value.len();
+        let flags = if is_shared { SHARED } else { 0 };
+        if info == KeyInfo::after_put(None, revision, NO_LEASE) {
+            self.put_len(value, flags | CREATED);
+        } else {
+            self.put_len(value, flags);
+            let numbers = [info.create_revision, info.mod_revision, info.version, info.lease];
+            self.data.extend_from_slice(numbers.map(i64::to_le_bytes).as_flattened());
+        }
         if is_shared {
             self.shared_values.push(version.to_bytes());
         } else {
@@ -316,19 +329,23 @@ impl<'a> BlockReader<'a> {
         }
     }
 
-    fn version(&mut self) -> Option<Version<'a>> {
+    fn version(&mut self, revision: i64) -> Option<Version<'a>> {
         let len = self.data.get_u32_le();
         if len == ABSENT {
             return None;
         }
-        let info = KeyInfo {
-            create_revision: self.data.get_i64_le(),
-            mod_revision: self.data.get_i64_le(),
-            version: self.data.get_i64_le(),
-            lease: self.data.get_i64_le(),
+        let info = if len & CREATED == 0 {
+            KeyInfo {
+                create_revision: self.data.get_i64_le(),
+                mod_revision: self.data.get_i64_le(),
+                version: self.data.get_i64_le(),
+                lease: self.data.get_i64_le(),
+            }
+        } else {
+            KeyInfo::after_put(None, revision, NO_LEASE)
         };
         let value = if len < SHARED {
-            Value::Copied(self.bytes(len))
+            Value::Copied(self.bytes(len & !CREATED))
         } else {
             Value::Shared(self.values.next().expect("a block has all its shared values"))
         };
@@ -341,6 +358,11 @@ impl<'a> Iterator for BlockReader<'a> {
 
     fn next(&mut self) -> Option<Change<'a>> {
         let revision = self.data.try_get_i64_le().ok()?;
-        Some(Change { revision, key: self.key(), old: self.version(), new: self.version() })
+        Some(Change {
+            revision,
+            key: self.key(),
+            old: self.version(revision),
+            new: self.version(revision),
+        })
     }
 }

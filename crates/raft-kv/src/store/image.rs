@@ -150,7 +150,7 @@ impl Store {
             let mut new = version()?;
             // The image has a second copy of a current value. Share the map's instead.
             if let Some(current) = self.entry(&key)
-                && History::is_shared(&current.value, old.is_some())
+                && History::is_shared(&current.value)
                 && new.as_ref() == Some(current)
             {
                 new = Some(current.clone());

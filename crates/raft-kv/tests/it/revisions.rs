@@ -271,7 +271,7 @@ fn lease_and_history_share_the_keys_and_values_of_the_store() {
 fn map_and_history_store_each_value_once_even_after_a_restore() {
     let mut store = Store::new();
     store.use_rules(raft_kv::RULES_MAX);
-    for (key, byte, length) in [("created", 1, 100), ("updated", 2, 300), ("updated", 3, 300)] {
+    for (key, byte, length) in [("created", 1, 300), ("updated", 2, 300), ("updated", 3, 300)] {
         store.apply(&raft_kv::Command::Put { key: key.into(), value: vec![byte; length].into() });
     }
     let mut image = Vec::new();
