@@ -16,7 +16,8 @@ use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::time::Instant;
 
 use crate::counters::AtomicCounters;
-use crate::hold::HoldTimer;
+use crate::hold::{Hold, HoldTimer};
+use crate::lag::Route;
 use crate::shape::{Direction, Shape};
 use crate::shared::{LinkConfig, LinkContext};
 use crate::throttle::Wait;
@@ -35,6 +36,9 @@ const RETRANSMISSION_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// The connection is reset if a chunk is lost this many times in a row.
 const LOSSES_MAX: u32 = 6;
+
+/// How often a flow checks whether a lag has ended early.
+const LAG_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Why a connection terminated before both directions were closed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -202,8 +206,13 @@ impl Flow {
         {
             AtomicCounters::increment(&self.shared.counters.chunks_stalled);
         }
+        if let Some((range, route)) = self.lag() {
+            self.shared.lags.lock().on_send(route, range, Instant::now());
+        }
 
-        let has_faults = self.config.shape != Shape::default() || self.config.hold.is_some();
+        let has_faults = self.config.shape != Shape::default()
+            || self.config.hold.is_some()
+            || self.config.lag.is_some();
         let can_forward = self.bytes.is_empty() && !has_faults;
         let written = match writer {
             Some(writer) if can_forward => match writer.try_write(&self.scratch[..count]) {
@@ -244,6 +253,9 @@ impl Flow {
             if let Some(until) = self.hold_timer.held_until(now) {
                 return Ok(Next::Time(until));
             }
+            if let Some(until) = self.wait_for_lag(now) {
+                return Ok(Next::Time(until.min(now + LAG_POLL_INTERVAL)));
+            }
             let Some(chunk) = self.chunks.front() else { return self.finish(now) };
             if now < chunk.due_at {
                 return Ok(Next::Time(chunk.due_at));
@@ -261,6 +273,23 @@ impl Flow {
                 None => (),
             }
         }
+    }
+
+    /// The duration of lags, and this flow's route. `None` if the link has no lags.
+    fn lag(&self) -> Option<(Hold, Route)> {
+        let (range, towards) = self.config.lag?;
+        Some((
+            range,
+            if self.direction == Direction::Towards { towards } else { towards.reverse() },
+        ))
+    }
+
+    /// If a lag holds back the first chunk, counts it and returns when it is due.
+    fn wait_for_lag(&mut self, now: Instant) -> Option<Instant> {
+        let (_, route) = self.lag()?;
+        let chunk = self.chunks.front_mut()?;
+        let due_at = self.shared.lags.lock().due_at(route, chunk.arrived_at)?;
+        (now < due_at).then(|| count_wait(&self.shared.counters, chunk, Wait::Pause(due_at)))
     }
 
     /// Writes some of the first chunk, or returns why nothing could be written.

@@ -48,6 +48,7 @@ mod connection;
 mod counters;
 mod flow;
 mod hold;
+mod lag;
 mod link;
 mod net;
 pub mod partition;

@@ -14,6 +14,7 @@ use tokio::time::timeout;
 
 use crate::counters::Counters;
 use crate::hold::Hold;
+use crate::lag::{LagScheduler, Route};
 use crate::link::{Ingress, LinkTask, Port, serve};
 use crate::shape::Shape;
 use crate::shared::{LinkConfig, LinkContext, PortState};
@@ -105,6 +106,7 @@ pub struct Net {
     seed: u64,
     mirroring: Mirroring,
     links: Mutex<BTreeMap<Link, Handle>>,
+    lags: Arc<Mutex<LagScheduler>>,
     /// The shared ports. Dropping an element closes its port.
     shared_ports: Mutex<Vec<watch::Sender<()>>>,
     tasks: Mutex<JoinSet<()>>,
@@ -133,6 +135,7 @@ impl Net {
             seed,
             mirroring: Mirroring::On,
             links: Mutex::new(BTreeMap::new()),
+            lags: Arc::new(Mutex::new(LagScheduler::new(seed))),
             shared_ports: Mutex::new(Vec::new()),
             tasks: Mutex::new(JoinSet::new()),
         }
@@ -191,7 +194,8 @@ impl Net {
         let (close, open) = watch::channel(());
         let (probe_sender, probes) = mpsc::channel(1);
         let (_state, opened) = watch::channel(PortState::default());
-        let shared = Arc::new(LinkContext::new(target, self.seed, probe_sender, opened));
+        let lags = Arc::clone(&self.lags);
+        let shared = Arc::new(LinkContext::new(target, self.seed, lags, probe_sender, opened));
         self.shared_ports.lock().push(close);
         let port = SharedPort { port, who, links, open, probes, shared };
         self.tasks.lock().spawn(serve_shared(port));
@@ -210,7 +214,8 @@ impl Net {
             watch::channel(LinkConfig { generation: 1, ..LinkConfig::default() });
         let (state, mut opened) = watch::channel(PortState::default());
         let seed = link_seed(self.seed, link);
-        let shared = Arc::new(LinkContext::new(target, seed, probe_sender, opened.clone()));
+        let lags = Arc::clone(&self.lags);
+        let shared = Arc::new(LinkContext::new(target, seed, lags, probe_sender, opened.clone()));
         let handle =
             Handle { address, configs: config, state: opened.clone(), shared: Arc::clone(&shared) };
         {
@@ -293,9 +298,22 @@ impl Net {
         }
     }
 
+    /// Internal to the project. Sets the links on which one node at a time receives late replies.
+    #[doc(hidden)]
+    pub fn lag(&self, duration_of: impl Fn(Link) -> Option<Hold>) {
+        for (link, handle) in &*self.links.lock() {
+            let route = Route { sender: link.from, receiver: link.to };
+            let lag = duration_of(*link).map(|duration| (duration, route));
+            handle
+                .configs
+                .send_if_modified(|config| std::mem::replace(&mut config.lag, lag) != lag);
+        }
+    }
+
     /// Removes all faults from all links.
     pub async fn heal(&self) -> Result<(), NetError> {
         self.hold(|_| None);
+        self.lag(|_| None);
         let all: Vec<_> = self.names().into_iter().map(|link| (link, Shape::clear())).collect();
         self.shape_each(&all).await
     }

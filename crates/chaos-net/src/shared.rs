@@ -1,6 +1,7 @@
 //! State shared by a link's tasks.
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::{Mutex, MutexGuard};
@@ -9,6 +10,7 @@ use tokio::time::{Instant, timeout};
 
 use crate::counters::AtomicCounters;
 use crate::hold::Hold;
+use crate::lag::{LagScheduler, Route};
 use crate::shape::{Direction, Shape};
 use crate::throttle::Throttle;
 
@@ -18,6 +20,8 @@ pub(crate) struct LinkConfig {
     pub(crate) generation: u64,
     pub(crate) shape: Shape,
     pub(crate) hold: Option<Hold>,
+    /// The duration of lags, and the route towards the target.
+    pub(crate) lag: Option<(Hold, Route)>,
 }
 
 /// The state of a link's port, and its last applied configuration.
@@ -41,6 +45,7 @@ pub(crate) struct PortState {
 pub(crate) struct LinkContext {
     pub(crate) target: SocketAddr,
     pub(crate) counters: AtomicCounters,
+    pub(crate) lags: Arc<Mutex<LagScheduler>>,
     towards: Mutex<Throttle>,
     back: Mutex<Throttle>,
     last_error: Mutex<Option<String>>,
@@ -54,6 +59,7 @@ impl LinkContext {
     pub(crate) fn new(
         target: SocketAddr,
         seed: u64,
+        lags: Arc<Mutex<LagScheduler>>,
         probes: mpsc::Sender<oneshot::Sender<bool>>,
         state: watch::Receiver<PortState>,
     ) -> Self {
@@ -61,6 +67,7 @@ impl LinkContext {
         Self {
             target,
             counters: AtomicCounters::default(),
+            lags,
             towards: Mutex::new(Throttle::new(seed ^ 1, now)),
             back: Mutex::new(Throttle::new(seed ^ 2, now)),
             last_error: Mutex::new(None),

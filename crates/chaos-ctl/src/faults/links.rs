@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use chaos_net::partition::{self, Place};
 use chaos_net::{Counters, Cut, Hold, Link, Shape, Side, Stall};
+use raft_console::units::DurationRange;
 
 use super::FaultInjector;
 use super::active::Undo;
@@ -26,6 +27,8 @@ pub(super) struct LinkFaults {
     steps: VecDeque<(Instant, Link, Shape)>,
     /// The links that hold back individual connections.
     holds: BTreeMap<Link, Hold>,
+    /// The links on which one node at a time lags.
+    lags: BTreeMap<Link, Hold>,
     /// The proxy counters before the fault, keyed by the index of the proxy set and by link.
     before: BTreeMap<(usize, Link), Counters>,
 }
@@ -75,11 +78,13 @@ impl FaultInjector {
             }),
         };
         let shapes = chosen.iter().map(|link| (*link, shape)).collect();
-        let mut faults = LinkFaults { shapes, ..LinkFaults::default() };
-        if let Some(range) = links.hold {
+        let on_each_link = |range: DurationRange| {
             let hold = Hold { min: range.min(), max: range.max() };
-            faults.holds = chosen.iter().map(|link| (*link, hold)).collect();
-        }
+            chosen.iter().map(|link| (*link, hold)).collect()
+        };
+        let holds = links.hold.map(on_each_link).unwrap_or_default();
+        let lags = links.lag.map(on_each_link).unwrap_or_default();
+        let faults = LinkFaults { shapes, holds, lags, ..LinkFaults::default() };
         record.title = format!("{subject} {}", describe_links(links));
         record.set_length(links.duration.max());
         self.announce(record);
@@ -178,6 +183,7 @@ impl FaultInjector {
         };
         for net in &self.capabilities.nets {
             net.hold(|link| faults.iter().find_map(|fault| fault.holds.get(&link)).copied());
+            net.lag(|link| faults.iter().find_map(|fault| fault.lags.get(&link)).copied());
             let current = |link| net.status(link).map(|status| status.shape);
             let all = net.names().into_iter().map(|link| (link, shape(link)));
             let changed: Vec<(Link, Shape)> =
@@ -341,6 +347,7 @@ pub(super) fn describe_links(links: &Links) -> String {
         links.reset.map(|reset| format!("reset with a probability of {reset} per second")),
         links.stall.map(|stall| format!("stalled intermittently for {stall}")),
         links.hold.map(|hold| format!("holding back individual connections for {hold}")),
+        links.lag.map(|lag| format!("making one node at a time lag for {lag}")),
     ];
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }

@@ -309,6 +309,7 @@ fn shape_and_description(effect: &LinkEffect) -> Result<(Shape, String), Failure
         reset,
         stall: None,
         hold: None,
+        lag: None,
         duration: DurationRange::default(),
     };
     let cut = if hang { Cut::Hang } else { Cut::None };

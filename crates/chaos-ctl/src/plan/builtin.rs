@@ -9,7 +9,7 @@ macro_rules! builtins {
 }
 
 /// The name and YAML source of each scenario, in listing order.
-pub(crate) const BUILTINS: [(&str, &str); 37] = builtins![
+pub(crate) const BUILTINS: [(&str, &str); 38] = builtins![
     "kill-leader",
     "kill-random",
     "kill-all",
@@ -38,6 +38,7 @@ pub(crate) const BUILTINS: [(&str, &str); 37] = builtins![
     "old-entries",
     "resent-writes",
     "late-answers",
+    "stale-replies",
     "failed-syncs",
     "disk-trouble",
     "bit-flip",

@@ -152,7 +152,7 @@ pub(crate) enum LinksOf {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(
     deny_unknown_fields,
-    expecting = "a mapping: links, target, delay, loss, rate, reset, stall, hold, for"
+    expecting = "a mapping: links, target, delay, loss, rate, reset, stall, hold, lag, for"
 )]
 #[expect(clippy::struct_field_names, reason = "matches the key in scenario files")]
 pub(crate) struct Links {
@@ -179,6 +179,10 @@ pub(crate) struct Links {
     /// unaffected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) hold: Option<DurationRange>,
+    /// One node at a time, usually a leader or a candidate, is cut off for this long just after it
+    /// has sent requests. Only the replies reach it, and they arrive late.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) lag: Option<DurationRange>,
     /// How long the fault lasts.
     #[serde(rename = "for")]
     pub(crate) duration: DurationRange,
@@ -557,9 +561,10 @@ impl Fault {
                     && links.rate.is_none()
                     && links.reset.is_none()
                     && links.stall.is_none()
-                    && links.hold.is_none() =>
+                    && links.hold.is_none()
+                    && links.lag.is_none() =>
             {
-                Err("a link fault needs delay, loss, rate, reset, stall or hold".to_owned())
+                Err("a link fault needs delay, loss, rate, reset, stall, hold or lag".to_owned())
             }
             Self::Link(links) if links.rate.is_some_and(|rate| rate.0 < 1024) => {
                 Err("a rate below 1k lets nothing through; cut the link instead".to_owned())

@@ -167,3 +167,24 @@ async fn connections_are_reset_at_random() {
     }
     until("counted", async || fixture.counters().resets_by_chance == 10).await;
 }
+
+#[tokio::test]
+async fn a_lagging_node_receives_its_replies_once_the_links_heal() {
+    let fixture = Fixture::new().await;
+    let (mut client, mut target) = fixture.connect().await;
+    let hour = Duration::from_hours(1);
+    fixture.net.lag(|_| Some(Hold { min: hour, max: hour }));
+    until("the client is cut off", async || {
+        client.write_all(b"?").await.unwrap();
+        fixture.counters().chunks_stalled == 1
+    })
+    .await;
+
+    let before = fixture.counters();
+    target.write_all(b"!").await.unwrap();
+    until("the reply is held back", async || fixture.counters().chunks_stalled == 2).await;
+    assert_eq!(fixture.counters().since(&before).bytes_back, 0);
+
+    fixture.net.heal().await.unwrap();
+    assert_receives(&mut client, b"!").await;
+}

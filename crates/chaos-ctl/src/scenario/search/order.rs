@@ -14,9 +14,10 @@ use crate::system::{Promise, SystemFile, adapt_load};
 
 /// The scenarios that find the most common bugs. They run first, in this order. One of them has
 /// four nodes, and one has five.
-const FIRST: [&str; 6] = [
+const FIRST: [&str; 7] = [
     "isolate-leader",
     "power-loss-all",
+    "stale-replies",
     "late-answers",
     "forgotten-votes",
     "minority-partition",
@@ -177,7 +178,8 @@ fn has_sequence(scenario: &Scenario) -> bool {
 
 /// Whether a scenario's faults reveal a bug only if they hit a narrow time window.
 fn is_timing_sensitive(scenario: &Scenario) -> bool {
-    let holds = |fault: &Fault| matches!(fault, Fault::Link(links) if links.hold.is_some());
+    let holds =
+        |fault: &Fault| matches!(fault, Fault::Link(links) if links.hold.or(links.lag).is_some());
     has_sequence(scenario) || scenario.faults().any(holds)
 }
 
@@ -245,10 +247,10 @@ mod tests {
     #[test]
     fn promising_scenarios_come_first_and_the_seed_orders_the_others() {
         let [order, other] = [1, 2].map(|seed| names_with(STATUS, &[], seed));
-        assert_eq!((&order[..6], &other[..6]), (&FIRST.map(String::from)[..], &order[..6]));
-        assert_eq!(has(&order[6..14], NEXT), [true; 8]);
-        assert_ne!(order[6..14], other[6..14]);
-        assert_eq!(order[14], "late-answers", "timing-sensitive scenarios run more often");
+        assert_eq!((&order[..7], &other[..7]), (&FIRST.map(String::from)[..], &order[..7]));
+        assert_eq!(has(&order[7..15], NEXT), [true; 8]);
+        assert_ne!(order[7..15], other[7..15]);
+        assert_eq!(order[15], "stale-replies", "timing-sensitive scenarios run more often");
         assert_eq!(has(&order, ["overlap"]), [true], "{order:?}");
         assert_eq!(
             has(&order, ["replace-nodes", "failed-syncs", "lone-node", "snapshot-storm"]),
