@@ -19,6 +19,6 @@ pub(crate) use fault::{
     Clock, Fault, Kill, Links, LinksOf, MembershipChange, Mode, Partition, Pause, Percent,
     Requirement, Shape,
 };
-pub(crate) use scenario::{Expect, LoadPlan, MaxDown, Scenario, default_snapshot};
+pub(crate) use scenario::{Expect, LoadPlan, MaxDown, NO_SNAPSHOTS, Scenario, default_snapshot};
 pub(crate) use step::{Condition, Step, Trigger};
 pub(crate) use target::{Choice, Target, down_max};

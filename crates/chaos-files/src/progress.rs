@@ -28,7 +28,7 @@ pub const LINE_BYTES_MAX: usize = 64 << 10;
 /// A *rest* is a periodic break in a workload's writes. If rests are enabled, the first [`REST_US`]
 /// of each period is one.
 const REST_PERIOD_US: u64 = 4_000_000;
-const REST_US: u64 = 1_200_000;
+const REST_US: u64 = 2_000_000;
 
 /// Whether a workload with rests suspends its writes at this time. All processes in a run share the
 /// monotonic clock, so their rests coincide.

@@ -11,14 +11,17 @@ use std::time::Duration;
 
 use chaos_files::fault::FaultKind;
 use raft_console::units::DurationRange;
-use rand::Rng as _;
-use rand::SeedableRng as _;
 use rand::rngs::ChaCha8Rng;
+use rand::{Rng as _, RngExt as _, SeedableRng as _};
 
-use super::fault::Fault;
+use super::fault::{Fault, Kill};
 use super::scenario::Scenario;
 use super::step::{Condition, Step, Trigger};
 use super::target::weighted;
+
+/// The longest delay between a recovery and a second crash, and the downtime after that crash.
+const SECOND_CRASH_DELAY_MAX: Duration = Duration::from_millis(300);
+const SECOND_CRASH_DOWNTIME: Duration = Duration::from_millis(100);
 
 /// One entry in the fault schedule: a fault whose random parameters have been chosen.
 #[derive(Clone, Debug, PartialEq)]
@@ -76,6 +79,25 @@ impl Plan {
         let draw = self.draw_parameters(delay, step);
         self.drawn += 1;
         Some(draw)
+    }
+
+    /// Decides whether the targets of this fault crash again once they have recovered. The decision
+    /// does not affect the other draws.
+    pub(crate) fn second_crash(&self, first: &Draw) -> Option<Draw> {
+        let probability = self.scenario.random.as_ref()?.second_crash?;
+        let mut rng = ChaCha8Rng::seed_from_u64(first.random_bits);
+        let downtime = DurationRange::exactly(SECOND_CRASH_DOWNTIME);
+        let kill = Kill { target: first.fault.target()?.clone(), downtime };
+        let loses_power = self.scenario.faults().any(|fault| matches!(fault, Fault::PowerLoss(_)));
+        rng.random_bool(probability.0 / 100.0).then(|| Draw {
+            number: first.number,
+            delay: rng.random_range(Duration::ZERO..SECOND_CRASH_DELAY_MAX),
+            fault: if loses_power { Fault::PowerLoss(kill) } else { Fault::Kill(kill) },
+            until: None,
+            random_bits: rng.next_u64(),
+            after: None,
+            then: Vec::new(),
+        })
     }
 
     /// Whether all rounds have been drawn.

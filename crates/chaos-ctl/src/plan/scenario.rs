@@ -11,8 +11,11 @@ use raft_console::yaml::{ConfigError, Source};
 use serde::{Deserialize, Serialize};
 
 use super::check::ScenarioError;
-use super::fault::{Fault, Requirement};
+use super::fault::{Fault, Percent, Requirement};
 use super::step::{Step, Trigger};
+
+/// A snapshot threshold that no run reaches. It fits into a signed 32-bit integer.
+pub(crate) const NO_SNAPSHOTS: u64 = 100_000_000;
 
 /// The faults, workload and expected results of a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -129,7 +132,7 @@ pub(crate) enum MaxDown {
 /// Random faults.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields, expecting = "a mapping: every, faults")]
+#[serde(deny_unknown_fields, expecting = "a mapping: every, faults, second_crash")]
 pub(crate) struct Random {
     /// The delay before each fault. It starts when the cluster is healthy again or, if faults may
     /// overlap, with the previous fault.
@@ -137,6 +140,10 @@ pub(crate) struct Random {
     /// The steps to choose from at random. Each step has exactly one fault.
     #[cfg_attr(test, schemars(transform = super::schema::without_time))]
     pub(crate) faults: Vec<Step>,
+    /// The probability that the targets of a fault crash just after they have recovered from it.
+    /// They lose power if the scenario has power losses, and are killed otherwise.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) second_crash: Option<Percent>,
 }
 
 /// The client workload.
@@ -170,8 +177,8 @@ pub(crate) struct LoadPlan {
     #[serde(default = "linearizable")]
     #[cfg_attr(test, schemars(extend("enum" = ["linearizable", "stale"])))]
     pub(crate) consistency: String,
-    /// Whether writes pause for about one second in every four, while reads continue. Applies only
-    /// to client scripts.
+    /// Whether writes pause for two seconds in every four, while reads continue. Unless faults
+    /// overlap, every other random fault waits for such a pause. Applies only to client scripts.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) rests: bool,
 }

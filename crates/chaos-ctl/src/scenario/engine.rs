@@ -5,13 +5,14 @@ use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use chaos_files::fault::FaultKind;
+use chaos_files::progress::is_rest;
 use raft_console::units::DurationRange;
 use tokio::time::{sleep, sleep_until};
 
 use super::clients::Clients;
 use super::elections::ElectionCounts;
 use super::sequence::{NextStep, Sequence};
-use crate::events::monotonic_us;
+use crate::events::{micros, monotonic_us};
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
 use crate::faults::record::{FaultRecord, RecoveryTime, record_next_fault, record_recovery};
@@ -50,6 +51,10 @@ pub(crate) struct Engine {
     scheduled: VecDeque<Draw>,
     /// The next random fault, and when it is due.
     next: Option<(Instant, Draw)>,
+    /// The crash that follows the recovery from the latest random fault.
+    second_crash: Option<Draw>,
+    /// Whether `next` is such a crash. It is not followed by another.
+    is_second_crash: bool,
     /// The rest of the sequence in progress. Other faults wait for it.
     sequence: Option<Sequence>,
     /// `Ok` once any sequence has reached its last step. Until then, the reason why the latest
@@ -65,8 +70,14 @@ pub(crate) struct Engine {
 
 /// If the cluster does not recover within this time after a fault, the run fails.
 const RECOVERY_TIMEOUT: Duration = Duration::from_mins(1);
+/// How long the workload continues after the last recovery.
+const SETTLE_TIME: Duration = Duration::from_millis(500);
 /// The retry interval for a fault that is waiting for a healthy cluster.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
+/// A fault that waits for an idle cluster has at least this much time without writes before and
+/// after its start.
+const IDLE_BEFORE_US: u64 = 150_000;
+const IDLE_AFTER_US: u64 = 1_000_000;
 /// A fault is skipped if the safety checks in `faults/guards.rs` hold it back for this long.
 const GUARD_TIMEOUT: Duration = Duration::from_secs(30);
 /// The interval at which the active faults are checked.
@@ -99,6 +110,8 @@ impl Engine {
             plan,
             scheduled,
             next: None,
+            second_crash: None,
+            is_second_crash: false,
             sequence: None,
             completion: None,
             executed: Vec::new(),
@@ -218,7 +231,13 @@ impl Engine {
                 self.track_recovery().await;
                 record_recovery(self.faults.records());
                 self.elapsed = self.warm_up_end.elapsed();
-                self.run_for(Duration::from_millis(500)).await?;
+                // The verdict needs a write after the last fault.
+                let overlaps_rest =
+                    |now_us| is_rest(now_us) || is_rest(now_us + micros(SETTLE_TIME));
+                while self.scenario.load.rests && overlaps_rest(monotonic_us()) {
+                    self.run_for(RETRY_DELAY).await?;
+                }
+                self.run_for(SETTLE_TIME).await?;
                 self.report_faults();
                 Ok(())
             }
@@ -282,7 +301,7 @@ impl Engine {
     }
 
     fn is_exhausted(&self) -> bool {
-        self.next.is_none() && self.plan.is_exhausted()
+        self.next.is_none() && self.second_crash.is_none() && self.plan.is_exhausted()
     }
 
     fn next_wake(&self) -> Instant {
@@ -323,7 +342,7 @@ impl Engine {
         if self.next.is_none()
             && !is_expired
             && (overlap || healthy)
-            && let Some(draw) = self.plan.draw()
+            && let Some(draw) = self.draw()
         {
             self.next = Some((Instant::now() + draw.delay, draw));
         }
@@ -338,13 +357,32 @@ impl Engine {
         if is_expired {
             return Ok(());
         }
-        if !overlap && !healthy {
+        if !overlap && (!healthy || self.awaits_rest(&draw)) {
             self.next = Some((now + RETRY_DELAY, draw));
         } else if !self.attempt(&draw, due).await? {
             // The fault keeps its due time, because `GUARD_TIMEOUT` counts from there.
             self.next = Some((due, draw));
         }
         Ok(())
+    }
+
+    /// The next random fault. A second crash is dropped unless it is possible right now.
+    fn draw(&mut self) -> Option<Draw> {
+        let crash = self.second_crash.take().filter(|crash| {
+            let nodes = self.faults.victims(crash, None);
+            self.faults.is_allowed(&crash.fault, &nodes, self.scenario.guards.max_down)
+        });
+        self.is_second_crash = crash.is_some();
+        crash.or_else(|| self.plan.draw())
+    }
+
+    /// Whether a fault must wait until the cluster is idle. Only writes prove that a cluster has
+    /// recovered, so faults would otherwise tend to start while it is busy.
+    fn awaits_rest(&self, draw: &Draw) -> bool {
+        let now_us = monotonic_us();
+        let is_idle =
+            is_rest(now_us.saturating_sub(IDLE_BEFORE_US)) && is_rest(now_us + IDLE_AFTER_US);
+        self.scenario.load.rests && draw.number % 2 == 1 && !self.is_second_crash && !is_idle
     }
 
     /// Starts the sequence steps that are due. The sequence is abandoned if a trigger does not
@@ -445,6 +483,9 @@ impl Engine {
         let targeted = draw.fault.clone().with_target(Target::Nodes(nodes).into());
         let executed = Draw { fault: targeted, ..draw.clone() };
         self.record_executed(&executed);
+        if !self.is_second_crash && self.second_crash.is_none() {
+            self.second_crash = self.plan.second_crash(&executed);
+        }
         self.faults.is_in_sequence |= !draw.then.is_empty();
         self.faults.begin(&executed, record, &view).await?;
         if self.sequence.is_some() && executed.then.is_empty() {

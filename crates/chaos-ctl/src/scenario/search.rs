@@ -3,6 +3,7 @@
 
 mod findings;
 mod order;
+mod swarm;
 mod table;
 
 use std::path::PathBuf;
@@ -153,7 +154,7 @@ impl RunningSearch {
         let seed = self.search.seed.wrapping_add(self.table.runs());
         let mut scenario = Scenario { seed: Some(seed), strict_renames, ..scenario.clone() };
         let mut random = ChaCha8Rng::seed_from_u64(seed);
-        self.search.system.adapter().randomise(&mut scenario, &mut random);
+        swarm::vary(&mut scenario, &self.search.system, &self.search.skipped, &mut random);
         if self.search.system.nodes.is_none() && self.table.has_run(&scenario.name) {
             order::resize(&mut scenario, &mut random);
         }

@@ -13,7 +13,7 @@ use crate::NodeId;
 use crate::exit::Failure;
 use crate::faults::FaultInjector;
 use crate::faults::capabilities::Capabilities;
-use crate::plan::{Fault, MembershipChange, Scenario, Step};
+use crate::plan::{Fault, MembershipChange, NO_SNAPSHOTS, Scenario, Step};
 use crate::process::new_files::{NewFiles, is_unused};
 use crate::process::run_dir::{Lock, RunDir};
 use crate::process::scratch_cluster::{IDS_MAX, ScratchCluster};
@@ -180,6 +180,7 @@ impl Run {
         let nodes = nodes.collect::<Vec<_>>().join(", ");
         let entries = self.scenario.snapshot.0;
         let trailing = entries / 10;
+        let bytes = if entries < NO_SNAPSHOTS { "8MiB" } else { "1GiB" };
         // The snapshot thresholds are reached within seconds, so nodes recover both from snapshots
         // and from the log, and the log is compacted during the run. All other settings keep their
         // defaults. Other systems use the timeout in their system file for startup and shutdown.
@@ -189,7 +190,7 @@ impl Run {
             });
         let yaml = format!(
             "version: 1\ncluster: {{name: NAME, host: 127.0.0.1, base_port: BASE_PORT}}\nnodes: \
-             [{nodes}]\nraft:\n  snapshot: {{entries: {entries}, bytes: 8MiB, trailing: {trailing}}}\nstorage: \
+             [{nodes}]\nraft:\n  snapshot: {{entries: {entries}, bytes: {bytes}, trailing: {trailing}}}\nstorage: \
              {{dir: 'n{{id}}', segment: 2MiB}}\nrunner:\n  logs: {{dir: logs}}\n{stop}"
         );
         let name = &self.scenario.name;

@@ -15,7 +15,6 @@ use futures_util::future::BoxFuture;
 use nix::sys::signal::Signal;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_api::pb::GetMessageTraceResponse;
-use rand::rngs::ChaCha8Rng;
 
 use super::benches::{Benches, WRITE_ONCE};
 use super::raft::contents::Contents;
@@ -23,7 +22,7 @@ use super::status::NodeReport;
 use super::{NodeLayout, System, SystemFile, layouts};
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::plan::{Fault, LoadPlan, Scenario};
+use crate::plan::{Fault, LoadPlan};
 use crate::process::node_process::{LaunchSpec, Process};
 
 /// Adapts one type of system. The defaults describe a black-box server with a built-in client.
@@ -98,9 +97,6 @@ pub(crate) trait Adapter: Sync {
     fn search_skip_reason(&self, _fault: &Fault, _nodes: u16) -> Option<&'static str> {
         None
     }
-
-    /// Randomises the parameters, other than faults, that a search varies between runs.
-    fn randomise(&self, _scenario: &mut Scenario, _random: &mut ChaCha8Rng) {}
 
     // Workload.
 

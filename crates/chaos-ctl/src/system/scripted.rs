@@ -13,9 +13,6 @@ use chaos_files::check::CheckId;
 use futures_util::future::BoxFuture;
 use raft_api::cluster::ClusterSpec;
 use raft_console::numbers::counted;
-use rand::RngExt as _;
-use rand::rngs::ChaCha8Rng;
-use rand::seq::IndexedRandom as _;
 
 use self::probes::{ProbePhase, Probes};
 use super::adapter::{Adapter, Change, Hashes, Observer, WarmUp, needs_raft_server};
@@ -25,11 +22,7 @@ use super::status::NodeReport;
 use super::{ClientKind, Operation, System, SystemFile, client_log};
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::plan::{Fault, LoadPlan, Scenario, default_snapshot};
-
-/// The snapshot thresholds that a search tries. Client scripts have low throughput, so with higher
-/// thresholds no fault would coincide with a snapshot.
-const SNAPSHOT_ENTRIES: [u64; 3] = [20, 50, 200];
+use crate::plan::{Fault, LoadPlan};
 
 /// The maximum number of shared keys. With more, a read would rarely observe a recent write.
 const KEYS_MAX: u64 = 8;
@@ -49,15 +42,6 @@ impl Adapter for ScriptedSystem {
         fails_syncs.then_some(
             "few replicated systems promise to survive a failed fsync, so run it by name",
         )
-    }
-
-    fn randomise(&self, scenario: &mut Scenario, random: &mut ChaCha8Rng) {
-        let entries = SNAPSHOT_ENTRIES.choose(random).expect("the list is not empty");
-        // Vary only the default threshold: a scenario that sets its own depends on it.
-        if scenario.snapshot == default_snapshot() {
-            scenario.snapshot.0 = *entries;
-        }
-        scenario.load.rests = random.random();
     }
 
     fn adapt_load(&self, file: &SystemFile, load: &mut LoadPlan) {

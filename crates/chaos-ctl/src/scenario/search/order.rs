@@ -10,7 +10,7 @@ use rand::seq::{IndexedRandom as _, SliceRandom as _};
 use super::table::Table;
 use crate::faults::machine::MachineLimits;
 use crate::plan::{BUILTINS, Expect, Fault, MaxDown, Requirement, Scenario, Step, Target, builtin};
-use crate::system::{Promise, SystemFile, adapt_load};
+use crate::system::{Promise, SystemFile};
 
 /// The scenarios that find the most common bugs. They run first, in this order. One of them has
 /// four nodes, and one has five.
@@ -154,7 +154,6 @@ fn adapt_scenario<'a>(
     shorten(&mut scenario);
     // Slowness is not a violation.
     scenario.expect = Expect::default();
-    adapt_load(system, &mut scenario);
     Ok(scenario)
 }
 
@@ -256,18 +255,6 @@ mod tests {
             has(&order, ["replace-nodes", "failed-syncs", "lone-node", "snapshot-storm"]),
             [false; 4]
         );
-    }
-
-    #[test]
-    fn a_search_makes_snapshots_frequent_unless_the_scenario_sets_a_threshold() {
-        let system = system_with(STATUS);
-        let threshold = |name| {
-            let mut scenario = builtin(name).unwrap();
-            system.adapter().randomise(&mut scenario, &mut ChaCha8Rng::seed_from_u64(1));
-            scenario.snapshot.0
-        };
-        assert!(threshold("kill-leader") <= 200);
-        assert_eq!(threshold("old-entries"), 5000);
     }
 
     #[test]

@@ -3,6 +3,8 @@
 use std::fs;
 use std::process::Command;
 
+use chaos_files::progress::is_rest;
+use chaos_files::results::Results;
 use chaos_intercept::Launcher;
 use test_support::works;
 
@@ -14,6 +16,20 @@ const PARTITION: &str = "partition: {shape: isolate, target: n3, for: 450ms}";
 const LOST: &str = "no acknowledged write lost";
 const LISTS: (&str, &str) = ("put, get", "append, list");
 const NO_STATUS: (&str, &str) = (", status", "");
+
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn each_target_crashes_once_more_and_the_second_fault_hits_an_idle_cluster() {
+    let Some(lab) = Lab::new(&[]) else { return };
+    let scenario = "version: 1\nname: short\nshows: Little.\nrounds: 2\nload: {rests: true}\n\
+        random: {every: 1ms, second_crash: 100%, faults: [{pause: {target: next, for: 100ms}}]}";
+    fs::write(lab.cluster.path("short.yaml"), scenario).unwrap();
+    lab.run(0, &[]);
+    let faults = Results::of_run(&lab.cluster.path("run")).unwrap().faults;
+    let hits: Vec<_> = faults.iter().map(|fault| (fault.kind.name(), fault.nodes[0])).collect();
+    assert_eq!(hits, [("pause", 1), ("kill", 1), ("pause", 2), ("kill", 2)]);
+    assert!(is_rest(faults[2].at_mono_us));
+}
 
 #[test]
 fn power_loss_without_syncs_is_unsafe() {
@@ -183,7 +199,7 @@ fn search_without_a_violation_says_what_it_has_not_tested() {
 #[ignore = "long: scripts/check runs it"]
 fn search_skips_scenarios_and_lists_its_findings_as_json() {
     let Some(lab) =
-        Lab::with_disk_faults(&[("ports:", "nodes: 1\nload: {rate: 200, value: 32}\nports:")])
+        Lab::with_disk_faults(&[("ports:", "nodes: 1\nload: {rate: 100, value: 32}\nports:")])
     else {
         return;
     };
@@ -193,13 +209,12 @@ fn search_skips_scenarios_and_lists_its_findings_as_json() {
         lab.expect(5, &[&search[..], &["--skip", "kill-all", "--keep-going", "--json"]].concat());
     let result: serde_json::Value = serde_json::from_str(&printed).unwrap();
     let script = lab.read(".raft/run-search-star/n1/start.sh");
-    let has_threshold = |entries| script.contains(&format!("export SNAPSHOT_ENTRIES={entries}\n"));
-    assert!([20, 50, 200].into_iter().any(has_threshold), "{script}");
+    assert!(script.contains("export SNAPSHOT_ENTRIES="), "{script}");
     assert_eq!(result["findings"][0]["scenario"], "power-loss-all", "{result:#}");
     assert_eq!(result["not_tested"]["kill-all"], "excluded by --skip");
     assert_output(
         &lab.read(".raft/run-search-star/scenario.yaml"),
-        &["rate: '200'", "value: '32'"],
+        &["rate: '100'", "value: '32'"],
         &[],
     );
 }
