@@ -29,6 +29,7 @@ use raft_console::{exit, pages};
 
 use crate::exit::{Failure, ProgramExit};
 use crate::output;
+use crate::scenario::search::Task;
 use crate::system::scripted::template_client;
 
 /// Run a local cluster, inject faults and verify the results.
@@ -79,6 +80,8 @@ enum Command {
     Disk(control::DiskArgs),
     Run(run::RunArgs),
     Search(system_args::SearchArgs),
+    #[command(skip)]
+    SearchWorker(Task),
     CheckSystem(system_args::CheckSystemArgs),
     Plan(run::PlanArgs),
     Replay(run::ReplayArgs),
@@ -100,8 +103,11 @@ pub fn main() -> ExitCode {
     if let Some(code) = chaos_intercept::run_if_launcher().or_else(template_client::run_if_client) {
         return code;
     }
-    let cli: Cli = command_line::parse(&HEADINGS);
-    let result = run(cli.command).and_then(|code| match output::write_error() {
+    let command = match Task::from_args() {
+        Some(task) => Command::SearchWorker(task),
+        None => command_line::parse::<Cli>(&HEADINGS).command,
+    };
+    let result = run(command).and_then(|code| match output::write_error() {
         // If the command failed too, its exit code takes precedence.
         Some(failure) if code != ProgramExit::Done => Err(Failure { code, ..failure }),
         Some(failure) => Err(failure),
@@ -120,7 +126,10 @@ fn run(command: Command) -> Result<ProgramExit, Failure> {
     // A single thread is enough, and leaves the cores to the servers. Link proxies and the
     // dashboard need a second thread.
     let needs_second_thread = match &command {
-        Command::Run(_) | Command::Search(_) | Command::Replay(_) | Command::CheckSystem(_) => true,
+        Command::Run(_)
+        | Command::SearchWorker(_)
+        | Command::Replay(_)
+        | Command::CheckSystem(_) => true,
         Command::Up(up) => up.needs_thread(),
         _ => false,
     };
@@ -148,6 +157,7 @@ fn run(command: Command) -> Result<ProgramExit, Failure> {
             Command::Disk(args) => args.send().await,
             Command::Run(run) => run.run().await,
             Command::Search(args) => args.run().await,
+            Command::SearchWorker(task) => task.run().await,
             Command::CheckSystem(args) => args.run().await,
             Command::Plan(plan) => plan.run(),
             Command::Replay(replay) => replay.run().await,

@@ -12,3 +12,4 @@ pub(crate) mod run_dir;
 pub(crate) mod scratch_cluster;
 pub(crate) mod signals;
 pub mod spawner;
+pub(crate) mod usage;

@@ -65,6 +65,9 @@ pub(crate) struct Run {
     pub(crate) env: Vec<(String, String)>,
     /// Whether to run a fault-free baseline afterwards. Requires a temporary cluster.
     pub(crate) against_calm: bool,
+    /// Whether a slow cluster on a busy machine is inconclusive rather than a failure. A parallel
+    /// search makes the machine busy itself, and repeats such a run alone.
+    pub(crate) excuses_busy_machine: bool,
     pub(crate) output: Format,
     pub(crate) detail: ResultDetail,
     /// The command that reproduces this run.
@@ -127,6 +130,7 @@ impl Run {
             bin,
             env: Vec::new(),
             against_calm: false,
+            excuses_busy_machine: true,
             output: Format::Silent,
             detail: ResultDetail::Short,
             repro: String::new(),

@@ -62,6 +62,9 @@ pub(super) struct SearchArgs {
     /// The time budget; no new run starts once it has elapsed
     #[arg(long = "for", value_name = "TIME", default_value = "10m")]
     duration: HumanDuration,
+    /// The number of parallel runs [default: as many as the free CPU time and memory allow]
+    #[arg(short, long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100))]
+    jobs: Option<u32>,
     /// Override a system file setting; can be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value)]
     set: Vec<(String, String)>,
@@ -95,6 +98,8 @@ impl SearchArgs {
         };
         let search = Search {
             options: options_text(&self.system, &self.set, self.bin.as_deref()),
+            settings: self.set,
+            jobs: self.jobs,
             skipped: self.skip,
             keeps_going: self.keep_going,
             is_json: self.json,

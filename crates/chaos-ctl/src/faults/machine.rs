@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use chaos_intercept::{check_disks, check_links, check_syncs};
+use serde::{Deserialize, Serialize};
 
 use super::capabilities::{NO_FAKETIME, faketime};
 use crate::exit::Failure;
@@ -13,7 +14,7 @@ use crate::system::adapter::Injection;
 use crate::system::{SystemFile, exe_path};
 
 /// For each group of faults, why this machine cannot inject it. The default has no limits.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct MachineLimits {
     pub(crate) links: Option<String>,
     /// Why fsyncs cannot be intercepted. If this is set, so is `power_losses`.

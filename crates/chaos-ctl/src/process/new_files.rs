@@ -8,6 +8,9 @@ use super::run_dir::RunDir;
 /// The names of these files and directories.
 const NAMES: [&str; 6] = ["lock", "disks", "clocks", "logs", "events.jsonl", "cluster.yaml"];
 
+/// The subdirectory with the unfinished runs of a search.
+pub(crate) const JOBS_DIR: &str = ".jobs";
+
 /// A guard that removes a directory's new files on drop, unless [`NewFiles::keep`] was called.
 #[derive(Debug)]
 pub(crate) struct NewFiles {
@@ -63,6 +66,7 @@ pub(crate) fn is_unused(dir: &Path) -> std::io::Result<bool> {
         let entry = entry?;
         let known = match entry.file_name().to_str() {
             Some("lock") => true,
+            Some(JOBS_DIR) => has_lock,
             Some("disks" | "clocks") => has_lock && has_only_nodes(&entry.path()),
             _ => false,
         };

@@ -1,41 +1,58 @@
 //! `chaos-ctl search` runs shortened versions of the scenarios that apply to a system, until one
 //! finds a violation.
+//!
+//! The runs are parallel, but that must never cause a finding. A failure that overload or another
+//! cluster could explain is therefore repeated alone. If clusters turn out to share ports or files,
+//! the active runs are cancelled, and the search continues with one run at a time.
 
+mod capacity;
+mod dirs;
 mod findings;
 mod order;
+mod pool;
+mod queue;
 mod swarm;
 mod table;
+mod worker;
 
-use std::path::PathBuf;
+use std::collections::VecDeque;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use raft_api::discovery::ports;
+use chaos_files::progress::PROGRESS_FILE;
+use chaos_files::results::Results;
 use raft_console::units::HumanDuration;
-use rand::SeedableRng as _;
-use rand::rngs::ChaCha8Rng;
+use tokio::time::{MissedTickBehavior, interval};
 
+use self::dirs::{SearchDirs, has_node_data};
 use self::findings::Findings;
-use self::table::Table;
-use super::start::StartError;
-use super::{FinishedRun, Run};
+use self::pool::{FinishedJob, Job, Pool};
+use self::queue::Queue;
+use self::table::{Table, has_failed};
+pub(crate) use self::worker::Task;
+use self::worker::{Outcome, SystemSource, parse_reply};
+use super::start::{StartError, check_system_is_outside};
 use crate::events::counted;
 use crate::exit::{Failure, ProgramExit, headline};
 use crate::faults::machine::MachineLimits;
 use crate::output::{Output, TextWidth, invoked_name};
-use crate::plan::{Fault, Requirement, Scenario};
+use crate::plan::Scenario;
 use crate::process::signals::Signals;
 use crate::system::{Promise, SystemFile, quoted};
 use crate::verdict::text::finding_text;
 
-/// After this fraction of its time, a search enables `strict_renames`: power losses then also
-/// revert directory changes, as POSIX allows.
-const STRICT_START_FRACTION: f64 = 0.8;
+/// How often the search measures its runs, and may add one.
+const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
+
+const CONFLICT: &str = "two clusters may need the same port or file";
 
 /// The options of a search.
 #[derive(Debug)]
 pub(crate) struct Search {
     pub(crate) system: SystemFile,
+    /// The values of `--set`.
+    pub(crate) settings: Vec<(String, String)>,
     pub(crate) bin: Option<PathBuf>,
     /// The run directory, which each run overwrites. After a finding, later runs use a new one.
     pub(crate) dir: PathBuf,
@@ -43,6 +60,8 @@ pub(crate) struct Search {
     pub(crate) seed: u64,
     /// No run starts after this time.
     pub(crate) duration: Duration,
+    /// The number of parallel runs. `None` to adapt it to the machine.
+    pub(crate) jobs: Option<u32>,
     /// The `chaos-ctl run` options that select the system, each with a leading space.
     pub(crate) options: String,
     /// The scenarios and faults to skip.
@@ -51,76 +70,95 @@ pub(crate) struct Search {
     pub(crate) is_json: bool,
 }
 
+/// What a search knows about running several clusters of its system at once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Isolation {
+    /// No cluster has become ready yet.
+    Unknown,
+    /// Nothing shows a conflict so far.
+    Assumed,
+    /// Two clusters have become ready side by side.
+    Confirmed,
+    /// Only one cluster may run at a time.
+    Serial,
+}
+
 /// A search in progress.
-struct RunningSearch {
-    search: Search,
+struct RunningSearch<'a> {
+    search: &'a Search,
+    system: SystemSource,
     machine: MachineLimits,
     started_at: Instant,
+    queue: Queue<'a>,
+    /// The failed runs that must be repeated alone.
+    repeats: VecDeque<Scenario>,
+    pool: Pool,
+    dirs: SearchDirs,
+    jobs_started: u64,
+    isolation: Isolation,
     table: Table,
     findings: Findings,
     output: Output,
     width: TextWidth,
-    has_tried_strict_renames: bool,
-    /// Whether the nodes fail to start under the seccomp filter for disk faults.
-    refuses_disk_filter: bool,
 }
 
 impl Search {
     pub(crate) async fn run(self) -> Result<ProgramExit, Failure> {
         let mut signals = Signals::listen().context("could not listen for signals")?;
+        check_system_is_outside(&self.system, &self.dir)?;
         let machine = MachineLimits::probe(&self.system, &self.dir)?;
+        let dirs = SearchDirs::open(&self.dir, self.seed)?;
         let (scenarios, table) =
             order::applicable(&self.system, &machine, &self.skipped, self.seed);
-        let count = counted(scenarios.len(), "scenario");
-        let duration = HumanDuration(self.duration);
-        let banner = format!(
-            "searching {} for {duration} with the {count} that it supports; seed {}\n",
-            self.system.name, self.seed
-        );
         let mut running = RunningSearch {
-            search: self,
+            search: &self,
+            system: dirs.save_system(&self.system)?,
             machine,
             started_at: Instant::now(),
+            queue: Queue::new(&self, &scenarios),
+            repeats: VecDeque::new(),
+            pool: Pool::new(&self.dir)?,
+            dirs,
+            jobs_started: 0,
+            isolation: if self.jobs == Some(1) { Isolation::Serial } else { Isolation::Unknown },
             table,
             findings: Findings::default(),
             output: Output::stdout(),
             width: TextWidth::of_stdout(),
-            has_tried_strict_renames: false,
-            refuses_disk_filter: false,
         };
-        for warning in running.machine.warnings(running.width) {
-            running.print_text(&warning);
+        running.announce(scenarios.len());
+        let exit = Box::pin(running.run_jobs(&mut signals)).await;
+        let stopped = running.stop(matches!(exit, Ok(ProgramExit::Interrupted))).await;
+        match exit.and_then(|exit| stopped.map(|()| exit)) {
+            Ok(exit) => Ok(running.end(exit)),
+            Err(failure) if running.table.runs() == 0 => Err(failure),
+            Err(failure) => Err(Failure { code: running.end(failure.code), ..failure }),
         }
-        running.print_text(&banner);
-        let mut order = order::order(&scenarios);
-        while !running.is_over() && !signals.has_arrived() {
-            let Some(scenario) = running.next(&scenarios, &mut order) else { break };
-            if let Some(finished) = Box::pin(running.execute(&scenario, &scenarios)).await? {
-                running.record(&finished, scenario.strict_renames);
-            }
-        }
-        Ok(running.end(signals.has_arrived()))
-    }
-
-    /// Whether `strict_renames` makes a difference for a scenario.
-    fn has_strict_variant(&self, scenario: &Scenario) -> bool {
-        let loses_power = scenario.faults().any(|fault| matches!(fault, Fault::PowerLoss(_)));
-        loses_power && !self.system.strict_names && self.system.filters_disks(scenario)
     }
 }
 
-impl RunningSearch {
+impl RunningSearch<'_> {
+    fn announce(&mut self, scenarios: usize) {
+        for warning in self.machine.warnings(self.width) {
+            self.print_text(&warning);
+        }
+        let Search { system, duration, seed, .. } = self.search;
+        let count = counted(scenarios, "scenario");
+        let duration = HumanDuration(*duration);
+        self.print_text(&format!(
+            "searching {} for {duration} with the {count} that it supports; seed {seed}\n",
+            system.name
+        ));
+    }
+
     fn print_text(&mut self, text: &str) {
         if !self.search.is_json {
             self.output.line(text);
         }
     }
 
-    /// Whether the search must end.
-    fn is_over(&self) -> bool {
-        let has_no_time =
-            self.table.runs() > 0 && self.search.duration <= self.started_at.elapsed();
-        has_no_time || self.stops_at_finding() || self.output.is_closed()
+    fn print_timed(&mut self, text: &str) {
+        self.print_text(&table::timed(self.started_at.elapsed(), text, self.width));
     }
 
     /// Whether a finding ends the search. A faulty client or a harness error always does, because
@@ -129,120 +167,217 @@ impl RunningSearch {
         if self.search.keeps_going { self.findings.has_error() } else { self.findings.count() > 0 }
     }
 
-    /// The next scenario, with its seed. `None` if no scenario can run.
-    fn next<'a>(
-        &mut self,
-        all: &'a [Scenario],
-        order: &mut impl Iterator<Item = &'a Scenario>,
-    ) -> Option<Scenario> {
-        let can_run = |scenario: &&Scenario| {
-            !(self.refuses_disk_filter && scenario.requires(Requirement::Disk))
-        };
-        // `order` is endless, so at least one scenario must be able to run.
-        all.iter().find(can_run)?;
-        let is_late =
-            self.search.duration.mul_f64(STRICT_START_FRACTION) <= self.started_at.elapsed();
-        let is_strict = is_late && !self.table.is_unproven(Promise::Durable);
-        let first_strict =
-            all.iter().filter(can_run).find(|scenario| self.search.has_strict_variant(scenario));
-        let scenario = match first_strict {
-            Some(scenario) if is_strict && !self.has_tried_strict_renames => scenario,
-            _ => order.find(can_run)?,
-        };
-        let strict_renames = is_strict && self.search.has_strict_variant(scenario);
-        self.has_tried_strict_renames |= strict_renames;
-        let seed = self.search.seed.wrapping_add(self.table.runs());
-        let mut scenario = Scenario { seed: Some(seed), strict_renames, ..scenario.clone() };
-        let mut random = ChaCha8Rng::seed_from_u64(seed);
-        swarm::vary(&mut scenario, &self.search.system, &self.search.skipped, &mut random);
-        if self.search.system.nodes.is_none() && self.table.has_run(&scenario.name) {
-            order::resize(&mut scenario, &mut random);
+    /// Runs jobs until the search must end. Returns its verdict, apart from any findings.
+    async fn run_jobs(&mut self, signals: &mut Signals) -> Result<ProgramExit, Failure> {
+        if self.search.system.ports.has_fixed() {
+            self.run_serially("the system has fixed ports").await?;
         }
-        Some(scenario)
+        let mut samples = interval(SAMPLE_INTERVAL);
+        samples.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        while !self.stops_at_finding() && !self.output.is_closed() {
+            self.start_job().await?;
+            tokio::select! {
+                biased;
+                _ = signals.next() => return Ok(ProgramExit::Interrupted),
+                finished = self.pool.next_finished() => match finished? {
+                    Some(finished) => self.on_finished(finished).await?,
+                    None => break,
+                },
+                _ = samples.tick(), if self.isolation != Isolation::Serial => self.sample().await?,
+            }
+        }
+        Ok(self.table.exit())
     }
 
-    /// Runs a scenario, retrying a failed start once. `None` if the nodes do not start under the
-    /// disk fault filter.
-    async fn execute(
-        &mut self,
-        scenario: &Scenario,
-        all: &[Scenario],
-    ) -> Result<Option<FinishedRun>, Failure> {
-        // A long search would otherwise reserve all ports.
-        ports::release_all();
-        let run = self.build_run(scenario);
-        let is_failed_start =
-            |failure: &Failure| matches!(failure.code, ProgramExit::Usage | ProgramExit::NotReady);
-        let mut finished = Box::pin(run.execute(scenario)).await;
-        if let Err(StartError { failure, .. }) = &finished
-            && is_failed_start(failure)
-        {
-            let error = failure.error.lines().next().unwrap_or_default();
-            let text = format!("{} did not start, retrying: {error}", scenario.name);
-            self.print_text(&table::timed(self.started_at.elapsed(), &text, self.width));
-            finished = Box::pin(run.execute(scenario)).await;
-        }
-        let needs_filter = |other: &&Scenario| self.search.system.filters_disks(other);
-        let has_others = !all.iter().all(|other| needs_filter(&other));
-        match finished {
-            Ok(mut finished) => {
-                finished.save();
-                Ok(Some(finished))
-            }
-            Err(StartError { failure, have_nodes_run: true })
-                if is_failed_start(&failure) && needs_filter(&scenario) && has_others =>
-            {
-                for other in all.iter().filter(needs_filter) {
-                    self.table.exclude(
-                        &other.name,
-                        "the nodes did not start under the seccomp filter for disk faults",
-                    );
-                }
-                self.refuses_disk_filter = true;
-                let text = format!("continuing the search without disk faults: {}", failure.error);
-                self.print_text(&text);
-                Ok(None)
-            }
-            Err(error) => Err(error.into()),
-        }
+    /// Whether another job may join the active ones.
+    fn may_add_job(&self) -> bool {
+        let has_capacity = match self.search.jobs {
+            Some(jobs) => self.pool.count() < jobs,
+            None => self.pool.has_capacity(),
+        };
+        let is_safe = match self.isolation {
+            Isolation::Unknown | Isolation::Serial => false,
+            Isolation::Assumed => self.pool.count() < 2,
+            Isolation::Confirmed => true,
+        };
+        let is_repeating = !self.repeats.is_empty() || self.pool.jobs().any(|job| job.is_repeat);
+        has_capacity && is_safe && !is_repeating
     }
 
-    fn build_run(&self, scenario: &Scenario) -> Run {
-        let Search { system, bin, dir, options, seed, .. } = &self.search;
-        let mut dir = dir.components().collect::<PathBuf>().into_os_string();
-        if self.findings.count() > 0 {
-            // Include the seed in the directory name, so that a later search does not overwrite
-            // this run.
-            dir.push(format!("-{seed}-{}", self.findings.kept_runs() + 1));
+    /// Starts the next job, if one is due. A repeat starts even after the time has run out.
+    async fn start_job(&mut self) -> Result<(), Failure> {
+        if self.pool.count() > 0 && !self.may_add_job() {
+            return Ok(());
         }
-        let dir = PathBuf::from(dir);
+        let elapsed = self.started_at.elapsed();
+        let is_first = self.table.runs() == 0 && self.pool.count() == 0;
+        let is_repeat = !self.repeats.is_empty();
+        let scenario = if !is_repeat && (is_first || elapsed < self.search.duration) {
+            self.queue.next(elapsed, &self.table)
+        } else {
+            self.repeats.pop_front()
+        };
+        let Some(scenario) = scenario else { return Ok(()) };
+
+        self.jobs_started += 1;
+        let is_alone = is_repeat || self.isolation == Isolation::Serial;
+        let job = Job { number: self.jobs_started, scenario, is_repeat, is_alone };
+        let task = self.task(&job);
+        self.pool.start(job, &task).await
+    }
+
+    fn task(&self, job: &Job) -> Task {
+        let Search { settings, bin, options, .. } = self.search;
+        let dir = self.dirs.job(job.number);
         // Suggest `run` rather than `replay`, which would use the saved copy of the system file and
         // miss any fix that the user makes.
         let file = quoted(&dir.join("scenario.yaml").to_string_lossy());
-        let repro = format!("{} run {file}{options}", invoked_name());
-        let machine = self.machine.clone();
-        Run { repro, ..Run::silent(scenario.clone(), system.clone(), machine, bin.clone(), dir) }
+        Task {
+            scenario: job.scenario.to_yaml(),
+            system: self.system.clone(),
+            settings: settings.clone(),
+            bin: bin.clone().map(Into::into),
+            machine: self.machine.clone(),
+            dir: dir.into(),
+            repro: format!("{} run {file}{options}", invoked_name()),
+            is_alone: job.is_alone,
+        }
     }
 
-    fn record(&mut self, FinishedRun { results, dir, .. }: &FinishedRun, is_strict: bool) {
-        self.print_text(&table::progress(
-            results,
-            is_strict,
-            self.started_at.elapsed(),
-            self.width,
-        ));
+    /// Measures the jobs, and checks that their clusters are isolated.
+    async fn sample(&mut self) -> Result<(), Failure> {
+        let dirs = self.pool.jobs().map(|job| self.dirs.job(job.number));
+        let ready: Vec<PathBuf> = dirs.filter(|dir| dir.join(PROGRESS_FILE).exists()).collect();
+        self.pool.sample();
+        if let Some(file) = self.pool.shared_file() {
+            return self.run_serially(&format!("all clusters write {}", file.display())).await;
+        }
+        let is_durable = self.search.system.promises.contains(&Promise::Durable);
+        match (self.isolation, &ready[..]) {
+            (Isolation::Unknown, [dir]) if is_durable && !has_node_data(dir) => {
+                self.run_serially("the nodes have stored nothing in $DATA").await?;
+            }
+            (Isolation::Unknown, [_]) => self.isolation = Isolation::Assumed,
+            (Isolation::Assumed, [_, _]) => self.isolation = Isolation::Confirmed,
+            _ => (),
+        }
+        Ok(())
+    }
+
+    /// Continues with one run at a time. The active runs may have disturbed each other, so they
+    /// start over.
+    async fn run_serially(&mut self, reason: &str) -> Result<(), Failure> {
+        if self.isolation != Isolation::Serial {
+            self.isolation = Isolation::Serial;
+            self.print_timed(&format!("running one scenario at a time: {reason}"));
+        }
+        for FinishedJob { job, .. } in self.pool.stop().await? {
+            self.queue.cancelled.push_back(job.scenario);
+        }
+        Ok(())
+    }
+
+    fn outcome(&self, FinishedJob { job, status, output }: &FinishedJob) -> Outcome {
+        parse_reply(&self.dirs.relocate(job.number, output)).unwrap_or_else(|| {
+            let message = format!("the run of {} has no result: {status}", job.scenario.name);
+            Err(Failure::new(ProgramExit::Internal, message).into())
+        })
+    }
+
+    async fn on_finished(&mut self, finished: FinishedJob) -> Result<(), Failure> {
+        let outcome = self.outcome(&finished);
+        let job = finished.job;
+        let dir = self.dirs.publish(job.number)?;
+        let mut results = match outcome {
+            Ok(results) => results,
+            Err(error) => return self.on_failed_start(job, error).await,
+        };
+        // A node may bind a fixed port only after it has become ready.
+        let may_conflict = self.jobs_started > 1 && has_crashed_before_faults(&results);
+        if may_conflict {
+            self.run_serially(CONFLICT).await?;
+        }
+        if !job.is_alone && (may_conflict || self.needs_repeat(&results)) {
+            let reason = format!("will be repeated alone, because {}", results.why);
+            results.set_verdict(ProgramExit::Inconclusive, reason);
+            self.repeats.push_back(job.scenario.clone());
+        }
+        self.record(&job, &results, &dir);
+        Ok(())
+    }
+
+    /// Whether the other runs may have caused a run's failure.
+    fn needs_repeat(&self, results: &Results) -> bool {
+        match results.exit {
+            // These can be too rare to repeat. Overload does not excuse them, but a conflict does.
+            ProgramExit::Unsafe | ProgramExit::Crashed => {
+                self.isolation == Isolation::Assumed && self.pool.count() > 0
+            }
+            _ => has_failed(results) && !self.findings.contains(results),
+        }
+    }
+
+    /// Retries a failed start once, alone. If that fails too, the search ends, or continues without
+    /// disk faults.
+    async fn on_failed_start(&mut self, job: Job, error: StartError) -> Result<(), Failure> {
+        let StartError { failure, have_nodes_run } = error;
+        if !matches!(failure.code, ProgramExit::Usage | ProgramExit::NotReady) {
+            return Err(failure);
+        }
+        if !job.is_repeat {
+            let error = failure.error.lines().next().unwrap_or_default();
+            self.print_timed(&format!("{} did not start, retrying: {error}", job.scenario.name));
+            self.repeats.push_back(job.scenario);
+            if self.isolation == Isolation::Assumed {
+                self.run_serially(CONFLICT).await?;
+            }
+            return Ok(());
+        }
+        if !have_nodes_run || !self.queue.exclude_disk_faults(&job.scenario, &mut self.table) {
+            return Err(failure);
+        }
+        self.repeats.retain(|scenario| !self.search.system.filters_disks(scenario));
+        self.print_text(&format!("continuing the search without disk faults: {}", failure.error));
+        Ok(())
+    }
+
+    fn record(&mut self, job: &Job, results: &Results, dir: &Path) {
+        self.print_timed(&table::progress(results, job.scenario.strict_renames));
         self.table.add(results);
-        // Verdicts are ordered by severity. Those above `Interrupted` are worse than inconclusive.
-        let has_failed = ProgramExit::Interrupted < results.exit;
-        if has_failed && self.findings.add(results, dir) {
-            let end = if self.is_over() { "" } else { "\n" };
+        if has_failed(results) && self.findings.add(results, dir) {
+            self.dirs.keep_latest();
+            let end = if self.stops_at_finding() { "" } else { "\n" };
             self.print_text(&(finding_text(results, dir, self.width) + end));
         }
     }
 
-    fn end(mut self, is_interrupted: bool) -> ProgramExit {
-        let without_finding =
-            if is_interrupted { ProgramExit::Interrupted } else { self.table.exit() };
+    /// Stops the remaining jobs. A violation or a crash that one of them has already seen still
+    /// counts. After an interrupt, the oldest job is saved too, because it may have been stuck.
+    async fn stop(&mut self, is_interrupted: bool) -> Result<(), Failure> {
+        let mut stopped = self.pool.stop().await?;
+        stopped.sort_by_key(|finished| finished.job.number);
+        let was_alone = stopped.len() == 1;
+        while !self.stops_at_finding()
+            && let Some(finished) = stopped.pop()
+        {
+            let finding = self.outcome(&finished).ok().filter(|results| {
+                let is_isolated =
+                    self.isolation == Isolation::Confirmed && !has_crashed_before_faults(results);
+                ProgramExit::Crashed <= results.exit && (was_alone || is_isolated)
+            });
+            if let Some(results) = finding {
+                let dir = self.dirs.publish(finished.job.number)?;
+                self.record(&finished.job, &results, &dir);
+            } else if is_interrupted && stopped.is_empty() {
+                self.dirs.publish(finished.job.number)?;
+                self.print_timed("interrupted");
+            }
+        }
+        self.dirs.keep_latest();
+        Ok(())
+    }
+
+    fn end(mut self, without_finding: ProgramExit) -> ProgramExit {
         let exit = self.findings.exit().unwrap_or(without_finding);
         let found = match self.findings.count() {
             0 => "no violation".to_owned(),
@@ -272,4 +407,11 @@ impl RunningSearch {
         }
         exit
     }
+}
+
+/// Whether a node exited unexpectedly, and no fault had been injected by then.
+fn has_crashed_before_faults(results: &Results) -> bool {
+    let crash_us = results.first_symptom.as_ref().map(|symptom| symptom.mono_us);
+    results.exit == ProgramExit::Crashed
+        && results.faults.iter().all(|fault| crash_us.is_some_and(|at_us| at_us < fault.at_mono_us))
 }

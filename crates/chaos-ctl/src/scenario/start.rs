@@ -73,7 +73,7 @@ impl Run {
         let ids = highest_id(prepared_for, &self.system);
         let nodes = prepared_for.nodes;
         let dir = std::path::absolute(&self.dir).context("the current directory does not exist")?;
-        self.check_system_is_outside(&dir)?;
+        check_system_is_outside(&self.system, &dir)?;
         let new_files = self.new_files(&dir);
         let config = match &self.config {
             Some((config, _)) => config.clone(),
@@ -113,7 +113,8 @@ impl Run {
         } else {
             faults.listen_to_benches();
         }
-        Ok(StartedRun { faults, dir, bench, took: Duration::ZERO, cpu: CpuTime::now(), lock })
+        let cpu = CpuTime::now().filter(|_| self.excuses_busy_machine);
+        Ok(StartedRun { faults, dir, bench, took: Duration::ZERO, cpu, lock })
     }
 
     /// Returns the time until the cluster was ready.
@@ -133,18 +134,6 @@ impl Run {
             return Err(failure);
         }
         Ok(took)
-    }
-
-    /// Rejects a system file inside the run directory, where the run could remove or overwrite it.
-    fn check_system_is_outside(&self, dir: &Path) -> Result<(), Failure> {
-        let file = self.system.path.as_ref().and_then(|path| path.canonicalize().ok());
-        match file.zip(dir.canonicalize().ok()) {
-            Some((file, dir)) if file.starts_with(&dir) => {
-                let message = format!("{} is inside the run directory", file.display());
-                Err(Failure::usage(message).hint(DIR_HINT))
-            }
-            _ => Ok(()),
-        }
     }
 
     fn cluster_setup(&self, capabilities: &Capabilities) -> ClusterSetup {
@@ -201,21 +190,38 @@ impl Run {
     fn write_scenario(&self, dir: &Path) -> Result<(), Failure> {
         let scenario = Scenario { seed: Some(self.seed), ..self.scenario.clone() };
         write(&dir.join("scenario.yaml"), &scenario.to_yaml())?;
-        let earlier = [
-            "results.json",
-            "certificate.json",
-            "history.jsonl",
-            store_load::FILE_NAME,
-            "report.html",
-        ];
-        earlier.iter().try_for_each(|name| system::remove(&dir.join(name)))?;
-        let copy = dir.join("system.yaml");
+        remove_earlier_results(dir)?;
         match self.system.path.as_ref().and_then(|path| std::fs::read_to_string(path).ok()) {
-            Some(text) => write(&copy, &text)?,
-            None => system::remove(&copy)?,
+            Some(text) => write(&dir.join("system.yaml"), &text),
+            None => Ok(()),
         }
-        baseline::remove_earlier(dir)
     }
+}
+
+/// Rejects a system file inside the run directory, where the run could remove or overwrite it.
+pub(super) fn check_system_is_outside(system: &SystemFile, dir: &Path) -> Result<(), Failure> {
+    let file = system.path.as_ref().and_then(|path| path.canonicalize().ok());
+    match file.zip(dir.canonicalize().ok()) {
+        Some((file, dir)) if file.starts_with(&dir) => {
+            let message = format!("{} is inside the run directory", file.display());
+            Err(Failure::usage(message).hint(DIR_HINT))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Removes the files of an earlier run that the next one may not overwrite.
+pub(super) fn remove_earlier_results(dir: &Path) -> Result<(), Failure> {
+    let earlier = [
+        "results.json",
+        "certificate.json",
+        "history.jsonl",
+        store_load::FILE_NAME,
+        "report.html",
+        "system.yaml",
+    ];
+    earlier.iter().try_for_each(|name| system::remove(&dir.join(name)))?;
+    baseline::remove_earlier(dir)
 }
 
 /// The highest node ID that a run of the scenario may need.

@@ -81,6 +81,17 @@ impl SystemFile {
         Ok(system)
     }
 
+    /// Like [`Self::load`], but reads a copy of the file at `path`.
+    pub(crate) fn load_copy(
+        copy: &Path,
+        path: PathBuf,
+        set: &[(String, String)],
+    ) -> Result<Self, Failure> {
+        let mut system = Self::from_document(Document::read(&Source::read(copy)?)?, Some(path));
+        set.iter().try_for_each(|(name, value)| system.set(name, value))?;
+        Ok(system)
+    }
+
     /// Parses a system from a string. Errors contain `label` instead of a path.
     pub(crate) fn parse(label: &Path, text: &str) -> Result<Self, ConfigError> {
         Ok(Self::from_document(Document::read(&Source::of_bytes(label, text.as_bytes())?)?, None))

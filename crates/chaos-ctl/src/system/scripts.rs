@@ -21,6 +21,9 @@ const SHELL: &str = "/bin/sh";
 const START: &str = "start.sh";
 const CLIENT: &str = "client.sh";
 
+/// The scripts in a node's directory.
+pub(crate) const SCRIPTS: [&str; 2] = [START, CLIENT];
+
 impl System {
     /// Creates the node directories and writes their scripts.
     pub(crate) fn write_scripts(&self) -> Result<(), Failure> {

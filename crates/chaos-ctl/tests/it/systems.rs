@@ -2,6 +2,7 @@
 //! selectable bugs.
 
 mod errors;
+mod parallel;
 mod processes;
 mod templates;
 mod verdicts;

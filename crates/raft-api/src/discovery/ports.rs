@@ -43,11 +43,6 @@ pub fn free_base(ids: u16) -> Option<u16> {
     bases.find(|base| reserve(*base, ids))
 }
 
-/// Releases all of this process's reservations. None of its clusters may be running.
-pub fn release_all() {
-    RESERVED.lock().unwrap_or_else(PoisonError::into_inner).clear();
-}
-
 /// Reserves ports for `ids` nodes above `base`. Returns `false` if any of them is taken.
 ///
 /// The port of a node that is down or joins later looks free, so this process binds the peer port

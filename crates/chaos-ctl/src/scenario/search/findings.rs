@@ -53,9 +53,11 @@ impl Findings {
         count_before < self.count()
     }
 
-    /// The number of run directories that must be kept.
-    pub(super) fn kept_runs(&self) -> usize {
-        self.0.chunk_by(|one, other| one.dir == other.dir).count()
+    /// Whether earlier runs have already shown all violations of this run.
+    pub(super) fn contains(&self, results: &Results) -> bool {
+        violations(results).into_iter().all(|(check, exit, _)| {
+            self.0.iter().any(|known| known.exit == exit && known.check == check)
+        })
     }
 
     pub(super) fn count(&self) -> usize {

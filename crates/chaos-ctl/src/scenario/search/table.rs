@@ -69,10 +69,6 @@ impl Table {
         self.rows.iter().map(|row| row.runs).sum()
     }
 
-    pub(super) fn has_run(&self, scenario: &str) -> bool {
-        self.rows.iter().any(|row| row.scenario == scenario)
-    }
-
     pub(super) fn is_unproven(&self, promise: Promise) -> bool {
         self.unproven.contains(&promise)
     }
@@ -93,8 +89,7 @@ impl Table {
         row.faults += results.faults.iter().filter(|fault| fault.took_effect()).count();
         row.operations +=
             results.registers.iter().chain(&results.lists).map(|load| load.ok).sum::<u64>();
-        let has_failed = ProgramExit::Interrupted < results.exit;
-        if has_failed {
+        if has_failed(results) {
             for check in results.checks.iter().filter(|check| check.verdict == CheckResult::Fail) {
                 self.failed.insert(check.id.title());
                 self.unproven.retain(|promise| promise.check() != check.id);
@@ -202,6 +197,11 @@ impl Table {
     }
 }
 
+/// Whether a run's verdict is worse than inconclusive. Verdicts are ordered by severity.
+pub(super) fn has_failed(results: &Results) -> bool {
+    ProgramExit::Interrupted < results.exit
+}
+
 /// Whether a run included the type of fault that tests this guarantee. With fewer than three nodes,
 /// linearizability does not require a partition.
 fn has_fault_for(promise: Promise, results: &Results) -> bool {
@@ -219,13 +219,8 @@ fn missing_proof(promise: Promise) -> &'static str {
     }
 }
 
-/// The progress line for a run that finished `at` into the search.
-pub(super) fn progress(
-    results: &Results,
-    is_strict: bool,
-    at: Duration,
-    width: TextWidth,
-) -> String {
+/// The progress line for a run.
+pub(super) fn progress(results: &Results, is_strict: bool) -> String {
     let strict = if is_strict { " with strict_renames" } else { "" };
     let reason = match results.exit {
         ProgramExit::Inconclusive => format!(": {}", results.why),
@@ -233,7 +228,7 @@ pub(super) fn progress(
     };
     let scenario = &results.scenario;
     let verdict = headline(results.exit);
-    timed(at, &format!("{verdict}  {scenario}{strict}{reason}"), width)
+    format!("{verdict}  {scenario}{strict}{reason}")
 }
 
 /// A line prefixed with the elapsed search time.

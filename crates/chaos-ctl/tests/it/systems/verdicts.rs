@@ -159,8 +159,8 @@ fn random_fault_without_a_target_is_eventually_skipped() {
 #[ignore = "long: scripts/check runs it"]
 fn search_stops_at_a_violation_and_its_command_repeats_the_run() {
     let Some(lab) = Lab::with_disk_faults(&[("ports:", "nodes: 1\nports:")]) else { return };
-    let printed =
-        lab.expect(5, &["search", "--system", "star.yaml", "--set", "SYNC=no", "--seed", "7"]);
+    let printed = lab
+        .expect(5, &["search", "--system", "star.yaml", "--set", "SYNC=no", "--seed", "7", "-j1"]);
     let repeat_command =
         "run .raft/run-search-star/scenario.yaml --system star.yaml --set SYNC=no ";
     assert_output(

@@ -18,6 +18,15 @@ pub(crate) struct Ports {
 }
 
 impl Ports {
+    /// Whether some port has the same number in every cluster.
+    pub(crate) fn has_fixed(&self) -> bool {
+        let is_derived = |formula: &String| {
+            let mut factors = formula.split(['+', '-', '*']).map(str::trim);
+            factors.any(|factor| self.names.iter().any(|name| name == factor))
+        };
+        !self.formulas.values().all(is_derived)
+    }
+
     /// The port numbers of node `id`. `free` holds one number per port, which is used if the port
     /// has no formula. The error holds the port name and the problem.
     pub(crate) fn numbers(&self, id: u64, free: &[u16]) -> Result<Vec<u16>, (&str, String)> {

@@ -1,0 +1,120 @@
+//! The resources that process trees use, according to `/proc`.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use super::procfs::{pids, read};
+
+/// The unit of CPU times in `/proc` (`USER_HZ`), in milliseconds.
+const TICK_MS: u64 = 10;
+
+/// The resource usage of one process.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ProcessUsage {
+    pid: i32,
+    parent: i32,
+    /// This includes the children that the process has reaped.
+    pub(crate) cpu_time: Duration,
+    pub(crate) resident_bytes: u64,
+}
+
+impl ProcessUsage {
+    fn of(pid: i32) -> Option<Self> {
+        let stat = read(&format!("/proc/{pid}/stat"))?;
+        // These fields follow the process name. See proc_pid_stat(5).
+        let fields: Vec<&str> = stat.rsplit_once(") ")?.1.splitn(23, ' ').collect();
+        let number = |index: usize| fields.get(index)?.parse::<u64>().ok();
+        let ticks: u64 = (11..=14).filter_map(number).sum();
+        Some(Self {
+            pid,
+            parent: fields.get(1)?.parse().ok()?,
+            cpu_time: Duration::from_millis(ticks * TICK_MS),
+            resident_bytes: number(21)? * rustix::param::page_size() as u64,
+        })
+    }
+
+    /// The regular files that the process has open for writing.
+    pub(crate) fn writable_files(&self) -> impl Iterator<Item = PathBuf> + use<> {
+        let links = fs::read_dir(format!("/proc/{}/fd", self.pid)).into_iter().flatten().flatten();
+        links.filter_map(|link| {
+            let path = fs::read_link(link.path()).ok().filter(|path| path.is_absolute())?;
+            // The permissions of the link show the access mode.
+            let is_writable = link.metadata().ok()?.permissions().mode() & 0o200 != 0;
+            (is_writable && path.is_file()).then_some(path)
+        })
+    }
+}
+
+/// A snapshot of all processes, grouped by parent.
+#[derive(Debug)]
+pub(crate) struct ProcessTable(BTreeMap<i32, Vec<ProcessUsage>>);
+
+impl ProcessTable {
+    pub(crate) fn read() -> Self {
+        let mut children = BTreeMap::<i32, Vec<ProcessUsage>>::new();
+        for process in pids().filter_map(ProcessUsage::of) {
+            children.entry(process.parent).or_default().push(process);
+        }
+        Self(children)
+    }
+
+    /// A process, followed by all its descendants.
+    pub(crate) fn tree(&self, root: i32) -> Vec<ProcessUsage> {
+        let root = self.0.values().flatten().find(|process| process.pid == root);
+        let mut tree = Vec::from_iter(root.copied());
+        let mut visited = 0;
+        while let Some(&ProcessUsage { pid, .. }) = tree.get(visited) {
+            tree.extend(self.0.get(&pid).into_iter().flatten());
+            visited += 1;
+        }
+        tree
+    }
+}
+
+/// The idle time of all CPUs since boot, including I/O wait.
+pub(crate) fn idle_time() -> Option<Duration> {
+    let stat = read("/proc/stat")?;
+    let ticks = stat.split_whitespace().skip(4).take(2).map(|field| field.parse::<u64>().ok());
+    Some(Duration::from_millis(ticks.sum::<Option<u64>>()? * TICK_MS))
+}
+
+/// How much memory a process tree that uses `used_bytes` can have in total, on this machine and in
+/// this container.
+pub(crate) fn memory_budget(used_bytes: u64) -> Option<u64> {
+    let meminfo = read("/proc/meminfo")?;
+    let (_, available) = meminfo.split_once("MemAvailable:")?;
+    let available_kib: u64 = available.split_whitespace().next()?.parse().ok()?;
+    let files = ["/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"];
+    let limits = files.into_iter().filter_map(|file| read(file)?.trim().parse().ok());
+    limits.chain([(available_kib << 10) + used_bytes]).min()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs::File;
+    use std::process::Command;
+
+    use super::*;
+
+    #[test]
+    fn a_tree_includes_children_and_only_the_files_that_they_can_write() {
+        let dir = tempfile::tempdir().unwrap();
+        let [input, output] =
+            ["in", "out"].map(|name| dir.path().canonicalize().unwrap().join(name));
+        fs::write(&input, "").unwrap();
+        let mut command = Command::new("sleep");
+        command.arg("60").stdin(File::open(&input).unwrap()).stdout(File::create(&output).unwrap());
+        let mut child = command.spawn().unwrap();
+        let tree = ProcessTable::read().tree(std::process::id().cast_signed());
+        let sleeper = tree.iter().filter(|process| process.pid == child.id().cast_signed());
+        let files: Vec<PathBuf> = sleeper.flat_map(ProcessUsage::writable_files).collect();
+        child.kill().unwrap();
+        child.wait().unwrap();
+
+        assert!(files.contains(&output) && !files.contains(&input), "{files:?}");
+        assert!(tree[0].resident_bytes > 0 && memory_budget(0) > Some(0) && idle_time().is_some());
+    }
+}
