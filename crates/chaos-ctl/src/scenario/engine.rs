@@ -17,7 +17,7 @@ use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
 use crate::faults::record::{FaultRecord, RecoveryTime, record_next_fault, record_recovery};
 use crate::output::TextWidth;
-use crate::plan::{Condition, Draw, Plan, Scenario, Step, Target};
+use crate::plan::{Condition, Draw, Plan, Scenario, Step, Target, Trigger};
 use crate::supervisor::EndReason;
 use crate::system::adapter::{Change, WarmUp};
 use crate::verdict::fault_text;
@@ -82,8 +82,7 @@ const IDLE_AFTER_US: u64 = 1_000_000;
 const GUARD_TIMEOUT: Duration = Duration::from_secs(30);
 /// The interval at which the active faults are checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
-/// The polling interval during a fault sequence. It is shorter, because each step must follow its
-/// trigger closely.
+/// The polling interval while a step waits for its trigger, which it must follow closely.
 const SEQUENCE_POLL_INTERVAL: Duration = Duration::from_millis(4);
 
 impl Engine {
@@ -309,8 +308,8 @@ impl Engine {
         let scheduled = self.scheduled.front().map(|draw| self.warm_up_end + draw.delay);
         let now = Instant::now();
         let due = due.into_iter().chain(scheduled).filter(|due| now < *due).min();
-        let turn =
-            now + if self.sequence.is_some() { SEQUENCE_POLL_INTERVAL } else { POLL_INTERVAL };
+        let awaits_trigger = self.sequence.as_ref().is_some_and(Sequence::awaits_trigger);
+        let turn = now + if awaits_trigger { SEQUENCE_POLL_INTERVAL } else { POLL_INTERVAL };
         due.unwrap_or(turn).min(turn)
     }
 
@@ -438,13 +437,12 @@ impl Engine {
 
     /// Sets the steps that follow the latest fault.
     fn set_sequence(&mut self, steps: Vec<Draw>) {
+        let awaits_election = steps
+            .iter()
+            .any(|step| matches!(step.after, Some(Trigger::NewLeader | Trigger::FirstCommit)));
         self.sequence = Sequence::new(steps.into(), &self.faults);
         self.faults.is_in_sequence = self.sequence.is_some();
-        self.faults
-            .supervisor
-            .poller()
-            .observer
-            .notify(Change::AwaitsElection(self.sequence.is_some()));
+        self.faults.supervisor.poller().observer.notify(Change::AwaitsElection(awaits_election));
     }
 
     /// Injects a fault if the cluster can currently tolerate it. Returns true if the fault was

@@ -52,6 +52,11 @@ impl Sequence {
         })
     }
 
+    /// Whether the next step has a trigger.
+    pub(super) fn awaits_trigger(&self) -> bool {
+        self.steps.front().is_some_and(|step| step.after.is_some())
+    }
+
     /// Polls for the next step's trigger.
     pub(super) async fn poll(&mut self, faults: &mut FaultInjector) -> NextStep {
         let draw = self.steps.front().expect("a sequence has a next step").clone();
