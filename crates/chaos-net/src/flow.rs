@@ -17,7 +17,7 @@ use tokio::time::Instant;
 
 use crate::counters::AtomicCounters;
 use crate::hold::{Hold, HoldTimer};
-use crate::lag::Route;
+use crate::lag::{FlowId, Route};
 use crate::shape::{Direction, Shape};
 use crate::shared::{LinkConfig, LinkContext};
 use crate::throttle::Wait;
@@ -96,6 +96,7 @@ struct End {
 /// One direction of a connection.
 #[derive(Debug)]
 pub(crate) struct Flow {
+    id: FlowId,
     direction: Direction,
     config: LinkConfig,
     rng: ChaCha8Rng,
@@ -115,6 +116,7 @@ impl Flow {
         shared: Arc<LinkContext>,
     ) -> Self {
         Self {
+            id: FlowId::unique(),
             direction,
             config,
             rng,
@@ -207,7 +209,7 @@ impl Flow {
             AtomicCounters::increment(&self.shared.counters.chunks_stalled);
         }
         if let Some((range, route)) = self.lag() {
-            self.shared.lags.lock().on_send(route, range, Instant::now());
+            self.shared.lags.lock().on_send(route, self.id, range, Instant::now());
         }
 
         let has_faults = self.config.shape != Shape::default()
@@ -288,7 +290,7 @@ impl Flow {
     fn wait_for_lag(&mut self, now: Instant) -> Option<Instant> {
         let (_, route) = self.lag()?;
         let chunk = self.chunks.front_mut()?;
-        let due_at = self.shared.lags.lock().due_at(route, chunk.arrived_at)?;
+        let due_at = self.shared.lags.lock().due_at(route, self.id, chunk.arrived_at)?;
         (now < due_at).then(|| count_wait(&self.shared.counters, chunk, Wait::Pause(due_at)))
     }
 
