@@ -26,7 +26,7 @@ settings:
 # An `sh -eu` script that runs one node in the foreground, and is rerun after a crash. It can use the variables above, and:
 #   ID    node ID, starting at 1   DIR   working directory
 #   HOST  listen address           DATA  data directory, subject to power loss
-#   HERE  this file's directory    SNAPSHOT_ENTRIES  entries between snapshots; small during a search
+#   HERE  this file's directory    SNAPSHOT_ENTRIES  entries between snapshots; a search varies it
 start: exec python3 "$HERE/{name}_server.py" "$HOST" "$CLIENT" "$DATA" "$SYNC" "$SNAPSHOT_ENTRIES"
 
 # A script that talks to one node, and receives that node's variables.
