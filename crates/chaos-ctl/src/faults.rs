@@ -209,9 +209,7 @@ impl FaultInjector {
 
     /// Like [`Self::recover`], with a custom timeout.
     pub(crate) async fn recover_within(&mut self, timeout: Duration) -> Result<Recovery, Failure> {
-        self.heal_all_faults().await?;
-        self.start_stopped_nodes().await?;
-        self.supervisor.start_recovery();
+        self.start_recovery().await?;
         Ok(match self.drive_until_healthy(timeout).await? {
             Ok(true) => Recovery::Healthy,
             Ok(false) => {
@@ -221,6 +219,22 @@ impl FaultInjector {
             }
             Err(_ending) => Recovery::Unknown,
         })
+    }
+
+    /// Like [`Self::recover`] for a cluster whose recovery has already timed out: does not wait.
+    pub(crate) async fn heal_after_timeout(&mut self) -> Result<Recovery, Failure> {
+        // Report first, because no node counts as healthy right after the start of a recovery.
+        let view = self.supervisor.observe().await;
+        self.supervisor.report_unhealthy_nodes(&view);
+        self.start_recovery().await?;
+        Ok(Recovery::TimedOut)
+    }
+
+    async fn start_recovery(&mut self) -> Result<(), Failure> {
+        self.heal_all_faults().await?;
+        self.start_stopped_nodes().await?;
+        self.supervisor.start_recovery();
+        Ok(())
     }
 
     /// Responds to pending commands, stops the proxies, and removes the disk copies. The nodes must

@@ -356,8 +356,7 @@ async fn recover(
         _ if file.custom_timeout().is_none() => faults.recover().await,
         // With a faulty client or corrupt files, the cluster cannot recover, and is not to blame.
         Some(ProgramExit::Usage | ProgramExit::Internal) => Ok(Recovery::Unknown),
-        // The run has already waited for the whole timeout.
-        Some(ProgramExit::NotRecovered) => faults.recover_within(Duration::ZERO).await,
+        Some(ProgramExit::NotRecovered) => faults.heal_after_timeout().await,
         _ => faults.recover_within(file.timeout).await,
     };
     match recovery {

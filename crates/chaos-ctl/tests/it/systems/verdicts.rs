@@ -327,3 +327,13 @@ fn forbidden_filter_allows_kills_and_never_passes_other_faults() {
     let outcomes = [0, 1, 2].map(|position| &results["faults"][position]["outcome"]);
     assert_eq!(outcomes, ["installed", "skipped", "skipped"]);
 }
+
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn a_failed_recovery_blames_only_the_unhealthy_node() {
+    let hang = "timeout: 5s\nstart: test -e started && sleep 300; touch started;";
+    let Some(lab) = Lab::new(&[("start:", hang)]) else { return };
+    lab.scenario(3, "kill: {target: n3, downtime: 100ms}");
+    let printed = lab.run(6, &[]);
+    assert_output(&printed, &["NOTE n3 is not accepting writes"], &["n1 is not", "n2 is not"]);
+}
