@@ -1,6 +1,9 @@
 # A NATS JetStream stream with three replicas. By default, a server syncs its files every two
 # minutes, so a power loss on all nodes drops acknowledged writes. The safe setting is
 # --set SYNC=always, which requires NATS 2.10.
+#
+# Avoid NATS 2.10.27. After a rare race at startup, a server drops all of its outgoing Raft messages,
+# and creating the stream fails with "no suitable peers for placement".
 version: 1
 name: nats
 nodes: 3
@@ -13,11 +16,8 @@ start: |
   server_name: n$ID
   listen: $HOST:$CLIENT
   jetstream { store_dir: "$DATA", sync_interval: "$SYNC" }
-  cluster { name: test, listen: $HOST:$ROUTE, routes: [$ROUTES], pool_size: -1 }
+  cluster { name: test, listen: $HOST:$ROUTE, routes: [$ROUTES] }
   END
-  # The cluster may form without a server whose routes are incomplete at the first election, so the
-  # third server joins later.
-  [ "$ID" -lt 3 ] || [ -d "$DATA/jetstream" ] || sleep 2
   exec "$PROGRAM" --config nats.conf
 client: exec python3 "$HERE/nats_client.py"
 operations: [put, get]
