@@ -13,8 +13,10 @@ Answer = dict[str, object]
 class Store(SyncObj):  # type: ignore[misc]
     def __init__(self) -> None:
         files = {"journalFile": f"{DATA}/journal", "fullDumpFile": f"{DATA}/dump"}
-        # With several batches in flight, a former leader needs a minute or more to catch up.
-        options = SyncObjConf(**files, autoTick=False, connectionRetryTime=0.5, appendEntriesBatchSizeBytes=1 << 24)
+        # After a reconnect, the leader backtracks through a conflicting log one entry at a time, and may start over if
+        # two appends are in flight. That can take minutes, so send large batches, and let connections outlast a partition.
+        catch_up = {"appendEntriesBatchSizeBytes": 1 << 24, "connectionTimeout": 30}
+        options = SyncObjConf(**files, **catch_up, autoTick=False, connectionRetryTime=0.5)
         super().__init__(f"{HOST}:{os.environ['PEER']}", os.environ["OTHERS"].split(","), options)
         self.values: dict[str, str] = {}
         self.commands: list[str] = []
