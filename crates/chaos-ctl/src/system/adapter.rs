@@ -147,7 +147,8 @@ pub(crate) trait Adapter: Sync {
 
     /// The anomalies that the client's operations cannot reveal, each with the reason.
     fn blind_spots(&self, _file: &SystemFile) -> Vec<(&'static str, &'static str)> {
-        Vec::new()
+        let check = CheckId::NoWriteTwice;
+        self.check_skip_reason(check).map(|reason| (check.title(), reason)).into_iter().collect()
     }
 
     /// The elections reported in the nodes' logs. `None` if the status shows all leaders.

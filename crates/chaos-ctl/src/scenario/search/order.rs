@@ -266,6 +266,14 @@ mod tests {
     }
 
     #[test]
+    fn etcd_skips_a_scenario_that_needs_retried_writes() {
+        let etcd = SystemFile::load("etcd", &[]).unwrap();
+        let (_, table) = applicable(&etcd, &MachineLimits::default(), &[], 1);
+        let reason = "clients do not retry writes with an unknown outcome";
+        assert_eq!(table.json()["not_tested"]["snapshot-storm"], reason);
+    }
+
+    #[test]
     fn a_system_without_durability_keeps_a_majority_running() {
         let order = names_with("promises: [linearizable]", &[], 1);
         assert_eq!(has(&order, ["power-loss", "kill-all", "kill-leader"]), [false, false, true]);
