@@ -183,6 +183,8 @@ fn remove(path: &Path) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::net::UnixListener;
+
     use super::*;
 
     fn finish(dirs: &mut SearchDirs, number: u64, node: &str) -> PathBuf {
@@ -215,6 +217,20 @@ mod tests {
             assert_eq!(fs::read_to_string(dir.join("scenario.yaml")).unwrap(), number);
             assert_eq!(fs::read_to_string(dir.join("n1/start.sh")).unwrap(), dir.to_str().unwrap());
         }
+    }
+
+    #[test]
+    fn a_run_can_move_to_another_file_system() {
+        let from = tempfile::tempdir_in("/dev/shm").unwrap();
+        fs::create_dir(from.path().join("n1")).unwrap();
+        fs::write(from.path().join("n1/wal"), "entries").unwrap();
+        // Sockets cannot be copied.
+        let _socket = UnixListener::bind(from.path().join("n1/control")).unwrap();
+
+        let parent = tempfile::tempdir().unwrap();
+        let to = parent.path().join("run");
+        rename_or_copy(from.path(), &to).unwrap();
+        assert_eq!(fs::read_to_string(to.join("n1/wal")).unwrap(), "entries");
     }
 
     #[test]
