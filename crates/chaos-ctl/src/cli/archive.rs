@@ -28,13 +28,41 @@ pub(super) fn archive(dir: &Path) -> Result<Option<PathBuf>, Failure> {
     fs::rename(dir, &archived).with_context(|| {
         format!("could not move the failed run {} to {}", dir.display(), archived.display())
     })?;
+    if let Err(error) = update_command(dir, &archived) {
+        tracing::warn!(%error, "could not update the command that repeats the failed run");
+    }
     drop(lock);
     Ok(Some(archived))
+}
+
+/// The command that repeats a search's run names the scenario file in the run's own directory.
+fn update_command(old_dir: &Path, new_dir: &Path) -> anyhow::Result<()> {
+    let [old, new] = [old_dir, new_dir].map(|dir| dir.join("scenario.yaml").display().to_string());
+    let results = new_dir.join(chaos_files::results::FILE_NAME);
+    let text = fs::read_to_string(&results)?;
+    if text.contains(&old) {
+        raft_console::files::write_whole(&results, text.replace(&old, &new).as_bytes())?;
+        chaos_report::write(new_dir)?;
+    }
+    Ok(())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_command_of_an_archived_run_names_its_own_scenario_file() {
+        let parent = tempfile::tempdir().unwrap();
+        let dir = parent.path().join("run-x");
+        let command = |dir: &Path| format!("chaos-ctl run {}/scenario.yaml", dir.display());
+        let results = serde_json::json!({"verdict": "FAIL", "command": command(&dir)});
+        fs::create_dir(&dir).unwrap();
+        fs::write(dir.join("results.json"), results.to_string()).unwrap();
+
+        let archived = archive(&dir).unwrap().unwrap();
+        assert_eq!(Results::of_run(&archived).unwrap().command, command(&archived));
+    }
 
     #[test]
     fn only_a_failed_run_is_archived() {
