@@ -124,7 +124,7 @@ fn evaluate(subject: Subject, audit: &Audit, is_finished: bool) -> (CheckResult,
         audit.checked;
     let (is_enough, mut description) = match subject {
         Subject::Transactions => (
-            transactions >= OPERATIONS_MIN && undecided * 10 <= transactions,
+            transactions >= OPERATIONS_MIN,
             format!(
                 "{}, {} undecided, {}",
                 counted(transactions, "transaction"),
@@ -160,6 +160,8 @@ fn evaluate(subject: Subject, audit: &Audit, is_finished: bool) -> (CheckResult,
         "the workload did not finish"
     } else if !is_enough {
         "too few operations were checked"
+    } else if subject == Subject::Transactions && transactions < undecided * 10 {
+        "too many transactions are undecided"
     } else {
         return (CheckResult::Pass, description);
     };
@@ -205,6 +207,9 @@ mod tests {
         assert_eq!(results(Checked::default(), &[], true), [Unknown; 4]);
         let doubtful = Checked { undecided: 3, expiries: 0, ..ENOUGH };
         assert_eq!(results(doubtful, &[], true), [Unknown, Pass, Unknown, Pass]);
+        let audit = Audit { violations: Vec::new(), checked: doubtful };
+        let (_, reason) = evaluate(Subject::Transactions, &audit, true);
+        assert!(reason.ends_with("too many transactions are undecided"), "{reason}");
     }
 
     #[test]
