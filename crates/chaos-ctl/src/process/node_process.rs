@@ -26,7 +26,7 @@ use crate::NodeId;
 pub use self::LaunchSpec as Recipe;
 
 /// The number of log lines that are shown when a node exits unexpectedly.
-const TAIL_LINES: usize = 20;
+pub(crate) const TAIL_LINES: usize = 20;
 /// A log file larger than this is rotated when its node starts.
 const LOG_BYTES_MAX: u64 = 64 << 20;
 

@@ -12,7 +12,7 @@ use crate::NodeId;
 use crate::events::{Event, micros};
 use crate::exit::{Failure, ProgramExit};
 use crate::observe::{REQUEST_TIMEOUT, View};
-use crate::process::node_process::Exit;
+use crate::process::node_process::{Exit, TAIL_LINES};
 use crate::system::adapter::Change;
 
 /// The entries that all nodes must apply before the cluster is ready.
@@ -250,6 +250,11 @@ impl Supervisor {
     fn startup_exit_error(&self, exit: &Exit) -> Failure {
         let mut lines = vec![format!("{} exited before it was ready: {}", exit.id, exit.cause())];
         lines.extend(exit.tail.iter().map(|line| format!("  | {line}")));
+        // A stack trace can push the cause out of the tail.
+        if exit.tail.len() == TAIL_LINES {
+            let log = self.cluster.process(exit.id).log();
+            lines.push(format!("the full log is in {}", log.display()));
+        }
         let hint = self.cluster.system().start_hint(exit.id.0, exit.status.success());
         Failure::new(self.startup_exit_code(), lines.join("\n")).maybe_hint(hint)
     }

@@ -58,6 +58,11 @@ fn unknown_variable_in_start_lists_the_variables() {
 }
 
 #[test]
+fn truncated_output_of_a_failed_start_names_the_log() {
+    assert_rejected(("start:", "start: seq 50; exit 1;"), &["| 50 the full log is in", "/logs/n"]);
+}
+
+#[test]
 fn client_that_succeeds_without_a_node_is_rejected() {
     assert_rejected(("BUG: \"\"", "BUG: invent"), &["with `ok`, although no node is running"]);
 }
