@@ -7,6 +7,8 @@ use crate::events::{HumanMicros, counted};
 use crate::output::TextWidth;
 use crate::plan::Scenario;
 
+const RESTS: &str = "; writes pause half of the time, and outages are not measured then";
+
 /// The contents of the banner.
 pub(super) struct Banner<'a> {
     pub(super) scenario: &'a Scenario,
@@ -34,9 +36,10 @@ impl Banner<'_> {
             Some((leader, term)) => format!("{leader} leads (term {term}); "),
         };
         let shows = width.fold(&format!("{name}  {shows}"), name.len() + 2);
+        let rests = if scenario.load.rests { RESTS } else { "" };
         let lines = [
             format!("{leader}{nodes} ready in {took}; seed {seed}"),
-            load.clone(),
+            format!("{load}{rests}"),
             format!("binary {program}\n"),
         ];
         format!("{shows}\n\n{}", lines.map(|line| width.fold(&line, 2)).join("\n"))

@@ -88,7 +88,8 @@ pub(crate) fn finding_text(results: &Results, dir: &Path, width: TextWidth) -> S
         Some(CheckId::Linearizable) => violation(results, width),
         _ => store_violations(results.store.as_ref(), width),
     };
-    let others: Vec<&str> = failed.iter().skip(1).map(|check| check.evidence.as_str()).collect();
+    let describe = |check: &&Check| format!("{}: {}", check.id.title(), check.evidence);
+    let others: Vec<String> = failed.iter().skip(1).map(describe).collect();
     let command = &results.command;
     let report = dir.join(chaos_report::FILE_NAME);
     let report = report.exists().then(|| format!("report     {}\n", report.display()));
@@ -96,7 +97,7 @@ pub(crate) fn finding_text(results: &Results, dir: &Path, width: TextWidth) -> S
         results.busy.map(|busy| format!("\n{}", width.fold(&format!("note       {busy}"), 11)));
     let footer =
         format!("{}again      {command}{}", report.unwrap_or_default(), busy.unwrap_or_default());
-    let others = list_block("also found", &others, width);
+    let others = list_block("also failed", &others, width);
     join_blocks(&[
         others,
         suspects(results, width),
@@ -118,7 +119,7 @@ fn verdict_line(results: &Results, width: TextWidth) -> String {
     width.fold(&format!("{word}  {}  {reason}", run_name(results)), 2)
 }
 
-/// The time of the first symptom, and the faults active then, each with its first few torn files.
+/// The time of the first symptom, and the suspected faults, each with its first few torn files.
 fn suspects(results: &Results, width: TextWidth) -> String {
     let faults = results.faults.iter().filter(|fault| results.suspects.contains(&fault.number));
     let lines = faults.flat_map(|fault| {
@@ -129,7 +130,7 @@ fn suspects(results: &Results, width: TextWidth) -> String {
         [line].into_iter().chain(torn)
     });
     let lines = lines.collect::<Vec<_>>().join("\n");
-    let faults = (!lines.is_empty()).then(|| format!("faults at that time\n{lines}"));
+    let faults = (!lines.is_empty()).then(|| format!("suspected faults\n{lines}"));
     let symptom = results.first_symptom.as_ref().map(|symptom| {
         let at = Duration::from_micros(symptom.mono_us.saturating_sub(results.begun_mono_us));
         let description = match symptom.check {

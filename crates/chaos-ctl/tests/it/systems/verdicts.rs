@@ -24,7 +24,7 @@ fn each_target_crashes_once_more_and_the_second_fault_hits_an_idle_cluster() {
     let scenario = "version: 1\nname: short\nshows: Little.\nrounds: 2\nload: {rests: true}\n\
         random: {every: 1ms, second_crash: 100%, faults: [{pause: {target: next, for: 100ms}}]}";
     fs::write(lab.cluster.path("short.yaml"), scenario).unwrap();
-    lab.run(0, &[]);
+    assert_output(&lab.run(0, &[]), &["outages are not measured then"], &[]);
     let faults = Results::of_run(&lab.cluster.path("run")).unwrap().faults;
     let hits: Vec<_> = faults.iter().map(|fault| (fault.kind.name(), fault.nodes[0])).collect();
     assert_eq!(hits, [("pause", 1), ("kill", 1), ("pause", 2), ("kill", 2)]);
@@ -37,7 +37,7 @@ fn power_loss_without_syncs_is_unsafe() {
     lab.scenario(1, POWER_LOSS);
     let printed = lab.run(5, &["--set", "SYNC=no"]);
     let present = ["UNSAFE short on star", "star (SYNC=no)", "lost writes, for example"];
-    assert_output(&printed, &["faults at that time 1 ", " s n1 lost power"], &[]);
+    assert_output(&printed, &["suspected faults 1 ", " s n1 lost power"], &[]);
     assert_output(&printed, &present, &["term 0", "lists", "raft-server"]);
     let results = lab.results("run");
     let first = results["lists"]["verify"]["findings"][0].as_str().unwrap();
