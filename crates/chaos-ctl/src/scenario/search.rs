@@ -298,7 +298,7 @@ impl RunningSearch<'_> {
             self.run_serially(CONFLICT).await?;
         }
         if !job.is_alone && (may_conflict || self.needs_repeat(&results)) {
-            let reason = format!("will be repeated alone, because {}", results.why);
+            let reason = format!("will be repeated alone: {}", results.why);
             results.set_verdict(ProgramExit::Inconclusive, reason);
             self.repeats.push_back(job.scenario.clone());
         }
@@ -321,7 +321,8 @@ impl RunningSearch<'_> {
     /// disk faults.
     async fn on_failed_start(&mut self, job: Job, error: StartError) -> Result<(), Failure> {
         let StartError { failure, have_nodes_run } = error;
-        if !matches!(failure.code, ProgramExit::Usage | ProgramExit::NotReady) {
+        let is_bad_input = !have_nodes_run && self.jobs_started == 1;
+        if is_bad_input || !matches!(failure.code, ProgramExit::Usage | ProgramExit::NotReady) {
             return Err(failure);
         }
         if !job.is_repeat {

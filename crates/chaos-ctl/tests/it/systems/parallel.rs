@@ -75,17 +75,21 @@ fn clusters_that_share_ports_or_files_run_one_at_a_time() {
     }
 }
 
+#[test]
+fn bad_input_is_not_retried() {
+    let printed = Lab::empty().expect(2, &["search", "--bin=missing"]);
+    assert_output(&printed, &["missing from --bin is not a file"], &["retrying"]);
+}
+
 /// A node that binds a fixed port late may exit after it has become ready.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn a_crash_before_any_fault_must_repeat_alone_and_an_error_keeps_the_json_result() {
     // The workload of the second cluster kills its node once. No later cluster starts.
     let start = "start: case $DIR in */[12]/n1) echo $$ >pid;; *) exit 7;; esac;";
-    let client = format!(
-        "client: case $DIR in */2/n1) \
-         test -e ../{PROGRESS_FILE} && mkdir killed && kill -9 $(cat pid);; esac;"
-    );
-    let Some(lab) = Lab::new(&[ONE_NODE, ("start:", start), ("client:", &client)]) else { return };
+    let client = "client: case $DIR in */2/n1) \
+                  test -e ../states.jsonl && mkdir killed && kill -9 $(cat pid);; esac;";
+    let Some(lab) = Lab::new(&[ONE_NODE, ("start:", start), ("client:", client)]) else { return };
     let printed = lab.expect(2, &[&SEARCH[..], &["--json"]].concat());
     assert_output(&printed, &[r#""findings":[]"#, r#""inconclusive":1"#, "error:"], &[]);
 }
