@@ -131,7 +131,8 @@ fn adapt_scenario<'a>(
             random.faults.retain(|step| is_needed(step) || can_run(step));
         }
     }
-    if let Some(reason) = scenario.steps().find_map(step_skip_reason) {
+    let unsupported = scenario.steps().find_map(|step| system.step_skip_reason(step));
+    if let Some(reason) = unsupported.or(scenario.steps().find_map(step_skip_reason)) {
         return Err(reason);
     }
     let mut blind_spots = system.adapter().blind_spots(system).into_iter();
@@ -302,6 +303,13 @@ mod tests {
         let skipped = ["pause", "partition"].map(String::from);
         let (_, table) = applicable(&SystemFile::default(), &MachineLimits::default(), &skipped, 1);
         assert_eq!(table.json()["not_tested"]["late-answers"], SKIPPED);
+    }
+
+    #[test]
+    fn an_unsupported_fault_outranks_other_reasons() {
+        let (_, table) = applicable(&system_with(STATUS), &MachineLimits::default(), &[], 1);
+        let reason = "only raft-server can simulate a full disk";
+        assert_eq!(table.json()["not_tested"]["disk-trouble"], reason);
     }
 
     #[test]

@@ -222,9 +222,13 @@ fn missing_proof(promise: Promise) -> &'static str {
 /// The progress line for a run.
 pub(super) fn progress(results: &Results, is_strict: bool) -> String {
     let strict = if is_strict { " with strict_renames" } else { "" };
+    let unpromised =
+        results.checks.iter().filter(|check| check.verdict == CheckResult::NotPromised);
+    let unpromised: Vec<&str> = unpromised.map(|check| check.id.title()).collect();
     let reason = match results.exit {
-        ProgramExit::Inconclusive => format!(": {}", results.why),
-        _ => String::new(),
+        ProgramExit::Inconclusive | ProgramExit::Interrupted => format!(": {}", results.why),
+        _ if unpromised.is_empty() => String::new(),
+        _ => format!("; failed, but not promised: {}", unpromised.join(", ")),
     };
     let scenario = &results.scenario;
     let verdict = headline(results.exit);
@@ -265,6 +269,14 @@ mod tests {
             table.add(&Results { checks, ..run(FaultKind::Kill, exit) });
         }
         assert!(table.checked().is_empty() && !table.is_unproven(Promise::Durable));
+    }
+
+    #[test]
+    fn the_line_of_a_run_names_a_failed_check_that_is_not_promised() {
+        let check = Check::new(CheckId::Linearizable, CheckResult::NotPromised, "", String::new());
+        let results = Results { checks: vec![check], ..run(FaultKind::Kill, ProgramExit::Done) };
+        let line = progress(&results, false);
+        assert!(line.ends_with("kill; failed, but not promised: linearizable"), "{line}");
     }
 
     #[test]
