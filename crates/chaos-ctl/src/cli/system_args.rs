@@ -68,8 +68,9 @@ pub(super) struct SearchArgs {
     /// Override a system file setting; can be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value)]
     set: Vec<(String, String)>,
-    /// Skip these scenarios or fault types, separated by commas. For example, `power-loss` is one
-    /// scenario, and `power_loss` is the fault type
+    /// Skip these scenarios or fault types, separated by commas
+    ///
+    /// For example, `power-loss` is one scenario, and `power_loss` is the fault type.
     #[arg(long, value_name = "NAME", value_delimiter = ',', value_parser = scenario_or_fault)]
     skip: Vec<String>,
     /// Continue after a violation, and list the distinct findings at the end
@@ -84,8 +85,10 @@ pub(super) struct SearchArgs {
     /// The server binary
     #[arg(long, value_name = "PATH")]
     bin: Option<PathBuf>,
-    /// The output directory for the latest run. An earlier run in it is overwritten [default:
-    /// .raft/run-search-SYSTEM; an earlier run that failed is kept under another name]
+    /// The output directory for the latest run [default: .raft/run-search-SYSTEM]
+    ///
+    /// An earlier run in it is overwritten. Without this option, an earlier run that failed is kept
+    /// under another name.
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
 }
