@@ -9,6 +9,7 @@ use serde_json::Value;
 use test_support::{Cluster, built, finish, text, wait_for};
 
 use super::readme::{commands, shell};
+use crate::support::random_faults_are_over;
 
 fn up() -> Cluster {
     let cluster = Cluster::supervised();
@@ -112,10 +113,7 @@ fn benchmark_reports_that_it_missed_the_faults() {
     let report = bench(&["--kill-interval", "10m", "--kill-target", "follower"], &|| true);
     assert!(report.contains("then run `chaos-ctl kill leader`"), "{report}");
 
-    let is_over = || {
-        let events = std::fs::read_to_string(cluster.path(".raft/test/events.jsonl")).unwrap();
-        events.contains("that was the last fault")
-    };
+    let is_over = || random_faults_are_over(&cluster);
     let report =
         bench(&["--kill-interval", "10m", "--first", "1ms", "--max-faults", "1"], &is_over);
     assert!(!report.contains("no fault"), "{report}");

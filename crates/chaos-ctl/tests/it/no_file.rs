@@ -68,7 +68,8 @@ fn up_starts_three_nodes_in_an_empty_directory() {
     let dir = tempfile::tempdir().unwrap();
     let dir = dir.path();
     built("raft-server");
-    let (up, banner) = start(dir, "chaos-ctl up --kill-interval 15-30s", "Press Ctrl-C to stop");
+    let (up, banner) =
+        start(dir, "chaos-ctl up --kill-interval 15-30s --first 10m", "Press Ctrl-C to stop");
     assert!(
         banner.contains("cluster local, 3 nodes") && banner.contains("SIGKILL one of 3"),
         "{banner}"

@@ -6,7 +6,12 @@ use std::process::{Child, Command, Stdio};
 use nix::sys::signal::Signal;
 use test_support::{
     Cluster, Permit, built, code_blocks, console_commands, finish, has_python, root, signal, text,
+    wait_for,
 };
+
+use crate::support::random_faults_are_over;
+
+const WAIT_UNTIL_HEALTHY: &str = "sh -c 'until chaos-ctl status > /dev/null; do sleep 0.1; done'";
 
 /// The commands of a page.
 pub(super) fn commands(page: &str) -> Vec<String> {
@@ -32,7 +37,9 @@ fn plan(command: &str) -> Plan {
         // The README mentions the demo twice.
         _ if command.starts_with("scripts/local-cluster.sh demo  ") => Plan::Skip,
         "scripts/local-cluster.sh demo" => Plan::Run(format!("{command} --rounds 2")),
-        _ if command.contains("chaos-ctl up") => Plan::Background(command.replace("15-30s", "3s")),
+        _ if command.contains("chaos-ctl up") => {
+            Plan::Background(command.replace("15-30s", "1s --downtime 1s --max-faults 1"))
+        }
         _ if command.contains("chaos-ctl run") => {
             Plan::Run(format!("{command} --rounds 1 --dir $RAFT_RUN_DIR"))
         }
@@ -89,23 +96,30 @@ fn follow(page: &str, count: usize) {
     let typed = commands(page);
     assert_eq!(typed.len(), count, "{typed:?}");
     let mut background: Option<Child> = None;
+    let mut has_random_faults = false;
     for command in typed {
         let starts_cluster = ["chaos-ctl up", "chaos-ctl run", "local-cluster.sh"]
             .iter()
             .any(|starter| command.contains(starter));
         if starts_cluster && let Some(supervisor) = background.take() {
+            // Ctrl-C exits with code 8 while a node is down, so no fault may be pending.
+            if has_random_faults {
+                wait_for("the last fault", || random_faults_are_over(&cluster));
+                run(WAIT_UNTIL_HEALTHY);
+            }
             interrupt(supervisor);
         }
         match plan(&command) {
             Plan::Skip => (),
             Plan::Background(command) => {
                 background = Some(shell(&cluster, server.parent().unwrap(), &command));
+                has_random_faults = command.contains("--kill-interval");
             }
             Plan::Run(command) => run(&command),
         }
         // A user would wait for the cluster to recover.
         if background.is_some() {
-            run("sh -c 'until chaos-ctl status > /dev/null; do sleep 0.1; done'");
+            run(WAIT_UNTIL_HEALTHY);
         }
     }
     assert!(background.is_none(), "{page} leaves its cluster running");

@@ -106,3 +106,9 @@ pub(crate) fn events(path: &Path) -> Vec<Value> {
 pub(crate) fn of_kind<'a>(events: &'a [Value], kind: &str) -> Vec<&'a Value> {
     events.iter().filter(|event| event["kind"] == kind).collect()
 }
+
+/// Whether `up` has injected all of its `--max-faults`.
+pub(crate) fn random_faults_are_over(cluster: &Cluster) -> bool {
+    let events = fs::read_to_string(cluster.path(".raft/test/events.jsonl")).unwrap();
+    events.contains("that was the last fault")
+}
