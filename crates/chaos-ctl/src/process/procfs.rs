@@ -120,7 +120,8 @@ pub fn listener_on(port: u16) -> Option<Stat> {
     pids().find(|&pid| holds(pid, &socket)).and_then(Stat::of)
 }
 
-/// The inode of the TCP socket with this local address. `None` if the socket is already closed.
+/// The inode of an open TCP socket with this local address, if there is one. Connections to
+/// different destinations can share a local address; the result is then any one of them.
 pub fn inode_of(own_end: std::net::SocketAddr) -> Option<String> {
     let std::net::SocketAddr::V4(own_end) = own_end else { return None };
     // The kernel prints the address as a single native-endian number.
@@ -134,9 +135,10 @@ pub fn inode_of(own_end: std::net::SocketAddr) -> Option<String> {
             let mut fields = line.split_whitespace().skip(1);
             let local_address = fields.next()?;
             let inode = fields.nth(7)?;
-            (local_address == shown).then_some(inode)
+            // A closed connection has no inode, and a newer one can reuse its local address.
+            (local_address == shown && inode != "0").then_some(inode)
         });
-        inode.filter(|inode| *inode != "0").map(str::to_owned)
+        inode.map(str::to_owned)
     })
 }
 
@@ -206,9 +208,10 @@ fn listening_inode(line: &str, port: u16) -> Option<&str> {
 
 #[cfg(test)]
 mod tests {
-    use std::net::TcpListener;
+    use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 
     use test_support::{KillOnDrop, wait_for};
+    use tokio::net::TcpSocket;
 
     use super::*;
 
@@ -259,16 +262,25 @@ mod tests {
         assert_eq!(holder.pid, i32::try_from(std::process::id()).unwrap());
     }
 
-    #[test]
-    fn a_connection_is_found_by_its_local_address() {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let stream = std::net::TcpStream::connect(listener.local_addr().unwrap()).unwrap();
-        let (_accepted, from) = listener.accept().unwrap();
-        let inode = inode_of(from).unwrap();
+    #[tokio::test]
+    async fn a_connection_is_found_by_its_local_address() {
+        // No other process uses this loopback address.
+        let ip = Ipv4Addr::from_bits(0x7f80_0000 | std::process::id());
+        let listeners: Vec<_> = (0..5).map(|_| TcpListener::bind((ip, 0)).unwrap()).collect();
         let me = i32::try_from(std::process::id()).unwrap();
-        assert!(holds_socket(me, &inode) && !holds_socket(me, "1"));
-        let gone = stream.local_addr().unwrap();
-        drop(stream);
-        assert!(inode_of(gone).is_none_or(|other| !holds_socket(me, &other)));
+        let mut local = SocketAddr::from((ip, 0));
+        // The earlier connections stay in the table with the same local address.
+        for listener in &listeners {
+            let socket = TcpSocket::new_v4().unwrap();
+            socket.set_reuseaddr(true).unwrap();
+            socket.bind(local).unwrap();
+            let stream = socket.connect(listener.local_addr().unwrap()).await.unwrap();
+            local = stream.local_addr().unwrap();
+            let inode = inode_of(local).unwrap();
+            assert!(holds_socket(me, &inode) && !holds_socket(me, "1"));
+            drop(stream);
+            // Another test's child process holds a copy of the socket until its exec.
+            wait_for("the socket to close", || inode_of(local).is_none());
+        }
     }
 }
