@@ -19,6 +19,7 @@ mod etcd;
 pub(crate) mod forwarding;
 pub(crate) mod health;
 pub(crate) mod kv;
+mod lazy;
 mod leader_channel;
 pub(crate) mod lifecycle;
 pub(crate) mod management;

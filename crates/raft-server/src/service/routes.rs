@@ -23,6 +23,7 @@ use crate::service::calls::{Calls, ClientConnection};
 use crate::service::forwarding::Forwarder;
 use crate::service::health::GrpcHealthService;
 use crate::service::kv::KvService;
+use crate::service::lazy::LazyService;
 use crate::service::leader_channel::monitor_forwarding;
 use crate::service::management::Management;
 use crate::service::pages::PageQueries;
@@ -199,7 +200,7 @@ fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
     };
     routes.add_service(limited!(HealthServer::new(health)));
 
-    // Many tools only support the reflection service's older name.
+    // Decoding the descriptors is expensive, and most nodes never get a reflection request.
     let reflection = || {
         let reflection = tonic_reflection::server::Builder::configure()
             .register_encoded_file_descriptor_set(tonic_reflection::pb::v1::FILE_DESCRIPTOR_SET)
@@ -212,8 +213,11 @@ fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
         });
         names.iter().fold(reflection, |reflection, name| reflection.with_service_name(*name))
     };
-    routes.add_service(limited!(reflection().build_v1().expect(COMPILED)));
-    routes.add_service(limited!(reflection().build_v1alpha().expect(COMPILED)));
+    let v1 = reflection();
+    routes.add_service(LazyService::new(move || limited!(v1.build_v1().expect(COMPILED))));
+    // Many tools only support the reflection service's older name.
+    let alpha = reflection();
+    routes.add_service(LazyService::new(move || limited!(alpha.build_v1alpha().expect(COMPILED))));
     routes.routes().prepare()
 }
 
