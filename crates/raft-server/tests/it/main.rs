@@ -55,6 +55,7 @@ mod rejoin;
 #[path = "generated/released.rs"]
 mod released;
 mod requests;
+mod rolling_update;
 mod scrape;
 mod single;
 mod slow_disk;
