@@ -7,10 +7,10 @@
 
 use std::collections::BTreeMap;
 use std::hint::black_box;
-use std::time::Duration;
 
 use bytes::Bytes;
-use criterion::{BenchmarkId, Criterion, Throughput};
+use divan::Bencher;
+use divan::counter::ItemsCount;
 use prost::Message as _;
 use raft_api::{convert, pb};
 use raft_core::pack::BytesArena;
@@ -25,11 +25,7 @@ const BATCHES: [u64; 3] = [1, 64, 1024];
 const ENTRY_BYTES: usize = 320;
 
 fn main() {
-    let criterion = Criterion::default().sample_size(50).warm_up_time(Duration::from_millis(500));
-    let mut criterion = criterion.measurement_time(Duration::from_secs(2)).configure_from_args();
-    entries(&mut criterion);
-    frames(&mut criterion);
-    criterion.final_summary();
+    divan::main();
 }
 
 fn some(count: u64) -> Vec<Entry> {
@@ -48,60 +44,59 @@ fn encoded(entries: &[Entry]) -> Vec<u8> {
     out
 }
 
-fn entries(criterion: &mut Criterion) {
-    let mut group = criterion.benchmark_group("entries");
-    for count in BATCHES {
-        let entries = some(count);
-        let bytes = Bytes::from(encoded(&entries));
-        group.throughput(Throughput::Elements(count));
-        let mut out = Vec::with_capacity(bytes.len());
-        group.bench_function(BenchmarkId::new("encode", count), |bencher| {
-            bencher.iter(|| {
-                out.clear();
-                for entry in &entries {
-                    codec::put_entry(&mut out, entry);
-                }
-                black_box(out.len())
-            });
-        });
-        group.bench_function(BenchmarkId::new("decode", count), |bencher| {
-            bencher.iter(|| {
-                let mut rest = bytes.clone();
-                let mut read = 0;
-                while let Some(entry) = codec::take_entry(&mut rest) {
-                    read += u64::from(black_box(entry).id.term == Term(3));
-                }
-                assert_eq!(read, count, "all entries are decoded");
-            });
-        });
+fn append(count: u64) -> Message {
+    let entries = some(count).into();
+    let append = Append { prev: LogId::default(), entries, commit: Index(0), met: BTreeMap::new() };
+    Message {
+        cluster: ClusterId(7),
+        from: NodeId(1),
+        incarnation: Incarnation(5),
+        to: NodeId(2),
+        term: Term(3),
+        body: Body::Append(append),
     }
 }
 
-fn frames(criterion: &mut Criterion) {
-    let mut group = criterion.benchmark_group("frames");
-    for count in BATCHES {
-        let entries = some(count).into();
-        let append =
-            Append { prev: LogId::default(), entries, commit: Index(0), met: BTreeMap::new() };
-        let message = Message {
-            cluster: ClusterId(7),
-            from: NodeId(1),
-            incarnation: Incarnation(5),
-            to: NodeId(2),
-            term: Term(3),
-            body: Body::Append(append),
-        };
-        let bytes = Bytes::from(convert::to_frame(vec![message.clone()]).encode_to_vec());
-        group.throughput(Throughput::Elements(count));
-        group.bench_function(BenchmarkId::new("encode", count), |bencher| {
-            bencher.iter(|| convert::to_frame(vec![message.clone()]).encode_to_vec());
-        });
-        let mut packer = BytesArena::default();
-        group.bench_function(BenchmarkId::new("decode", count), |bencher| {
-            bencher.iter(|| {
-                let frame = pb::PeerFrame::decode(bytes.clone()).expect("it was just encoded");
-                convert::from_frame(frame, &mut packer).expect("it was just encoded")
-            });
-        });
-    }
+#[divan::bench(args = BATCHES, min_time = 1)]
+fn encode_entries(bencher: Bencher<'_, '_>, count: u64) {
+    let entries = some(count);
+    let mut out = encoded(&entries);
+    bencher.counter(ItemsCount::new(count)).bench_local(|| {
+        out.clear();
+        for entry in &entries {
+            codec::put_entry(&mut out, entry);
+        }
+        black_box(out.len())
+    });
+}
+
+#[divan::bench(args = BATCHES, min_time = 1)]
+fn decode_entries(bencher: Bencher<'_, '_>, count: u64) {
+    let bytes = Bytes::from(encoded(&some(count)));
+    bencher.counter(ItemsCount::new(count)).bench_local(|| {
+        let mut rest = bytes.clone();
+        let mut read = 0;
+        while let Some(entry) = codec::take_entry(&mut rest) {
+            read += u64::from(black_box(entry).id.term == Term(3));
+        }
+        assert_eq!(read, count, "all entries are decoded");
+    });
+}
+
+#[divan::bench(args = BATCHES, min_time = 1)]
+fn encode_frame(bencher: Bencher<'_, '_>, count: u64) {
+    let message = append(count);
+    bencher.counter(ItemsCount::new(count)).bench_local(|| {
+        black_box(convert::to_frame(vec![message.clone()]).encode_to_vec());
+    });
+}
+
+#[divan::bench(args = BATCHES, min_time = 1)]
+fn decode_frame(bencher: Bencher<'_, '_>, count: u64) {
+    let bytes = Bytes::from(convert::to_frame(vec![append(count)]).encode_to_vec());
+    let mut packer = BytesArena::default();
+    bencher.counter(ItemsCount::new(count)).bench_local(|| {
+        let frame = pb::PeerFrame::decode(bytes.clone()).expect("it was just encoded");
+        black_box(convert::from_frame(frame, &mut packer).expect("it was just encoded"));
+    });
 }

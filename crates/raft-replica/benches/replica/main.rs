@@ -9,10 +9,10 @@ mod single_node;
 
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
 
 use bytes::Bytes;
-use criterion::{BatchSize, BenchmarkId, Criterion, Throughput};
+use divan::Bencher;
+use divan::counter::ItemsCount;
 use raft_core::{
     ClusterId, Compact, Entry, HardState, Incarnation, Index, LogId, Membership, NodeId, Payload,
     Persist, SnapshotMeta, Term,
@@ -28,12 +28,10 @@ const VALUE_BYTES: usize = 256;
 
 const KEYS: u64 = 1000;
 
+const BATCHES: [u64; 3] = [1, 16, 256];
+
 fn main() {
-    let criterion = Criterion::default().sample_size(20).warm_up_time(Duration::from_millis(500));
-    let mut criterion = criterion.measurement_time(Duration::from_secs(2)).configure_from_args();
-    log(&mut criterion);
-    apply(&mut criterion);
-    criterion.final_summary();
+    divan::main();
 }
 
 /// Creates a temporary directory under the build directory, because the system's may be a tmpfs.
@@ -74,33 +72,35 @@ impl Writes {
     }
 }
 
-fn log(criterion: &mut Criterion) {
-    let mut group = criterion.benchmark_group("log");
-    let disks: [(&str, Arc<dyn Disk>); 2] =
-        [("append and sync", Arc::new(RealDisk)), ("append", Arc::new(Unsynced))];
-    for (name, disk) in disks {
-        for count in [1, 16, 256] {
-            let dir = directory();
-            let mut wal = empty_log(&disk, dir.path());
-            let mut writes = Writes { seq: 0, next: 1, data: put(0) };
-            group.throughput(Throughput::Elements(count));
-            group.bench_function(BenchmarkId::new(name, count), |bencher| {
-                let append = |persist| append(&mut wal, persist);
-                bencher.iter_batched(|| writes.persist(count), append, BatchSize::SmallInput);
-            });
-        }
-    }
+#[divan::bench(args = BATCHES, min_time = 2)]
+fn wal_append_and_sync(bencher: Bencher<'_, '_>, count: u64) {
+    bench_wal(bencher, RealDisk, count);
 }
 
-fn empty_log(disk: &Arc<dyn Disk>, dir: &Path) -> Wal {
+#[divan::bench(args = BATCHES, min_time = 2)]
+fn wal_append(bencher: Bencher<'_, '_>, count: u64) {
+    bench_wal(bencher, Unsynced, count);
+}
+
+fn bench_wal(bencher: Bencher<'_, '_>, disk: impl Disk + 'static, count: u64) {
+    let dir = directory();
+    let mut wal = empty_log(Arc::new(disk), dir.path());
+    let mut writes = Writes { seq: 0, next: 1, data: put(0) };
+    bencher
+        .counter(ItemsCount::new(count))
+        .with_inputs(|| writes.persist(count))
+        .bench_local_values(|persist| append(&mut wal, persist));
+}
+
+fn empty_log(disk: Arc<dyn Disk>, dir: &Path) -> Wal {
     let options = WalOptions {
         cluster: ClusterId(7),
         node: NodeId(1),
         incarnation: Incarnation(5),
         segment_bytes: 16 << 20,
     };
-    Wal::create(&**disk, dir, &options).expect("the directory is new");
-    Wal::open(Arc::clone(disk), dir, &options).expect("the WAL was just created").0
+    Wal::create(&*disk, dir, &options).expect("the directory is new");
+    Wal::open(disk, dir, &options).expect("the WAL was just created").0
 }
 
 /// Makes a persist durable, and prepares the next segment, which the server does on another thread.
@@ -111,24 +111,20 @@ fn append(wal: &mut Wal, persist: Persist) {
     }
 }
 
-fn apply(criterion: &mut Criterion) {
-    let mut group = criterion.benchmark_group("apply");
+#[divan::bench(min_time = 2)]
+fn store_apply(bencher: Bencher<'_, '_>) {
     let mut store = Store::default();
     let commands: Vec<Bytes> = (0..KEYS).map(put).collect();
-    group.throughput(Throughput::Elements(KEYS));
-    group.bench_function("the store alone", |bencher| {
-        bencher.iter(|| {
-            for command in &commands {
-                store.apply_bytes(command);
-            }
-        });
+    bencher.counter(ItemsCount::new(KEYS)).bench_local(|| {
+        for command in &commands {
+            store.apply_bytes(command);
+        }
     });
-    for count in [1, 16, 256] {
-        let mut node = SingleNode::new();
-        group.throughput(Throughput::Elements(count));
-        let id = BenchmarkId::new("a replica, in a session, unsynced", count);
-        group.bench_function(id, |bencher| {
-            bencher.iter(|| node.write(count));
-        });
-    }
+}
+
+/// Writes in a session, without fsync.
+#[divan::bench(args = BATCHES, min_time = 2)]
+fn replica_write(bencher: Bencher<'_, '_>, count: u64) {
+    let mut node = SingleNode::new();
+    bencher.counter(ItemsCount::new(count)).bench_local(|| node.write(count));
 }
