@@ -129,6 +129,7 @@ fn interrupted_baseline_run_does_not_pass() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn a_scenario_without_faults_passes() {
     let _permit = Permit::load();
     let cluster = Cluster::supervised();

@@ -50,6 +50,7 @@ impl Drop for SuspendedProcess {
 /// first a follower and then the leader. The other servers respond, and status commands list the
 /// suspended server with its error.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn suspended_server_does_not_block_commands() {
     let cluster = up();
     let leader =

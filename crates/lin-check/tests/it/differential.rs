@@ -172,6 +172,7 @@ fn compare(most: usize, cases: u32, others: &[(&str, Judge)]) {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn agrees_with_stateright_and_todc_on_short_histories() {
     compare(7, 3_000, &[("stateright", stateright_passes), ("todc-utils", todc_passes)]);
 }

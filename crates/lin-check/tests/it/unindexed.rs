@@ -109,6 +109,7 @@ fn long_history_with_thousands_of_unknown_writes_passes() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn late_violation_in_a_long_history_has_a_short_explanation() {
     let late = Some(23_000);
     for load in [Load { rollback: late, ..TWO_MINUTES }, Load { stale_read: late, ..TWO_MINUTES }] {
@@ -184,6 +185,7 @@ fn arbitrary() -> impl Strategy<Value = Vec<Operation>> {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn reduction_of_unknown_writes_keeps_the_verdict() {
     let passes = Cell::new(0);
     let cases = 10_000;

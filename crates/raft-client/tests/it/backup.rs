@@ -120,6 +120,7 @@ fn restored(real: &Cluster, backup: &Path, ports: &[u16]) -> (KillOnDrop, Vec<St
 /// Backups are taken under continuous writes, and the leader is killed during one of them. Each
 /// backup contains every write that was acknowledged before the command, without gaps.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn every_acknowledged_write_is_in_the_backup() {
     let mut real = Cluster::started(3);
     let _permit = Permit::load();

@@ -143,6 +143,7 @@ fn percentiles_match_the_history() {
 /// The leader is killed while many writes are in flight on streams. The run continues and reports
 /// the failover, and every acknowledged write was applied exactly once.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn a_pipelined_run_survives_its_leader() {
     let mut real = Cluster::started(3);
     let _permit = Permit::load();
@@ -227,6 +228,7 @@ fn blocked_output_does_not_stall_the_workload() {
 /// The output conforms to the published schema, including all optional fields. The schema rejects
 /// invalid output.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn report_conforms_to_its_schema() {
     let real = Cluster::started(3);
     let _permit = Permit::load();

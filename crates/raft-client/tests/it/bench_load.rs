@@ -88,6 +88,7 @@ fn permission_denied_fails_expectations_and_reports_the_prefix() {
 /// An unpacked histogram takes 0.3 MiB, so 300 short intervals show how much memory an hours-long
 /// run would need.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn saving_a_run_does_not_unpack_all_its_intervals_at_once() {
     const PRINT_PEAK_KIB: &str = "import resource, subprocess, sys
 subprocess.run(sys.argv[1:], stdout=subprocess.DEVNULL, check=True)

@@ -208,6 +208,7 @@ async fn quorum_loss_triggers_neither_replacement_nor_bootstrap() {
 }
 
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn members_grow_and_shrink_with_old_data_directories() {
     let mut joiners = Joiners::bootstrapped();
     assert_eq!(joiners.succeeds("set-config --file 5.yaml --shrink"), "nothing to do\n");

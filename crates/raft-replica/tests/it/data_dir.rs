@@ -93,6 +93,7 @@ fn inspection_agrees_with_the_opened_directory() {
 /// corruption in the last batch looks like a torn write. Recovery then discards and reports that
 /// batch, and keeps everything else.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn a_flipped_bit_anywhere_is_rejected_or_does_no_harm() {
     let disk = used();
     let before = contents(&inspect_disk(&disk));

@@ -79,6 +79,7 @@ fn a_small_budget_shortens_the_log() {
 /// Going by size alone, the log would hold a million small entries, which take much longer to
 /// replay than this state takes to load.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn replay_time_shortens_the_log() {
     let limits = Options { snapshot_entries: u64::MAX, snapshot_bytes: 1 << 10, ..options() };
     let options = Options { segment_bytes: 16 << 20, ..limits };

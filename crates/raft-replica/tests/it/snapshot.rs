@@ -329,6 +329,7 @@ fn a_large_snapshot_is_written_and_removed_in_steps() {
 /// The process exits at any call during the removal of a large snapshot. The snapshot is then
 /// either complete or gone.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn a_crash_leaves_no_snapshot_truncated() {
     for kind in [Crash::Nothing, Crash::Everything, Crash::Something] {
         for call in 1.. {
@@ -387,6 +388,7 @@ fn a_snapshot_reuses_the_file_of_an_old_one() {
 /// The process exits at any call while it overwrites an old snapshot. Every file with the name of a
 /// snapshot is then complete.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn a_crash_leaves_no_snapshot_half_overwritten() {
     let old_payload = vec![7; REUSED];
     let new_payload = vec![9; 300_000];

@@ -404,6 +404,7 @@ fn begin(below: &MemDisk) -> Model {
 /// The power fails at any time. The WAL keeps everything that it reported as durable, plus at most
 /// the in-flight batch.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn the_log_survives_power_losses() {
     let mut cut_short = 0;
     for seed in 0..300 {

@@ -105,6 +105,7 @@ fn a_crash_at_any_call_loses_nothing_acknowledged() {
 
 /// Crashes the same disk repeatedly, even during recovery.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn a_log_survives_many_crashes() {
     for seed in 0..200 {
         let mut rng = Rng::new(1000 + seed);

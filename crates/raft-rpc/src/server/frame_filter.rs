@@ -308,6 +308,16 @@ mod tests {
     /// reset is recorded.
     #[tokio::test]
     async fn frames_go_through() {
+        check_frames(&[1, 7, 79, 4096, 1 << 20]).await;
+    }
+
+    #[tokio::test]
+    #[ignore = "long: scripts/check runs it"]
+    async fn frames_go_through_in_small_chunks_of_every_size() {
+        check_frames(&(1..80).collect::<Vec<_>>()).await;
+    }
+
+    async fn check_frames(chunk_sizes: &[usize]) {
         let preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
         let good = b"\x83\x41\x03a:1\x86";
         let bad = b"\x83\x41\x02/x\x86";
@@ -335,7 +345,7 @@ mod tests {
         expected[9] = repaired;
         let sent = sent.concat();
         let expected = expected.concat();
-        for chunk in (1..80).chain([4096, 1 << 20]) {
+        for &chunk in chunk_sizes {
             for buffer in [1, 7, 8192, 1 << 20] {
                 let (found, cancelled) = read(&sent, chunk, buffer).await;
                 assert!(found == expected, "chunk size {chunk}, buffer size {buffer}");

@@ -6,14 +6,16 @@ use std::sync::Arc;
 use raft_api::pb;
 use raft_core::{Compact, Persist};
 use raft_replica::{Disk, Identity, RealDisk, SnapshotStore, Wal};
-use test_support::{Cluster, until};
+use test_support::{Cluster, Permit, until};
 
 /// Enough writes, across all clients, for the leader to publish its state hash.
 const WRITES: u64 = 4_200;
 const WRITERS: u64 = 12;
 
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn a_diverged_node_exits() {
+    let _permit = Permit::load();
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     for number in 0..10 {

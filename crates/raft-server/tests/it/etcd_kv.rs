@@ -18,7 +18,7 @@ use raft_api::etcd::{
     AuthenticateRequest, Compare, HashKvRequest, MemberListRequest, MoveLeaderRequest, PutRequest,
     PutResponse, RangeRequest, RangeResponse, RequestOp, StatusRequest, TxnRequest,
 };
-use test_support::{Cluster, TIME_LIMIT, connect, until};
+use test_support::{Cluster, Permit, TIME_LIMIT, connect, until};
 use tokio::sync::oneshot;
 use tonic::client::Grpc;
 use tonic::transport::Channel;
@@ -342,7 +342,9 @@ async fn huge_range_does_not_block_the_heartbeat_thread() {
 
 /// A node frees its state before it loads a snapshot. No read may see the empty state in between.
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn reads_never_go_back_while_a_snapshot_is_loaded() {
+    let _permit = Permit::load();
     let more = "raft: {snapshot: {entries: 1000000, bytes: 4MiB, trailing: 1}}\n";
     let (cluster, leader, [behind, other]) = started(more).await;
     let reader = kv(&cluster, behind).await;

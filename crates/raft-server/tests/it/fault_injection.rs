@@ -10,7 +10,7 @@ use nix::sys::signal::Signal;
 use raft_api::pb;
 use raft_api::pb::kv_client::KvClient;
 use serde_json::{Value, json};
-use test_support::{Cluster, is_gone, server, until};
+use test_support::{Cluster, Permit, is_gone, server, until};
 use tokio::task::JoinSet;
 use tonic::Code;
 use tonic::transport::Channel;
@@ -141,7 +141,9 @@ async fn power_loss_of_a_single_node_keeps_acknowledged_writes() {
 }
 
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn power_loss_of_all_nodes_keeps_acknowledged_writes() {
+    let _permit = Permit::load();
     survives(3, 0.3).await;
 }
 

@@ -7,7 +7,7 @@ use nix::sys::signal::Signal;
 use prost::Message as _;
 use raft_api::pb;
 use raft_api::pb::kv_client::KvClient;
-use test_support::{Cluster, until};
+use test_support::{Cluster, Permit, until};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 use tonic::transport::Channel;
@@ -74,7 +74,9 @@ async fn read(mut node: KvClient<Channel>, counters: Vec<Arc<Counter>>, stop: Ca
 /// Forwarded writes take effect exactly once, and follower reads are linearizable, while the leader
 /// is killed repeatedly. The followers need only a few sessions.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "long: scripts/check runs it"]
 async fn followers_serve_while_leaders_die() {
+    let _permit = Permit::load();
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("key", b"value").await;

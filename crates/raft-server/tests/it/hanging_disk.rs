@@ -84,6 +84,7 @@ async fn a_node_waits_for_its_disk() {
 /// While all disks are stalled, the leader stays, because no other node is better. Once only its
 /// disk is stalled, it transfers leadership. The write that was pending throughout succeeds.
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn a_cluster_survives_a_stall_of_all_disks() {
     // A busy machine must not cause an election.
     let mut cluster = Cluster::with(3, "raft: {election_timeout: 400-800ms}");

@@ -10,7 +10,7 @@ use futures_util::future::try_join_all;
 use raft_server::client::{
     Bytes, Call, Client, FailedKind, Keys, Kv, LeaseId, Options, StoreError,
 };
-use test_support::Cluster;
+use test_support::{Cluster, Permit};
 
 const LONG: Duration = Duration::from_mins(2);
 
@@ -90,8 +90,10 @@ async fn update_has_the_size_limits_of_cas() {
 
 /// Without the queue and the backoff, the number is quadratic.
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn concurrent_updates_take_a_linear_number_of_entries() {
     const CALLS: usize = 300;
+    let _permit = Permit::load();
     let cluster = Cluster::started(1);
     let kv = connect(&cluster);
     let reset = async || kv.client().delete("n".into()).await.unwrap().receipt.index;

@@ -12,7 +12,7 @@ use raft_api::etcd::{
     CampaignRequest, LeaderRequest, LeaseGrantRequest, LeaseKeepAliveRequest, LeaseLeasesRequest,
     LeaseRevokeRequest, LeaseTimeToLiveRequest, LockRequest, PutRequest, UnlockRequest,
 };
-use test_support::{Cluster, TIME_LIMIT, connect, until};
+use test_support::{Cluster, Permit, TIME_LIMIT, connect, until};
 use tokio::time::{Instant, sleep, timeout};
 use tonic::transport::Channel;
 use tonic::{Code, Request, Status};
@@ -199,7 +199,9 @@ async fn restricted_client_reaches_only_its_own_keys_through_leases() {
 }
 
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn flood_of_leases_causes_no_election_and_stops_at_the_quota() {
+    let _permit = Permit::load();
     let more = "  quota: 200k\nraft: {election_timeout: 1-2s}\n";
     let (cluster, [leader, ..], [node, ..]) = started(more).await;
     let flood = |ttl, count| {

@@ -8,7 +8,7 @@ use std::process::{Command, Output};
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use raft_api::pb;
-use test_support::{Cluster, can_chown, until};
+use test_support::{Cluster, Permit, can_chown, until};
 
 use crate::inspect::{all_files, json};
 
@@ -58,7 +58,9 @@ fn restoring_an_old_backup_suggests_an_upgrade() {
 /// everything that it had applied, and two new nodes join it. The remaining node of the old cluster
 /// cannot connect to the new cluster.
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn recover_makes_a_cluster_from_a_survivor() {
+    let _permit = Permit::load();
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("first", b"value").await;

@@ -61,6 +61,7 @@ impl Drop for SlowDisk {
 /// other nodes do not elect it while the disk is slow. When the disk is fast again, the node can
 /// become leader again.
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn stalled_disk_transfers_leadership() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();

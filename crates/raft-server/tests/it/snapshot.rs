@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use test_support::{Cluster, until};
+use test_support::{Cluster, Permit, until};
 use tokio::time::sleep;
 
 /// The number of 1 MiB values. Their transfer takes long enough to be interrupted.
@@ -27,7 +27,9 @@ async fn a_transfer_resumes_after_the_receiver_was_killed() {
 /// The sender of a snapshot is killed. If the next leader has the same snapshot, the node requests
 /// only the rest.
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn a_transfer_resumes_after_the_sender_was_killed() {
+    let _permit = Permit::load();
     let (mut cluster, behind) = one_is_behind().await;
     let leader = cluster.leader().await;
     let size = snapshot_size(&cluster, leader);

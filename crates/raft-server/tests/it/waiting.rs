@@ -9,7 +9,7 @@ use raft_api::etcd::lease_client::LeaseClient;
 use raft_api::etcd::{LeaseGrantRequest, LeaseKeepAliveRequest, PutRequest, RangeRequest};
 use raft_api::pb;
 use serde_json::json;
-use test_support::{Cluster, TIME_LIMIT, connect, until};
+use test_support::{Cluster, Permit, TIME_LIMIT, connect, until};
 use tokio::task::JoinSet;
 use tonic::transport::Channel;
 use tonic::{Request, Status};
@@ -90,7 +90,9 @@ const LARGE: [usize; 2] = [8 << 10, 64 << 10];
 
 /// The leader can commit nothing, and large writes fill its window.
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn writes_wait_for_stalled_disks_as_long_as_their_clients() {
+    let _permit = Permit::load();
     let members = Members::start().await;
     let nodes = [members.leader, members.followers[0]];
     members.set_disks(&members.followers, 2, true).await;
@@ -155,7 +157,9 @@ async fn last_member_serves_the_write_that_it_acknowledged() {
 
 /// The follower's disk hangs, so the leader eventually stops sending entries to it.
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn lagging_follower_renews_a_lease_that_it_has_not_applied() {
+    let _permit = Permit::load();
     let members = Members::start().await;
     let follower = members.followers[0];
     let leases = async |id| LeaseClient::new(connect(&members.cluster.client_address(id)).await);

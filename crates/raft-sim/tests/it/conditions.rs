@@ -29,6 +29,7 @@ fn five_cross_region_nodes_stay_available() {
 
 /// Each fsync takes 10 s, or 33 election timeouts.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn nodes_with_very_slow_disks_stay_available() {
     serves("lasting_slowness_us 10000000");
 }

@@ -30,6 +30,7 @@ fn explore_all(bounds: Bounds) -> Exploration {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn an_election_two_entries_and_a_crash() {
     let report = explore_all(Bounds { entries: 1, crashes: 1, ..SMALL });
     assert!(report.states > 1_000, "{report:?}");
@@ -37,6 +38,7 @@ fn an_election_two_entries_and_a_crash() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn concurrent_and_consecutive_elections() {
     explore_all(Bounds { terms: 2, timeouts: 2, crashes: 1, ..SMALL });
     explore_all(Bounds { timeouts: 2, entries: 1, ..SMALL });

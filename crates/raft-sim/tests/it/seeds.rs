@@ -37,13 +37,13 @@ fn batch(seeds: &[u64]) -> Sometimes {
 
 #[test]
 fn a_few_seeds_hold_all_invariants() {
-    batch(&(201..=220).collect::<Vec<_>>());
+    batch(&(213..=220).collect::<Vec<_>>());
 }
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn fixed_seeds_hold_all_invariants_and_hit_all_marks() {
-    let seeds: Vec<u64> = (1..=200).collect();
+    let seeds: Vec<u64> = (1..=212).collect();
     let sometimes = batch(&seeds);
     let missing = sometimes.missing_texts();
     assert!(missing.is_empty(), "never happened: {missing:?}\n{sometimes}");

@@ -14,6 +14,7 @@ fn example() -> String {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn custom_state_machine_survives_a_power_loss() {
     if !intercepts_disks() {
         return;
@@ -51,6 +52,7 @@ fn mismatched_template_is_rejected_with_the_server_error() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn custom_state_machine_without_a_system_file_is_rejected() {
     let binary = example();
     let lab = Lab::empty();

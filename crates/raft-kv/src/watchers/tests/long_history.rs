@@ -54,7 +54,17 @@ fn written(random: &mut TestRng) -> (Store, Vec<Store>) {
 
 #[test]
 fn skipping_changes_no_read_and_no_event() {
-    for seed in 0..6 {
+    check_skipping(0..1);
+}
+
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn skipping_changes_nothing_with_more_seeds() {
+    check_skipping(1..6);
+}
+
+fn check_skipping(seeds: std::ops::Range<u8>) {
+    for seed in seeds {
         let mut random = TestRng::from_seed(RngAlgorithm::ChaCha, &[seed; 32]);
         let (store, states) = written(&mut random);
         for (old, (key, end)) in states.iter().flat_map(|state| RANGES.map(|range| (state, range)))

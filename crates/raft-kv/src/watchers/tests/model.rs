@@ -285,6 +285,7 @@ impl Drop for Run {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn watchers_get_exactly_their_changes_in_random_runs() {
     let mut seen = BTreeSet::new();
     for seed in 0..150 {

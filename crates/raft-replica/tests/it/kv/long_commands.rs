@@ -40,6 +40,7 @@ fn turns(node: &mut KvNode, requests: &[Request]) -> Vec<(usize, usize)> {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn large_deletion_takes_several_turns_and_appears_atomically() {
     let all = DeleteRangeRequest { key: "\0".into(), range_end: "\0".into(), prev_kv: false };
     let deletions = [

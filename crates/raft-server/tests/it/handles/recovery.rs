@@ -9,6 +9,7 @@ use test_support::within;
 use super::*;
 
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn long_outage_ends_a_lock_but_not_a_lease_or_a_waiter() {
     let mut cluster = Cluster::started(1);
     let kv = connect(&cluster).await;

@@ -10,6 +10,7 @@ use super::*;
 use crate::scrape::Scrape;
 
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn locks_share_a_few_connections() {
     const LOCKS: u32 = 1000;
 

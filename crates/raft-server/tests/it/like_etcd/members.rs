@@ -13,7 +13,7 @@ use raft_api::etcd::{
     MemberUpdateRequest, PutRequest, RangeRequest,
 };
 use raft_api::{ClusterSpec, pb};
-use test_support::{Cluster, connect, until};
+use test_support::{Cluster, Permit, connect, until};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tonic::transport::Channel;
@@ -165,7 +165,9 @@ async fn cluster_grows_and_replaces_a_member_with_learners() {
 }
 
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn cluster_grows_and_replaces_a_member_with_voters() {
+    let _permit = Permit::load();
     grow_and_replace_the_first_member(false).await;
 }
 
