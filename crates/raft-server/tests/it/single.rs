@@ -9,7 +9,7 @@ use raft_api::pb::kv_server;
 use test_support::{Cluster, is_gone, until};
 use tokio::task::JoinSet;
 use tonic::transport::Channel;
-use tonic_reflection::pb::v1 as reflection;
+use tonic_reflection::pb::{v1 as reflection, v1alpha};
 
 /// Tests every method of the typed key-value service.
 #[tokio::test]
@@ -136,6 +136,10 @@ async fn single_node_reports_its_health() {
     assert_eq!(health.check(unknown.clone()).await.unwrap_err().code(), tonic::Code::NotFound);
     let response = health.watch(unknown).await.unwrap().into_inner().message().await.unwrap();
     assert_eq!(response.unwrap().status().as_str_name(), "SERVICE_UNKNOWN");
+
+    // The older reflection service is built separately, on its first request.
+    let mut alpha = v1alpha::server_reflection_client::ServerReflectionClient::new(channel.clone());
+    alpha.server_reflection_info(tokio_stream::empty()).await.unwrap();
 
     let mut client = reflection::server_reflection_client::ServerReflectionClient::new(channel);
     let list = reflection::ServerReflectionRequest {
