@@ -42,8 +42,14 @@ fn a_few_seeds_hold_all_invariants() {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
+fn more_seeds_hold_all_invariants() {
+    batch(&(201..=212).collect::<Vec<_>>());
+}
+
+#[test]
+#[ignore = "long: scripts/check runs it"]
 fn fixed_seeds_hold_all_invariants_and_hit_all_marks() {
-    let seeds: Vec<u64> = (1..=212).collect();
+    let seeds: Vec<u64> = (1..=200).collect();
     let sometimes = batch(&seeds);
     let missing = sometimes.missing_texts();
     assert!(missing.is_empty(), "never happened: {missing:?}\n{sometimes}");
