@@ -63,6 +63,10 @@ impl Window {
     fn overlaps(self, other: Self) -> bool {
         self.from_us < other.to_us && other.from_us < self.to_us
     }
+
+    fn overlap_us(self, other: Self) -> u64 {
+        self.to_us.min(other.to_us).saturating_sub(self.from_us.max(other.from_us))
+    }
 }
 
 /// The properties of a fault that matter for attribution.
@@ -103,6 +107,8 @@ pub struct Pauses {
     all: Vec<Window>,
     /// The subset of `all` that ended with a new leader or term.
     failovers: BTreeSet<Window>,
+    /// The periods in which the workload itself was not running.
+    stalls: Vec<Window>,
     /// Shorter pauses are normal for the workload.
     outage_min_us: u64,
 }
@@ -112,11 +118,23 @@ impl Pauses {
     pub fn of(load: &LoadReport) -> Self {
         let outage_min_us = load.writes.map_or(0, |writes| micros(writes.outage_min));
         let window = |gap: &GapSummary| load.window(gap.at, gap.length);
+        // The monotonic clock does not advance while the machine is suspended.
+        let stalls = load.stalls.iter().filter(|stall| !stall.asleep);
         Self {
             all: load.gaps.iter().map(window).collect(),
             failovers: load.gaps.iter().filter(|gap| gap.is_failover()).map(window).collect(),
+            stalls: stalls.map(|stall| load.window(stall.at, stall.length)).collect(),
             outage_min_us,
         }
+    }
+
+    /// Like [`Window::is_effect_of`], but does not count the workload's stalls since the fault. The
+    /// workload excludes a stall from a pause by reporting a later start.
+    fn is_effect(&self, pause: Window, fault_us: u64) -> bool {
+        let since_fault = Window { from_us: fault_us, ..pause };
+        let overlaps_us = self.stalls.iter().map(|stall| stall.overlap_us(since_fault));
+        let from_us = overlaps_us.fold(pause.from_us, u64::saturating_sub);
+        Window { from_us, ..pause }.is_effect_of(fault_us)
     }
 
     /// Attributes the pauses to faults, which must be sorted by start time. A pause counts in full
@@ -155,8 +173,9 @@ impl Pauses {
 
         // A failover is an outage however short it is. If the fault hit the leader and no pause is
         // marked as a failover, assume that the longest pause directly after the fault was the
-        // failover. If there is none, the workload itself was stalled, and saw the failover late.
-        let effects = own_pauses.iter().copied().filter(|pause| pause.is_effect_of(fault.at_us));
+        // failover. If there is none, the workload was idle, and saw the failover late.
+        let effects =
+            own_pauses.iter().copied().filter(|pause| self.is_effect(*pause, fault.at_us));
         let first = longest(effects.clone().filter(|pause| self.failovers.contains(pause)))
             .or_else(|| longest(effects.filter(|pause| fault.hit_leader || is_outage(pause))))
             .or_else(|| self.failovers.iter().copied().find(is_own).filter(|_| fault.hit_leader));

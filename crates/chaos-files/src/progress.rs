@@ -63,6 +63,9 @@ pub struct BenchProgress {
     pub gap_end_us: u64,
     /// How long writes have been pending since the last acknowledged write.
     pub waiting_us: u64,
+    /// How long the benchmark itself was stalled in this interval. Older versions do not send it.
+    #[serde(default)]
+    pub stalled_us: u64,
     /// The longest failover that ended in this interval.
     pub failover: Option<Window>,
     /// The outage threshold for this workload. Older versions do not send it.

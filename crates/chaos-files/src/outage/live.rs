@@ -5,12 +5,14 @@ use std::fmt;
 
 use raft_console::numbers::HumanMicros;
 
-use super::{EFFECT_MAX_US, FaultSpan, Pauses, Window, outage_min_us, recurring_threshold_us};
+use super::{FaultSpan, Pauses, Window, outage_min_us, recurring_threshold_us};
 use crate::progress::BenchProgress;
 
 /// Retention limits for finished pauses, by age and by count.
 const RETENTION_US: u64 = 5_000_000;
 const RETAINED_MAX: usize = 50_000;
+/// The number of stalls to retain.
+const STALLS_MAX: usize = 1000;
 /// The default value of `bench --outages-from`. Used if the benchmark's progress updates do not
 /// include `outage_min_us`.
 const FLOOR_US: u64 = 100_000;
@@ -72,6 +74,8 @@ impl fmt::Display for WriteEffect {
 pub struct LivePauses {
     finished: VecDeque<Window>,
     failovers: BTreeSet<Window>,
+    /// The workload's latest stalls. They do not expire, because a pause can have any length.
+    stalls: VecDeque<Window>,
     latest: BenchProgress,
     /// The latest time at which a write is known to have been acknowledged.
     acknowledged_us: u64,
@@ -102,6 +106,10 @@ impl LivePauses {
             self.finished.pop_front();
             self.failovers.remove(&oldest);
         }
+        if progress.stalled_us > 0 {
+            self.stalls.push_front(Window::ending_at(progress.mono_us, progress.stalled_us));
+            self.stalls.truncate(STALLS_MAX);
+        }
         self.acknowledged_us = self.acknowledged_us.max(progress.gap_end_us);
         self.latest = progress.clone();
     }
@@ -129,6 +137,7 @@ impl LivePauses {
         Pauses {
             all: self.finished.iter().copied().filter(|pause| fault_us < pause.to_us).collect(),
             failovers: self.failovers.clone(),
+            stalls: self.stalls.iter().copied().filter(|stall| fault_us < stall.to_us).collect(),
             outage_min_us: threshold_us.max(self.latest.outage_min_us.unwrap_or(0)),
         }
     }
@@ -141,8 +150,8 @@ impl LivePauses {
             pauses.all.push(current);
         }
         // Every pause that can be an effect of the fault has ended.
-        let is_complete = current.from_us > fault.at_us + EFFECT_MAX_US;
-        // A stalled workload reports a late start for its pause, although no write has succeeded.
+        let is_complete = fault.at_us < current.to_us && !pauses.is_effect(current, fault.at_us);
+        // The first write after the loss of the leader sees the failover, however late it is sent.
         let awaits_failover = fault.hit_leader
             && self.acknowledged_us <= fault.at_us
             && pauses.all.contains(&current);

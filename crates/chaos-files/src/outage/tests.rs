@@ -16,7 +16,8 @@ fn window(&(from, to): &Span) -> Window {
 fn pauses(plain: &[Span], failovers: &[Span]) -> Pauses {
     let mut all: Vec<Window> = plain.iter().chain(failovers).map(window).collect();
     all.sort_unstable();
-    Pauses { all, failovers: failovers.iter().map(window).collect(), outage_min_us: 20 * MS }
+    let failovers = failovers.iter().map(window).collect();
+    Pauses { all, failovers, stalls: Vec::new(), outage_min_us: 20 * MS }
 }
 
 fn on_follower(from_ms: u64, to_ms: u64) -> FaultSpan {
@@ -116,23 +117,53 @@ fn live_effect_equals_final_cost_at_any_time_of_the_fault() {
 }
 
 /// A benchmark excludes its own stall from a pause, so the pause seems to begin long after the
-/// kill.
+/// fault.
 #[test]
-fn stalled_benchmark_does_not_hide_a_failover() {
-    let kill = on_leader(1000, 9000);
-    let mut live = LivePauses::default();
-    let progress = |ms| BenchProgress {
+fn stalled_benchmark_does_not_hide_an_outage() {
+    let progress = |ms, waiting_ms| BenchProgress {
         mono_us: ms * MS,
+        waiting_us: waiting_ms * MS,
         outage_min_us: Some(20 * MS),
         ..BenchProgress::default()
     };
-    live.record(&BenchProgress { waiting_us: 100 * MS, ..progress(3000) });
-    assert_eq!(live.effect(kill, false), WriteEffect::StillStopped(100 * MS));
+    for fault in [on_leader(1000, 9000), on_follower(1000, 9000)] {
+        let mut live = LivePauses::default();
+        live.record(&progress(1200, 200));
+        assert_eq!(live.effect(fault, false), WriteEffect::StillStopped(200 * MS));
 
-    let failover = (2900, 3500);
-    live.record(&BenchProgress { failover: Some(window(&failover)), ..progress(3550) });
-    assert_eq!(live.effect(kill, false), WriteEffect::Stopped(600 * MS));
-    assert_eq!(ms(pauses(&[], &[failover]).attribute(&[kill])[0].first), 600);
+        live.record(&BenchProgress { stalled_us: 1700 * MS, ..progress(3000, 300) });
+        assert_eq!(live.effect(fault, false), WriteEffect::StillStopped(300 * MS));
+
+        // The stall still counts when it is older than the retained pauses.
+        live.record(&progress(8500, 5800));
+        assert_eq!(live.effect(fault, false), WriteEffect::StillStopped(5800 * MS));
+
+        live.record(&BenchProgress {
+            gap_us: 5850 * MS,
+            gap_end_us: 8550 * MS,
+            ..progress(8600, 0)
+        });
+        assert_eq!(live.effect(fault, false), WriteEffect::Stopped(5850 * MS));
+    }
+}
+
+#[test]
+fn only_a_stall_between_a_fault_and_the_end_of_a_pause_connects_them() {
+    let table = [((1100, 2800), 600), ((0, 2700), 600), ((0, 2500), 0), ((3600, 9000), 0)];
+    for (stall, expected) in table {
+        let pauses = Pauses { stalls: vec![window(&stall)], ..pauses(&[(2900, 3500)], &[]) };
+        assert_eq!(
+            ms(pauses.attribute(&[on_follower(1000, 9000)])[0].first),
+            expected,
+            "{stall:?}"
+        );
+    }
+}
+
+#[test]
+fn late_failover_belongs_to_the_fault_that_hit_the_leader() {
+    let pauses = pauses(&[], &[(2900, 3500)]);
+    assert_eq!(ms(pauses.attribute(&[on_leader(1000, 9000)])[0].first), 600);
 }
 
 #[test]

@@ -28,6 +28,8 @@ pub(crate) struct RecentLoad {
     failover: Option<(Duration, Instant)>,
     /// All such periods, except very short ones.
     pauses: Vec<(Duration, Instant)>,
+    /// How long this process was stalled.
+    stalled: Duration,
 }
 
 impl RecentLoad {
@@ -43,6 +45,7 @@ impl RecentLoad {
             longest_gap: None,
             failover: None,
             pauses: Vec::new(),
+            stalled: Duration::ZERO,
         }
     }
 
@@ -69,6 +72,11 @@ impl RecentLoad {
     /// Records that a write gap ended with a new leader or term.
     pub(crate) fn record_failover(&mut self, now: Instant, gap: Duration) {
         self.failover = self.failover.max(Some((gap, now)));
+    }
+
+    /// Records a stall of this process.
+    pub(crate) fn record_stall(&mut self, stall: Duration) {
+        self.stalled += stall;
     }
 
     /// Records an operation that did not succeed.
@@ -105,6 +113,7 @@ impl RecentLoad {
             gap_us: self.longest_gap.map_or(0, |(length, _)| micros(length)),
             gap_end_us: self.longest_gap.map_or(0, |(_, end)| mono_us(end)),
             waiting_us: micros(writes.current_wait(now)),
+            stalled_us: micros(self.stalled),
             failover: self.failover.map(|(gap, end)| Window::ending_at(mono_us(end), micros(gap))),
             outage_min_us: Some(micros(writes.outage_min())),
             started_us: Some(mono_us(writes.started)),

@@ -157,6 +157,9 @@ impl Recorder {
         if let Some(stall) = self.stall_detector.tick(now) {
             self.writes.exclude_stall(stall);
             self.reads.exclude_stall(stall);
+            if let Some(recent) = &mut self.recent {
+                recent.record_stall(stall);
+            }
         }
     }
 
@@ -462,6 +465,7 @@ mod tests {
     #[test]
     fn client_stall_is_not_an_outage() {
         let (started, mut recorder) = recorder(true);
+        recorder.recent = Some(RecentLoad::new(started));
         let sent = started + ms(10);
         recorder.record_start(Kind::Put, sent, sent);
         recorder.tick(started + ms(50));
@@ -480,6 +484,8 @@ mod tests {
         assert_eq!((recorder.writes.gaps.len(), recorder.writes.longest), (0, ms(40)));
         let longest = |kind| recorder.intervals.sum(kind, |_| true).max() / 1_000_000;
         assert_eq!([longest(Kind::Put), longest(Kind::Get)], [40, 5]);
+        let progress = recorder.recent.unwrap().progress(woken, &recorder.writes, |_| 0);
+        assert_eq!(progress.stalled_us, 3_000_000);
     }
 
     /// Concurrent writes may complete in any order, but a write sent after another has completed
