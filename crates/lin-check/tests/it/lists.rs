@@ -9,7 +9,6 @@ use lin_check::list::{
 use lin_check::{Answer, Budget, Call, Certificate, Found, Model, OpId, Process, search};
 use proptest::prelude::*;
 use proptest::sample::Index;
-use proptest::test_runner::RngSeed;
 
 use super::support::script;
 
@@ -236,9 +235,7 @@ fn histories() -> impl Strategy<Value = ListHistory> {
 fn violations_are_those_of_the_general_search() {
     let violations = Cell::new(0);
     let cases = 3_000;
-    let rng_seed = RngSeed::Fixed(1);
-    let config =
-        ProptestConfig { cases, rng_seed, failure_persistence: None, ..Default::default() };
+    let config = ProptestConfig { cases, failure_persistence: None, ..Default::default() };
     proptest!(config, |(history in histories())| {
         let found = history.check();
         prop_assert_eq!(found.violation().is_none(), is_linearizable(&history), "{:?}", found);

@@ -8,7 +8,7 @@ use lin_check::{
     Register, Verdict, check, judge, search,
 };
 use proptest::prelude::*;
-use proptest::test_runner::{RngAlgorithm, RngSeed, TestRng};
+use proptest::test_runner::{RngAlgorithm, TestRng};
 
 use super::metamorphic::altered;
 use super::support::{history, script};
@@ -189,9 +189,7 @@ fn arbitrary() -> impl Strategy<Value = Vec<Operation>> {
 fn reduction_of_unknown_writes_keeps_the_verdict() {
     let passes = Cell::new(0);
     let cases = 10_000;
-    let rng_seed = RngSeed::Fixed(1);
-    let config =
-        ProptestConfig { cases, rng_seed, failure_persistence: None, ..Default::default() };
+    let config = ProptestConfig { cases, failure_persistence: None, ..Default::default() };
     proptest!(config, |(mut operations in prop_oneof![9 => arbitrary(), 1 => altered()])| {
         operations.retain(|operation| operation.key == "x");
         let verdict = check(&history(&operations), Budget::default());

@@ -8,7 +8,6 @@ use raft_kv::messages::{
 };
 use raft_kv::request::{Outline, Request};
 
-use crate::revisions::seeded;
 use crate::{keys, values};
 
 fn range_ends() -> impl Strategy<Value = Bytes> {
@@ -82,7 +81,7 @@ fn expected(request: Request) -> (u64, bool) {
 }
 
 proptest! {
-    #![proptest_config(seeded(1000))]
+    #![proptest_config(ProptestConfig::with_cases(1000))]
 
     #[test]
     fn outline_is_exact_for_a_usual_encoding(request in requests()) {

@@ -293,7 +293,7 @@ fn short_read_gives_up_at_its_budget() {
 }
 
 proptest! {
-    #![proptest_config(crate::revisions::seeded(2000))]
+    #![proptest_config(ProptestConfig::with_cases(2000))]
 
     /// A panic would put every node into a crash loop.
     #[test]

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 use raft_kv::messages::range_request::{SortOrder, SortTarget};
 use raft_kv::messages::request_op::Request as Op;
 use raft_kv::messages::{
@@ -16,10 +15,6 @@ use raft_kv::{HistoryLimits, LongCommands, ReadBudget, Store, WINDOW_BYTES};
 
 use crate::requests::{put, range, run, txn, upgraded};
 use crate::{commands, keys};
-
-pub(crate) fn seeded(cases: u32) -> ProptestConfig {
-    ProptestConfig { cases, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() }
-}
 
 /// A step of a test. Revisions count back from the current one.
 #[derive(Clone, Debug)]
@@ -115,7 +110,7 @@ fn check_history(store: &Store, states: &BTreeMap<i64, Vec<KeyValue>>) {
 }
 
 proptest! {
-    #![proptest_config(seeded(40))]
+    #![proptest_config(ProptestConfig::with_cases(40))]
 
     #[test]
     fn nodes_with_different_history_agree(steps in prop::collection::vec(steps(), 100..200)) {
