@@ -25,7 +25,13 @@ impl Permit {
         LOADS.acquire(1, cores())
     }
 
-    /// For a test that needs a minimum throughput. No other workload runs meanwhile.
+    /// For a test that runs a workload for about a second, and waits for the rest of its time.
+    pub fn brief_load() -> Self {
+        static BRIEF_LOADS: Semaphore = Semaphore::new();
+        BRIEF_LOADS.acquire(1, cores())
+    }
+
+    /// For a test that needs a minimum throughput. No other sustained workload runs meanwhile.
     pub fn exclusive_load() -> Self {
         LOADS.acquire(cores(), cores())
     }

@@ -134,7 +134,7 @@ fn steps_of_a_sequence_follow_an_election() {
 fn process_link_and_file_faults_take_effect_in_one_run() {
     let cluster = Cluster::supervised();
     let yaml = "version: 1\nname: mixed\nshows: Each fault takes effect.\nrounds: 5\nwarmup: 200ms\n\
-                guards: {max_down: all}\nload: {read_from: any, rate: 300}\n\
+                guards: {max_down: all}\nload: {read_from: any, rate: 150}\n\
                 random:\n  every: 200ms\n  faults:\n    \
                 - kill: {target: all, downtime: 100ms}\n    - restart: {target: next}\n    \
                 - pause: {target: leader, for: 700ms}\n    - bit_flip: {target: follower}\n    \

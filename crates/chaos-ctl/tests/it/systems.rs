@@ -86,8 +86,11 @@ impl Lab {
 
     /// Waits for the expected exit code and returns the output with whitespace collapsed.
     fn expect_command(&self, code: i32, binary: &str, args: &[&str]) -> String {
-        let runs_load = args.iter().any(|arg| ["short.yaml", "replay", "search"].contains(arg));
-        let _permit = runs_load.then(Permit::load);
+        let _permit = args.iter().find_map(|arg| match *arg {
+            "search" => Some(Permit::load()),
+            "short.yaml" | "replay" => Some(Permit::brief_load()),
+            _ => None,
+        });
         let output = finish(self.command(binary, args).spawn().unwrap());
         let printed = text(&output.stdout) + &text(&output.stderr);
         assert_eq!(output.status.code(), Some(code), "{printed}");

@@ -19,7 +19,7 @@ fn signal_during_a_pause(by: Signal, code: Option<i32>) {
         return;
     };
     lab.scenario(2, "pause: {target: n2, for: 5m}");
-    let _permit = Permit::load();
+    let _permit = Permit::brief_load();
     let mut child = lab.command(CHAOS_CTL, &RUN).spawn().unwrap();
     wait_for("the pause", || {
         let events = fs::read_to_string(lab.cluster.path("run/events.jsonl")).ok()?;
