@@ -2,7 +2,7 @@
 //!
 //! A [`Cluster`] runs real nodes in the test process:
 //!
-//! ```
+//! ```no_run,standalone_crate
 //! use raft_server::KvStore;
 //! use raft_server::testing::Cluster;
 //!

@@ -125,7 +125,7 @@ mod tests {
 
     use super::*;
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn health_is_unknown_while_the_supervisor_is_silent() {
         let (mut supervisor, mut bench) = UnixStream::pair().unwrap();
         supervisor.write_all(b"{\"health\":\"healthy\",\"since_us\":0}\n").await.unwrap();

@@ -26,7 +26,9 @@ use crate::fake::{Act, Fakes, mute, nobody, other_service};
 /// Timeout for one command.
 const TIMEOUT: Duration = Duration::from_mins(1);
 
-pub(crate) fn run(path: &Path) {
+test_each_file::test_each_path! { in "crates/raft-client/tests/scripts" => run }
+
+fn run(path: &Path) {
     goldenscript::run(&mut Script::new(), path).unwrap();
 }
 

@@ -44,5 +44,3 @@ mod store;
 mod tls;
 mod transfer;
 mod users;
-
-test_each_file::test_each_path! { in "crates/raft-client/tests/scripts" as scripts => golden::run }
