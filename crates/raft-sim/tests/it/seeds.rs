@@ -1,6 +1,7 @@
 //! Fixed seeds violate no invariant, and together they hit every mark. The same seed produces the
 //! same run.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use raft_sim::{Plan, Report, Sometimes, run};
@@ -79,12 +80,14 @@ fn applications_let_a_slow_cluster_recover() {
 #[test]
 fn the_same_seed_gives_the_same_run() {
     let has_holders = |seed: &u64| Plan::draw(*seed).to_string().contains("holders 3");
+    let mut hashes = BTreeSet::new();
     for seed in [3, 17, 29].into_iter().chain((1..100).find(has_holders)) {
         let first = run_seed(seed);
         let second = run_seed(seed);
         assert_eq!(first.hash, second.hash, "seed {seed}");
         assert_eq!(first.sometimes, second.sometimes, "seed {seed}");
         assert_eq!(first.events, second.events, "seed {seed}");
+        hashes.insert(first.hash);
     }
-    assert_ne!(run_seed(3).hash, run_seed(4).hash);
+    assert!(hashes.len() >= 3, "different seeds give different runs");
 }
