@@ -4,12 +4,12 @@
 
 mod certificate;
 mod completion;
-mod differential;
 mod exhaustive;
 mod golden;
 mod judgement;
 mod lists;
 mod metamorphic;
+mod random;
 mod ranges;
 mod recording;
 #[path = "generated/released.rs"]

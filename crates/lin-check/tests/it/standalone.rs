@@ -9,7 +9,7 @@ use lin_check::{Certificate, History, OpId, Operation, Outcome, Refusal, certify
 use proptest::prelude::*;
 use proptest::sample::Index;
 
-use super::metamorphic::{altered, execute, plans_with_ranges};
+use super::random::{altered, execute, plans_with_ranges};
 use super::support::{history, script};
 
 /// A change to the files of a run after the certificate was written.

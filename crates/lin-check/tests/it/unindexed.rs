@@ -10,7 +10,7 @@ use lin_check::{
 use proptest::prelude::*;
 use proptest::test_runner::{RngAlgorithm, TestRng};
 
-use super::metamorphic::altered;
+use super::random::altered;
 use super::support::{history, script};
 
 /// The workload of a run, and the bugs of its system.

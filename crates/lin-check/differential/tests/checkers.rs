@@ -2,6 +2,10 @@
 //! are exhaustive, without a cache for partial orders, per-key partitioning or a budget, so the
 //! histories must be short.
 
+#[expect(dead_code, reason = "the other checkers do not support ranges")]
+#[path = "../../tests/it/random.rs"]
+mod random;
+
 use std::cell::Cell;
 use std::collections::BTreeMap;
 
@@ -10,7 +14,7 @@ use proptest::prelude::*;
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester, SequentialSpec};
 use todc_utils::{Action, Specification, WGLChecker};
 
-use super::metamorphic::altered;
+use self::random::altered;
 
 /// The specification of the whole store in the form that the other checkers need.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -172,7 +176,6 @@ fn compare(most: usize, cases: u32, others: &[(&str, Judge)]) {
 }
 
 #[test]
-#[ignore = "long: scripts/check runs it"]
 fn agrees_with_stateright_and_todc_on_short_histories() {
     compare(7, 3_000, &[("stateright", stateright_passes), ("todc-utils", todc_passes)]);
 }
