@@ -293,7 +293,9 @@ fn cost_on_page(stream: &mut BufReader<TcpStream>) -> String {
 }
 
 fn cost_in(sentence: &str) -> Option<String> {
-    sentence.split("; ").find(|part| part.starts_with("writes stopped for ")).map(str::to_owned)
+    let cost = sentence.split("; ").find(|part| part.starts_with("writes stopped for "))?;
+    // A busy machine may stall the benchmark.
+    Some(cost.trim_end_matches(" or longer").to_owned())
 }
 
 /// The failover time after a kill, according to a benchmark report.

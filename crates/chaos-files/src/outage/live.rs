@@ -30,8 +30,8 @@ pub enum WriteEffect {
     Stopped(u64),
     /// The outage is ongoing, and has lasted this long.
     StillStopped(u64),
-    /// The outage had lasted this long when the measurement ended.
-    StoppedAtEnd(u64),
+    /// The outage lasted this long or longer: the measurement ended during it, or was stalled.
+    StoppedAtLeast(u64),
 }
 
 impl WriteEffect {
@@ -48,7 +48,7 @@ impl WriteEffect {
     /// The length of the outage so far.
     pub fn outage_us(self) -> Option<u64> {
         match self {
-            Self::Stopped(us) | Self::StillStopped(us) | Self::StoppedAtEnd(us) => Some(us),
+            Self::Stopped(us) | Self::StillStopped(us) | Self::StoppedAtLeast(us) => Some(us),
             Self::Unknown | Self::Pending | Self::None => None,
         }
     }
@@ -64,7 +64,9 @@ impl fmt::Display for WriteEffect {
             Self::StillStopped(us) => {
                 write!(f, "writes have been stopped for {}", HumanMicros(us).rounded())
             }
-            Self::StoppedAtEnd(us) => write!(f, "writes stopped for {} or longer", HumanMicros(us)),
+            Self::StoppedAtLeast(us) => {
+                write!(f, "writes stopped for {} or longer", HumanMicros(us))
+            }
         }
     }
 }
@@ -156,10 +158,16 @@ impl LivePauses {
             && self.acknowledged_us <= fault.at_us
             && pauses.all.contains(&current);
         match pauses.attribute(&[fault])[0].first.or(awaits_failover.then_some(current)) {
-            Some(gap) if gap == current && has_ended => WriteEffect::StoppedAtEnd(gap.length_us()),
+            Some(gap) if gap == current && has_ended => {
+                WriteEffect::StoppedAtLeast(gap.length_us())
+            }
             Some(gap) if gap == current => WriteEffect::StillStopped(gap.length_us()),
             Some(gap) if is_complete || has_ended || self.failovers.contains(&gap) => {
-                WriteEffect::Stopped(gap.length_us())
+                if pauses.stalls.iter().any(|stall| stall.from_us < gap.to_us) {
+                    WriteEffect::StoppedAtLeast(gap.length_us())
+                } else {
+                    WriteEffect::Stopped(gap.length_us())
+                }
             }
             None if is_complete => WriteEffect::None,
             None if has_ended => WriteEffect::Unknown,

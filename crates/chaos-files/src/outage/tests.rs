@@ -143,7 +143,7 @@ fn stalled_benchmark_does_not_hide_an_outage() {
             gap_end_us: 8550 * MS,
             ..progress(8600, 0)
         });
-        assert_eq!(live.effect(fault, false), WriteEffect::Stopped(5850 * MS));
+        assert_eq!(live.effect(fault, false), WriteEffect::StoppedAtLeast(5850 * MS));
     }
 }
 
