@@ -194,6 +194,9 @@ fn with_port_offset(config: &ClusterSpec, offset: u16) -> Result<ClusterSpec, Fa
 }
 
 fn move_ports(yaml: &mut Value, config: &ClusterSpec, offset: u16) -> Result<(), String> {
+    for address in config.nodes.iter().flat_map(|node| [&node.peer, &node.client, &node.http]) {
+        shifted(address, offset)?;
+    }
     let root = yaml.as_mapping_mut().ok_or("the file is not a mapping")?;
     let cluster = section(root, "cluster");
     cluster.insert("name".into(), format!("{}-p{offset}", config.name).into());
@@ -218,16 +221,20 @@ fn move_ports(yaml: &mut Value, config: &ClusterSpec, offset: u16) -> Result<(),
     let nodes = root.get_mut("nodes").and_then(Value::as_sequence_mut);
     for node in nodes.into_iter().flatten() {
         for key in ["addr", "peer", "client", "http"] {
-            let Some(address) = node.get_mut(key) else { continue };
-            let Some((host, port)) = address.as_str().and_then(|text| text.rsplit_once(':')) else {
-                continue;
-            };
-            let port = port.parse::<u16>().ok().and_then(|port| port.checked_add(offset));
-            let port = port.ok_or_else(|| format!("cannot shift the {key} port by {offset}"))?;
-            *address = format!("{host}:{port}").into();
+            if let Some(Value::String(address)) = node.get_mut(key) {
+                *address = shifted(address, offset)?;
+            }
         }
     }
     Ok(())
+}
+
+/// Adds `offset` to the port. A value without a port, such as `off`, is unchanged.
+fn shifted(address: &str, offset: u16) -> Result<String, String> {
+    let Some((host, port)) = address.rsplit_once(':') else { return Ok(address.to_owned()) };
+    let port = port.parse::<u16>().ok().and_then(|port| port.checked_add(offset));
+    let port = port.ok_or_else(|| format!("--port-offset {offset} is too large for {address}"))?;
+    Ok(format!("{host}:{port}"))
 }
 
 /// The mapping with this name. It is created if it is missing or empty.
@@ -266,6 +273,10 @@ mod tests {
         }
         assert_eq!(first.raft, second.raft);
         assert_ne!(RunDir::for_cluster(&first).dir(), RunDir::for_cluster(&second).dir());
-        assert!(with_port_offset(&first, 60_000).is_err());
+        // With the second offset, only a default port is out of range.
+        for offset in [60_000, 58_000] {
+            assert!(with_port_offset(&first, offset).is_err());
+            assert!(!offset_dir(&first, offset).exists());
+        }
     }
 }
