@@ -216,9 +216,8 @@ impl FaultInjector {
         let mut lines = self.report_exits(&ended, Shutdown::kill(restart_after));
         for (id, disk) in self.ledgers(nodes) {
             let bytes = grouped(disk.unsynced_bytes);
-            let names = disk.unsynced_names;
-            let text =
-                format!("{id} lost its unsynced data: {bytes} bytes, {names} directory entries");
+            let names = counted(disk.unsynced_names, "directory entry");
+            let text = format!("{id} lost its unsynced data: {bytes} bytes, {names}");
             self.supervisor.journal().record(&Event::note(text.clone()));
             lines.push(text);
         }

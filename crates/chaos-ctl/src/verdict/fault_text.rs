@@ -27,6 +27,7 @@ pub(super) fn sentence(fault: &FaultResult) -> String {
             return format!("{} skipped: {}", fault.kind.title(), fault.reason);
         }
         _ if fault.has_evidence() => format!("{}, but {}", action(fault), fault.reason),
+        _ if fault.reason.is_empty() => format!("{}, without evidence of an effect", action(fault)),
         _ => {
             format!("{}, without evidence of an effect ({})", action(fault), fault.reason)
         }
