@@ -12,6 +12,7 @@ pub struct Permit {
 }
 
 static LOADS: Semaphore = Semaphore::new();
+static BRIEF_LOADS: Semaphore = Semaphore::new();
 
 struct Semaphore {
     used: Mutex<usize>,
@@ -27,13 +28,12 @@ impl Permit {
 
     /// For a test that runs a workload for about a second, and waits for the rest of its time.
     pub fn brief_load() -> Self {
-        static BRIEF_LOADS: Semaphore = Semaphore::new();
         BRIEF_LOADS.acquire(1, cores())
     }
 
-    /// For a test that needs a minimum throughput. No other sustained workload runs meanwhile.
-    pub fn exclusive_load() -> Self {
-        LOADS.acquire(cores(), cores())
+    /// For a test that needs a minimum throughput. No other workload runs meanwhile.
+    pub fn exclusive_load() -> [Self; 2] {
+        [&LOADS, &BRIEF_LOADS].map(|loads| loads.acquire(cores(), cores()))
     }
 
     /// For a test that opens hundreds of sockets. The hard limit may be 1024 file descriptors.
