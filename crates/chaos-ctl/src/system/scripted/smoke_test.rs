@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use chaos_protocol::{Answer, Client, Reply, Request};
+use chaos_protocol::{ANSWER_TIMEOUT, Answer, Client, Reply, Request};
 use raft_api::cluster::ClusterSpec;
 use tokio::time::{sleep, timeout};
 
@@ -15,8 +15,9 @@ use crate::system::{Operation, SMOKE_TEST_PREFIX, System};
 /// How long to retry until the responses are correct. A system's reads may be stale.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long a client is given to reach a server before the nodes start.
-const OTHER_SERVER_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long to wait for a response before the nodes start, including the client's startup time. The
+/// wait ends just before the client counts as hung, because it may block until its node is up.
+const OTHER_SERVER_TIMEOUT: Duration = ANSWER_TIMEOUT.saturating_sub(Duration::from_secs(1));
 
 /// Checks that the client cannot reach anything while no node is running. Otherwise the run would
 /// write to another server, which its faults would never affect.

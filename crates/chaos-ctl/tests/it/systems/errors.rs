@@ -68,6 +68,12 @@ fn client_that_succeeds_without_a_node_is_rejected() {
 }
 
 #[test]
+fn slow_client_that_succeeds_without_a_node_is_rejected() {
+    let client = "client: sleep 3; export BUG=invent; exec";
+    assert_rejected(("client: exec", client), &["with `ok`, although no node is running"]);
+}
+
+#[test]
 #[ignore = "long: scripts/check runs it"]
 fn system_that_passes_the_probe_but_fails_the_workload_is_rejected() {
     let expected = ["no operation in the workload succeeded: too many keys", "load: {rate"];
