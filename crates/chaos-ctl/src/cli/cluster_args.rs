@@ -76,6 +76,15 @@ impl ClusterArgs {
         }
     }
 
+    /// Loads a cluster that need not have been started. Writes no files.
+    pub(super) fn preview(&self) -> Result<ClusterSpec, Failure> {
+        let Some(offset) = self.offset.port_offset else { return self.load() };
+        let config = self.load_file()?;
+        let mut copy = ClusterSpec::of_text(&config.path, &shifted_yaml(&config, offset)?)?;
+        copy.runner.logs_dir = offset_dir(&config, offset).join("logs");
+        Ok(copy)
+    }
+
     /// Whether no cluster file was specified or found in the default locations.
     pub(super) fn has_no_file(&self) -> Result<bool, Failure> {
         let located = ClusterSpec::locate(self.config.as_deref())?;
@@ -179,18 +188,23 @@ fn with_port_offset(config: &ClusterSpec, offset: u16) -> Result<ClusterSpec, Fa
     let failed = |path: &Path, error: &dyn std::fmt::Display| {
         Failure::usage(format!("could not write {}: {error}", path.display()))
     };
-    let mut yaml: Value = config.source().parse()?;
-    move_ports(&mut yaml, config, offset).map_err(Failure::usage)?;
+    let yaml = shifted_yaml(config, offset)?;
     let dir = offset_dir(config, offset);
     fs::create_dir_all(&dir).map_err(|error| failed(&dir, &error))?;
     let file = dir.join("cluster.yaml");
     // A supervisor may be using this directory. Its lock protects its cluster file.
     drop(RunDir::at(&dir).lock()?);
-    let yaml = serde_yaml::to_string(&yaml).map_err(anyhow::Error::from)?;
     let from = config.path.display();
     let text = format!("{MADE} --port-offset {offset}, and again each time, from {from}.\n{yaml}");
     fs::write(&file, text).map_err(|error| failed(&file, &error))?;
     Ok(ClusterSpec::load(&file)?)
+}
+
+/// The cluster file of the copy with this port offset.
+fn shifted_yaml(config: &ClusterSpec, offset: u16) -> Result<String, Failure> {
+    let mut yaml: Value = config.source().parse()?;
+    move_ports(&mut yaml, config, offset).map_err(Failure::usage)?;
+    Ok(serde_yaml::to_string(&yaml).map_err(anyhow::Error::from)?)
 }
 
 fn move_ports(yaml: &mut Value, config: &ClusterSpec, offset: u16) -> Result<(), String> {

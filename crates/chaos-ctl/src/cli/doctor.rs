@@ -61,7 +61,7 @@ impl DoctorArgs {
     pub(super) async fn run(&self) -> Result<ProgramExit, Failure> {
         let located = ClusterSpec::locate(self.cluster.config.as_deref()).ok().flatten();
         let named = self.cluster.config.is_some() || self.cluster.offset.port_offset.is_some();
-        let config = if named || located.is_some() { Some(self.cluster.load()?) } else { None };
+        let config = (named || located.is_some()).then(|| self.cluster.preview()).transpose()?;
         let findings = run_checks(config.as_ref()).await;
         let mut output = Output::stdout();
         if self.json.is_set() {

@@ -172,6 +172,19 @@ fn doctor_and_list_faults_describe_the_machine() {
     assert!(ports["text"].as_str().unwrap().starts_with(&own), "{ports}");
 }
 
+/// A node's ports are consecutive, so an offset of 1 moves its peer port onto its client port.
+#[test]
+fn doctor_checks_shifted_ports_before_the_first_start() {
+    let cluster = Cluster::supervised();
+    let address = cluster.client_address(1);
+    let _holder = std::net::TcpListener::bind(&address).unwrap();
+    let output = cluster.run_chaos_ctl(&["doctor", "--port-offset", "1", "-o", "json"]);
+    assert_eq!(code(&output), 8, "{output:?}");
+    let expected = format!("n1's peer address {address} is in use");
+    assert!(text(&output.stdout).contains(&expected), "{output:?}");
+    assert!(!cluster.path(".raft/test-p1").exists());
+}
+
 /// Under a launcher with a seccomp filter, the kernel rejects a second filter.
 #[test]
 fn doctor_says_whether_the_machine_forbids_the_filter() {
