@@ -63,6 +63,11 @@ impl RunDir {
 
     /// Locks the cluster until the lock is dropped or this process exits.
     pub(crate) fn lock(&self) -> Result<Lock, Failure> {
+        // The state file stores paths as JSON strings.
+        if self.dir.to_str().is_none() {
+            let message = format!("the path {} is not valid UTF-8", self.dir.display());
+            return Err(Failure::usage(message));
+        }
         let path = self.dir.join("lock");
         let mut file = self.open_lock(&path).map_err(|error| {
             Failure::usage(format!("could not open {}: {error}", path.display()))

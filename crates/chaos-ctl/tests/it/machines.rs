@@ -1,6 +1,8 @@
 //! `chaos-ctl` reports missing host features.
 
+use std::ffi::OsStr;
 use std::fs;
+use std::os::unix::ffi::OsStrExt as _;
 use std::path::Path;
 use std::process::Command;
 
@@ -46,4 +48,12 @@ fn up_without_proc_is_an_error() {
     let output = output(without_proc(CHAOS_CTL).args(["up", "--bin", "/bin/sh"]).current_dir(&dir));
     assert_eq!(output.status.code(), Some(2), "{output:?}");
     assert!(text(&output.stderr).starts_with("error: this system has no /proc"), "{output:?}");
+}
+
+#[test]
+fn directory_that_is_not_utf8_is_a_usage_error() {
+    let dir = tempfile::TempDir::with_prefix(OsStr::from_bytes(b"caf\xe9")).unwrap();
+    let output = output(Command::new(CHAOS_CTL).args(["up", "--bin", "/bin/sh"]).current_dir(&dir));
+    assert_eq!(output.status.code(), Some(2), "{output:?}");
+    assert!(text(&output.stderr).contains("is not valid UTF-8"), "{output:?}");
 }
