@@ -245,6 +245,9 @@ impl Process {
         if !exited.identity.group_members().is_empty() {
             signal_group(exited.identity.pid, Signal::SIGKILL);
         }
+        if self.launch_spec.env.iter().any(|(name, _)| name.starts_with("FAKETIME")) {
+            remove_faketime_files(exited.identity.pid);
+        }
         if let Some(pipe) = exited.pipe.take() {
             pipe.drained().await;
         }
@@ -298,6 +301,18 @@ fn signal_group(group: i32, signal: Signal) {
     }
 }
 
+/// Removes the shared memory and the semaphore that libfaketime leaks when its process is killed.
+fn remove_faketime_files(pid: i32) {
+    for name in ["faketime_shm", "sem.faketime_sem"] {
+        let path = format!("/dev/shm/{name}_{pid}");
+        if let Err(error) = std::fs::remove_file(&path)
+            && error.kind() != io::ErrorKind::NotFound
+        {
+            tracing::debug!(path, %error, "could not remove a libfaketime file");
+        }
+    }
+}
+
 fn open_log(path: &Path) -> io::Result<File> {
     let long = std::fs::metadata(path).is_ok_and(|found| found.len() > LOG_BYTES_MAX);
     if long {
@@ -318,4 +333,39 @@ fn tail(path: &Path, start: u64) -> io::Result<Vec<String>> {
     let lines: Vec<&str> = text.lines().collect();
     let skipped = lines.len().saturating_sub(TAIL_LINES);
     Ok(lines.into_iter().skip(skipped).map(str::to_owned).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use test_support::{skip, until};
+
+    use super::*;
+
+    /// The script creates the same files as libfaketime, which may not be installed.
+    #[tokio::test]
+    async fn killed_node_leaves_no_faketime_files() {
+        if let Err(error) = tempfile::tempfile_in("/dev/shm") {
+            return skip(format!("/dev/shm is not writable: {error}"));
+        }
+        let dir = tempfile::tempdir().unwrap();
+        let script = "for file in /dev/shm/faketime_shm_$$ /dev/shm/sem.faketime_sem_$$; do \
+                      [ -e $file ] || { : > $file; echo $file; }; done; kill -9 $$";
+        let launch_spec = LaunchSpec {
+            program: "/bin/sh".into(),
+            args: vec!["-c".into(), script.into()],
+            env: vec![("FAKETIME_NO_CACHE".to_owned(), "1".to_owned())],
+            log: dir.path().join("n1.log"),
+            piped: false,
+            ends_by_signal: false,
+        };
+        let spawner = Spawner::start(tokio::runtime::Handle::current()).unwrap();
+        let mut process = Process::new(NodeId(1), launch_spec);
+        // Another user may have leaked files under the same PID.
+        let created = until("a PID without stale files", async || {
+            process.start(&spawner).await.unwrap();
+            Some(process.exit().await.unwrap().tail).filter(|files| files.len() == 2)
+        })
+        .await;
+        assert!(created.iter().all(|file| !Path::new(file).exists()), "{created:?}");
+    }
 }
