@@ -43,6 +43,9 @@ impl DownArgs {
                 ProgramExit::Done
             });
         };
+        // A supervisor that was killed leaves a stale state file.
+        let was_running = run_dir.supervisor().is_some()
+            || state.nodes.iter().any(|node| !node.process.group_members().is_empty());
         let started_at = Instant::now();
         // Let the supervisor shut its nodes down gracefully.
         let mut last = state.clone();
@@ -63,7 +66,11 @@ impl DownArgs {
         run_dir.clear_state().map_err(anyhow::Error::from)?;
         let took = HumanMicros(micros(started_at.elapsed()));
         let rest = describe_leftovers(remaining);
-        output.line(&format!("stopped cluster {} in {took}; {rest}", config.name));
+        if was_running {
+            output.line(&format!("stopped cluster {} in {took}; {rest}", config.name));
+        } else {
+            output.line(&format!("cluster {} had already stopped", config.name));
+        }
         let unsupervised = unsupervised(&config).await?;
         if let Some(unsupervised) = &unsupervised {
             output.line(unsupervised);

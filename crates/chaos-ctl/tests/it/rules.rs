@@ -52,7 +52,7 @@ fn reused_pid_is_not_signalled() {
         fs::write(cluster.path(".raft/test/state.json"), record.to_string()).unwrap();
         let down = cluster.run_chaos_ctl(&["down"]);
         assert_eq!(code(&down), 0, "{down:?}");
-        assert!(text(&down.stdout).contains("all processes exited"), "{down:?}");
+        assert!(text(&down.stdout).contains("had already stopped"), "{down:?}");
         assert_eq!(code(&cluster.run_chaos_ctl(&["kill", "n1"])), 3, "the cluster is not running");
         // The next run finds the same state file.
         fs::write(cluster.path(".raft/test/state.json"), record.to_string()).unwrap();

@@ -17,9 +17,8 @@ use super::support::{
 /// A script that exits cleanly after SIGTERM.
 const EXITS_ON_SIGTERM: &str =
     "echo $$ >> $(dirname $0)/pids; trap 'exit 0' TERM; while :; do sleep 0.01; done";
-/// A script that ignores SIGTERM.
-const IGNORES_SIGTERM: &str =
-    "echo $$ >> $(dirname $0)/pids; trap '' TERM; while :; do sleep 0.01; done";
+/// A script that ignores SIGTERM. It has no child that could outlive it.
+const IGNORES_SIGTERM: &str = "echo $$ >> $(dirname $0)/pids; trap '' TERM; exec sleep 600";
 
 /// Starts a cluster of three scripts. It never becomes ready.
 fn up(cluster: &Cluster, server: &str) -> (Child, Vec<i32>) {
@@ -57,6 +56,7 @@ fn nodes_die_with_their_supervisor() {
     // running cluster.
     let output = cluster.run_chaos_ctl(&["down"]);
     assert_eq!(code(&output), 0, "{output:?}");
+    assert_eq!(text(&output.stdout), "cluster test had already stopped\n");
 }
 
 #[test]
