@@ -14,6 +14,7 @@ pub(super) struct Banner<'a> {
     pub(super) scenario: &'a Scenario,
     pub(super) seed: u64,
     pub(super) nodes: usize,
+    /// The server binary, or the system file if it names no binary.
     pub(super) program: &'a Path,
     /// The time until the cluster was ready.
     pub(super) took_us: u64,
@@ -40,7 +41,7 @@ impl Banner<'_> {
         let lines = [
             format!("{leader}{nodes} ready in {took}; seed {seed}"),
             format!("{load}{rests}"),
-            format!("binary {program}\n"),
+            format!("testing {program}\n"),
         ];
         format!("{shows}\n\n{}", lines.map(|line| width.fold(&line, 2)).join("\n"))
     }

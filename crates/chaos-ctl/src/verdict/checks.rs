@@ -184,7 +184,7 @@ pub(super) fn check_sampled_leaders(dir: &Path) -> Check {
     let (verdict, evidence) = match two_leaders(&leaders) {
         Some(failed) => failed,
         None if leaders.is_empty() => {
-            (CheckResult::Unknown, "no node reported that it was leader".to_owned())
+            (CheckResult::Unknown, "no recorded sample shows a leader".to_owned())
         }
         None => {
             let terms = counted(leaders.len(), "term");

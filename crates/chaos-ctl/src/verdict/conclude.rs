@@ -277,7 +277,7 @@ impl ListChecks {
 
 /// The verdict's reason if a busy machine leaves only the timing in doubt.
 pub(super) const TIMING_UNCHECKED: &str =
-    "No write was lost. Timing was not checked, because the machine was busy.";
+    "No write was lost. Timing is inconclusive, because the machine was busy.";
 
 /// Whether some checks did not pass, and all of those are timing checks.
 fn only_timing_failed(checks: &[Check]) -> bool {
