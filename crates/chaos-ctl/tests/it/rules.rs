@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 use chaos_ctl::process::procfs::ProcessIdentity;
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
-use test_support::{Cluster, built, finish, signal, text, wait_for};
+use test_support::{Cluster, KillOnDrop, built, finish, signal, text, wait_for};
 
 use super::support::{
     assert_alive, code, events, of_kind, script_pids, wait_until_gone, write_script,
@@ -39,8 +39,9 @@ fn child_processes_exit_with_their_nodes() {
 #[test]
 fn reused_pid_is_not_signalled() {
     let cluster = Cluster::supervised();
-    let mut unrelated = Command::new("sleep").arg("1000").stdin(Stdio::null()).spawn().unwrap();
-    let real = ProcessIdentity::of(pid_of(&unrelated)).unwrap();
+    let unrelated =
+        KillOnDrop(Command::new("sleep").arg("1000").stdin(Stdio::null()).spawn().unwrap());
+    let real = ProcessIdentity::of(pid_of(&unrelated.0)).unwrap();
     let other = ProcessIdentity { start_ticks: real.start_ticks - 1, ..real.clone() };
     let rebooted = ProcessIdentity { boot: "another".to_owned(), ..real };
     for identity in [other, rebooted] {
@@ -58,10 +59,8 @@ fn reused_pid_is_not_signalled() {
         fs::write(cluster.path(".raft/test/state.json"), record.to_string()).unwrap();
         let server = write_script(&cluster, "server", "exit 2");
         assert_eq!(code(&cluster.run_chaos_ctl(&["up", "--bin", server.to_str().unwrap()])), 3);
-        assert_alive(&[pid_of(&unrelated)]);
+        assert_alive(&[pid_of(&unrelated.0)]);
     }
-    unrelated.kill().unwrap();
-    unrelated.wait().unwrap();
 }
 
 #[test]
