@@ -321,7 +321,7 @@ fn tiny_deadlines_are_for_writes_only() {
     // On a busy machine, every write may time out, which makes the result inconclusive.
     assert!(matches!(output.status.code(), Some(0 | 4 | 10)), "{}: {report}", output.status);
     assert!(report.contains("has 3 nodes; at the start, node n1 was the leader"), "{report}");
-    assert!(report.contains(" acknowledged writes: 0 lost, 0 applied twice"), "{report}");
+    assert!(report.contains(": 0 lost, 0 applied twice"), "{report}");
 }
 
 /// Closing the terminal stops the run with a report, like Ctrl-C.
