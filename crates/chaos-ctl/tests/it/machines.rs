@@ -52,7 +52,10 @@ fn up_without_proc_is_an_error() {
 
 #[test]
 fn directory_that_is_not_utf8_is_a_usage_error() {
-    let dir = tempfile::TempDir::with_prefix(OsStr::from_bytes(b"caf\xe9")).unwrap();
+    let dir = match tempfile::TempDir::with_prefix(OsStr::from_bytes(b"caf\xe9")) {
+        Ok(dir) => dir,
+        Err(error) => return skip(format!("the file system rejects the name: {error}")),
+    };
     let output = output(Command::new(CHAOS_CTL).args(["up", "--bin", "/bin/sh"]).current_dir(&dir));
     assert_eq!(output.status.code(), Some(2), "{output:?}");
     assert!(text(&output.stderr).contains("is not valid UTF-8"), "{output:?}");
