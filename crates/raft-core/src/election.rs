@@ -199,6 +199,7 @@ impl Node {
         let leaderless = matches!(&self.role, Role::Follower(Follower { leader: None, .. }));
         if !(can_vote && log_ok && leaderless && self.matches_incarnation(request.yours)) {
             self.reject_vote(from, request_term);
+            self.break_tie(from, request.last);
             return;
         }
         if self.hard_state.vote.is_none() {
@@ -213,6 +214,19 @@ impl Node {
             from,
             Body::VoteReply(VoteReply { granted: true, asked: request_term }),
         );
+    }
+
+    /// Keeps a split vote from recurring. Of two candidates in a term, the one with the less
+    /// up-to-date log, or else the higher ID, restarts its timer and adds the whole jitter range.
+    /// Given equal backoff and disk latency, its rival thus retries first, by at least a message
+    /// delay. Random timeouts alone rarely give such a head start on slow links.
+    fn break_tie(&mut self, rival: NodeId, rival_last: LogId) {
+        let rival_has_priority = self.is_up_to_date(rival_last)
+            && (self.log.last() < rival_last || rival < self.config.id);
+        if rival_has_priority && matches!(self.role, Role::Candidate(..)) {
+            let deadline = self.random_vote_deadline().after(self.config.election_jitter);
+            self.role.set_deadline(deadline);
+        }
     }
 
     /// Internal, for traces. Returns the main reason why this node rejects a RequestVote or PreVote

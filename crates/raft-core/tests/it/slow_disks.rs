@@ -1,6 +1,6 @@
-//! Elections when every fsync takes longer than an election timeout. A candidate must persist its
-//! own vote, and then the other nodes must persist theirs. Even so, a leader must be elected within
-//! a few fsyncs.
+//! Elections with slow disks or links. A candidate must persist its own vote, and then the other
+//! nodes must persist theirs. Even if every fsync takes longer than an election timeout, a leader
+//! must be elected within a few fsyncs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,9 +11,6 @@ use raft_core::{
 };
 
 use crate::cluster::write;
-
-/// The message delay in microseconds.
-const DELAY: u64 = 300;
 
 /// The interval between client writes, in microseconds.
 const WRITE_INTERVAL: u64 = 20_000;
@@ -49,6 +46,8 @@ struct World {
     now: Instant,
     seed: u64,
     sync: Duration,
+    /// The one-way message delay.
+    delay: Duration,
     machines: BTreeMap<NodeId, Machine>,
     wires: BTreeMap<(Instant, u64), Message>,
     sent: u64,
@@ -70,6 +69,7 @@ impl World {
             now: Instant(0),
             seed,
             sync: Duration::from_millis(1),
+            delay: Duration::from_micros(300),
             machines: (1..=nodes).map(|id| (NodeId(id), machine())).collect(),
             wires: BTreeMap::new(),
             sent: 0,
@@ -166,7 +166,7 @@ impl World {
 
     fn send(&mut self, message: Message) {
         self.sent += 1;
-        let arrival = Instant(self.now.0 + DELAY);
+        let arrival = self.now.after(self.delay);
         self.wires.insert((arrival, self.sent), message);
     }
 
@@ -214,7 +214,7 @@ impl World {
                 write(&mut machine.durable, &job);
                 for message in job.then_send {
                     self.sent += 1;
-                    self.wires.insert((Instant(now.0 + DELAY), self.sent), message);
+                    self.wires.insert((now.after(self.delay), self.sent), message);
                 }
             }
             self.step(id, Input::Persisted { seq });
@@ -322,5 +322,36 @@ fn a_leader_is_elected_if_every_sync_takes_ten_seconds() {
         });
         println!("{nodes} nodes, seed {seed}: a leader after {syncs:?} syncs");
         assert!(syncs.is_some(), "{nodes} nodes elected no leader with seed {seed}");
+    }
+}
+
+/// If the message delay is close to the election jitter, random timeouts alone rarely separate two
+/// candidates. Only a bare quorum survives, so every collision is a split vote.
+#[test]
+fn split_vote_does_not_recur_on_slow_links() {
+    let term = |world: &World| {
+        let leader = world.find(Victim::Leader)?;
+        Some(world.machines[&leader].node.as_ref()?.term().0)
+    };
+    for (nodes, delay) in
+        [3, 5].into_iter().flat_map(|nodes| [50, 80, 120].map(|delay| (nodes, delay)))
+    {
+        let elections = (0..20).map(|seed| {
+            let mut world = World::new(seed, nodes, ms(5));
+            let before = term(&world).unwrap();
+            world.run_until(world.now.after(ms(10)));
+            world.delay = ms(delay);
+            if nodes == 5 {
+                world.inject(Fault::Kill(Victim::Follower, Duration::from_hours(1)));
+            }
+            world.inject(Fault::Kill(Victim::Leader, Duration::from_hours(1)));
+            let after = (0..3000).find_map(|_| {
+                world.run_until(world.now.after(ms(100)));
+                term(&world)
+            });
+            after.expect("no leader was elected") - before
+        });
+        let elections: Vec<u64> = elections.collect();
+        assert_eq!(elections.iter().max(), Some(&2), "{nodes} nodes, {delay} ms: {elections:?}");
     }
 }
