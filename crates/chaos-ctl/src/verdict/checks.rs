@@ -426,6 +426,16 @@ mod tests {
 
     use super::*;
 
+    /// On a full disk, the file stays empty even though the cluster has a leader.
+    #[test]
+    fn election_safety_is_unknown_without_samples() {
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("states.jsonl"), "").unwrap();
+        let check = check_sampled_leaders(dir.path());
+        assert_eq!(check.verdict, CheckResult::Unknown);
+        assert_eq!(check.evidence, "no recorded sample shows a leader");
+    }
+
     #[test]
     fn equal_states_needs_a_common_index() {
         assert_eq!(
