@@ -106,6 +106,10 @@ pub struct FaultResult {
     /// The longest time without an acknowledged write during the fault, even if it was not an
     /// outage. Times below 2 ms are rounded up to 2 ms. `None` if it was not measured.
     pub pause_us: Option<u64>,
+    /// Whether the workload itself stalled. If so, the three times above are lower bounds, and an
+    /// outage may be missing.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub workload_stalled: bool,
     /// The sequence number of an earlier fault, if the outage in `gap_us` is already attributed to
     /// it.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -160,6 +164,11 @@ impl FaultResult {
     /// take effect, or if the outage is attributed to an earlier fault.
     pub fn outage_us(&self) -> Option<u64> {
         if self.has_evidence() && self.same_outage_as.is_none() { self.gap_us } else { None }
+    }
+
+    /// The suffix that marks the length of the outage as a lower bound. Empty if it is exact.
+    pub fn lower_bound_suffix(&self) -> &'static str {
+        if self.workload_stalled { " or longer" } else { "" }
     }
 }
 

@@ -99,6 +99,8 @@ pub struct FaultCost {
     /// The length of that pause, even if it is not an outage. `None` if the next fault followed
     /// immediately.
     pub later_pause_us: Option<u64>,
+    /// Whether the workload itself stalled before `outage` ended or, without one, during the fault.
+    pub workload_stalled: bool,
 }
 
 /// The pauses of one workload.
@@ -191,6 +193,7 @@ impl Pauses {
         let after =
             self.all.iter().copied().filter(|gap| until_us < gap.to_us && gap.to_us <= next_us);
         let after = longest(after.filter(is_new));
+        let measured = Window { to_us: outage.map_or(until_us, |outage| outage.to_us), ..during };
         FaultCost {
             first,
             outage,
@@ -199,6 +202,7 @@ impl Pauses {
             later_outage: after.filter(|pause| min_us <= pause.length_us()),
             later_pause_us: (until_us < next_us)
                 .then(|| after.map_or(SHORT_PAUSE_US, Window::length_us)),
+            workload_stalled: self.stalls.iter().any(|stall| stall.overlaps(measured)),
         }
     }
 }

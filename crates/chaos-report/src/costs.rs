@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use chaos_files::fault::{FaultKind, FaultResult};
 use chaos_files::load_report::Verification;
-use chaos_files::outage::Spread;
+use chaos_files::outage::{Spread, WriteEffect};
 use chaos_files::results::Results;
 use raft_console::numbers::{HumanMicros, counted, grouped};
 
@@ -33,10 +33,13 @@ pub fn costs(results: &Results) -> Vec<String> {
 }
 
 fn describe_outages(faults: &[&FaultResult]) -> String {
+    let stalled = faults.iter().find(|fault| fault.workload_stalled);
     let Some(spread) = Spread::of(faults.iter().filter_map(|fault| fault.outage_us())) else {
         let is_shared = faults.iter().any(|fault| fault.same_outage_as.is_some());
-        return if is_shared { "no additional outage" } else { "there was no write outage" }
-            .to_owned();
+        return match WriteEffect::of(None, stalled.is_some()) {
+            WriteEffect::None if is_shared => "no additional outage".to_owned(),
+            effect => effect.to_string(),
+        };
     };
     let [min, median, max] = [spread.min_us, spread.median_us, spread.max_us].map(HumanMicros);
     let count_suffix = if spread.count == faults.len() {
@@ -46,7 +49,8 @@ fn describe_outages(faults: &[&FaultResult]) -> String {
     };
     let range =
         if spread.count == 1 { String::new() } else { format!(" (median), {min} to {max}") };
-    format!("writes stopped{count_suffix} for {median}{range}")
+    let bound = stalled.map_or("", |fault| fault.lower_bound_suffix());
+    format!("writes stopped{count_suffix} for {median}{range}{bound}")
 }
 
 fn describe_writes(results: &Results) -> Option<String> {

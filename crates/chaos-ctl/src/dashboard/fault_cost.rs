@@ -210,7 +210,8 @@ impl LatestFault {
             [node] => format!("{description} while n{node} was unavailable"),
             nodes => format!("{description} while {} were unavailable", event_text::nodes(nodes)),
         };
-        let has_writes = matches!(effect, WriteEffect::None | WriteEffect::Stopped(_));
+        let has_writes =
+            matches!(effect, WriteEffect::None | WriteEffect::Stopped(_) | WriteEffect::Stalled(_));
         let leads = match (self.new_leader, leader) {
             (Some((node, seen_us)), _) if effect == WriteEffect::Unknown => Some(format!(
                 "n{node} leads after {}",
@@ -239,6 +240,7 @@ impl LatestFault {
 #[cfg(test)]
 mod tests {
     use chaos_files::fault::{FaultKind, FaultOutcome};
+    use chaos_files::progress::BenchProgress;
     use chaos_files::states::Role;
 
     use super::*;
@@ -283,6 +285,16 @@ mod tests {
         on_event(&mut page, 9500, &Event::Stop { reason: String::new() });
         on_event(&mut page, 9500, &Event::Terminate { node: 3, role: Role::Leader, pid: 1 });
         assert_eq!(text(&page, Some((3, 6))), "n2 killed; writes stopped for 48 ms; n1 leads");
+    }
+
+    /// The dashboard has not seen the new leader yet, but writes have resumed.
+    #[test]
+    fn stalled_benchmark_does_not_imply_a_missing_leader() {
+        let (mut page, bench) = with_bench();
+        on_event(&mut page, 1050, &kill(2, Role::Leader));
+        bench.record(&BenchProgress { stalled_us: 500_000, ..progress(1600, [1549, 1597], 1) });
+        bench.record(&progress(2000, [1948, 1950], 1));
+        assert_eq!(text(&page, None), "n2 killed; writes stopped for 48 ms or longer");
     }
 
     #[test]

@@ -175,10 +175,14 @@ impl CostTracker {
         let faults = costs.faults.iter();
         let faults = faults
             .filter(|fault| during.from_us <= fault.last_us && fault.span.at_us <= during.to_us);
-        let worst = faults
-            .map(|fault| fault.effect)
-            .max_by_key(|effect| (!effect.is_final(), effect.outage_us()));
-        worst.unwrap_or(WriteEffect::Unknown)
+        let effects = faults.map(|fault| fault.effect);
+        let has_stalled = effects.clone().any(|effect| matches!(effect, WriteEffect::Stalled(_)));
+        match effects.max_by_key(|effect| (!effect.is_final(), effect.outage_us())) {
+            Some(worst) if has_stalled && worst.is_final() => {
+                WriteEffect::Stalled(worst.outage_us())
+            }
+            worst => worst.unwrap_or(WriteEffect::Unknown),
+        }
     }
 }
 
@@ -312,5 +316,11 @@ pub(crate) mod tests {
         assert_eq!(effect(0, 1_500_000), WriteEffect::Stopped(51_000));
         assert_eq!(effect(1_400_000, 1_500_000), WriteEffect::None);
         assert_eq!(effect(1_600_000, 1_700_000), WriteEffect::Unknown);
+
+        // The worst outage may have occurred during the stall.
+        tracker.record(2_000_000, &kill(1, Role::Follower));
+        bench.record(&BenchProgress { stalled_us: 900_000, ..progress(2900, [1910, 1912], 0) });
+        bench.record(&progress(3300, [3200, 3202], 0));
+        assert_eq!(effect(0, 2_000_000).to_string(), "writes stopped for 51 ms or longer");
     }
 }

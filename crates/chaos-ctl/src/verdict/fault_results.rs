@@ -59,6 +59,7 @@ fn add_cost(result: &mut FaultResult, cost: &FaultCost) {
     result.first_gap_us = cost.first.map(Window::length_us);
     result.gap_us = cost.outage.map(Window::length_us);
     result.pause_us = Some(cost.pause.map_or(SHORT_PAUSE_US, Window::length_us));
+    result.workload_stalled = cost.workload_stalled;
     result.later_gap_us = cost.later_outage.map(Window::length_us);
     result.later_pause_us = cost.later_pause_us;
 }
@@ -80,6 +81,7 @@ fn without_outages(record: &FaultRecord) -> FaultResult {
         gap_us: None,
         first_gap_us: None,
         pause_us: None,
+        workload_stalled: false,
         same_outage_as: None,
         outage: None,
         pause: None,
@@ -108,9 +110,10 @@ mod tests {
     use std::time::Duration;
 
     use chaos_files::fault::{FaultKind, FaultOutcome};
-    use chaos_files::load_report::{GapSummary, LoadReport, Service};
+    use chaos_files::load_report::{GapSummary, LoadReport, Service, Stall};
 
     use super::*;
+    use crate::verdict::fault_text::sentence;
 
     const MS: u64 = 1000;
 
@@ -126,6 +129,10 @@ mod tests {
 
     /// A workload for which 10 ms gaps are normal.
     fn load(gaps: &[(u64, u64)]) -> Pauses {
+        Pauses::of(&report(gaps))
+    }
+
+    fn report(gaps: &[(u64, u64)]) -> LoadReport {
         let ms = Duration::from_millis;
         let gap = |&(from, to): &_| GapSummary {
             at: ms(from),
@@ -133,11 +140,29 @@ mod tests {
             ..Default::default()
         };
         let writes = Some(Service { outage_min: ms(20), ..Service::default() });
-        Pauses::of(&LoadReport {
-            gaps: gaps.iter().map(gap).collect(),
-            writes,
-            ..Default::default()
-        })
+        LoadReport { gaps: gaps.iter().map(gap).collect(), writes, ..Default::default() }
+    }
+
+    /// The fault lasts from 1 s to 2 s, and each stall lasts 300 ms.
+    #[test]
+    fn cost_is_not_exact_if_the_workload_stalled() {
+        let table: [(u64, &[_], &str); 8] = [
+            (600, &[], "there was no write outage"),
+            (900, &[], "the workload itself stalled, so the cost is unknown"),
+            (1600, &[], "the workload itself stalled, so the cost is unknown"),
+            (2100, &[], "there was no write outage"),
+            (1010, &[(1300, 1350)], "writes stopped for 50 ms or longer"),
+            (1600, &[(1000, 1050)], "writes stopped for 50 ms"),
+            (2100, &[(1300, 2500)], "writes stopped for 1.20 s or longer"),
+            (1500, &[(1800, 1850)], "for 50 ms or longer starting 800 ms into the fault"),
+        ];
+        for (stall_ms, gaps, expected) in table {
+            let [at, length] = [stall_ms, 300].map(Duration::from_millis);
+            let stalls = vec![Stall { at, length, asleep: false }];
+            let pauses = Pauses::of(&LoadReport { stalls, ..report(gaps) });
+            let text = sentence(&compute(&[fault(0, 1000, 2000, false)], Some(&pauses))[0]);
+            assert!(text.ends_with(expected), "stall at {stall_ms} ms: {text}");
+        }
     }
 
     /// Without the list client's report, the write gaps are unknown.
@@ -174,9 +199,7 @@ mod tests {
     #[test]
     fn a_later_outage_does_not_hide_the_cost_of_the_fault() {
         let pauses = load(&[(1000, 1014), (1417, 1446)]);
-        let text = super::super::fault_text::sentence(
-            &compute(&[fault(1, 1000, 2000, true)], Some(&pauses))[0],
-        );
+        let text = sentence(&compute(&[fault(1, 1000, 2000, true)], Some(&pauses))[0]);
         assert!(
             text.ends_with(
                 "; writes stopped for 14 ms, then for 29 ms starting 417 ms into the fault"

@@ -46,19 +46,21 @@ pub(super) fn sentence(fault: &FaultResult) -> String {
 /// Describes the outage that started with the fault. If a longer one followed during the fault,
 /// also reports when that one started.
 fn outage_text(fault: &FaultResult) -> String {
-    let first = WriteEffect::of(fault.first_gap_us);
+    let effect = |outage_us| WriteEffect::of(outage_us, fault.workload_stalled);
     let late = match fault.outage {
         Some(outage) if fault.gap_us != fault.first_gap_us => outage,
-        _ => return WriteEffect::of(fault.gap_us).to_string(),
+        _ => return effect(fault.gap_us).to_string(),
     };
     let after = HumanMicros(late.from_us.saturating_sub(fault.at_mono_us));
     match fault.first_gap_us {
         None => {
-            format!("{} starting {after} into the fault", WriteEffect::Stopped(late.length_us()))
+            format!("{} starting {after} into the fault", effect(fault.gap_us))
         }
         Some(_) => format!(
-            "{first}, then for {} starting {after} into the fault",
-            HumanMicros(late.length_us())
+            "{}, then for {}{} starting {after} into the fault",
+            effect(fault.first_gap_us),
+            HumanMicros(late.length_us()),
+            fault.lower_bound_suffix()
         ),
     }
 }

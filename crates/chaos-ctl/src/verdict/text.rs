@@ -249,7 +249,18 @@ fn outage_lines(results: &Results) -> Vec<String> {
         (results.later_gaps, "after a fault ended"),
     ];
     let lines = spreads.into_iter().filter_map(|(spread, when)| Some(spread_text(spread?, when)));
-    let lines: Vec<String> = lines.collect();
+    let mut lines: Vec<String> = lines.collect();
+    let stalled = results
+        .faults
+        .iter()
+        .filter(|fault| fault.has_evidence() && fault.workload_stalled)
+        .count();
+    if stalled > 0 {
+        lines.push(format!(
+            "incomplete: the workload itself stalled during {}",
+            counted(stalled, "fault")
+        ));
+    }
     if lines.is_empty() { vec!["none".to_owned()] } else { lines }
 }
 
@@ -490,6 +501,18 @@ pub(super) mod tests {
         assert!(!text_with(900).contains("rate"), "only outages delayed operations");
         let late = "could not sustain the rate: half of the operations waited 15.00 s or longer";
         assert!(text_with(15_000_000).contains(late), "{}", text_with(15_000_000));
+    }
+
+    #[test]
+    fn outages_are_incomplete_if_the_workload_stalled() {
+        let fault = serde_json::json!({ "outcome": "installed", "workload_stalled": true });
+        let faults = vec![serde_json::from_value(fault).unwrap()];
+        let results =
+            Results { faults, gaps: None, leader_gaps: None, later_gaps: None, ..results() };
+        assert_eq!(
+            outage_lines(&results),
+            ["incomplete: the workload itself stalled during 1 fault"]
+        );
     }
 
     #[test]

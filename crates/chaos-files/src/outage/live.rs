@@ -30,14 +30,21 @@ pub enum WriteEffect {
     Stopped(u64),
     /// The outage is ongoing, and has lasted this long.
     StillStopped(u64),
-    /// The outage lasted this long or longer: the measurement ended during it, or was stalled.
+    /// The outage lasted this long or longer: the measurement ended during it.
     StoppedAtLeast(u64),
+    /// The workload itself stalled, so it may have missed all or part of an outage. Holds the
+    /// length of the part that it observed.
+    Stalled(Option<u64>),
 }
 
 impl WriteEffect {
-    /// The effect of a fault with this outage.
-    pub fn of(outage_us: Option<u64>) -> Self {
-        outage_us.map_or(Self::None, Self::Stopped)
+    /// The effect of a fault with this observed outage.
+    pub fn of(outage_us: Option<u64>, workload_stalled: bool) -> Self {
+        if workload_stalled {
+            Self::Stalled(outage_us)
+        } else {
+            outage_us.map_or(Self::None, Self::Stopped)
+        }
     }
 
     /// Whether the effect will not change any more.
@@ -49,6 +56,7 @@ impl WriteEffect {
     pub fn outage_us(self) -> Option<u64> {
         match self {
             Self::Stopped(us) | Self::StillStopped(us) | Self::StoppedAtLeast(us) => Some(us),
+            Self::Stalled(us) => us,
             Self::Unknown | Self::Pending | Self::None => None,
         }
     }
@@ -64,7 +72,10 @@ impl fmt::Display for WriteEffect {
             Self::StillStopped(us) => {
                 write!(f, "writes have been stopped for {}", HumanMicros(us).rounded())
             }
-            Self::StoppedAtLeast(us) => {
+            Self::Stalled(None) => {
+                f.write_str("the workload itself stalled, so the cost is unknown")
+            }
+            Self::StoppedAtLeast(us) | Self::Stalled(Some(us)) => {
                 write!(f, "writes stopped for {} or longer", HumanMicros(us))
             }
         }
@@ -157,19 +168,16 @@ impl LivePauses {
         let awaits_failover = fault.hit_leader
             && self.acknowledged_us <= fault.at_us
             && pauses.all.contains(&current);
-        match pauses.attribute(&[fault])[0].first.or(awaits_failover.then_some(current)) {
+        let cost = pauses.attribute(&[fault])[0];
+        match cost.first.or(awaits_failover.then_some(current)) {
             Some(gap) if gap == current && has_ended => {
                 WriteEffect::StoppedAtLeast(gap.length_us())
             }
             Some(gap) if gap == current => WriteEffect::StillStopped(gap.length_us()),
             Some(gap) if is_complete || has_ended || self.failovers.contains(&gap) => {
-                if pauses.stalls.iter().any(|stall| stall.from_us < gap.to_us) {
-                    WriteEffect::StoppedAtLeast(gap.length_us())
-                } else {
-                    WriteEffect::Stopped(gap.length_us())
-                }
+                WriteEffect::of(Some(gap.length_us()), cost.workload_stalled)
             }
-            None if is_complete => WriteEffect::None,
+            None if is_complete => WriteEffect::of(None, cost.workload_stalled),
             None if has_ended => WriteEffect::Unknown,
             _ => WriteEffect::Pending,
         }

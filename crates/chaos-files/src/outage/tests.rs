@@ -92,7 +92,7 @@ fn cost_of_one_fault() {
     for (case, fault, pauses, expected) in table {
         let cost = pauses.attribute(&[fault])[0];
         assert_eq!([cost.first, cost.outage, cost.pause].map(ms), expected, "{case}");
-        let effect = WriteEffect::of(cost.first.map(Window::length_us));
+        let effect = WriteEffect::of(cost.first.map(Window::length_us), false);
         assert_eq!(live_effect(&pauses, fault), effect, "{case}");
     }
 }
@@ -109,7 +109,7 @@ fn live_effect_equals_final_cost_at_any_time_of_the_fault() {
                 for fault in [on_follower(at, 4000), on_leader(at, 4000)] {
                     let first_us = pauses.attribute(&[fault])[0].first.map(Window::length_us);
                     let live = live_effect(&pauses, fault);
-                    assert_eq!(live, WriteEffect::of(first_us), "{pauses:?} {fault:?}");
+                    assert_eq!(live, WriteEffect::of(first_us, false), "{pauses:?} {fault:?}");
                 }
             }
         }
@@ -143,7 +143,25 @@ fn stalled_benchmark_does_not_hide_an_outage() {
             gap_end_us: 8550 * MS,
             ..progress(8600, 0)
         });
-        assert_eq!(live.effect(fault, false), WriteEffect::StoppedAtLeast(5850 * MS));
+        assert_eq!(live.effect(fault, false), WriteEffect::Stalled(Some(5850 * MS)));
+    }
+}
+
+/// The cluster may have failed and recovered while the benchmark was not running.
+#[test]
+fn stalled_benchmark_does_not_rule_out_an_outage() {
+    for fault in [on_leader(1000, 9000), on_follower(1000, 9000)] {
+        let mut live = LivePauses::default();
+        let progress = |ms| BenchProgress { mono_us: ms * MS, ..BenchProgress::default() };
+        live.record(&progress(900));
+        live.record(&BenchProgress { stalled_us: 2000 * MS, ..progress(2950) });
+        assert_eq!(live.effect(fault, false), WriteEffect::Pending);
+
+        live.record(&progress(3400));
+        assert_eq!(
+            live.effect(fault, false).to_string(),
+            "the workload itself stalled, so the cost is unknown"
+        );
     }
 }
 

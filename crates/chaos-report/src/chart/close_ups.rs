@@ -44,7 +44,10 @@ fn draw_figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window
         Some(us) if Some(us) != first_us => format!(", and later {}", text::micros(us)),
         _ => String::new(),
     };
-    let gap = first_us.map_or_else(|| "an unknown time".to_owned(), text::micros);
+    let gap = first_us.map_or_else(
+        || "an unknown time".to_owned(),
+        |us| text::micros(us) + fault.lower_bound_suffix(),
+    );
     put!(
         out,
         "<figure><figcaption><b>#{} {}</b><span>{gap} without an acknowledged write{later_suffix}</span></figcaption>\

@@ -124,7 +124,7 @@ fn outages_section(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
     });
     match outages::draw(rows.collect()) {
         Some(chart) => put!(out, "<div class=\"one\">{chart}</div>\n"),
-        None => write_note(out, "there were no outages"),
+        None => write_note(out, "no outage was measured"),
     }
     close_section(out);
 }

@@ -145,15 +145,18 @@ fn outage(fault: &FaultResult, longest: u64) -> String {
         return format!("same outage as #{}", ordinal(other));
     }
     let Some(outage_us) = fault.outage_us() else {
-        let is_none = fault.has_evidence() && fault.pause_us.is_some();
-        return if is_none { "none" } else { NO_VALUE }.to_owned();
+        if !fault.has_evidence() || fault.pause_us.is_none() {
+            return NO_VALUE.to_owned();
+        }
+        return if fault.workload_stalled { "unknown" } else { "none" }.to_owned();
     };
     let share = (as_float(outage_us) / as_float(longest.max(1)) * 100.0).min(100.0);
     let first = match fault.first_gap_us {
         Some(first_us) if first_us != outage_us => format!("{}, later ", micros(first_us)),
         _ => String::new(),
     };
-    format!("{first}{}<i style=\"width:{}%\"></i>", micros(outage_us), px(share))
+    let bound = fault.lower_bound_suffix();
+    format!("{first}{}{bound}<i style=\"width:{}%\"></i>", micros(outage_us), px(share))
 }
 
 fn recovery_time(fault: &FaultResult) -> String {

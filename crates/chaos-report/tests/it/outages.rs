@@ -1,4 +1,4 @@
-//! An outage shared by overlapping faults counts once.
+//! How the report shows the outage of each fault.
 
 use serde_json::json;
 
@@ -20,6 +20,29 @@ fn an_outage_of_two_faults_counts_once() {
     let row = between(&page, "<tr id=\"fault-4\"", "</tr>");
     assert!(row.contains(">same outage as #2</td>"), "{row}");
     assert!(page.contains("1 kill: no additional outage"));
+}
+
+#[test]
+fn cost_is_not_exact_if_the_workload_stalled() {
+    let table = [
+        (Some(50_000), ">50.0 ms or longer<", "writes stopped for 50 ms or longer"),
+        (None, ">unknown<", "the workload itself stalled, so the cost is unknown"),
+    ];
+    for (gap_us, cell, summary) in table {
+        let dir = copy();
+        let mut results = results(dir.path());
+        let fault = &mut results["faults"][3];
+        fault["workload_stalled"] = true.into();
+        fault["pause_us"] = gap_us.unwrap_or(2000).into();
+        fault["gap_us"] = gap_us.into();
+        fault["first_gap_us"] = gap_us.into();
+        set_results(dir.path(), &results);
+        let page = report(dir.path());
+        let row = between(&page, "<tr id=\"fault-4\"", "</tr>");
+        assert!(row.contains(cell), "{row}");
+        assert!(page.contains(&format!("1 kill: {summary}")), "{summary}");
+        assert!(page.contains(" ms or longer without an acknowledged write"));
+    }
 }
 
 /// Each fault type has a labelled row, so that no two types look the same.
