@@ -35,12 +35,12 @@ pub(crate) fn add_baseline(results: &mut Results, baseline: Result<Results, Fail
 mod tests {
     use chaos_files::results::VerdictWord;
 
-    use super::super::conclude::TIMING_UNCHECKED;
+    use super::super::conclude::TIMING_INCONCLUSIVE;
     use super::super::text::tests::results;
     use super::*;
 
     fn ended(exit: ProgramExit, reason: &str) -> Results {
-        let mut results = Results { is_speed_open: reason == TIMING_UNCHECKED, ..results() };
+        let mut results = Results { is_speed_open: reason == TIMING_INCONCLUSIVE, ..results() };
         results.set_verdict(exit, reason.to_owned());
         results
     }
@@ -57,8 +57,8 @@ mod tests {
             ((Unsafe, "lost"), Interrupted, 5, "lost"),
             ((TooSlow, "slow"), Inconclusive, 10, "baseline run: seen"),
             ((Inconclusive, "no load"), Inconclusive, 10, "no load"),
-            ((Inconclusive, TIMING_UNCHECKED), Done, 10, TIMING_UNCHECKED),
-            ((Inconclusive, TIMING_UNCHECKED), Inconclusive, 10, "baseline run: seen"),
+            ((Inconclusive, TIMING_INCONCLUSIVE), Done, 10, TIMING_INCONCLUSIVE),
+            ((Inconclusive, TIMING_INCONCLUSIVE), Inconclusive, 10, "baseline run: seen"),
         ];
         for ((chaos, chaos_why), baseline, code, reason) in table {
             let mut both = ended(chaos, chaos_why);

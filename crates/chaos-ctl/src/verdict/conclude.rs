@@ -209,7 +209,7 @@ impl Findings {
         }
         let (code, reason) = verdict(&self.errors, checks, self.cluster)?;
         if self.is_speed_open(checks) {
-            return Some((code, TIMING_UNCHECKED.to_owned()));
+            return Some((code, TIMING_INCONCLUSIVE.to_owned()));
         }
         let has_no_fault =
             self.records.iter().all(|record| record.outcome == FaultOutcome::Skipped);
@@ -276,7 +276,7 @@ impl ListChecks {
 }
 
 /// The verdict's reason if a busy machine leaves only the timing in doubt.
-pub(super) const TIMING_UNCHECKED: &str =
+pub(super) const TIMING_INCONCLUSIVE: &str =
     "No write was lost. Timing is inconclusive, because the machine was busy.";
 
 /// Whether some checks did not pass, and all of those are timing checks.

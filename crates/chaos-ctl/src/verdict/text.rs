@@ -381,7 +381,7 @@ pub(super) mod tests {
     use chaos_files::results::{Coverage, HistoryResult, SystemKind, VerdictWord};
 
     use super::super::baseline::add_baseline;
-    use super::super::conclude::TIMING_UNCHECKED;
+    use super::super::conclude::TIMING_INCONCLUSIVE;
     use super::*;
     use crate::events::Summary;
     use crate::output::expect_view;
@@ -537,7 +537,7 @@ pub(super) mod tests {
              the CPU time";
         both.checks[3] = check(CheckId::ShortOutages, CheckResult::Unknown, slow);
         both.coverage.not_exercised.clear();
-        both.set_verdict(ProgramExit::Inconclusive, TIMING_UNCHECKED.to_owned());
+        both.set_verdict(ProgramExit::Inconclusive, TIMING_INCONCLUSIVE.to_owned());
         add_baseline(&mut both, Ok(baseline));
         expect_view("run-against-calm.txt", |width| {
             let text = results_text(&both, Path::new("run"), ResultDetail::Minimal, width);
