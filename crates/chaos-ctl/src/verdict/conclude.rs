@@ -38,11 +38,7 @@ impl Findings {
         let leader_gaps = fault_results::outages(on_leader());
         let later_gaps = Spread::of(effective.iter().filter_map(|fault| fault.later_gap_us));
         let evidence = Evidence { findings: &self, checked: &checked, faults: &faults, dir };
-        let pauses = PauseSpreads {
-            during_faults: fault_results::pauses(effective.iter().copied()),
-            during_leader_faults: fault_results::pauses(on_leader()),
-            in_between: Spread::of(effective.iter().filter_map(|fault| fault.later_pause_us)),
-        };
+        let pauses = PauseSpreads::of(&effective);
 
         let mut checks = checks::all(&evidence, pauses);
         let busy = self.busy();

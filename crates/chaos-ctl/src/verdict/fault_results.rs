@@ -36,6 +36,22 @@ pub(super) struct PauseSpreads {
     pub(super) during_leader_faults: Option<Spread>,
     /// From the end of each fault to the next fault.
     pub(super) in_between: Option<Spread>,
+    /// The higher [`worst_case_median_us`] of all faults and of those that took down the leader.
+    pub(super) worst_case_median_us: u64,
+}
+
+impl PauseSpreads {
+    pub(super) fn of(faults: &[&FaultResult]) -> Self {
+        let all = || faults.iter().copied();
+        let on_leader = || all().filter(|fault| fault.leader_hit);
+        Self {
+            during_faults: pauses(all()),
+            during_leader_faults: pauses(on_leader()),
+            in_between: Spread::of(all().filter_map(|fault| fault.later_pause_us)),
+            worst_case_median_us: worst_case_median_us(all())
+                .max(worst_case_median_us(on_leader())),
+        }
+    }
 }
 
 /// The outage distribution for these faults.
@@ -45,12 +61,24 @@ pub(super) fn outages<'a>(results: impl Iterator<Item = &'a FaultResult>) -> Opt
 }
 
 /// The distribution of the longest write gap during each of these faults.
-pub(super) fn pauses<'a>(results: impl Iterator<Item = &'a FaultResult>) -> Option<Spread> {
+fn pauses<'a>(results: impl Iterator<Item = &'a FaultResult>) -> Option<Spread> {
+    Spread::of(with_distinct_pauses(results).filter_map(|result| result.pause_us))
+}
+
+/// The median of [`pauses`] if every stall of the workload hid an arbitrarily long outage.
+fn worst_case_median_us<'a>(results: impl Iterator<Item = &'a FaultResult>) -> u64 {
+    let pauses_us = with_distinct_pauses(results).filter_map(|result| {
+        if result.workload_stalled { Some(u64::MAX) } else { result.pause_us }
+    });
+    Spread::of(pauses_us).map_or(0, |spread| spread.median_us)
+}
+
+/// Skips the faults that share their longest write gap with an earlier one.
+fn with_distinct_pauses<'a>(
+    results: impl Iterator<Item = &'a FaultResult>,
+) -> impl Iterator<Item = &'a FaultResult> {
     let mut counted = BTreeSet::new();
-    Spread::of(results.filter_map(|result| {
-        let is_new = result.pause.is_none_or(|pause| counted.insert(pause));
-        if is_new { result.pause_us } else { None }
-    }))
+    results.filter(move |result| result.pause.is_none_or(|pause| counted.insert(pause)))
 }
 
 fn add_cost(result: &mut FaultResult, cost: &FaultCost) {
@@ -163,6 +191,15 @@ mod tests {
             let text = sentence(&compute(&[fault(0, 1000, 2000, false)], Some(&pauses))[0]);
             assert!(text.ends_with(expected), "stall at {stall_ms} ms: {text}");
         }
+    }
+
+    #[test]
+    fn unobserved_fault_does_not_lower_the_worst_case_median() {
+        let results = [(2, true), (90, false), (500, false)].map(|(ms, workload_stalled)| {
+            FaultResult { pause_us: Some(ms * MS), workload_stalled, ..FaultResult::default() }
+        });
+        assert_eq!(pauses(results.iter()).unwrap().median_us, 90 * MS);
+        assert_eq!(worst_case_median_us(results.iter()), 500 * MS);
     }
 
     /// Without the list client's report, the write gaps are unknown.

@@ -137,7 +137,13 @@ pub(super) fn short_outages(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Op
     let reads = registers.read_gaps.iter().map(|gap| registers.window(gap.at, gap.length));
     let reads = longest_since(from_us, reads);
     let stalled = stalls(registers).max(stalls(lists));
-    let seen = MeasuredGaps { median, longest, reads, stalled };
+    let seen = MeasuredGaps {
+        median,
+        longest,
+        reads,
+        stalled,
+        worst_case_median: pauses.worst_case_median_us,
+    };
     let (verdict, evidence) = seen.verdict(&expect, findings.run.debug_build);
     Some(Check::new(id, verdict, method, evidence))
 }
@@ -157,11 +163,13 @@ struct MeasuredGaps {
     reads: u64,
     /// The longest stall of a client itself, during which it sent no requests and measured nothing.
     stalled: u64,
+    /// The highest median that the stalls may have hidden.
+    worst_case_median: u64,
 }
 
 impl MeasuredGaps {
     fn verdict(self, expect: &Expect, debug_build: bool) -> (CheckResult, String) {
-        let Self { median, longest, reads, stalled } = self;
+        let Self { median, longest, reads, stalled, worst_case_median } = self;
         let first =
             median.map(|median| format!("median {}, ", HumanMicros(median))).unwrap_or_default();
         let description =
@@ -193,7 +201,8 @@ impl MeasuredGaps {
             return (CheckResult::Fail, format!("{} ({description})", missed.join(", ")));
         }
         // If a client stalled for too long, the cluster is not to blame, but its timing is unknown.
-        if median_max.max(longest_max).is_some_and(|most| most < stalled) {
+        let is_median_in_doubt = median_max.is_some_and(|most| most < worst_case_median);
+        if is_median_in_doubt || median_max.max(longest_max).is_some_and(|most| most < stalled) {
             let stalled = HumanMicros(stalled);
             return (
                 CheckResult::Unknown,
@@ -245,9 +254,14 @@ mod tests {
             longest: 900_000,
             reads: 200_000,
             stalled: 900_000,
+            worst_case_median: 90_000,
         };
         let verdict = |seen: MeasuredGaps| seen.verdict(&both, false).0;
         assert_eq!(verdict(seen), CheckResult::Pass);
+        assert_eq!(
+            verdict(MeasuredGaps { worst_case_median: 110_000, ..seen }),
+            CheckResult::Unknown
+        );
         assert_eq!(verdict(MeasuredGaps { stalled: 3_000_000, ..seen }), CheckResult::Unknown);
         assert_eq!(
             verdict(MeasuredGaps { median: Some(110_000), stalled: 3_000_000, ..seen }),
