@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use raft_console::exit::ProgramExit;
+use raft_console::numbers::counted;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -404,6 +405,17 @@ impl Results {
         let mut outages: Vec<u64> = self.faults.iter().filter_map(FaultResult::outage_us).collect();
         outages.sort_unstable();
         outages
+    }
+
+    /// Why [`Self::outages`] is incomplete, if it is.
+    pub fn outages_caveat(&self) -> Option<String> {
+        let stalled = self
+            .faults
+            .iter()
+            .filter(|fault| fault.has_evidence() && fault.workload_stalled)
+            .count();
+        (stalled > 0)
+            .then(|| format!("the workload itself stalled during {}", counted(stalled, "fault")))
     }
 
     /// The faults of this type that have an outage attributed to them.

@@ -392,6 +392,9 @@ fn notes(runs: &[Run; 2], [first, second]: &[String; 2]) -> Vec<String> {
         for check in results.not_promised() {
             notes.push(format!("{name}: \"{}\" failed, but is not promised", check.id.title()));
         }
+        if let Some(caveat) = results.outages_caveat() {
+            notes.push(format!("{name}: {caveat}, so outages may be missing or too short"));
+        }
         if results.debug_build || results.clients().iter().any(|report| report.client_debug_build) {
             notes.push(format!("{name}: the servers or the clients were slow debug builds"));
         }

@@ -45,7 +45,8 @@ fn describe_outages(faults: &[&FaultResult]) -> String {
     let count_suffix = if spread.count == faults.len() {
         String::new()
     } else {
-        format!(" {},", counted(spread.count, "time"))
+        let at_least = if stalled.is_some() { " at least" } else { "" };
+        format!("{at_least} {},", counted(spread.count, "time"))
     };
     let range =
         if spread.count == 1 { String::new() } else { format!(" (median), {min} to {max}") };

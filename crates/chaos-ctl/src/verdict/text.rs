@@ -250,17 +250,7 @@ fn outage_lines(results: &Results) -> Vec<String> {
     ];
     let lines = spreads.into_iter().filter_map(|(spread, when)| Some(spread_text(spread?, when)));
     let mut lines: Vec<String> = lines.collect();
-    let stalled = results
-        .faults
-        .iter()
-        .filter(|fault| fault.has_evidence() && fault.workload_stalled)
-        .count();
-    if stalled > 0 {
-        lines.push(format!(
-            "incomplete: the workload itself stalled during {}",
-            counted(stalled, "fault")
-        ));
-    }
+    lines.extend(results.outages_caveat().map(|caveat| format!("incomplete: {caveat}")));
     if lines.is_empty() { vec!["none".to_owned()] } else { lines }
 }
 

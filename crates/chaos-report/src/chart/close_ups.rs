@@ -39,7 +39,8 @@ fn draw_figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window
     let states = run.states.as_ref().ok();
     let lanes = states.map_or(0, |states| states.nodes.len().min(NODES_MAX));
     let height = HEIGHT + 6.0 + (LANE_HEIGHT + 2.0) * as_float(lanes as u64) + 16.0;
-    let first_us = fault.first_gap_us.or(fault.gap_us).or(fault.pause_us);
+    let pause_us = fault.pause_us.filter(|_| !fault.workload_stalled);
+    let first_us = fault.first_gap_us.or(fault.gap_us).or(pause_us);
     let later_suffix = match fault.gap_us {
         Some(us) if Some(us) != first_us => format!(", and later {}", text::micros(us)),
         _ => String::new(),

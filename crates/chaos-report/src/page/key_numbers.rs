@@ -65,7 +65,8 @@ fn faults(out: &mut String, run: &Run) {
             1 => String::new(),
             count => format!("median of {count}: {}", micros(outages.median_us)),
         };
-        tile(out, &micros(outages.max_us), "longest write outage", &median);
+        let detail = run.results.outages_caveat().unwrap_or(median);
+        tile(out, &micros(outages.max_us), "longest write outage", &detail);
     }
 }
 

@@ -35,6 +35,15 @@ fn trend(comparison: &Comparison, name: &str) -> (Trend, String) {
 }
 
 #[test]
+fn stalled_workload_is_noted() {
+    let before = run(3, 13_000, |_| ());
+    let after = run(3, 13_000, |results| results["faults"][1]["workload_stalled"] = true.into());
+    let comparison = compared(&before, &after);
+    let note = "the workload itself stalled during 1 fault, so outages may be missing or too short";
+    assert_eq!(comparison.notes(), [format!("{}: {note}", comparison.names()[1])]);
+}
+
+#[test]
 fn clear_differences_are_better_or_worse() {
     let before = run(10, 13_000, |_| ());
     let after = run(10, 1_250_000, |results| {

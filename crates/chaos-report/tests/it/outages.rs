@@ -41,7 +41,9 @@ fn cost_is_not_exact_if_the_workload_stalled() {
         let row = between(&page, "<tr id=\"fault-4\"", "</tr>");
         assert!(row.contains(cell), "{row}");
         assert!(page.contains(&format!("1 kill: {summary}")), "{summary}");
-        assert!(page.contains(" ms or longer without an acknowledged write"));
+        let close_up = if gap_us.is_some() { "50.0 ms or longer" } else { "an unknown time" };
+        assert!(page.contains(&format!("{close_up} without an acknowledged write")), "{close_up}");
+        assert!(page.contains("the workload itself stalled during 1 fault"));
     }
 }
 
