@@ -257,7 +257,7 @@ impl FaultInjector {
                 }
                 fault.is_announced = true;
                 let can_commit = can_elect && has_leader;
-                if effect.is_final() || can_commit {
+                if effect.is_final() || (can_commit && effect != WriteEffect::Pending) {
                     continue;
                 }
             }

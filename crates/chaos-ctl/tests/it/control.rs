@@ -318,6 +318,30 @@ fn event_log_reports_the_outage_duration_after_recovery() {
     });
 }
 
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn event_log_reports_the_cost_after_a_stalled_benchmark_resumes() {
+    let cluster = DetachedCluster::start(&[]);
+    cluster.wait_until_healthy();
+    let bench = bench(&cluster, "0s");
+    // The first fault may precede the benchmark's first report.
+    wait_for("a pending cost", || {
+        signal(&bench.0, Signal::SIGSTOP);
+        let printed = cluster.succeed(&["kill", "n1"]);
+        signal(&bench.0, Signal::SIGCONT);
+        cluster.succeed(&["heal"]);
+        cluster.wait_until_healthy();
+        printed.contains("; the cost is not known yet")
+    });
+    wait_for("the final cost", || {
+        let seen = cluster.events();
+        let texts = of_kind(&seen, "note").into_iter().filter_map(|note| note["text"].as_str());
+        let mut after = texts.skip_while(|text| !text.contains("; the cost is not known yet"));
+        after
+            .any(|text| text.contains("the workload itself stalled") || text.contains(" or longer"))
+    });
+}
+
 /// A supervisor stopped by SIGSTOP does not respond to commands. Once resumed, it must not execute
 /// commands that their clients have abandoned.
 #[test]
