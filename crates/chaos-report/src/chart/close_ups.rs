@@ -41,14 +41,12 @@ fn draw_figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window
     let height = HEIGHT + 6.0 + (LANE_HEIGHT + 2.0) * as_float(lanes as u64) + 16.0;
     let pause_us = fault.pause_us.filter(|_| !fault.workload_stalled);
     let first_us = fault.first_gap_us.or(fault.gap_us).or(pause_us);
+    let length = |us| text::micros(us) + fault.lower_bound_suffix();
     let later_suffix = match fault.gap_us {
-        Some(us) if Some(us) != first_us => format!(", and later {}", text::micros(us)),
+        Some(us) if Some(us) != first_us => format!(", and later {}", length(us)),
         _ => String::new(),
     };
-    let gap = first_us.map_or_else(
-        || "an unknown time".to_owned(),
-        |us| text::micros(us) + fault.lower_bound_suffix(),
-    );
+    let gap = first_us.map_or_else(|| "an unknown time".to_owned(), length);
     put!(
         out,
         "<figure><figcaption><b>#{} {}</b><span>{gap} without an acknowledged write{later_suffix}</span></figcaption>\

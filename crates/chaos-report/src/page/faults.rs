@@ -151,11 +151,11 @@ fn outage(fault: &FaultResult, longest: u64) -> String {
         return if fault.workload_stalled { "unknown" } else { "none" }.to_owned();
     };
     let share = (as_float(outage_us) / as_float(longest.max(1)) * 100.0).min(100.0);
+    let bound = fault.lower_bound_suffix();
     let first = match fault.first_gap_us {
-        Some(first_us) if first_us != outage_us => format!("{}, later ", micros(first_us)),
+        Some(first_us) if first_us != outage_us => format!("{}{bound}, later ", micros(first_us)),
         _ => String::new(),
     };
-    let bound = fault.lower_bound_suffix();
     format!("{first}{}{bound}<i style=\"width:{}%\"></i>", micros(outage_us), px(share))
 }
 

@@ -47,6 +47,24 @@ fn cost_is_not_exact_if_the_workload_stalled() {
     }
 }
 
+#[test]
+fn both_outages_of_a_fault_are_lower_bounds_if_the_workload_stalled() {
+    let dir = copy();
+    let mut results = results(dir.path());
+    let fault = &mut results["faults"][3];
+    fault["workload_stalled"] = true.into();
+    fault["first_gap_us"] = 50_000.into();
+    fault["gap_us"] = 80_000.into();
+    set_results(dir.path(), &results);
+    let page = report(dir.path());
+    for text in [
+        ">50.0 ms or longer, later 80.0 ms or longer<",
+        ">50.0 ms or longer without an acknowledged write, and later 80.0 ms or longer<",
+    ] {
+        assert!(page.contains(text), "{text}");
+    }
+}
+
 /// Each fault type has a labelled row, so that no two types look the same.
 #[test]
 fn ten_kinds_have_ten_rows() {
