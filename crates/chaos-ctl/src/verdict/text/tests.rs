@@ -129,8 +129,11 @@ fn the_latency_of_late_clients_is_explained() {
 
 #[test]
 fn outages_are_incomplete_if_the_workload_stalled() {
-    let fault = serde_json::json!({ "outcome": "installed", "workload_stalled": true });
-    let faults = vec![serde_json::from_value(fault).unwrap()];
+    let faults = vec![FaultResult {
+        outcome: FaultOutcome::Installed,
+        workload_stalled: true,
+        ..FaultResult::default()
+    }];
     let results = Results { faults, gaps: None, leader_gaps: None, later_gaps: None, ..results() };
     assert_eq!(outage_lines(&results), ["incomplete: the workload itself stalled during 1 fault"]);
 }
