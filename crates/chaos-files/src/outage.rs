@@ -99,7 +99,7 @@ pub struct FaultCost {
     /// The length of that pause, even if it is not an outage. `None` if the next fault followed
     /// immediately.
     pub later_pause_us: Option<u64>,
-    /// Whether the workload itself stalled before `outage` ended or, without one, during the fault.
+    /// Whether the workload itself stalled during the fault, or in a pause that outlasted it.
     pub workload_stalled: bool,
 }
 
@@ -130,13 +130,25 @@ impl Pauses {
         }
     }
 
-    /// Like [`Window::is_effect_of`], but does not count the workload's stalls since the fault. The
-    /// workload excludes a stall from a pause by reporting a later start.
+    /// Moves the start of a pause back by the workload's stalls since `since_us`. The workload
+    /// excludes a stall from a pause by reporting a later start.
+    fn with_stalls(&self, pause: Window, since_us: u64) -> Window {
+        let since = Window { from_us: since_us, ..pause };
+        let overlaps_us = self.stalls.iter().map(|stall| stall.overlap_us(since));
+        Window { from_us: overlaps_us.fold(pause.from_us, u64::saturating_sub), ..pause }
+    }
+
+    /// Like [`Window::is_effect_of`], but does not count the workload's stalls since the fault.
     fn is_effect(&self, pause: Window, fault_us: u64) -> bool {
-        let since_fault = Window { from_us: fault_us, ..pause };
-        let overlaps_us = self.stalls.iter().map(|stall| stall.overlap_us(since_fault));
-        let from_us = overlaps_us.fold(pause.from_us, u64::saturating_sub);
-        Window { from_us, ..pause }.is_effect_of(fault_us)
+        self.with_stalls(pause, fault_us).is_effect_of(fault_us)
+    }
+
+    /// Whether the workload stalled in this period, or in a pause that outlasted it.
+    fn has_stalled(&self, period: Window) -> bool {
+        let next = self.all.iter().copied().filter(|pause| period.to_us < pause.to_us).min();
+        let ongoing = next.filter(|pause| self.with_stalls(*pause, period.to_us).overlaps(period));
+        let extended = Window { to_us: ongoing.unwrap_or(period).to_us, ..period };
+        self.stalls.iter().any(|stall| stall.overlaps(extended))
     }
 
     /// Attributes the pauses to faults, which must be sorted by start time. A pause counts in full
@@ -193,7 +205,6 @@ impl Pauses {
         let after =
             self.all.iter().copied().filter(|gap| until_us < gap.to_us && gap.to_us <= next_us);
         let after = longest(after.filter(is_new));
-        let measured = Window { to_us: outage.map_or(until_us, |outage| outage.to_us), ..during };
         FaultCost {
             first,
             outage,
@@ -202,7 +213,7 @@ impl Pauses {
             later_outage: after.filter(|pause| min_us <= pause.length_us()),
             later_pause_us: (until_us < next_us)
                 .then(|| after.map_or(SHORT_PAUSE_US, Window::length_us)),
-            workload_stalled: self.stalls.iter().any(|stall| stall.overlaps(measured)),
+            workload_stalled: self.has_stalled(during),
         }
     }
 }

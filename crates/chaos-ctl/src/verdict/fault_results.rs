@@ -67,9 +67,10 @@ fn pauses<'a>(results: impl Iterator<Item = &'a FaultResult>) -> Option<Spread> 
 
 /// The median of [`pauses`] if every stall of the workload hid an arbitrarily long outage.
 fn worst_case_median_us<'a>(results: impl Iterator<Item = &'a FaultResult>) -> u64 {
-    let pauses_us = with_distinct_pauses(results).filter_map(|result| {
-        if result.workload_stalled { Some(u64::MAX) } else { result.pause_us }
-    });
+    let (stalled, observed): (Vec<_>, Vec<_>) = results.partition(|result| result.workload_stalled);
+    let pauses_us = with_distinct_pauses(observed.into_iter())
+        .filter_map(|result| result.pause_us)
+        .chain(stalled.iter().map(|_| u64::MAX));
     Spread::of(pauses_us).map_or(0, |spread| spread.median_us)
 }
 
@@ -174,13 +175,17 @@ mod tests {
     /// The fault lasts from 1 s to 2 s, and each stall lasts 300 ms.
     #[test]
     fn cost_is_not_exact_if_the_workload_stalled() {
-        let table: [(u64, &[_], &str); 8] = [
+        let table: [(u64, &[_], &str); 11] = [
             (600, &[], "there was no write outage"),
             (900, &[], "the workload itself stalled, so the cost is unknown"),
             (1600, &[], "the workload itself stalled, so the cost is unknown"),
             (2100, &[], "there was no write outage"),
             (1010, &[(1300, 1350)], "writes stopped for 50 ms or longer"),
-            (1600, &[(1000, 1050)], "writes stopped for 50 ms"),
+            (1600, &[(1000, 1050)], "writes stopped for 50 ms or longer"),
+            (2100, &[(1000, 1050)], "writes stopped for 50 ms"),
+            // The stall moved the start of this outage from 1.8 s to after the fault.
+            (2100, &[(2100, 2500)], "is unknown; after the fault, writes stopped for 400 ms"),
+            (2100, &[(2450, 2500)], "no write outage; after the fault, writes stopped for 50 ms"),
             (2100, &[(1300, 2500)], "writes stopped for 1.20 s or longer"),
             (1500, &[(1800, 1850)], "for 50 ms or longer starting 800 ms into the fault"),
         ];
@@ -200,6 +205,18 @@ mod tests {
         });
         assert_eq!(pauses(results.iter()).unwrap().median_us, 90 * MS);
         assert_eq!(worst_case_median_us(results.iter()), 500 * MS);
+    }
+
+    /// The stall may have hidden a longer outage that the second fault does not share.
+    #[test]
+    fn unobserved_fault_counts_even_if_it_shares_a_pause() {
+        let results = [false, true].map(|workload_stalled| FaultResult {
+            pause: Some(Window::ending_at(1000 * MS, 50 * MS)),
+            pause_us: Some(50 * MS),
+            workload_stalled,
+            ..FaultResult::default()
+        });
+        assert_eq!(worst_case_median_us(results.iter()), u64::MAX);
     }
 
     /// Without the list client's report, the write gaps are unknown.

@@ -175,7 +175,9 @@ impl LivePauses {
             }
             Some(gap) if gap == current => WriteEffect::StillStopped(gap.length_us()),
             Some(gap) if is_complete || has_ended || self.failovers.contains(&gap) => {
-                WriteEffect::of(Some(gap.length_us()), cost.workload_stalled)
+                // A later stall cannot hide any part of this outage.
+                let has_stalled = pauses.has_stalled(Window { from_us: fault.at_us, ..gap });
+                WriteEffect::of(Some(gap.length_us()), has_stalled)
             }
             None if is_complete => WriteEffect::of(None, cost.workload_stalled),
             None if has_ended => WriteEffect::Unknown,

@@ -147,6 +147,16 @@ fn stalled_benchmark_does_not_hide_an_outage() {
     }
 }
 
+/// The live views show only the outage that began with the fault.
+#[test]
+fn stall_after_the_first_outage_leaves_its_live_effect_exact() {
+    let mut live = LivePauses::default();
+    let progress = |ms| BenchProgress { mono_us: ms * MS, ..BenchProgress::default() };
+    live.record(&BenchProgress { failover: Some(window(&(1000, 1050))), ..progress(1100) });
+    live.record(&BenchProgress { stalled_us: 500 * MS, ..progress(2000) });
+    assert_eq!(live.effect(on_leader(1000, 9000), false), WriteEffect::Stopped(50 * MS));
+}
+
 /// The cluster may have failed and recovered while the benchmark was not running.
 #[test]
 fn stalled_benchmark_does_not_rule_out_an_outage() {
