@@ -137,12 +137,13 @@ impl Row<'_> {
                 put!(dots, "M{at} {y}h0");
                 continue;
             }
+            let length = micros(us) + fault.lower_bound_suffix();
             put!(
                 out,
                 "<circle class=\"{}\" cx=\"{at}\" cy=\"{y}\" r=\"{}\"><title>{}</title></circle>",
                 self.class,
                 px(RADIUS),
-                Escaped(format!("#{} {}: {}", ordinal(fault.number), fault.what, micros(us)))
+                Escaped(format!("#{} {}: {length}", ordinal(fault.number), fault.what))
             );
         }
         if !has_tooltips {

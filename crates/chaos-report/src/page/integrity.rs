@@ -106,7 +106,8 @@ fn cross_check_counts(out: &mut String, run: &Run) {
         put!(
             out,
             "<p class=\"hint\">The longest period in which the {} clients received no response, \
-             not even to a read, was {}. It started at {}.</p>\n",
+             not even to a read, was {}. It started at {}, and includes any stall of the clients \
+             themselves.</p>\n",
             clients::recorded(&run.results).name,
             micros(length_us),
             crate::text::timestamp(at_us)

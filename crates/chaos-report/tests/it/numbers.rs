@@ -83,7 +83,7 @@ fn longest_silence_matches_the_history() {
     let exact = ends.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap();
     assert_eq!(exact, 259_581, "the exact gap; the report counts only whole 10 ms bins");
     let page = report(crate::support::copy().path());
-    assert!(page.contains("was 250 ms. It started at 0.99 s."));
+    assert!(page.contains("was 250 ms. It started at 0.99 s,"));
 }
 
 #[test]

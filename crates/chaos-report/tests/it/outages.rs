@@ -60,6 +60,7 @@ fn both_outages_of_a_fault_are_lower_bounds_if_the_workload_stalled() {
     for text in [
         ">50.0 ms or longer, later 80.0 ms or longer<",
         ">50.0 ms or longer without an acknowledged write, and later 80.0 ms or longer<",
+        ": 80.0 ms or longer</title></circle>",
     ] {
         assert!(page.contains(text), "{text}");
     }
