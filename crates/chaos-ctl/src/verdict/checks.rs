@@ -413,7 +413,7 @@ fn check_recovery_times(late: bool, times: &[u64], bound: Option<HumanDuration>)
         }
         (false, None) => (
             CheckResult::Unknown,
-            "the cluster was never healthy after a fault".to_owned(),
+            "no recovery from a fault was observed".to_owned(),
             ProgramExit::NotRecovered,
         ),
     };
