@@ -200,16 +200,16 @@ impl MeasuredGaps {
         if !missed.is_empty() {
             return (CheckResult::Fail, format!("{} ({description})", missed.join(", ")));
         }
-        // If a client stalled for too long, the cluster is not to blame, but its timing is unknown.
-        let is_median_in_doubt = median_max.is_some_and(|most| most < worst_case_median);
-        if is_median_in_doubt || median_max.max(longest_max).is_some_and(|most| most < stalled) {
-            let stalled = HumanMicros(stalled);
-            return (
-                CheckResult::Unknown,
-                format!("{description}; but a client itself stalled for {stalled}"),
-            );
+        if stalled == 0 {
+            return (CheckResult::Pass, description);
         }
-        (CheckResult::Pass, description)
+        // The measured gaps exclude stalls. If the real gaps may exceed a limit, the cluster is not
+        // to blame, but its timing is unknown.
+        let worst_case_longest = longest.max(reads).saturating_add(stalled);
+        let is_in_doubt = median_max.is_some_and(|most| most < worst_case_median)
+            || longest_max.or(median_max).is_some_and(|most| most < worst_case_longest);
+        let result = if is_in_doubt { CheckResult::Unknown } else { CheckResult::Pass };
+        (result, format!("{description}; but a client itself stalled for {}", HumanMicros(stalled)))
     }
 }
 
@@ -253,7 +253,7 @@ mod tests {
             median: Some(90_000),
             longest: 900_000,
             reads: 200_000,
-            stalled: 900_000,
+            stalled: 50_000,
             worst_case_median: 90_000,
         };
         let verdict = |seen: MeasuredGaps| seen.verdict(&both, false).0;
@@ -263,6 +263,10 @@ mod tests {
             CheckResult::Unknown
         );
         assert_eq!(verdict(MeasuredGaps { stalled: 3_000_000, ..seen }), CheckResult::Unknown);
+        for (longest, reads) in [(900_000, 200_000), (200_000, 900_000)] {
+            let shortened = MeasuredGaps { longest, reads, stalled: 300_000, ..seen };
+            assert_eq!(verdict(shortened), CheckResult::Unknown);
+        }
         assert_eq!(
             verdict(MeasuredGaps { median: Some(110_000), stalled: 3_000_000, ..seen }),
             CheckResult::Fail
@@ -274,6 +278,8 @@ mod tests {
         assert_eq!(verdict(baseline), CheckResult::Pass);
         assert_eq!(verdict(MeasuredGaps { longest: 1_100_000, ..baseline }), CheckResult::Fail);
         let description = |seen: MeasuredGaps| seen.verdict(&both, false).1;
+        assert!(description(seen).ends_with("; but a client itself stalled for 50 ms"));
+        assert!(!description(MeasuredGaps { stalled: 0, ..seen }).contains("stalled"));
         let text = description(MeasuredGaps { median: Some(246_000), ..seen });
         assert!(text.starts_with("the median is 246 ms, above the limit of 100 ms ("), "{text}");
         let text = description(MeasuredGaps { longest: 1_100_000, reads: 1_200_000, ..seen });
