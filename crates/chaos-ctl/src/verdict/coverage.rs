@@ -25,12 +25,7 @@ pub(super) fn compute(findings: &Findings) -> Coverage {
     let without_effect = planned
         .into_iter()
         .filter(|kind| kinds.get(kind).is_none_or(|counts| counts.installed == 0));
-    let reason = |kind: FaultKind| {
-        let skipped = records
-            .iter()
-            .find(|record| record.kind == kind && record.outcome == FaultOutcome::Skipped);
-        (kind.name(), skipped.map_or("not injected", |record| &record.reason))
-    };
+    let reason = |kind: FaultKind| (kind.name(), why_not_exercised(kind, records));
     let mut reasons: Vec<(&str, &str)> = without_effect.map(reason).collect();
     for (part, cause) in missing {
         if reasons.iter().all(|(_, listed)| listed != cause) {
@@ -41,6 +36,19 @@ pub(super) fn compute(findings: &Findings) -> Coverage {
     Coverage {
         kinds,
         not_exercised: lines.chain(run.system.unchecked_parts(&run.scenario)).collect(),
+    }
+}
+
+/// Why no fault of this type is known to have taken effect.
+fn why_not_exercised(kind: FaultKind, records: &[FaultRecord]) -> &str {
+    let find =
+        |outcome| records.iter().find(|record| record.kind == kind && record.outcome == outcome);
+    match find(FaultOutcome::Skipped) {
+        Some(skipped) => &skipped.reason,
+        None if find(FaultOutcome::Indeterminate).is_some() => {
+            "injected, but without evidence of an effect"
+        }
+        None => "not injected",
     }
 }
 
@@ -173,6 +181,16 @@ mod tests {
 
     fn blocked(kind: FaultKind) -> FaultRecord {
         FaultRecord { is_blocked: true, reason: "no room".to_owned(), ..record(kind, Skipped) }
+    }
+
+    #[test]
+    fn fault_without_evidence_was_still_injected() {
+        let records = [record(Partition, Indeterminate), blocked(Kill)];
+        let reasons = [Partition, Kill, Pause].map(|kind| why_not_exercised(kind, &records));
+        assert_eq!(
+            reasons,
+            ["injected, but without evidence of an effect", "no room", "not injected"]
+        );
     }
 
     #[test]
