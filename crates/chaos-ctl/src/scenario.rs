@@ -184,7 +184,8 @@ impl Run {
             Err(error) => tracing::warn!(%error, "could not create {PROGRESS_FILE}"),
         }
         faults.supervisor.journal().restart_clock(Duration::ZERO);
-        let mut engine = Engine::new(faults, clients, self.scenario.clone(), self.seed);
+        let mut engine =
+            Engine::new(faults, clients, dir.clone(), self.scenario.clone(), self.seed);
         let plan_result = engine.run_plan().await;
         let finished = Box::pin(self.end(engine, plan_result, cpu, &dir)).await?;
         Ok(FinishedRun { _lock: lock, ..finished })
@@ -216,7 +217,7 @@ impl Run {
         let debug_build = engine.faults.supervisor.has_debug_build;
         engine.faults.supervisor.observe().await;
         let (clients, client_error) =
-            finish_clients(&mut engine.faults, &mut engine.clients, recovery).await;
+            finish_clients(&mut engine.faults, &mut engine.clients, recovery, dir).await;
         engine.faults.capabilities.record_writes_outside_disks(since);
 
         let hashes = engine.faults.supervisor.compare(COMPARE_TIMEOUT).await;
@@ -371,6 +372,7 @@ async fn finish_clients(
     faults: &mut FaultInjector,
     clients: &mut Clients,
     recovery: Recovery,
+    dir: &Path,
 ) -> (ClientResults, Option<Failure>) {
     clients.set_members(&faults.supervisor.members());
     if recovery != Recovery::Healthy {
@@ -380,6 +382,8 @@ async fn finish_clients(
     let has_no_logs =
         faults.capabilities.system.adapter().check_skip_reason(CheckId::LogsAgree).is_some();
     let reading = async {
+        // On a full disk, the clients would wait for their pending writes, and then fail to report.
+        check_space(dir)?;
         loop {
             match faults.drive(clients.wait()).await {
                 // If the Raft logs cannot be inspected, the final reads are the only way to detect

@@ -131,7 +131,7 @@ impl Run {
             let message = format!("under load, and without any fault, {problem}");
             return Err(Failure::usage(message).hint(format!("{}; {LOAD_HINT}", logs_hint(faults))));
         }
-        let (results, failure) = finish_clients(faults, &mut clients, Recovery::Healthy).await;
+        let (results, failure) = finish_clients(faults, &mut clients, Recovery::Healthy, dir).await;
         if let Some(failure) = failure {
             return Err(failure);
         }

@@ -2,6 +2,7 @@
 //! and the cluster.
 
 use std::collections::VecDeque;
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use chaos_files::fault::FaultKind;
@@ -18,6 +19,7 @@ use crate::faults::FaultInjector;
 use crate::faults::record::{FaultRecord, RecoveryTime, record_next_fault, record_recovery};
 use crate::output::TextWidth;
 use crate::plan::{Condition, Draw, Plan, Scenario, Step, Target, Trigger};
+use crate::process::run_dir::check_space;
 use crate::supervisor::EndReason;
 use crate::system::adapter::{Change, WarmUp};
 use crate::verdict::fault_text;
@@ -46,6 +48,8 @@ pub(crate) struct Engine {
     /// The number of faults so far.
     fault_count: u32,
     elections: ElectionCounts,
+    /// The run directory.
+    dir: PathBuf,
     scenario: Scenario,
     plan: Plan,
     scheduled: VecDeque<Draw>,
@@ -89,6 +93,7 @@ impl Engine {
     pub(crate) fn new(
         mut faults: FaultInjector,
         clients: Clients,
+        dir: PathBuf,
         scenario: Scenario,
         seed: u64,
     ) -> Self {
@@ -105,6 +110,7 @@ impl Engine {
             elapsed: Duration::ZERO,
             fault_count: 0,
             elections: ElectionCounts::default(),
+            dir,
             scenario,
             plan,
             scheduled,
@@ -216,10 +222,10 @@ impl Engine {
             EndReason::CrashLoop => {
                 Err(Failure::new(ProgramExit::Crashed, "a node exits repeatedly"))
             }
-            EndReason::Done => match self.clients.failure() {
-                Some(failure) => Err(failure),
-                None => Ok(()),
-            },
+            EndReason::Done => {
+                check_space(&self.dir)?;
+                self.clients.failure().map_or(Ok(()), Err)
+            }
         }
     }
 

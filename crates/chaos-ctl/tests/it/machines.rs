@@ -6,8 +6,9 @@ use std::os::unix::ffi::OsStrExt as _;
 use std::path::Path;
 use std::process::Command;
 
+use chaos_files::progress::PROGRESS_FILE;
 use chaos_intercept::{Launcher, check_syncs};
-use test_support::{output, skip, text, works};
+use test_support::{built, output, skip, text, works};
 
 const CHAOS_CTL: &str = env!("CARGO_BIN_EXE_chaos-ctl");
 
@@ -48,6 +49,36 @@ fn up_without_proc_is_an_error() {
     let output = output(without_proc(CHAOS_CTL).args(["up", "--bin", "/bin/sh"]).current_dir(&dir));
     assert_eq!(output.status.code(), Some(2), "{output:?}");
     assert!(text(&output.stderr).starts_with("error: this system has no /proc"), "{output:?}");
+}
+
+/// Without space for its evidence, the run can no longer pass.
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn run_ends_as_soon_as_its_disk_is_full() {
+    let dir = tempfile::tempdir().unwrap();
+    let on_small_disk = |script: &str| {
+        let script = format!("mkdir -p small && mount -t tmpfs -o size=64m none small && {script}");
+        let mut command = Command::new("unshare");
+        command.args(["--map-root-user", "--mount", "sh", "-c", &script, "sh"]).current_dir(&dir);
+        command
+    };
+    if !works(&mut on_small_disk("true")) {
+        return;
+    }
+    let scenario = "version: 1\nname: long\nshows: an hour without faults\nduration: 1h\n";
+    fs::write(dir.path().join("long.yaml"), scenario).unwrap();
+    let script = format!(
+        r#"{{ "$@" & }}
+        while kill -0 $!; do
+            test -s small/run/{PROGRESS_FILE} && cat /dev/zero >> small/fill
+            sleep 0.1
+        done
+        wait $!"#
+    );
+    let run = [CHAOS_CTL, "run", "long.yaml", "--dir", "small/run", "--bin"];
+    let output = output(on_small_disk(&script).args(run).arg(built("raft-server")));
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    assert!(text(&output.stdout).contains("small/run is full"), "{output:?}");
 }
 
 #[test]
