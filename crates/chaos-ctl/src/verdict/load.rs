@@ -1,7 +1,7 @@
 //! Checks that there was enough load. A run without enough load or measurements is inconclusive.
 
 use chaos_files::check::{Check, CheckId, CheckResult};
-use chaos_files::load_report::LoadReport;
+use chaos_files::load_report::{LoadReport, Service};
 use chaos_files::outage::Window;
 use lin_check::{Operation, Outcome as Ending};
 
@@ -131,12 +131,14 @@ pub(super) fn short_outages(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Op
         _ if evidence.is_fault_free() => (0, None, lists.longest_gap_us),
         _ => return unmeasured(),
     };
-    let stalls = |load: &LoadReport| {
-        longest_since(from_us, load.stalls.iter().map(|stall| load.window(stall.at, stall.length)))
+    let stall_time_us = |load: &LoadReport, service: Option<Service>| {
+        let stalls =
+            load.stalls.iter().filter(|stall| from_us < load.window(stall.at, stall.length).to_us);
+        micros(service.unwrap_or_default().max_stall_time_in_gap(stalls))
     };
     let reads = registers.read_gaps.iter().map(|gap| registers.window(gap.at, gap.length));
     let reads = longest_since(from_us, reads);
-    let stalled = stalls(registers).max(stalls(lists));
+    let stalled = stall_time_us(registers, registers.reads).max(stall_time_us(lists, lists.writes));
     let seen = MeasuredGaps {
         median,
         longest,
@@ -161,7 +163,7 @@ struct MeasuredGaps {
     longest: u64,
     /// The longest gap between successful reads.
     reads: u64,
-    /// The longest stall of a client itself, during which it sent no requests and measured nothing.
+    /// The most time in a single gap for which a client itself was stalled, and measured nothing.
     stalled: u64,
     /// The highest median that the stalls may have hidden.
     worst_case_median: u64,
@@ -207,7 +209,7 @@ impl MeasuredGaps {
         // to blame, but its timing is unknown.
         let worst_case_longest = longest.max(reads).saturating_add(stalled);
         let is_in_doubt = median_max.is_some_and(|most| most < worst_case_median)
-            || longest_max.or(median_max).is_some_and(|most| most < worst_case_longest);
+            || longest_max.is_some_and(|most| most < worst_case_longest);
         let result = if is_in_doubt { CheckResult::Unknown } else { CheckResult::Pass };
         (result, format!("{description}; but a client itself stalled for {}", HumanMicros(stalled)))
     }
@@ -274,6 +276,7 @@ mod tests {
         assert_eq!(verdict(MeasuredGaps { longest: 1_100_000, ..seen }), CheckResult::Fail);
         assert_eq!(verdict(MeasuredGaps { reads: 1_100_000, ..seen }), CheckResult::Fail);
         assert_eq!(seen.verdict(&expect("80ms", ""), false).0, CheckResult::Fail);
+        assert_eq!(seen.verdict(&expect("100ms", ""), false).0, CheckResult::Pass);
         let baseline = MeasuredGaps { median: None, ..seen };
         assert_eq!(verdict(baseline), CheckResult::Pass);
         assert_eq!(verdict(MeasuredGaps { longest: 1_100_000, ..baseline }), CheckResult::Fail);

@@ -102,6 +102,30 @@ pub struct Service {
     pub longest_unasked: Duration,
 }
 
+impl Service {
+    /// Internal. The most time that these stalls, in chronological order, can have removed from a
+    /// single gap. A gap spans consecutive stalls unless an operation succeeded between them.
+    #[doc(hidden)]
+    pub fn max_stall_time_in_gap<'a>(
+        &self,
+        stalls: impl IntoIterator<Item = &'a Stall>,
+    ) -> Duration {
+        let longest_without_success = self.longest_gap.max(self.longest_unasked);
+        let mut most = Duration::ZERO;
+        let mut in_gap = Duration::ZERO;
+        let mut resumed_at = Duration::ZERO;
+        for stall in stalls {
+            if longest_without_success < stall.at.saturating_sub(resumed_at) {
+                in_gap = Duration::ZERO;
+            }
+            in_gap = in_gap.saturating_add(stall.length);
+            most = most.max(in_gap);
+            resumed_at = stall.at.saturating_add(stall.length);
+        }
+        most
+    }
+}
+
 /// A period in which operations were pending and none succeeded.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(!default))]

@@ -197,19 +197,16 @@ impl Expectation {
         // The expectation must hold even if the cluster was down whenever it was unobserved: while
         // the benchmark was idle (`unasked`) or stalled (`stalls`).
         let stalls = summary.stalls.iter().map(|stall| stall.length);
-        let total_stall = stalls.clone().fold(Duration::ZERO, Duration::saturating_add);
-        let longest_stall = stalls.max().unwrap_or_default();
+        let total_stall = stalls.fold(Duration::ZERO, Duration::saturating_add);
         for service in &services {
-            let unobserved = if is_longest {
-                service.longest_unasked.max(longest_stall)
-            } else {
-                service.unasked.saturating_add(total_stall)
-            };
             let observed = measured(service);
-            let worst_case = if is_longest {
-                observed.max(unobserved)
+            let (unobserved, worst_case) = if is_longest {
+                let idle = service.longest_unasked;
+                let stalled = service.max_stall_time_in_gap(&summary.stalls);
+                (idle.max(stalled), observed.max(idle).saturating_add(stalled))
             } else {
-                observed.saturating_add(unobserved)
+                let unobserved = service.unasked.saturating_add(total_stall);
+                (unobserved, observed.saturating_add(unobserved))
             };
             if !holds(worst_case) {
                 return Kept::Untold(format!(
@@ -482,6 +479,20 @@ mod tests {
         let mut summary = example::summary();
         summary.stalls = vec![Stall { at: MS(0), length: MS(2_000), asleep: false }];
         assert!(matches!(judged("unavail<2s", &summary), Kept::Untold(_)));
+    }
+
+    /// The longest measured gap is 361 ms, and excludes stalls.
+    #[test]
+    fn longest_gap_may_span_several_stalls() {
+        let is_met = |starts_ms: &[u64]| {
+            let mut summary = example::summary();
+            let stall = |at: &u64| Stall { at: MS(*at), length: MS(400), asleep: false };
+            summary.stalls = starts_ms.iter().map(stall).collect();
+            matches!(judged("longest<1s", &summary), Kept::Yes(_))
+        };
+        assert!(!is_met(&[1_000, 1_700]));
+        assert!(is_met(&[1_000, 1_800, 5_000]));
+        assert!(!is_met(&[1_000, 5_000, 5_400, 9_000]));
     }
 
     /// More than 1 % of the operations never completed, so p99 does not fall on a successful one.
