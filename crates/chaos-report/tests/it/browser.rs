@@ -48,6 +48,7 @@ fn requested_urls(net: &str) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn report_opens_in_a_browser() {
     let Some(browser) = chromium() else { return };
     let dir = copy();
@@ -98,6 +99,7 @@ fn report_opens_in_a_browser() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn report_is_complete_without_javascript() {
     let Some(browser) = chromium() else { return };
     let dir = copy();
@@ -118,6 +120,7 @@ fn report_is_complete_without_javascript() {
 
 /// Opens a fault's permalink directly, as if it had been shared.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn fault_link_zooms_to_the_fault() {
     let Some(browser) = chromium() else { return };
     let dir = copy();
@@ -147,6 +150,7 @@ pub(crate) fn widths(browser: &Path, dir: &Path, page: &str) {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn no_page_scrolls_sideways() {
     let Some(browser) = chromium() else { return };
     let dir = copy();
@@ -155,6 +159,7 @@ fn no_page_scrolls_sideways() {
 
 /// The table of faults has the most columns.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn all_columns_fit_a_wide_window() {
     let Some(browser) = chromium() else { return };
     let dir = copy();

@@ -101,9 +101,8 @@ fn a_run_with_only_a_verdict_can_be_compared() {
     assert!(std::fs::read_to_string(file).unwrap().contains("on raft: <b>FAIL</b>"));
 }
 
-/// Both timelines have the same scales, so that a reader can compare their heights and lengths.
-#[test]
-fn the_page_shows_both_runs_on_the_same_axes() {
+/// The page that compares a 3 s run of raft with a 9 s run of etcd.
+fn comparison_page() -> String {
     let short = run(8, 13_000, |_| ());
     let long = run(8, 25_000, |results| {
         results["ended_mono_us"] = 5_009_000_000_u64.into();
@@ -112,7 +111,13 @@ fn the_page_shows_both_runs_on_the_same_axes() {
     let file = long.path().join("compare.html");
     let comparison = compared(&short, &long);
     comparison.write(&file).unwrap();
-    let page = std::fs::read_to_string(&file).unwrap();
+    std::fs::read_to_string(&file).unwrap()
+}
+
+/// Both timelines have the same scales, so that a reader can compare their heights and lengths.
+#[test]
+fn the_page_shows_both_runs_on_the_same_axes() {
+    let page = comparison_page();
     let scale = |name: &str| between(&page, &format!("Timeline of {name}: "), "<rect").to_owned();
     assert!(scale("raft").starts_with("3.00 s") && scale("etcd").starts_with("9.00 s"));
     assert_eq!(page.matches("viewBox=\"0 0 9000 ").count() % 2, 0);
@@ -122,9 +127,6 @@ fn the_page_shows_both_runs_on_the_same_axes() {
     let ids: Vec<&str> =
         page.split(" id=\"").skip(1).filter_map(|rest| rest.split('"').next()).collect();
     assert_eq!(ids.iter().collect::<BTreeSet<_>>().len(), ids.len(), "duplicate element ID");
-    if let Some(browser) = test_support::chromium() {
-        crate::browser::widths(&browser, long.path(), &page);
-    }
 }
 
 #[test]
@@ -197,8 +199,7 @@ fn a_longer_run_is_not_worse_for_its_length() {
     assert_eq!(trend(&comparison, "longest_outage_us").1, "4.0 times as high, may be noise");
 }
 
-#[test]
-fn report_shows_baseline_and_chaos_side_by_side() {
+fn baseline_and_chaos() -> [tempfile::TempDir; 2] {
     let baseline = run(0, 0, |results| {
         results["registers"]["latency_us"]["mean"] = 1_000.into();
     });
@@ -206,6 +207,12 @@ fn report_shows_baseline_and_chaos_side_by_side() {
         chaos["registers"]["latency_us"]["mean"] = 1_250.into();
         chaos["calm"] = results(baseline.path());
     });
+    [baseline, chaos]
+}
+
+#[test]
+fn report_shows_baseline_and_chaos_side_by_side() {
+    let [baseline, chaos] = baseline_and_chaos();
     let figures = chaos_report::calm_figures(&results(chaos.path()).to_string());
     let rows = figures
         .iter()
@@ -226,7 +233,15 @@ fn report_shows_baseline_and_chaos_side_by_side() {
     let page = report(chaos.path());
     assert!(section(&page).contains("Timeline of baseline: 3.00 s with 0 faults"));
     assert!(section(&page).contains("Timeline of chaos: 3.00 s with 8 faults"));
-    if let Some(browser) = test_support::chromium() {
+}
+
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn no_comparison_scrolls_sideways() {
+    let Some(browser) = test_support::chromium() else { return };
+    let [baseline, chaos] = baseline_and_chaos();
+    std::fs::rename(baseline.path(), chaos.path().join("calm")).unwrap();
+    for page in [comparison_page(), report(chaos.path())] {
         crate::browser::widths(&browser, chaos.path(), &page);
     }
 }

@@ -103,6 +103,7 @@ fn request(stream: &TcpStream) -> Option<(String, String)> {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn page_draws_its_feed_and_sends_commands() {
     let Some(browser) = chromium() else { return };
     let page = dashboard_page("a&b").replace("</body>", PRESS);
@@ -158,6 +159,7 @@ const RESIZE: &str = "<script>const box = document.createElement('div');\
     document.title = 'seen: ' + seen;</script></body>";
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn a_wider_screen_shows_more_time_and_no_label_is_cut() {
     let Some(browser) = chromium() else { return };
     let dir = tempfile::tempdir().unwrap();

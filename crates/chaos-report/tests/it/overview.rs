@@ -17,6 +17,7 @@ const OFF_SCREEN: &str = "
         })";
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn the_overview_fits_the_first_screen() {
     let Some(binary) = chromium() else { return };
     let dir = copy();

@@ -29,6 +29,7 @@ fn the_picture_stands_alone_in_both_schemes() {
 
 /// Browsers show an SVG file only if it is well-formed XML.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn the_picture_is_well_formed() {
     let Some(browser) = test_support::chromium() else { return };
     let dir = copy();

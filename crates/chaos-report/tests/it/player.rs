@@ -52,6 +52,7 @@ fn expect_space_to_toggle_playback(browser: &mut Browser, tab: &Tab) {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn keys_and_buttons_step_through_the_replay() {
     let dir = copy();
     let path = dir.path().join("events.jsonl");
@@ -82,6 +83,7 @@ fn keys_and_buttons_step_through_the_replay() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn the_slow_motion_waits_for_its_reader() {
     let dir = tempfile::tempdir().unwrap();
     let page = chaos_report::dashboard_page("token");
