@@ -126,9 +126,9 @@ impl CostTracker {
         Some(read(pauses))
     }
 
-    /// The number of benchmarks that have received at least this many responses.
-    pub(crate) fn benches_with(&self, responses: u64) -> usize {
-        self.0.lock().completed.values().filter(|completed| responses <= **completed).count()
+    /// The number of successful operations of each benchmark that has reported.
+    pub(crate) fn responses(&self) -> Vec<u64> {
+        self.0.lock().completed.values().copied().collect()
     }
 
     /// Whether a benchmark would measure a fault at this time.

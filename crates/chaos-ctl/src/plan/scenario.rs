@@ -49,7 +49,8 @@ pub(crate) struct Scenario {
     /// How long to keep injecting random faults.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) duration: Option<HumanDuration>,
-    /// How long the workload runs before the first fault.
+    /// How long the workload runs before the first fault. A slow workload runs longer, until it has
+    /// completed enough operations for a verdict or stops making progress.
     #[serde(default = "warmup")]
     pub(crate) warmup: HumanDuration,
     #[serde(default, skip_serializing_if = "Needs::is_empty")]

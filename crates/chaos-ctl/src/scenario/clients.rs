@@ -162,7 +162,7 @@ impl Clients {
 
     /// Whether a benchmark is still starting its clients, and has not sent any requests.
     pub(crate) fn are_starting(&mut self, costs: &CostTracker) -> bool {
-        self.failure().is_none() && costs.benches_with(0) < self.benches()
+        self.failure().is_none() && costs.responses().len() < self.benches()
     }
 
     /// The PID of the list client, whose write gaps determine the cost of a fault.

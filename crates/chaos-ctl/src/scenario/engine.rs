@@ -2,6 +2,7 @@
 //! and the cluster.
 
 use std::collections::VecDeque;
+use std::iter::repeat;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
@@ -32,8 +33,11 @@ const WARM_ENTRIES: u64 = 400;
 /// responses.
 const WARM_RESPONSES: u64 = 150;
 
-/// How long the warm-up may overrun the scenario's setting, unless the system has a longer timeout.
-const WARM_UP_OVERRUN_MAX: Duration = Duration::from_secs(15);
+/// An extended warm-up ends after this long without progress, unless the system has a longer
+/// timeout.
+const WARM_UP_STALL_MAX: Duration = Duration::from_secs(15);
+/// A run explains its silence once the warm-up has been extended by this much.
+const WARM_UP_NOTICE_DELAY: Duration = Duration::from_secs(15);
 
 /// A cluster under load, with its faults.
 #[derive(Debug)]
@@ -164,15 +168,27 @@ impl Engine {
         }
     }
 
-    /// Runs the workload without faults for the scenario's warm-up time, or longer on a slow
-    /// machine, until enough entries are committed.
+    /// Runs the workload without faults for the scenario's warm-up time. A slow workload gets more
+    /// time, until it has completed enough operations for a verdict or stops making progress.
     async fn warm_up(&mut self) -> Result<(), Failure> {
         let before = self.committed().await;
         let ends_at = Instant::now() + self.scenario.warmup.0;
         let custom_timeout = self.faults.capabilities.system.file.custom_timeout();
-        let deadline = ends_at + custom_timeout.unwrap_or_default().max(WARM_UP_OVERRUN_MAX);
-        while Instant::now() < deadline && !self.is_warm(before).await {
+        let stall_max = custom_timeout.unwrap_or_default().max(WARM_UP_STALL_MAX);
+        let mut remaining = self.remaining_warm_up(before).await;
+        let mut last_progress = ends_at;
+        let mut notice_at = Some(ends_at + WARM_UP_NOTICE_DELAY);
+        while remaining > 0 && last_progress.elapsed() < stall_max {
+            if notice_at.take_if(|at| *at <= Instant::now()).is_some() {
+                let notice = "the workload is slow, so the warm-up takes longer";
+                self.faults.supervisor.journal().print_text(notice);
+            }
             self.run_for(Duration::from_millis(100)).await?;
+            let latest = self.remaining_warm_up(before).await;
+            if latest < remaining {
+                remaining = latest;
+                last_progress = ends_at.max(Instant::now());
+            }
         }
         // Start the store workload only now. Its calls do not count towards the load checks, so it
         // must not compete with the benchmarks while a slow cluster warms up.
@@ -180,13 +196,16 @@ impl Engine {
         self.run_for(ends_at.saturating_duration_since(Instant::now())).await
     }
 
-    /// Whether the workload has made enough progress since the commit index was `before`.
-    async fn is_warm(&mut self, before: u64) -> bool {
+    /// The number of entries or responses that the warm-up still needs. `before` is the commit
+    /// index at its start.
+    async fn remaining_warm_up(&mut self, before: u64) -> u64 {
         match self.faults.capabilities.system.adapter().warm_up() {
-            WarmUp::Commits => before + WARM_ENTRIES <= self.committed().await,
+            WarmUp::Commits => (before + WARM_ENTRIES).saturating_sub(self.committed().await),
             WarmUp::Responses => {
-                let costs = &self.faults.supervisor.journal().costs;
-                self.clients.benches() <= costs.benches_with(WARM_RESPONSES)
+                // A benchmark that has not reported yet has no responses.
+                let reported = self.faults.supervisor.journal().costs.responses();
+                let responses = reported.into_iter().chain(repeat(0)).take(self.clients.benches());
+                responses.map(|count| WARM_RESPONSES.saturating_sub(count)).sum()
             }
         }
     }

@@ -149,6 +149,21 @@ fn process_link_and_file_faults_take_effect_in_one_run() {
     assert_eq!(processes_in(cluster.dir.path()), []);
 }
 
+/// At this rate, the list client needs more than 15 s for the 100 writes that a verdict requires.
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn warm_up_continues_while_a_slow_workload_commits_entries() {
+    let cluster = Cluster::supervised();
+    let yaml = "version: 1\nname: slow\nshows: A slow workload has a verdict.\nwarmup: 0s\n\
+                load: {rate: 10, mix: {put: 1}}\n\
+                schedule: [{at: 0s, kill: {target: follower, downtime: 100ms}}]\n";
+    std::fs::write(cluster.path("slow.yaml"), yaml).unwrap();
+    let mut command = chaos(&["run", "slow.yaml", "--dir", "run", "--bin"]);
+    let output = output(command.arg(built("raft-server")).current_dir(cluster.dir.path()));
+    assert_eq!(output.status.code(), Some(0), "{output:?}");
+    assert!(text(&output.stdout).contains("the workload is slow"), "{output:?}");
+}
+
 /// A run whose output goes to a full disk aborts, because nobody would see its results.
 #[test]
 fn a_run_that_cannot_write_its_output_says_so() {
