@@ -131,6 +131,13 @@ impl CostTracker {
         self.0.lock().completed.values().copied().collect()
     }
 
+    /// The number of benchmarks that have had a write acknowledged since this time.
+    pub(crate) fn writers_since(&self, since_us: u64) -> usize {
+        let costs = self.0.lock();
+        let benches = costs.sources.values().filter(|(kind, _)| *kind != SourceKind::CommitIndex);
+        benches.filter(|(_, pauses)| since_us <= pauses.acknowledged_us()).count()
+    }
+
     /// Whether a benchmark would measure a fault at this time.
     pub(crate) fn has_bench(&self, now_us: u64) -> bool {
         let costs = self.0.lock();

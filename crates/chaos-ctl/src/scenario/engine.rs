@@ -14,7 +14,7 @@ use tokio::time::{sleep, sleep_until};
 use super::clients::Clients;
 use super::elections::ElectionCounts;
 use super::sequence::{NextStep, Sequence};
-use crate::events::{micros, monotonic_us};
+use crate::events::monotonic_us;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
 use crate::faults::record::{FaultRecord, RecoveryTime, record_next_fault, record_recovery};
@@ -33,9 +33,8 @@ const WARM_ENTRIES: u64 = 400;
 /// responses.
 const WARM_RESPONSES: u64 = 150;
 
-/// An extended warm-up ends after this long without progress, unless the system has a longer
-/// timeout.
-const WARM_UP_STALL_MAX: Duration = Duration::from_secs(15);
+/// How long a run waits for the workload to make progress, unless the system has a longer timeout.
+const PROGRESS_TIMEOUT: Duration = Duration::from_secs(15);
 /// A run explains its silence once the warm-up has been extended by this much.
 const WARM_UP_NOTICE_DELAY: Duration = Duration::from_secs(15);
 
@@ -173,12 +172,10 @@ impl Engine {
     async fn warm_up(&mut self) -> Result<(), Failure> {
         let before = self.committed().await;
         let ends_at = Instant::now() + self.scenario.warmup.0;
-        let custom_timeout = self.faults.capabilities.system.file.custom_timeout();
-        let stall_max = custom_timeout.unwrap_or_default().max(WARM_UP_STALL_MAX);
         let mut remaining = self.remaining_warm_up(before).await;
         let mut last_progress = ends_at;
         let mut notice_at = Some(ends_at + WARM_UP_NOTICE_DELAY);
-        while remaining > 0 && last_progress.elapsed() < stall_max {
+        while remaining > 0 && last_progress.elapsed() < self.progress_timeout() {
             if notice_at.take_if(|at| *at <= Instant::now()).is_some() {
                 let notice = "the workload is slow, so the warm-up takes longer";
                 self.faults.supervisor.journal().print_text(notice);
@@ -208,6 +205,23 @@ impl Engine {
                 responses.map(|count| WARM_RESPONSES.saturating_sub(count)).sum()
             }
         }
+    }
+
+    /// Waits until a write of each benchmark is acknowledged, because the verdict needs writes after
+    /// the last fault. The workload may be slow, backing off, or resting.
+    async fn wait_for_writes(&mut self) -> Result<(), Failure> {
+        let costs = self.faults.supervisor.journal().costs.clone();
+        let since_us = monotonic_us();
+        let deadline = Instant::now() + self.progress_timeout();
+        while costs.writers_since(since_us) < self.clients.benches() && Instant::now() < deadline {
+            self.run_for(POLL_INTERVAL).await?;
+        }
+        Ok(())
+    }
+
+    fn progress_timeout(&self) -> Duration {
+        let custom_timeout = self.faults.capabilities.system.file.custom_timeout();
+        custom_timeout.unwrap_or_default().max(PROGRESS_TIMEOUT)
     }
 
     /// How long the cluster may take to recover from a fault.
@@ -255,12 +269,7 @@ impl Engine {
                 self.track_recovery().await;
                 record_recovery(self.faults.records());
                 self.elapsed = self.warm_up_end.elapsed();
-                // The verdict needs a write after the last fault.
-                let overlaps_rest =
-                    |now_us| is_rest(now_us) || is_rest(now_us + micros(SETTLE_TIME));
-                while self.scenario.load.rests && overlaps_rest(monotonic_us()) {
-                    self.run_for(RETRY_DELAY).await?;
-                }
+                self.wait_for_writes().await?;
                 self.run_for(SETTLE_TIME).await?;
                 self.report_faults();
                 Ok(())

@@ -127,6 +127,11 @@ impl LivePauses {
         self.latest = progress.clone();
     }
 
+    /// The latest time at which a write is known to have been acknowledged.
+    pub fn acknowledged_us(&self) -> u64 {
+        self.acknowledged_us
+    }
+
     /// The latest progress.
     pub fn latest(&self) -> &BenchProgress {
         &self.latest

@@ -1,7 +1,8 @@
 """A tiny system for tests: node 1 has the data, and the other nodes forward requests to it.
 
     star.py server   runs a node; with SYNC=no, it never syncs, and with SYNC=ignore, it ignores failed syncs;
-                     with BUG=diverge, it reports another state after a restart
+                     with BUG=diverge, it reports another state after a restart;
+                     with BUG=late, it rejects the workload's writes for two seconds after a restart
     star.py client   the client of a node; BUG selects an error
 """
 
@@ -10,6 +11,7 @@ import os
 import socket
 import sys
 import threading
+import time
 from pathlib import Path
 from typing import Any, TextIO
 
@@ -45,6 +47,8 @@ class Store:
         self.values: list[str] = []
         path = Path(os.environ["DATA"], "log")
         self.has_restarted = path.exists()
+        is_late = self.has_restarted and os.environ["BUG"] == "late"
+        self.writable_at = time.monotonic() + (2 if is_late else 0)
         self.log = path.open("a")
         self.has_failed = False
         # A power loss can leave zeros in place of records.
@@ -67,6 +71,8 @@ class Store:
                 return {"result": "ok", "values": list(self.values)}
             if self.has_failed:
                 return {"result": "fail", "error": "a sync has failed"}
+            if time.monotonic() < self.writable_at and request["key"].startswith("bench"):
+                return {"result": "fail", "error": "not ready"}
             print(json.dumps(request), file=self.log, flush=True)
             try:
                 if os.environ["SYNC"] != "no":

@@ -97,6 +97,14 @@ fn server_may_reject_writes_after_a_failed_sync_but_not_ignore_it() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
+fn run_waits_for_writes_after_the_last_fault() {
+    let Some(lab) = Lab::new(&[]) else { return };
+    lab.scenario(1, "kill: {target: all, downtime: 100ms}");
+    lab.run(0, &["--set", "BUG=late"]);
+}
+
+#[test]
 fn node_with_missing_keys_is_reported() {
     let Some(lab) = Lab::new(&[]) else { return };
     lab.scenario(2, "kill: {target: 2, downtime: 100ms}");
