@@ -1,0 +1,86 @@
+//! Waits for the operations that a verdict needs before the first fault and after the last one.
+
+use std::iter::repeat;
+use std::time::{Duration, Instant};
+
+use super::{Engine, POLL_INTERVAL};
+use crate::events::monotonic_us;
+use crate::exit::Failure;
+use crate::system::adapter::WarmUp;
+
+/// The warm-up continues until this many entries are committed. It is several times the number that
+/// the verdict requires.
+const WARM_ENTRIES: u64 = 400;
+/// With a client script, the warm-up continues until each benchmark has received this many
+/// responses.
+const WARM_RESPONSES: u64 = 150;
+
+/// How long a run waits for the workload to make progress, unless the system has a longer timeout.
+const PROGRESS_TIMEOUT: Duration = Duration::from_secs(15);
+/// A run explains its silence once the warm-up has been extended by this much.
+const WARM_UP_NOTICE_DELAY: Duration = Duration::from_secs(15);
+
+impl Engine {
+    /// Runs the workload without faults for the scenario's warm-up time. A slow workload gets more
+    /// time, until it has completed enough operations for a verdict or stops making progress.
+    pub(super) async fn warm_up(&mut self) -> Result<(), Failure> {
+        let before = self.committed().await;
+        let ends_at = Instant::now() + self.scenario.warmup.0;
+        let mut remaining = self.remaining_warm_up(before).await;
+        let mut last_progress = ends_at;
+        let mut notice_at = Some(ends_at + WARM_UP_NOTICE_DELAY);
+        while remaining > 0 && last_progress.elapsed() < self.progress_timeout() {
+            if notice_at.take_if(|at| *at <= Instant::now()).is_some() {
+                let notice = "the workload is slow, so the warm-up takes longer";
+                self.faults.supervisor.journal().print_text(notice);
+            }
+            self.run_for(Duration::from_millis(100)).await?;
+            let latest = self.remaining_warm_up(before).await;
+            if latest < remaining {
+                remaining = latest;
+                last_progress = ends_at.max(Instant::now());
+            }
+        }
+        // Start the store workload only now. Its calls do not count towards the load checks, so it
+        // must not compete with the benchmarks while a slow cluster warms up.
+        self.clients.start_store_load(self.start_us);
+        self.run_for(ends_at.saturating_duration_since(Instant::now())).await
+    }
+
+    /// The number of entries or responses that the warm-up still needs. `before` is the commit
+    /// index at its start.
+    async fn remaining_warm_up(&mut self, before: u64) -> u64 {
+        match self.faults.capabilities.system.adapter().warm_up() {
+            WarmUp::Commits => (before + WARM_ENTRIES).saturating_sub(self.committed().await),
+            WarmUp::Responses => {
+                // A benchmark that has not reported yet has no responses.
+                let reported = self.faults.supervisor.journal().costs.responses();
+                let responses = reported.into_iter().chain(repeat(0)).take(self.clients.benches());
+                responses.map(|count| WARM_RESPONSES.saturating_sub(count)).sum()
+            }
+        }
+    }
+
+    /// Waits until a write of each benchmark is acknowledged, because the verdict needs writes
+    /// after the last fault. The workload may be slow, backing off, or resting.
+    pub(super) async fn wait_for_writes(&mut self) -> Result<(), Failure> {
+        let costs = self.faults.supervisor.journal().costs.clone();
+        let since_us = monotonic_us();
+        let deadline = Instant::now() + self.progress_timeout();
+        while costs.writers_since(since_us) < self.clients.benches() && Instant::now() < deadline {
+            self.run_for(POLL_INTERVAL).await?;
+        }
+        Ok(())
+    }
+
+    fn progress_timeout(&self) -> Duration {
+        let custom_timeout = self.faults.capabilities.system.file.custom_timeout();
+        custom_timeout.unwrap_or_default().max(PROGRESS_TIMEOUT)
+    }
+
+    /// The highest commit index that a node reports.
+    async fn committed(&mut self) -> u64 {
+        let view = self.faults.supervisor.observe().await;
+        view.responses().map(|(_, status)| status.commit_index).max().unwrap_or(0)
+    }
+}
