@@ -60,9 +60,9 @@ fn faults(results: &Value) -> Vec<&Value> {
     results["faults"].as_array().unwrap().iter().collect()
 }
 
-/// All checks that need a finished run share this test's run.
+/// The short checks that need a finished run share this test's run.
 #[test]
-fn leader_kill_run_can_be_replayed_and_verified() {
+fn leader_kill_run_can_be_verified() {
     let cluster = Cluster::supervised();
     let (output, results) = scenario(&cluster, &[&paced(&cluster, "kill-leader"), "--rounds", "2"]);
     expect_pass(&output, &results);
@@ -75,15 +75,18 @@ fn leader_kill_run_can_be_replayed_and_verified() {
         assert!(kill["whole_us"].is_u64(), "{kill:#}");
     }
     assert_eq!(processes_in(cluster.dir.path()), []);
-    expect_votes_replayed(&cluster);
     expect_rejected_runs_keep_the_files(&cluster);
     expect_changes_detected(&cluster, &results);
-    expect_replay_replaces_the_run(&cluster, &results);
 }
 
-/// The executed faults can be replayed on the same nodes. A new run replaces the files in its
-/// directory, because earlier events would otherwise be attributed to it.
-fn expect_replay_replaces_the_run(cluster: &Cluster, results: &Value) {
+/// The report replays the elections of a run, and `replay` repeats its faults on the same nodes. A
+/// new run replaces the files in its directory, because earlier events would be attributed to it.
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn leader_kill_run_can_be_replayed() {
+    let cluster = Cluster::supervised();
+    let (_, results) = scenario(&cluster, &[&paced(&cluster, "kill-leader"), "--rounds", "2"]);
+    expect_votes_replayed(&cluster);
     let run = cluster.path("run");
     let executed = std::fs::read_to_string(run.join("executed.yaml")).unwrap();
     assert_eq!(executed.matches("kill:").count(), 2, "{executed}");
@@ -96,7 +99,7 @@ fn expect_replay_replaces_the_run(cluster: &Cluster, results: &Value) {
     let victims = |results: &Value| -> Vec<Value> {
         faults(results).iter().map(|fault| fault["nodes"].clone()).collect()
     };
-    assert_eq!(victims(&replay_results), victims(results));
+    assert_eq!(victims(&replay_results), victims(&results));
     let seen = events(&run.join("events.jsonl"));
     assert_eq!(["begin", "stopped"].map(|kind| of_kind(&seen, kind).len()), [1, 1], "{seen:?}");
 }
