@@ -132,14 +132,15 @@ fn steps_of_a_sequence_follow_an_election() {
     assert!(text(&plan.stdout).contains(" after a new leader "), "{plan:?}");
 }
 
-/// A quick version of the long tests for kills, restarts, pauses, partitions and bit flips.
+/// A quick version of the long tests for power losses, restarts, pauses, partitions and bit flips.
 #[test]
 fn process_link_and_file_faults_take_effect_in_one_run() {
     let cluster = Cluster::supervised();
     let yaml = "version: 1\nname: mixed\nshows: Each fault takes effect.\nrounds: 5\nwarmup: 200ms\n\
                 guards: {max_down: all}\nload: {read_from: any, rate: 150}\n\
                 random:\n  every: 200ms\n  faults:\n    \
-                - kill: {target: all, downtime: 100ms}\n    - restart: {target: next}\n    \
+                - power_loss: {target: all, downtime: 100ms}\n    \
+                - restart: {target: next}\n    \
                 - pause: {target: leader, for: 700ms}\n    - bit_flip: {target: follower}\n    \
                 - partition: {shape: isolate, target: leader, for: 1s}\n";
     let file = cluster.path("mixed.yaml");
@@ -293,31 +294,36 @@ fn expect_rejected_runs_keep_the_files(cluster: &Cluster) {
     lock.unlock().unwrap();
 }
 
+/// Runs one power loss with the cluster's own file. With this seed, the disks once wrote back the
+/// first write of every attempt, so that the power loss dropped nothing.
+fn power_loss_with_cluster_file(cluster: &Cluster) -> Output {
+    let scenario = paced(cluster, "power-loss");
+    let mut command = chaos(&["run", &scenario, "--rounds", "1", "--seed", "155921"]);
+    command.arg("--config").arg(cluster.config()).arg("--bin").arg(built("raft-server"));
+    finish(command.current_dir(cluster.path("")).spawn().unwrap())
+}
+
 #[test]
 fn a_rejected_run_leaves_nothing() {
     let cluster = Cluster::supervised();
-    let config = cluster.config();
-    let holder = std::net::TcpListener::bind(cluster.client_address(1)).unwrap();
-    let scenario = paced(&cluster, "power-loss");
-    let run = || {
-        let mut command = chaos(&["run", &scenario, "--rounds", "1", "--seed", "155921"]);
-        command.arg("--config").arg(&config).arg("--bin").arg(built("raft-server"));
-        finish(command.current_dir(cluster.path("")).spawn().unwrap())
-    };
-    let output = run();
+    let _holder = std::net::TcpListener::bind(cluster.client_address(1)).unwrap();
+    let output = power_loss_with_cluster_file(&cluster);
     let stderr = text(&output.stderr);
     assert_eq!(output.status.code(), Some(2), "{stderr}");
     assert!(stderr.contains("is in use by process"), "{stderr}");
     assert!(stderr.contains("run the scenario without --config"), "{stderr}");
     assert!(!stderr.contains("--port-offset"), "`run` has no such option: {stderr}");
     assert!(!cluster.path(".raft").exists());
+}
 
-    // Earlier versions left these files behind.
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn run_accepts_the_files_that_a_rejected_run_of_an_earlier_version_left() {
+    let cluster = Cluster::supervised();
     std::fs::create_dir_all(cluster.path(".raft/run-power-loss/disks/n1")).unwrap();
     std::fs::write(cluster.path(".raft/run-power-loss/lock"), "").unwrap();
-    drop(holder);
     let _permit = Permit::load();
-    let output = run();
+    let output = power_loss_with_cluster_file(&cluster);
     assert_eq!(output.status.code(), Some(0), "{output:?}");
 }
 
