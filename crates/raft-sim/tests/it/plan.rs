@@ -53,6 +53,7 @@ fn an_invalid_plan_is_rejected_with_its_line_number() {
 
 /// A failing plan shrinks to a few actions, and fails in the same way.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn a_failing_plan_shrinks() {
     let mut scenario = Scenario::draw(1);
     scenario.sabotage = Some(Sabotage::LyingDisks);
