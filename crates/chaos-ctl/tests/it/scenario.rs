@@ -165,7 +165,7 @@ fn warm_up_continues_while_a_slow_workload_commits_entries() {
     let mut command = chaos(&["run", "slow.yaml", "--dir", "run", "--bin"]);
     let output = output(command.arg(built("raft-server")).current_dir(cluster.dir.path()));
     assert_eq!(output.status.code(), Some(0), "{output:?}");
-    assert!(text(&output.stdout).contains("the workload is slow"), "{output:?}");
+    assert!(text(&output.stdout).contains("still warming up: waiting for "), "{output:?}");
 }
 
 /// A run whose output goes to a full disk aborts, because nobody would see its results.

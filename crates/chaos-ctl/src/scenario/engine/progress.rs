@@ -4,7 +4,7 @@ use std::iter::repeat;
 use std::time::{Duration, Instant};
 
 use super::{Engine, POLL_INTERVAL};
-use crate::events::monotonic_us;
+use crate::events::{counted, monotonic_us};
 use crate::exit::Failure;
 use crate::system::adapter::WarmUp;
 
@@ -17,8 +17,8 @@ const WARM_RESPONSES: u64 = 150;
 
 /// How long a run waits for the workload to make progress, unless the system has a longer timeout.
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(15);
-/// A run explains its silence once the warm-up has been extended by this much.
-const WARM_UP_NOTICE_DELAY: Duration = Duration::from_secs(15);
+/// The interval at which an extended warm-up prints its progress.
+const NOTICE_INTERVAL: Duration = Duration::from_secs(15);
 
 impl Engine {
     /// Runs the workload without faults for the scenario's warm-up time. A slow workload gets more
@@ -28,11 +28,11 @@ impl Engine {
         let ends_at = Instant::now() + self.scenario.warmup.0;
         let mut remaining = self.remaining_warm_up(before).await;
         let mut last_progress = ends_at;
-        let mut notice_at = Some(ends_at + WARM_UP_NOTICE_DELAY);
+        let mut notice_at = ends_at + NOTICE_INTERVAL;
         while remaining > 0 && last_progress.elapsed() < self.progress_timeout() {
-            if notice_at.take_if(|at| *at <= Instant::now()).is_some() {
-                let notice = "the workload is slow, so the warm-up takes longer";
-                self.faults.supervisor.journal().print_text(notice);
+            if notice_at <= Instant::now() {
+                notice_at = Instant::now() + NOTICE_INTERVAL;
+                self.print_warm_up_progress(remaining);
             }
             self.run_for(Duration::from_millis(100)).await?;
             let latest = self.remaining_warm_up(before).await;
@@ -61,13 +61,28 @@ impl Engine {
         }
     }
 
+    fn print_warm_up_progress(&mut self, remaining: u64) {
+        let unit = match self.faults.capabilities.system.adapter().warm_up() {
+            WarmUp::Commits => "more committed write",
+            WarmUp::Responses => "more successful operation",
+        };
+        let notice = format!("still warming up: waiting for {}", counted(remaining, unit));
+        self.faults.supervisor.journal().print_text(&notice);
+    }
+
     /// Waits until a write of each benchmark is acknowledged, because the verdict needs writes
     /// after the last fault. The workload may be slow, backing off, or resting.
     pub(super) async fn wait_for_writes(&mut self) -> Result<(), Failure> {
         let costs = self.faults.supervisor.journal().costs.clone();
         let since_us = monotonic_us();
-        let deadline = Instant::now() + self.progress_timeout();
-        while costs.writers_since(since_us) < self.clients.benches() && Instant::now() < deadline {
+        let timeout = self.progress_timeout();
+        let deadline = Instant::now() + timeout;
+        while costs.writers_since(since_us) < self.clients.benches() {
+            if deadline <= Instant::now() {
+                let notice = format!("writes did not resume within {timeout:?} of the recovery");
+                self.faults.supervisor.journal().print_text(&notice);
+                break;
+            }
             self.run_for(POLL_INTERVAL).await?;
         }
         Ok(())
