@@ -10,6 +10,8 @@ use crate::plan::{Draw, Trigger};
 
 /// How long a step waits for its trigger, unless the system defines a timeout.
 const TRIGGER_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long the first polls for a trigger wait for a node's status.
+const POLL_TIMEOUT_MIN: Duration = Duration::from_millis(20);
 
 /// The remaining steps of a sequence.
 #[derive(Debug)]
@@ -91,7 +93,10 @@ impl Sequence {
         draw: &Draw,
         faults: &mut FaultInjector,
     ) -> bool {
-        let view = faults.supervisor.observe_within(Duration::from_millis(20)).await;
+        // A paused node must not delay the step. The timeout grows with the wait, because a starved
+        // node may never respond within the shortest one.
+        let timeout = POLL_TIMEOUT_MIN.max(self.since.elapsed() / 20);
+        let view = faults.supervisor.observe_within(timeout).await;
         match trigger {
             Trigger::NewLeader => self.term < leader_term(faults),
             Trigger::FirstCommit if self.term == leader_term(faults) => {
