@@ -63,7 +63,7 @@ impl Engine {
 
     fn print_warm_up_progress(&mut self, remaining: u64) {
         let unit = match self.faults.capabilities.system.adapter().warm_up() {
-            WarmUp::Commits => "more committed write",
+            WarmUp::Commits => "more committed entry",
             WarmUp::Responses => "more successful operation",
         };
         let notice = format!("still warming up: waiting for {}", counted(remaining, unit));
