@@ -1,6 +1,7 @@
 //! Checks that there was enough load. A run without enough load or measurements is inconclusive.
 
 use chaos_files::check::{Check, CheckId, CheckResult};
+use chaos_files::fault::FaultResult;
 use chaos_files::load_report::{LoadReport, Service};
 use chaos_files::outage::Window;
 use lin_check::{Operation, Outcome as Ending};
@@ -26,12 +27,12 @@ pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
     let CheckedHistory::Checked(_, history) = evidence.checked else { return unfinished() };
     let Some(registers) = findings.clients.recorder(system) else { return unfinished() };
     let clock = |at_us: u64| at_us.saturating_sub(registers.started_mono_us) * 1000;
-    let (first_ns, last_ns) = match (evidence.faults.first(), evidence.faults.last()) {
-        (Some(first), Some(last)) => (clock(first.at_mono_us), clock(last.at_mono_us)),
+    let (first_ns, last_ns) = match fault_window(evidence.faults) {
+        Some(window) => (clock(window.from_us), clock(window.to_us)),
         // In a fault-free run, choose bounds that put every operation both before the first fault
         // and after the last one.
-        _ if evidence.is_fault_free() => (u64::MAX, 0),
-        _ => return inconclusive("no fault occurred".to_owned()),
+        None if evidence.is_fault_free() => (u64::MAX, 0),
+        None => return inconclusive("no fault occurred".to_owned()),
     };
     let successes = SuccessCounts::new(history.operations(), first_ns, last_ns);
     let requested = findings.run.scenario.load.mix.iter().filter(|(_, share)| **share > 0);
@@ -45,6 +46,16 @@ pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
         found => found,
     };
     Check::new(id, verdict, method, evidence)
+}
+
+/// The time from the first fault until all faults had ended and the cluster had recovered. A write
+/// in this window does not show that the cluster survived the faults.
+fn fault_window(faults: &[FaultResult]) -> Option<Window> {
+    let end_us = |fault: &FaultResult| {
+        let recovered_us = fault.whole_us.map(|time_us| fault.at_mono_us + time_us);
+        recovered_us.or(fault.until_mono_us).unwrap_or(fault.at_mono_us)
+    };
+    Some(Window { from_us: faults.first()?.at_mono_us, to_us: faults.iter().map(end_us).max()? })
 }
 
 /// Counts of successful operations.
@@ -241,6 +252,20 @@ mod tests {
         let (held, description) = verdict(1_100, 1_150, Some("get"));
         assert_eq!(held, CheckResult::Unknown);
         assert_eq!(description, "110 operations, but no successful get");
+    }
+
+    #[test]
+    fn fault_window_includes_overlapping_faults_and_the_recovery() {
+        let fault = |at_mono_us, until_us, whole_us| FaultResult {
+            at_mono_us,
+            until_mono_us: Some(until_us),
+            whole_us,
+            ..FaultResult::default()
+        };
+        let until = |to_us| Some(Window { from_us: 10, to_us });
+        assert_eq!(fault_window(&[]), None);
+        assert_eq!(fault_window(&[fault(10, 20, Some(15))]), until(25));
+        assert_eq!(fault_window(&[fault(10, 90, None), fault(30, 40, None)]), until(90));
     }
 
     #[test]

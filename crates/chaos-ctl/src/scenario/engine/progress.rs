@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use super::{Engine, POLL_INTERVAL};
 use crate::events::{counted, monotonic_us};
-use crate::exit::Failure;
+use crate::exit::{Failure, ProgramExit};
 use crate::system::adapter::WarmUp;
 
 /// The warm-up continues until this many entries are committed. It is several times the number that
@@ -79,9 +79,8 @@ impl Engine {
         let deadline = Instant::now() + timeout;
         while costs.writers_since(since_us) < self.clients.benches() {
             if deadline <= Instant::now() {
-                let notice = format!("writes did not resume within {timeout:?} of the recovery");
-                self.faults.supervisor.journal().print_text(&notice);
-                break;
+                let message = format!("writes did not resume within {timeout:?} of the recovery");
+                return Err(Failure::new(ProgramExit::Inconclusive, message));
             }
             self.run_for(POLL_INTERVAL).await?;
         }

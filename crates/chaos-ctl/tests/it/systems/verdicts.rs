@@ -104,6 +104,16 @@ fn run_waits_for_writes_after_the_last_fault() {
     lab.run(0, &["--set", "BUG=late"]);
 }
 
+/// Writes continue while the follower is down, and stop when it restarts.
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn run_is_inconclusive_if_writes_do_not_resume() {
+    let Some(lab) = Lab::new(&[("operations:", "timeout: 15s\noperations:")]) else { return };
+    lab.scenario(2, "kill: {target: follower, downtime: 500ms}");
+    let printed = lab.run(10, &["--set", "BUG=readonly"]);
+    assert_output(&printed, &["writes did not resume within 15s"], &[]);
+}
+
 #[test]
 fn node_with_missing_keys_is_reported() {
     let Some(lab) = Lab::new(&[]) else { return };
