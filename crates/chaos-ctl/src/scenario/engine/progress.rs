@@ -3,8 +3,10 @@
 use std::iter::repeat;
 use std::time::{Duration, Instant};
 
+use chaos_files::outage::Window;
+
 use super::{Engine, POLL_INTERVAL};
-use crate::events::{counted, monotonic_us};
+use crate::events::{counted, micros, monotonic_us};
 use crate::exit::{Failure, ProgramExit};
 use crate::system::adapter::WarmUp;
 
@@ -75,12 +77,12 @@ impl Engine {
     pub(super) async fn wait_for_writes(&mut self) -> Result<(), Failure> {
         let costs = self.faults.supervisor.journal().costs.clone();
         let since_us = monotonic_us();
-        let timeout = self.progress_timeout();
+        let timeout = self.recovery_timeout().max(PROGRESS_TIMEOUT);
         let deadline = Instant::now() + timeout;
         while costs.writers_since(since_us) < self.clients.benches() {
             if deadline <= Instant::now() {
-                let message = format!("writes did not resume within {timeout:?} of the recovery");
-                return Err(Failure::new(ProgramExit::Inconclusive, message));
+                let gap = costs.with_preferred(|pauses| pauses.current());
+                return Err(missing_writes(gap, since_us, timeout));
             }
             self.run_for(POLL_INTERVAL).await?;
         }
@@ -96,5 +98,35 @@ impl Engine {
     async fn committed(&mut self) -> u64 {
         let view = self.faults.supervisor.observe().await;
         view.responses().map(|(_, status)| status.commit_index).max().unwrap_or(0)
+    }
+}
+
+/// The error if a benchmark has had no acknowledged write within `timeout` of `since_us`. `gap` is
+/// the current write gap of the list client, which writes continuously. The cluster is at fault
+/// only if that client waited for most of this time: a benchmark can also stall, or write rarely.
+fn missing_writes(gap: Option<Window>, since_us: u64, timeout: Duration) -> Failure {
+    let waited_us = gap.map_or(0, |gap| gap.to_us.saturating_sub(gap.from_us.max(since_us)));
+    if waited_us > micros(timeout) / 2 {
+        let message =
+            format!("the nodes look healthy, but writes did not resume within {timeout:?}");
+        Failure::new(ProgramExit::NotRecovered, message)
+    } else {
+        let message = format!("a workload reported no successful write in the last {timeout:?}");
+        Failure::new(ProgramExit::Inconclusive, message)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn missing_writes_are_a_failure_only_if_the_client_was_waiting() {
+        let verdict = |gap| missing_writes(gap, 500, Duration::from_micros(100)).code;
+        let gap = |from_us, to_us| Some(Window { from_us, to_us });
+        assert_eq!(verdict(gap(400, 599)), ProgramExit::NotRecovered);
+        assert_eq!(verdict(gap(598, 599)), ProgramExit::Inconclusive, "its writes succeed");
+        assert_eq!(verdict(gap(100, 501)), ProgramExit::Inconclusive, "it stopped reporting");
+        assert_eq!(verdict(None), ProgramExit::Inconclusive, "it is not connected");
     }
 }

@@ -107,10 +107,10 @@ fn run_waits_for_writes_after_the_last_fault() {
 /// Writes continue while the follower is down, and stop when it restarts.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn run_is_inconclusive_if_writes_do_not_resume() {
+fn run_fails_if_writes_do_not_resume() {
     let Some(lab) = Lab::new(&[("operations:", "timeout: 15s\noperations:")]) else { return };
     lab.scenario(2, "kill: {target: follower, downtime: 500ms}");
-    let printed = lab.run(10, &["--set", "BUG=readonly"]);
+    let printed = lab.run(6, &["--set", "BUG=readonly"]);
     assert_output(&printed, &["writes did not resume within 15s"], &[]);
 }
 
