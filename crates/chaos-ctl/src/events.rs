@@ -13,4 +13,4 @@ pub(crate) use chaos_files::events::Event;
 pub(crate) use journal::{EventSink, Format, Journal, Traces};
 pub(crate) use raft_console::numbers::{HumanMicros, counted, grouped, micros};
 pub(crate) use summary::Summary;
-pub(crate) use text::{id_list, leads};
+pub(crate) use text::{id_list, leads, with_role};

@@ -163,7 +163,8 @@ pub(crate) fn leads(node: u64, term: u64) -> String {
     if term == 0 { format!("n{node} leads") } else { format!("n{node} leads (term {term})") }
 }
 
-fn with_role(node: u64, role: Role) -> String {
+/// Formats a node with its role, if that is known: `n1 leader`.
+pub(crate) fn with_role(node: u64, role: Role) -> String {
     if role == Role::Unknown { format!("n{node}") } else { format!("n{node} {role}") }
 }
 

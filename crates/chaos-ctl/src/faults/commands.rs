@@ -19,7 +19,7 @@ use super::manual_numbers::ManualNumbers;
 use super::record::{FaultRecord, names};
 use crate::NodeId;
 use crate::control::{CommandSocket, ControlCommand, ControlResponse, PendingCommand};
-use crate::events::{Event, HumanMicros, micros};
+use crate::events::{Event, HumanMicros, micros, with_role};
 use crate::exit::Failure;
 use crate::observe::View;
 use crate::plan::{Choice, Target};
@@ -261,9 +261,9 @@ impl FaultInjector {
                 if *cause == ExitCause::Timeout { " timed out, then SIGKILL" } else { "" };
             let signal = shutdown.signal;
             let took = HumanMicros(micros(*took));
+            let node = with_role(id.0, *role);
             lines.push(format!(
-                "{id} {role}, pid {pid}, {signal}{timeout_suffix}; exited after {took}: \
-                 {status_text}"
+                "{node}, pid {pid}, {signal}{timeout_suffix}; exited after {took}: {status_text}"
             ));
             self.manual.stopped.insert(*id);
         }
@@ -322,7 +322,8 @@ impl FaultInjector {
             let pid = self.supervisor.cluster().pid(*id).unwrap_or_default();
             let is_confirmed = self.supervisor.is_pause_confirmed(*id);
             let confirmation = if is_confirmed { "seen stopped" } else { "stop not confirmed" };
-            format!("{id} {}, pid {pid}, SIGSTOP, {confirmation}; {until}", view.role_of(*id))
+            let node = with_role(id.0, view.role_of(*id));
+            format!("{node}, pid {pid}, SIGSTOP, {confirmation}; {until}")
         };
         let lines = paused.iter().map(line).collect();
         let record = FaultRecord::new(None, FaultKind::Pause, paused);

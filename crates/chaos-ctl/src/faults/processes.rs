@@ -12,7 +12,7 @@ use super::active::{Undo, fault_duration};
 use super::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord, TIMED};
 use super::simulated_disks::HANG_TIMEOUT;
 use crate::NodeId;
-use crate::events::{HumanMicros, micros, monotonic_us};
+use crate::events::{HumanMicros, micros, monotonic_us, with_role};
 use crate::exit::{Failure, ProgramExit};
 use crate::observe::View;
 use crate::plan::Draw;
@@ -228,6 +228,6 @@ fn count_kills(record: &mut FaultRecord, exited: &[ExitedNode]) -> Result<(), Fa
 
 /// Formats nodes with their roles: `n1 leader, n2 follower`.
 pub(super) fn with_roles(nodes: &BTreeSet<NodeId>, view: &View) -> String {
-    let labels = nodes.iter().map(|id| format!("{id} {}", view.role_of(*id)));
+    let labels = nodes.iter().map(|id| with_role(id.0, view.role_of(*id)));
     labels.collect::<Vec<_>>().join(", ")
 }
