@@ -47,7 +47,7 @@ impl CheckId {
         match self {
             Self::NoCrash => "no node exited unexpectedly",
             Self::FaultsTookEffect => "the faults took effect",
-            Self::EnoughLoad => "enough load before the faults",
+            Self::EnoughLoad => "enough load",
             Self::ShortOutages => "write outages within limits",
             Self::Leases => "leases expire on time",
             Self::Calm => "the baseline run passed",

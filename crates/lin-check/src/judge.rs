@@ -128,8 +128,9 @@ impl Judgement {
             && unknown_writes > 0
         {
             let others = unknown_writes - took_effect;
+            let writes = if unknown_writes == 1 { "write" } else { "writes" };
             parts.push(format!(
-                "{unknown_writes} writes with unknown outcome: {took_effect} took effect, \
+                "{unknown_writes} {writes} with unknown outcome: {took_effect} took effect, \
                  {others} had no visible effect"
             ));
         }

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use super::FaultInjector;
 use super::active::fault_duration;
 use crate::NodeId;
+use crate::events::counted;
 use crate::plan::{Draw, Fault, Shape, down_max};
 
 /// How much longer than planned a fault may last.
@@ -105,7 +106,8 @@ impl FaultInjector {
             let description = match effect.writes_before {
                 None => "no other node became leader".to_owned(),
                 Some(_) => {
-                    format!("the other nodes acknowledged only {} writes", effect.writes_since)
+                    let writes = counted(effect.writes_since, "write");
+                    format!("the other nodes acknowledged {writes}")
                 }
             };
             active.record.inconclusive_reason = Some(format!("{description} in time"));

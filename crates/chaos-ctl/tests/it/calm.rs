@@ -136,7 +136,7 @@ fn a_scenario_without_faults_passes() {
     let yaml = "duration: 100ms\nexpect: {answers_within: 1m}\n";
     let printed = expect(0, start_run(&cluster, yaml, &["--config", "cluster.yaml"]));
     assert!(printed.contains("every request served"), "{printed}");
-    let skipped = "\nskipped  recovered, the faults took effect, enough load before the faults\n";
+    let skipped = "\nskipped  recovered, the faults took effect, enough load\n";
     assert!(printed.contains(skipped), "{printed}");
     assert!(
         printed.ends_with("the workload ran without faults, and all checks passed\n"),
