@@ -319,7 +319,9 @@ fn dropped_operations_fail_the_run() {
     let workload = ["-c", "1", "-z", "1s", "-r", "200k", "--op-deadline", "20ms", "--no-files"];
     let expecting = [&workload[..], &["--expect", "errors<0.1%"]].concat();
     let (code, stdout_text, printed) = report(&real, &expecting);
-    assert!(stdout_text.contains(" never sent)"), "{stdout_text}{printed}");
+    // The line wraps if it also counts operations that timed out.
+    let unwrapped = stdout_text.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(unwrapped.contains(" never sent)"), "{stdout_text}{printed}");
     assert_eq!(code, Some(6), "{stdout_text}{printed}");
     assert_eq!(report(&real, &workload).0, Some(4));
 }
