@@ -212,6 +212,9 @@ impl Display for Event {
             Self::SnapshotStarted { to, last } => {
                 write!(f, "starts sending snapshot {last} to {to}")
             }
+            Self::PeerLostEntries { peer, acknowledged } => {
+                write!(f, "resends the lost entries of {peer} up to {acknowledged}")
+            }
             Self::SnapshotInstalled { last } => write!(f, "installs snapshot {last}"),
         }
     }

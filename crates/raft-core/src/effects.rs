@@ -344,6 +344,14 @@ pub enum Event {
         /// The last entry of the snapshot.
         last: LogId,
     },
+    /// A peer has lost entries that it had acknowledged. The leader sends them again. Internal.
+    #[doc(hidden)]
+    PeerLostEntries {
+        /// The peer.
+        peer: NodeId,
+        /// The last entry that the peer had acknowledged.
+        acknowledged: Index,
+    },
     /// A snapshot from the leader replaced this node's state.
     SnapshotInstalled {
         /// The last entry of the snapshot.

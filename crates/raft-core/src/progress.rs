@@ -7,11 +7,14 @@ use core::time::Duration;
 use crate::chunk_flow::ChunkFlow;
 use crate::types::{Index, Instant, SnapshotMeta};
 
-/// The leader's view of a peer. `matched` never decreases within a term and an incarnation.
+/// The leader's view of a peer. `matched` decreases only in [`Peer::verify_match`].
 #[derive(Clone, Debug)]
 pub(crate) struct Peer {
     /// The last index up to which the peer's durable log is known to match the leader's log.
     pub(crate) matched: Index,
+    /// The former match index, while the leader is checking that the peer still has that entry.
+    /// Otherwise 0.
+    pub(crate) unverified: Index,
     /// When the peer last responded in this term, or when the leader started tracking it.
     pub(crate) heard: Instant,
     /// The last heartbeat round before the node became a peer.
@@ -79,6 +82,7 @@ impl Peer {
         let progress = Progress::Probe { next, waiting: None };
         Self {
             matched: Index(0),
+            unverified: Index(0),
             heard: now,
             before,
             acked_round: 0,
@@ -113,6 +117,19 @@ impl Peer {
         self.progress = Progress::Probe { next, waiting: None };
     }
 
+    /// Handles a sign that the peer has lost acknowledged entries. The sign may be a delayed
+    /// message, so the leader probes at the match index. Until the peer responds, the leader relies
+    /// on none of its entries, as a new leader would.
+    pub(crate) fn verify_match(&mut self) {
+        if self.matched == Index(0) {
+            return;
+        }
+        self.unverified = core::mem::take(&mut self.matched);
+        if !matches!(self.progress, Progress::Snapshot { .. }) {
+            self.probe(self.unverified.next());
+        }
+    }
+
     /// Handles a broken connection. In-flight appends are lost, and replication pauses until the
     /// peer responds to a heartbeat.
     pub(crate) fn on_unreachable(&mut self) {
@@ -129,6 +146,7 @@ impl Peer {
     /// entry that the leader can no longer send.
     pub(crate) fn on_matched(&mut self, index: Index, base: Index) {
         self.matched = self.matched.max(index);
+        self.unverified = Index(0);
         let matched = self.matched;
         match &mut self.progress {
             Progress::Probe { next, waiting } => {

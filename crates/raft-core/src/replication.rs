@@ -174,25 +174,13 @@ impl Node {
     }
 
     pub(crate) fn on_append_reply(&mut self, from: NodeId, reply: &AppendReply) {
-        if !self.reports_lost_entries(from, reply) && !self.record_contact(from) {
+        if !self.record_contact(from) {
             return;
         }
         match *reply {
             AppendReply::Matched { index } => self.on_matched(from, index),
             AppendReply::Conflict { rejected, hint } => self.on_conflict(from, rejected, hint),
         }
-    }
-
-    /// Whether a reply shows that a peer has lost acknowledged entries.
-    ///
-    /// Such a reply does not count towards CheckQuorum, because the leader cannot commit anything
-    /// more with this peer. If it kept the leader from stepping down, entries might stay
-    /// uncommitted indefinitely. The next leader will probe for the peer's actual match index. A
-    /// stale, reordered reply looks the same, but then the newer reply has already been counted.
-    fn reports_lost_entries(&self, from: NodeId, reply: &AppendReply) -> bool {
-        let AppendReply::Conflict { hint, .. } = reply else { return false };
-        let Role::Leader(leader) = &self.role else { return false };
-        leader.peers.get(from).is_some_and(|peer| hint.index < peer.matched)
     }
 
     fn on_matched(&mut self, from: NodeId, index: Index) {
@@ -239,8 +227,12 @@ impl Node {
         }
         if rejected.index <= peer.matched {
             // The peer has acknowledged this entry as durable under the same incarnation.
-            self.drop_message(from, DropReason::Contradiction);
+            peer.verify_match();
             return;
+        }
+        let acknowledged = core::mem::take(&mut peer.unverified);
+        if rejected.index <= acknowledged {
+            self.effects.events.push(Event::PeerLostEntries { peer: from, acknowledged });
         }
         // If nothing in the leader's log matches, the next append needs a compacted entry, which
         // triggers a snapshot.
@@ -312,12 +304,17 @@ impl Node {
     }
 
     pub(crate) fn on_heartbeat_reply(&mut self, from: NodeId, reply: &HeartbeatReply) {
-        // A reply without a round confirms nothing: the peer has lost entries, see
-        // [`Node::reports_lost_entries`].
-        if reply.round == NO_ROUND || !self.record_contact(from) {
+        if !self.record_contact(from) {
             return;
         }
         let Role::Leader(leader) = &mut self.role else { return };
+        if reply.round == NO_ROUND {
+            // The peer has lost entries, or is responding to a message from an earlier term.
+            if let Some(peer) = leader.peers.get_mut(from) {
+                peer.verify_match();
+            }
+            return;
+        }
         if leader.round < reply.round {
             self.drop_message(from, DropReason::Malformed);
             return;

@@ -149,9 +149,9 @@ fn perform(node: &mut Node, now: Instant, op: &Op) {
 }
 
 proptest! {
-    /// The match index never decreases, and the next index always exceeds it. Only entries that
-    /// were actually sent count as sent. In-flight appends stay within their count and byte limits,
-    /// and the byte accounting stays exact however many messages are lost.
+    /// The match index only grows or is reset, and the next index always exceeds it. Only entries
+    /// that were actually sent count as sent. In-flight appends stay within their count and byte
+    /// limits, and the byte accounting stays exact however many messages are lost.
     #[test]
     fn progress_keeps_its_invariants(ops in ops()) {
         let mut node = leader();
@@ -181,7 +181,8 @@ proptest! {
             }
             let Role::Leader(leader) = &node.role else { panic!("the leader stepped down") };
             let peer = leader.peers.get(PEER).expect("a member");
-            prop_assert!(matched <= peer.matched, "{matched} after {op:?}: {peer:?}");
+            let is_reset = (peer.matched, peer.unverified) == (Index(0), matched);
+            prop_assert!(matched <= peer.matched || is_reset, "{matched} after {op:?}: {peer:?}");
             matched = peer.matched;
             prop_assert!(matched < peer.next(), "after {op:?}: {peer:?}");
             let Progress::Replicate { next, inflight } = &peer.progress else { continue };

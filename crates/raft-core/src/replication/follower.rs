@@ -26,7 +26,16 @@ impl Node {
         }
         let received = self.record_received(last_match);
         self.commit = self.commit.max(commit.min(received));
+        if self.lost_commit != Index(0) && self.has_all_committed(commit) {
+            self.lost_commit = Index(0);
+        }
         self.send_after_persist(from, Body::AppendReply(AppendReply::Matched { index: received }));
+    }
+
+    /// Whether the log has every entry that was committed when the leader reported `commit`. Until
+    /// it commits an entry of its own term, a leader may not know them all.
+    fn has_all_committed(&self, commit: Index) -> bool {
+        self.log.term_at(commit) == Some(self.hard_state.term)
     }
 
     /// Finds the new entries in an append, and truncates any that conflict with them. Returns
@@ -111,8 +120,8 @@ impl Node {
         }
         if self.log.last().index < heartbeat.commit {
             // The leader knows that this node held entries up to this index durably, but the node
-            // no longer has them. The reply confirms nothing. It only lets the leader check this
-            // node's incarnation.
+            // no longer has them. The reply confirms nothing. It makes the leader check this node's
+            // incarnation, and then send the entries again.
             let none = Index(0);
             let reply = self.heartbeat_reply(NO_ROUND, none, none);
             self.send_after_persist(from, Body::HeartbeatReply(reply));
@@ -120,9 +129,6 @@ impl Node {
             self.drop_message(from, DropReason::Forgotten);
             return;
         }
-        // The current leader does not expect entries that are missing here, whatever an earlier
-        // leader expected.
-        self.lost_commit = Index(0);
         // A heartbeat's commit index never exceeds what this node has acknowledged in this term,
         // possibly before a restart. The logs therefore match up to it.
         let received = self.record_received(heartbeat.commit);

@@ -249,6 +249,11 @@ impl Reporter {
                 tracing::info!(%node, members = %membership, "membership changed");
             }
             Event::Dropped { from, reason } => self.on_dropped(from, view.term, reason),
+            Event::PeerLostEntries { peer, acknowledged } => tracing::warn!(
+                %node, %peer, %acknowledged,
+                "disk fault: a follower has lost log entries that it had acknowledged. Sending \
+                 them again. Check that its disk honours fsync"
+            ),
             Event::Stranger { by, known } => self.on_incarnation_mismatch(by, known),
             Event::SnapshotStarted { .. } | Event::SnapshotInstalled { .. } => {
                 self.on_snapshot(&event);
@@ -293,11 +298,9 @@ impl Reporter {
             self.logged_lost_entries = Some((from, term));
             tracing::warn!(
                 %node, leader = %from, %term,
-                "this node has lost log entries that it had acknowledged: its data directory is \
-                 new or a stale copy, or its WAL tail was corrupted. It is ignoring this leader \
-                 and does not count towards a quorum. Stop it and restore its latest data \
-                 directory. If that is lost, re-add the node as a new member: {}",
-                self.rejoin_commands
+                "this node has lost log entries that it had acknowledged: its disk lost writes, or \
+                 its data directory is new or a stale copy. The leader sends them again, unless \
+                 the directory is new. Until then, the node does not count towards a quorum"
             );
         } else if let DropReason::OtherDisk { of } = reason
             && self.logged_incarnation_conflict != Some((from, term))

@@ -38,9 +38,9 @@ async fn lost_disk_rejoins_with_the_logged_commands() {
 }
 
 /// A node is restarted with an older copy of its data directory, while the leader knows which
-/// entries it had before. The node logs this once, even without new writes, and does not advance.
+/// entries it had before. Both log this once, even without new writes, and the node catches up.
 #[tokio::test]
-async fn an_older_copy_of_a_disk_is_noticed() {
+async fn a_node_on_an_older_copy_of_its_disk_catches_up() {
     let more = "raft: {snapshot: {entries: 4, trailing: 1}}\n";
     let mut cluster = Cluster::with(3, more);
     cluster.start_all();
@@ -71,14 +71,11 @@ async fn an_older_copy_of_a_disk_is_noticed() {
 
     let message = "its data directory is new or a stale copy";
     until("the warning", async || cluster.log(victim).contains(message)).await;
-    until("more heartbeats", async || cluster.status(victim).await.messages_dropped > 10).await;
+    let last_index = cluster.status(leader).await.last_index;
+    until("the lost entries", async || last_index <= cluster.status(victim).await.applied_index)
+        .await;
     assert_eq!(cluster.log(victim).matches(message).count(), 1, "{}", cluster.log(victim));
-    let command = format!("set-config --file {} --reconcile", cluster.config().display());
-    cluster.wait_for_log(victim, &command);
-    let at_leader = cluster.status(leader).await;
-    let at_victim = cluster.status(victim).await;
-    let peer = at_leader.peers.iter().find(|peer| peer.id == victim).unwrap();
-    assert!(at_victim.last_index < peer.match_index, "{at_victim:?} {peer:?}");
+    assert_eq!(cluster.log(leader).matches("disk fault").count(), 1, "{}", cluster.log(leader));
 }
 
 /// For a corrupt data directory, the hint contains the same commands, after the advice to restore

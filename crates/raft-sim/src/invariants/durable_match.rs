@@ -1,10 +1,10 @@
 //! If a leader considers an entry durable at a peer, the entry is durable there. The leader's match
 //! index for a peer does not decrease while the leader stays in office and the peer keeps its
-//! membership entry (§5.3).
+//! membership entry (§5.3), unless the peer has denied having that entry.
 
 use std::collections::BTreeMap;
 
-use raft_core::{Index, MemberId, NodeId, RoleName, Term};
+use raft_core::{AppendReply, Body, Index, MemberId, Message, NodeId, RoleName, Term};
 
 use super::{Invariant, Ledger, Life, View};
 
@@ -12,6 +12,8 @@ use super::{Invariant, Ledger, Life, View};
 pub(super) struct DurableMatch {
     /// For each leader, its process, its term and its match index for each peer.
     leaders: BTreeMap<NodeId, Leadership>,
+    /// The highest index that each peer has denied having in a term. The denial may arrive late.
+    denied: BTreeMap<(NodeId, Term), Index>,
 }
 
 #[derive(Default)]
@@ -24,6 +26,18 @@ struct Leadership {
 impl Invariant for DurableMatch {
     fn name(&self) -> &'static str {
         "acknowledged entries stay on disk"
+    }
+
+    fn on_send(&mut self, message: &Message) -> Result<(), String> {
+        let index = match &message.body {
+            Body::AppendReply(AppendReply::Conflict { rejected, .. }) => rejected.index,
+            // A response without a round denies any entry.
+            Body::HeartbeatReply(reply) if reply.round == 0 => Index(u64::MAX),
+            _ => return Ok(()),
+        };
+        let denied = self.denied.entry((message.from, message.term)).or_default();
+        *denied = index.max(*denied);
+        Ok(())
     }
 
     fn on_turn(&mut self, ledger: &Ledger, view: &View<'_>) -> Result<(), String> {
@@ -44,13 +58,14 @@ impl Invariant for DurableMatch {
             let key = (peer.id, members.member_id(peer.id));
             let before = leadership.matched.get(&key).copied().unwrap_or_default();
             matched.insert(key, peer.matched);
-            if peer.matched < before {
+            let denied = self.denied.get(&(peer.id, node.term())).copied().unwrap_or_default();
+            if peer.matched < before && denied < before {
                 return Err(format!(
                     "leader {id} lowers its match index for {} from {before} to {}",
                     peer.id, peer.matched
                 ));
             }
-            if peer.matched == before {
+            if peer.matched <= before {
                 continue;
             }
             let Some(entry) = node.id_at(peer.matched) else { continue };
