@@ -93,6 +93,8 @@ pub use state::LEVEL_MAX;
 pub use state_machine::MachineLimits;
 pub use state_machine::{Image, Invalid, StateMachine};
 pub use status::{PeerStatus, Status};
+#[doc(hidden)]
+pub use wal::TRAILER_DELAY;
 pub use wal::inspection::{LogInspection, SegmentInspection};
 pub use wal::{
     Cut, Durable, PrepareJob, Prepared, Recovered, RecoveryReport, Wal, WalOptions, WalStats,

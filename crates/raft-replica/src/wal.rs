@@ -24,6 +24,7 @@ mod recover;
 mod segment;
 mod space;
 mod spare;
+mod trailer;
 
 use std::collections::VecDeque;
 use std::io;
@@ -40,6 +41,8 @@ use format::{FIRST_FRAME, FRAME_HEADER, LogOwner, SegmentHeader, padded};
 use log_metadata::LogMetadata;
 pub use spare::{PrepareJob, Prepared};
 use spare::{RetiredSegment, Spare, segment_len};
+pub use trailer::TRAILER_DELAY;
+use trailer::{Trailer, frame_capacity, len_with_trailer};
 
 /// The maximum size of the first segment, and of segments that are created inline, blocking the
 /// writer. Filling one takes about 4 ms. All others are full size and preallocated in the
@@ -107,7 +110,7 @@ pub struct RecoveryReport {
 /// Non-zero bytes after the last frame.
 ///
 /// They come from a torn write that was never acknowledged, or from a recycled file's previous use.
-/// Corrupt frames at the end of the WAL look the same.
+/// A write that was corrupted after a crash right after it looks the same.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cut {
     /// The segment.
@@ -267,16 +270,10 @@ impl Wal {
         jobs: Vec<Persist>,
         on_written: &mut dyn FnMut(),
     ) -> Result<Durable, DiskError> {
-        if let Some(error) = &self.poisoned {
-            return Err(error.again());
-        }
-        let records = self.encode(&jobs);
-        if records != 0
-            && let Err(error) = self.write(&jobs, records, on_written)
-        {
-            self.poisoned = Some(error.again());
-            return Err(error);
-        }
+        self.unless_poisoned(|wal| match wal.encode(&jobs) {
+            0 => Ok(()),
+            records => wal.write(&jobs, records, on_written),
+        })?;
         let mut then_send = Vec::new();
         for job in jobs {
             assert!(self.seq < job.seq, "persist {} comes after {}", job.seq, self.seq);
@@ -284,6 +281,17 @@ impl Wal {
             then_send.extend(job.then_send);
         }
         Ok(Durable { seq: self.seq, then_send })
+    }
+
+    /// Runs a write, unless an earlier one has failed.
+    fn unless_poisoned(
+        &mut self,
+        write: impl FnOnce(&mut Self) -> Result<(), DiskError>,
+    ) -> Result<(), DiskError> {
+        if let Some(error) = &self.poisoned {
+            return Err(error.again());
+        }
+        write(self).inspect_err(|error| self.poisoned = Some(error.again()))
     }
 
     /// Returns a background job that preallocates a spare or removes retired segments, if either is
@@ -328,7 +336,7 @@ impl Wal {
     /// undersized, because that would fill up too soon.
     fn is_spare_due(&self) -> bool {
         let SegmentInfo { len, .. } = self.active.segment_info;
-        let is_urgent = self.full || len < self.segment_bytes || len / 2 <= self.active.end;
+        let is_urgent = self.full || len < self.segment_bytes || frame_capacity(len) / 2 <= self.active.end;
         is_urgent || !self.retired.is_empty()
     }
 
@@ -363,7 +371,7 @@ impl Wal {
         on_written: &mut dyn FnMut(),
     ) -> Result<(), DiskError> {
         let end = self.active.end.saturating_add(padded(self.frame.len() as u64));
-        if end <= self.active.segment_info.len {
+        if end <= frame_capacity(self.active.segment_info.len) {
             self.update_metadata(jobs);
             self.append(records, on_written)?;
         } else {
@@ -406,6 +414,7 @@ impl Wal {
         on_written();
         active.file.sync_data().during("sync", path)?;
         active.end += frame.len() as u64;
+        active.needs_trailer = true;
         Ok(())
     }
 
@@ -414,7 +423,7 @@ impl Wal {
         let mut frame = vec![0; FRAME_HEADER];
         record::put_head(&mut frame, before);
         frame.extend_from_slice(&self.frame[FRAME_HEADER..]);
-        let needed = FIRST_FRAME + padded(frame.len() as u64);
+        let needed = len_with_trailer(FIRST_FRAME + frame.len() as u64);
         let spare = self.take_spare(needed)?;
         let old = &self.active;
         let header = SegmentHeader {
@@ -426,7 +435,8 @@ impl Wal {
             previous_checksum: old.checksum,
         };
         let new = start_segment(&*self.disk, &self.dir, spare, &header, &mut frame, records + 1)?;
-        let old = std::mem::replace(&mut self.active, new);
+        let mut old = std::mem::replace(&mut self.active, new);
+        old.write_trailer(Trailer { frame: header.first_frame, has_successor: true })?;
         self.sealed.push_back(old.segment_info);
         self.frame = frame;
         self.stats.rolls += 1;

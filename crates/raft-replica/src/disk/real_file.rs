@@ -38,7 +38,8 @@ impl DiskFile for RealFile {
     }
 
     fn write_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.writer = None;
+        // The writer caches only bytes before its end.
+        self.writer.take_if(|writer| offset < writer.end());
         self.file.cached()?.write_all_at(data, offset)
     }
 

@@ -20,6 +20,8 @@ pub(super) struct ActiveSegment {
     pub(super) next_frame: u64,
     /// Checksum of the last frame.
     pub(super) checksum: u32,
+    /// Whether the last frame could be taken for a torn write. A segment's first frame cannot.
+    pub(super) needs_trailer: bool,
 }
 
 impl ActiveSegment {
@@ -51,6 +53,7 @@ pub(super) fn start_segment(
         end: FIRST_FRAME,
         next_frame: header.first_frame,
         checksum: header.seed(),
+        needs_trailer: false,
     };
     active.seal(frame, records);
     let bytes = [&header.encode(), frame.as_slice()].concat();

@@ -5,7 +5,7 @@
 //! and a frame is only written once the previous one is durable. Any other invalid frame is
 //! corruption, and recovery fails, because truncating the WAL in the middle would lose votes and
 //! entries. A crash cannot change a segment's length either, because the file is preallocated
-//! before the rename.
+//! before the rename. Nor can it tear a frame that the [trailer](super::trailer) names.
 //!
 //! Each segment starts with a checkpoint of everything but the entries. Recovery therefore reads
 //! the segments newest first, and stops once it has all entries that are not compacted.
@@ -44,6 +44,9 @@ pub(super) fn recover(
     let (mut segments, replay) =
         read_needed(disk, dir, owner).map_err(|error| diagnose(disk, dir, owner, error))?;
     let cut = segments.last_mut().expect("there is at least one segment").rewrite_end()?;
+    if let [.., previous, last] = &mut segments[..] {
+        previous.rewrite_trailer(&last.header, disk)?;
+    }
     sync(disk, &mut segments)?;
     let report = RecoveryReport { segments: segments.len() as u64, frames: replay.frames, cut };
     let Replay { log_metadata, mut extents, entries, .. } = replay;
@@ -59,6 +62,7 @@ pub(super) fn recover(
         entries: entries.into(),
     };
     let active = ActiveSegment {
+        needs_trailer: last.needs_trailer(),
         segment_info,
         file: last.file,
         seed: last.header.seed(),

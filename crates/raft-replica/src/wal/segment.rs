@@ -1,6 +1,7 @@
 //! Reads a segment frame by frame.
 
 use std::io;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
@@ -8,8 +9,9 @@ use bytes::Bytes;
 use super::checksums::Checksums;
 use super::format::{FIRST_FRAME, FRAME_HEADER, FrameHeader, LogOwner, SECTOR, SegmentHeader};
 use super::recover::Replay;
-use super::{Cut, record, spare};
-use crate::disk::{Disk, DiskFile};
+use super::trailer::Trailer;
+use super::{Cut, record, segment_path, spare};
+use crate::disk::{Disk, DiskFile, sync_parent};
 use crate::error::{IoContext as _, StorageError};
 
 /// A segment that is being read.
@@ -24,7 +26,9 @@ pub(super) struct Segment {
     pub(super) end: u64,
     pub(super) next_frame: u64,
     pub(super) checksum: u32,
-    /// Whether the bytes after `end` are known to be zero.
+    /// Whether the last segment has a trailer after `end`.
+    has_trailer: bool,
+    /// Whether the bytes after `end`, except for the trailer, are known to be zero.
     is_tail_zero: bool,
 }
 
@@ -63,6 +67,7 @@ impl Segment {
             end: FIRST_FRAME,
             next_frame: header.first_frame,
             checksum: header.seed(),
+            has_trailer: false,
             is_tail_zero: false,
         })
     }
@@ -103,7 +108,9 @@ impl Segment {
         if self.end == FIRST_FRAME {
             return Err(self.corrupt("invalid first frame"));
         }
-        self.is_tail_zero = self.rest_is_zero()?;
+        self.check_trailer()?;
+        let [before, after] = self.tail();
+        self.is_tail_zero = self.is_zero(before)? && self.is_zero(after)?;
         if self.is_tail_zero {
             return Ok(());
         }
@@ -112,6 +119,54 @@ impl Segment {
             return Err(self.corrupt(&reason));
         }
         Ok(())
+    }
+
+    /// Checks that the trailer of the last segment names no frame after those that were read.
+    fn check_trailer(&mut self) -> Result<(), StorageError> {
+        let trailer = Trailer::read(&*self.file, self.header.seed(), self.end);
+        let Some(trailer) = trailer.during("read", &self.path)? else { return Ok(()) };
+        if trailer.has_successor && trailer.frame == self.next_frame {
+            let dir = self.path.parent().expect("a segment is in a directory");
+            let next = segment_path(dir, self.header.number + 1);
+            return Err(StorageError::corrupt(&next, None, "this segment is missing"));
+        }
+        if self.next_frame <= trailer.frame {
+            return Err(self.corrupt("invalid frame, although its write had completed"));
+        }
+        self.has_trailer = true;
+        Ok(())
+    }
+
+    /// The bytes after the frames: those before the trailer, and those after it.
+    fn tail(&self) -> [Range<u64>; 2] {
+        if !self.has_trailer {
+            return [self.end..self.len, self.len..self.len];
+        }
+        let trailer = Trailer::offset(self.end);
+        [self.end..trailer, trailer + SECTOR as u64..self.len]
+    }
+
+    /// Whether the last frame could be taken for a torn write, unless a trailer is durable.
+    pub(super) fn needs_trailer(&self) -> bool {
+        self.last_frame != FIRST_FRAME
+    }
+
+    /// Writes the trailer that names the segment's successor, without syncing it. The roll may have
+    /// been interrupted or made by an older version, or its fsync may have failed.
+    pub(super) fn rewrite_trailer(
+        &mut self,
+        next: &SegmentHeader,
+        disk: &dyn Disk,
+    ) -> Result<(), StorageError> {
+        let seed = self.header.seed();
+        let trailer = Trailer { frame: next.first_frame, has_successor: true };
+        let found = Trailer::read(&*self.file, seed, next.previous_end).unwrap_or(None);
+        if found != Some(trailer) {
+            // The successor's name must be durable first.
+            sync_parent(disk, &self.path)?;
+        }
+        let written = trailer.write(&mut *self.file, seed, next.previous_end, self.len);
+        Ok(written.during("write", &self.path)?)
     }
 
     /// Checks the file length. A truncated file may have lost frames, which zero-filling would
@@ -200,7 +255,9 @@ impl Segment {
         file.write_at(self.last_frame, &frame).during("write", path)?;
         let cut = self.find_cut()?;
         if cut.is_some() {
-            spare::zero(&mut *self.file, self.end, self.len).during("repair", &self.path)?;
+            for Range { start, end } in self.tail() {
+                spare::zero(&mut *self.file, start, end).during("repair", &self.path)?;
+            }
         }
         Ok(cut)
     }
@@ -218,12 +275,12 @@ impl Segment {
         Ok(Some(Cut { path: path.clone(), offset: self.end, torn }))
     }
 
-    fn rest_is_zero(&mut self) -> Result<bool, StorageError> {
+    fn is_zero(&mut self, range: Range<u64>) -> Result<bool, StorageError> {
         const CHUNK_BYTES: usize = 1 << 16;
         let zeros = vec![0; CHUNK_BYTES];
-        let mut offset = self.end;
-        while offset < self.len {
-            let count = usize::try_from(self.len - offset)
+        let mut offset = range.start;
+        while offset < range.end {
+            let count = usize::try_from(range.end - offset)
                 .map_or(CHUNK_BYTES, |rest| rest.min(CHUNK_BYTES));
             let chunk = self.window.get(&*self.file, offset, count).during("read", &self.path)?;
             if chunk != &zeros[..chunk.len()] {

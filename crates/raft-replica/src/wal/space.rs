@@ -11,7 +11,8 @@ use raft_core::Persist;
 
 use super::format::{FIRST_FRAME, padded};
 use super::spare::{PrepareJob, Prepared, RetiredSegment, Spare};
-use super::{SMALL_SEGMENT_BYTES, SegmentInfo, Wal, record};
+use super::trailer::{frame_capacity, len_with_trailer};
+use super::{SMALL_SEGMENT_BYTES, Wal, record};
 use crate::error::DiskError;
 
 /// If there is no space for another segment, this fraction (1/4) of the current segment is reserved
@@ -34,7 +35,7 @@ impl Wal {
         }
         let mut head = Vec::new();
         record::put_head(&mut head, &self.log_metadata);
-        let needed = FIRST_FRAME + padded(head.len() as u64 + self.frame.len() as u64);
+        let needed = len_with_trailer(FIRST_FRAME + head.len() as u64 + self.frame.len() as u64);
         if self.spare.as_ref().is_some_and(|spare| needed <= spare.len) {
             return Ok(());
         }
@@ -61,14 +62,14 @@ impl Wal {
 
     /// Bytes left in the current segment.
     fn remaining(&self) -> u64 {
-        self.active.segment_info.len.saturating_sub(self.active.end)
+        frame_capacity(self.active.segment_info.len).saturating_sub(self.active.end)
     }
 
     /// Whether there is no space for the next segment, and the current segment is nearly full. The
     /// rest should then be kept for votes and other hard state.
     pub fn is_short_of_space(&self) -> bool {
-        let SegmentInfo { len, .. } = self.active.segment_info;
-        self.full && self.spare.is_none() && self.remaining() <= len / RESERVE_DIVISOR
+        let capacity = frame_capacity(self.active.segment_info.len);
+        self.full && self.spare.is_none() && self.remaining() <= capacity / RESERVE_DIVISOR
     }
 
     /// Whether the disk had no space for another segment. The WAL does not retry until

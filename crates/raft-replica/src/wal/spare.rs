@@ -222,5 +222,5 @@ pub(super) fn segment_len(segment_bytes: u64) -> u64 {
     padded(segment_bytes.max(SEGMENT_BYTES_MIN))
 }
 
-/// A shorter segment could contain little more than its `head` record.
-const SEGMENT_BYTES_MIN: u64 = 8 << 10;
+/// A shorter segment could contain little more than its `head` record and its trailer.
+const SEGMENT_BYTES_MIN: u64 = 12 << 10;

@@ -36,3 +36,4 @@ mod wal_corruption;
 mod wal_crash;
 mod wal_restart;
 mod wal_space;
+mod wal_trailer;

@@ -427,7 +427,8 @@ fn a_log_with_rare_snapshots_recycles_its_files() {
         compact(&mut wal, seq, last);
         runs += 1;
     }
-    assert_eq!(disk.writes_and_syncs().0, runs, "no file is zero-filled");
+    // Each of the five rolls also writes a trailer.
+    assert_eq!(disk.writes_and_syncs().0, runs + 5, "no file is zero-filled");
 }
 
 /// If `prepare` is never called, the WAL removes covered segments when it starts a new one.

@@ -18,7 +18,8 @@ fn frames(bytes: &[u8]) -> Vec<(usize, usize)> {
         let len =
             bytes.get(at..at + 4).map_or(0, |len| u32::from_le_bytes(len.try_into().unwrap()));
         let len = usize::try_from(len).unwrap();
-        if len == 0 {
+        // The trailer has a payload of one byte.
+        if len <= 1 {
             return found;
         }
         found.push((at, at + 24 + len));

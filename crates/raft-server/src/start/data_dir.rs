@@ -184,9 +184,8 @@ pub(super) fn log_wal_truncation(node: NodeId, report: &OpenReport) {
     if *torn {
         tracing::warn!(
             %node, %file, offset, %last_index,
-            "truncated a torn write at the end of the WAL. This is normal after a crash, and the \
-             write was never acknowledged. If there was no crash, the disk corrupted the last \
-             write"
+            "truncated a torn write at the end of the WAL. This is normal after a crash during a \
+             write, which was then never acknowledged"
         );
     } else {
         tracing::info!(

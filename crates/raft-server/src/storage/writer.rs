@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use raft_core::{Entry, Persist};
 pub(crate) use raft_replica::driver::Space;
-use raft_replica::{Durable, PrepareJob, Prepared, StateMachine, Wal};
+use raft_replica::{DiskError, Durable, PrepareJob, Prepared, StateMachine, TRAILER_DELAY, Wal};
 use tokio::sync::mpsc;
 
 use super::queue::Queue;
@@ -90,12 +90,12 @@ impl<S: StateMachine> Writer<S> {
     pub(crate) fn run(mut self) {
         self.prepare();
         while let Some(jobs) = self.next_jobs() {
-            if self.wal.is_full() && jobs.is_empty() {
-                self.wal.try_again();
+            if jobs.is_empty() {
+                self.on_idle();
             }
             let persists = self.collect_persists(jobs);
             if !self.persist(persists) {
-                return;
+                break;
             }
             self.prepare();
             self.report_space(if self.wal.is_short_of_space() {
@@ -104,15 +104,28 @@ impl<S: StateMachine> Writer<S> {
                 Space::Enough
             });
         }
+        // The node has stopped, and an embedding application may have removed the directory.
+        if let Err(error) = self.wal.write_trailer() {
+            tracing::warn!(%error, "could not close the WAL");
+        }
     }
 
-    /// Waits for jobs. If the disk is full, the wait is short, because space may become free
-    /// without a new job.
+    /// Waits for jobs. The result is empty if there is work for an idle writer.
     fn next_jobs(&self) -> Option<VecDeque<Job>> {
-        if self.wal.is_full() {
+        if self.wal.needs_trailer() {
+            self.jobs.take_all_timeout(TRAILER_DELAY)
+        } else if self.wal.is_full() {
             self.jobs.take_all_timeout(POLL_INTERVAL)
         } else {
             self.jobs.take_all()
+        }
+    }
+
+    fn on_idle(&mut self) {
+        self.wal.write_trailer().unwrap_or_else(|error| fail(&error));
+        if self.wal.is_full() {
+            // Space may become free without a new job.
+            self.wal.try_again();
         }
     }
 
@@ -140,9 +153,10 @@ impl<S: StateMachine> Writer<S> {
             let count = next_batch_len(&persists);
             if let Err(error) = self.wal.make_room(&persists[..count]) {
                 if !error.is_full() {
-                    fatal::exit(&error, format_args!("could not write to the WAL: {error}"));
+                    fail(&error);
                 }
                 self.report_space(Space::Out);
+                self.wal.write_trailer().unwrap_or_else(|error| fail(&error));
                 let Some(more) = self.jobs.take_all_timeout(POLL_INTERVAL) else { return false };
                 persists.extend(self.collect_persists(more));
                 continue;
@@ -177,7 +191,7 @@ impl<S: StateMachine> Writer<S> {
                 self.stats.update(&self.wal);
                 durable
             }
-            Err(error) => fatal::exit(&error, format_args!("could not write to the WAL: {error}")),
+            Err(error) => fail(&error),
         }
     }
 
@@ -207,6 +221,11 @@ impl<S: StateMachine> Writer<S> {
             drop(self.preparations.push(job));
         }
     }
+}
+
+/// Exits after a failed WAL write or fsync.
+fn fail(error: &DiskError) -> ! {
+    fatal::exit(error, format_args!("could not write to the WAL: {error}"))
 }
 
 /// How many [`Persist`] requests fit in the next batch.
