@@ -30,6 +30,7 @@ raft:
 storage:
   dir: ../.raft/{name}/n{id}    # Paths are relative to this file.
   segment: 64MiB                # WAL segment size.
+  # scrub_interval: 1h          # Pause between background checks for corrupt files.
   # memory: 4GiB                # Default: half of the memory available to the process.
   # quota: 2GiB                 # Total size of keys and values. Default: two thirds of `memory`.
 

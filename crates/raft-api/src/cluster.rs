@@ -60,6 +60,8 @@ pub struct ClusterSpec {
     pub raft: RaftConfig,
     /// WAL settings.
     pub storage: StorageConfig,
+    /// The pause between two background scrubs of a node's files.
+    pub scrub_interval: Duration,
     /// Settings for starting and stopping processes.
     pub runner: RunnerConfig,
     /// Whether the cluster uses TLS.

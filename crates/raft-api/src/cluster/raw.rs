@@ -167,6 +167,10 @@ pub(super) struct Storage {
     /// The size of a WAL segment.
     #[cfg_attr(test, schemars(transform = &settings::SEGMENT))]
     pub(super) segment: Option<ByteSize>,
+    /// The pause between two scrubs. A scrub verifies the files that the node needs for its next
+    /// start, and the node rewrites any corrupt file from memory.
+    #[cfg_attr(test, schemars(transform = &settings::SCRUB_INTERVAL))]
+    pub(super) scrub_interval: Option<HumanDuration>,
     /// The total memory budget for the state machine, the revision history, the Raft log and any
     /// snapshot in progress. The process may use up to twice this amount. Default: half of the
     /// memory available to the process.

@@ -85,6 +85,13 @@ pub const SEGMENT: Setting<ByteSize> = Setting {
     max: ByteSize(1 << 30),
 };
 
+pub const SCRUB_INTERVAL: Setting<HumanDuration> = Setting {
+    key: "storage.scrub_interval",
+    default: HumanDuration(Duration::from_hours(1)),
+    min: HumanDuration(Duration::from_millis(100)),
+    max: TEN_YEARS,
+};
+
 pub const MEMORY: Limits<ByteSize> =
     Limits { key: "storage.memory", min: ByteSize(MemoryLimits::MEMORY_MIN), max: SIZE_MAX };
 

@@ -138,6 +138,7 @@ fn check(
         history: history(&source, &storage)?,
         node_options,
         storage: storage_config(&source, &storage)?,
+        scrub_interval: settings::SCRUB_INTERVAL.value(&source, storage.scrub_interval)?.0,
         memory_limits: memory_limits(&source, &storage)?,
         runner: runner(&source, runner_section, &base, &cluster.name, &logs_dir)?,
         name: cluster.name.clone(),

@@ -85,6 +85,13 @@ fn the_shipped_file_shows_the_defaults() {
     assert_eq!(addresses(&shipped), addresses(&bare));
 }
 
+#[test]
+fn the_scrub_interval_defaults_to_an_hour() {
+    assert_eq!(load_ok("nodes: [id: 1]").scrub_interval, Duration::from_hours(1));
+    let config = load_ok("nodes: [id: 1]\nstorage: {scrub_interval: 100ms}");
+    assert_eq!(config.scrub_interval, Duration::from_millis(100));
+}
+
 /// Addresses in the short form, in the long form and without any address, and empty sections.
 #[test]
 fn addresses_follow_from_what_is_given() {
@@ -288,6 +295,7 @@ fn errors_in_settings_are_reported_with_their_position() {
             "",
         ),
         ("nodes: [id: 1]\nstorage: {segment: 2GiB}", (2, 20), "exceeds the maximum of 1GiB", ""),
+        ("nodes: [id: 1]\nstorage: {scrub_interval: 0s}", (2, 27), "the minimum of 100ms", ""),
         ("nodes: [{id: 1}, {id: 2}]\nstorage: {dir: x}", (2, 16), "share a directory", "{id}"),
         ("nodes: [id: 1]\nstorage: {dir: '{nid}'}", (2, 16), "placeholder", "the placeholders are"),
         ("nodes: [id: 1]\nrunner: {logs: {dir: 'l{id}'}}", (2, 22), "placeholder", ""),
