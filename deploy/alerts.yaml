@@ -87,6 +87,12 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: the disk on node {{ $labels.instance }} has stalled"
           runbook: docs/reference/monitoring.md#raftdiskstalled
+      - alert: RaftDiskCorruption
+        expr: increase(raft_storage_repairs_total[1d]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: node {{ $labels.instance }} has found a corrupt file in the last 24 hours"
+          runbook: docs/reference/monitoring.md#raftdiskcorruption
       - alert: RaftQuota
         expr: max by (job) (raft_state_bytes / raft_state_quota_bytes) > 0.8
         for: 10m

@@ -191,6 +191,22 @@ tests:
               summary: "raft: the disk on node b has stalled"
               runbook: docs/reference/monitoring.md#raftdiskstalled
 
+  - name: node b finds one corrupt file, and is then restarted
+    interval: 5m
+    input_series:
+      - {series: 'raft_storage_repairs_total{job="raft", instance="a"}', values: '0x300'}
+      - {series: 'raft_storage_repairs_total{job="raft", instance="b"}', values: '0 0 1 1 0x296'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: RaftDiskCorruption}
+      - eval_time: 23h
+        alertname: RaftDiskCorruption
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raft, instance: b}
+            exp_annotations:
+              summary: "raft: node b has found a corrupt file in the last 24 hours"
+              runbook: docs/reference/monitoring.md#raftdiskcorruption
+      - {eval_time: 25h, alertname: RaftDiskCorruption}
+
   - name: the data approaches the quota
     interval: 1m
     input_series:

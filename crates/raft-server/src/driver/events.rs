@@ -24,6 +24,8 @@ pub(crate) struct Counters {
     /// Snapshot transfers started by this leader.
     pub(crate) snapshots_sent: AtomicU64,
     pub(crate) snapshots_installed: AtomicU64,
+    /// Corrupt files that this node has found and started to repair.
+    pub(crate) storage_repairs: AtomicU64,
     pub(crate) failed_logins: FailedLogins,
 }
 

@@ -260,6 +260,11 @@ impl Instruments {
             "1 if writes are rejected because the disk is full, 2 if even votes cannot be stored.",
             self.context.node.stats.space() as u8,
         );
+        text.counter(
+            "raft_storage_repairs_total",
+            "Corrupt files that the node has found and started to repair.",
+            read(&self.context.node.counters.storage_repairs),
+        );
     }
 
     fn write_connections(&self, text: &mut MetricsText) {

@@ -152,6 +152,7 @@ async fn gauges_show_the_state() {
         assert_eq!(value("raft_term"), status.term);
         assert_eq!(value("raft_applied_index"), status.applied_index);
         assert_eq!(value("raft_disk_short"), 0);
+        assert_eq!(value("raft_storage_repairs_total"), 0);
         let size = value("raft_disk_size_bytes");
         assert!(size > 0 && value("raft_disk_free_bytes") <= size);
         assert!(value("raft_leader_changes_total") >= 1);
