@@ -25,6 +25,9 @@ pub struct Diagnostics {
     /// Whether the node was added to the cluster, and its log does not reach that change yet.
     #[prost(bool, tag = "3")]
     pub is_joining: bool,
+    /// The number of corrupt files that the node has found since it started.
+    #[prost(uint64, tag = "4")]
+    pub storage_repairs: u64,
 }
 
 /// The last error on an outbound link.

@@ -205,6 +205,7 @@ fn node_json(node: &NodeStatus, survey: &Survey, commit: u64) -> Value {
         "version": report.map(|status| &status.version),
         "debug_build": report.map(|status| status.debug_build),
         "data_dir": report.map(|status| &status.data_dir),
+        "storage_repairs": survey.storage_repairs(node),
         "memory": survey.memory.json(&node.addr),
         "cluster_id": survey.cluster_id(node).map(|id| format!("{id:016x}")),
     })

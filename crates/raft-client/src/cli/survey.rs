@@ -196,6 +196,13 @@ impl Survey {
         diagnostics::is_joining(&self.diagnostics, node)
     }
 
+    /// The number of corrupt files that the node has found since it started. `None` if it did not
+    /// respond.
+    pub(super) fn storage_repairs(&self, node: &NodeStatus) -> Option<u64> {
+        let report = self.diagnostics.get(&node.addr)?.as_ref().ok()?;
+        Some(report.storage_repairs)
+    }
+
     /// The ID that the node reported or, if it did not respond, the ID expected at its address.
     pub(super) fn id(&self, node: &NodeStatus) -> Option<u64> {
         node_id(node, &self.ids)

@@ -59,6 +59,21 @@ fn a_new_member_is_joining() {
     assert_eq!(status["health"], "degraded");
 }
 
+#[test]
+fn repeated_repairs_degrade_the_status() {
+    let fakes = Fakes::start(3);
+    fakes.world().applied = 3;
+    for (storage_repairs, code) in [(1, 0), (2, 8)] {
+        let report = Diagnostics { storage_repairs, ..Diagnostics::default() };
+        fakes.world().diagnostics.insert(2, report);
+        let output = run(&["--endpoints", &fakes.addrs().join(","), "status", "-o", "json"]);
+        assert_eq!(output.status.code(), Some(code), "{}", stdout(&output));
+        let status: serde_json::Value = serde_json::from_str(stdout(&output)).unwrap();
+        assert_eq!(status["nodes"][1]["storage_repairs"], storage_repairs);
+        assert_eq!(status["problems"][0]["node"] == 2, code == 8, "{status}");
+    }
+}
+
 /// A comparison that is missing a node exits as degraded.
 #[test]
 fn a_hash_without_a_node_is_degraded() {

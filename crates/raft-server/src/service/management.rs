@@ -179,6 +179,7 @@ impl Management {
             links: links.filter_map(|link| link.error).chain(node.forwarding.error()).collect(),
             is_disk_stalled: STALL_THRESHOLD <= disk_wait,
             is_joining: self.context.handle.view().is_joining,
+            storage_repairs: node.counters.storage_repairs.load(Ordering::Relaxed),
         })
     }
 

@@ -1,4 +1,4 @@
-//! The problems that nodes report about themselves: broken links, stalled disks and pending joins.
+//! The problems that nodes report about themselves: broken links, failing disks and pending joins.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,6 +8,10 @@ use raft_sdk::health::{Cause, Problem, names};
 use raft_sdk::{Client, Fault, NodeStatus};
 
 use super::verdict::ProblemText;
+
+/// The number of repairs from which a disk is considered to be failing. A single corrupt file can
+/// occur on any disk.
+const FAILING_DISK_REPAIRS: u64 = 2;
 
 /// The report of each responding node, by address.
 pub(super) type Responses = BTreeMap<String, Result<Diagnostics, Fault>>;
@@ -55,6 +59,7 @@ impl<'a> MemberReports<'a> {
     /// The reported problems.
     pub(super) fn problems(&self) -> Vec<ProblemText> {
         let mut problems = self.link_problems();
+        problems.extend(self.0.keys().filter_map(|&node| self.corruption_problem(node)));
         for (&node, response) in &self.0 {
             let text = match response {
                 Ok(report) if report.is_disk_stalled => Problem::DiskStalled { node }.to_string(),
@@ -67,6 +72,18 @@ impl<'a> MemberReports<'a> {
             problems.push(ProblemText { node: Some(node), text });
         }
         problems
+    }
+
+    /// The problem if a node has repeatedly found corrupt files.
+    fn corruption_problem(&self, node: u64) -> Option<ProblemText> {
+        let repairs = self.report(node)?.storage_repairs;
+        (FAILING_DISK_REPAIRS <= repairs).then(|| {
+            let text = format!(
+                "n{node} has found {repairs} corrupt files since it started. It rewrites them from \
+                 memory, but its disk may be failing; replace the disk"
+            );
+            ProblemText { node: Some(node), text }
+        })
     }
 
     /// Merges the Raft streams to each peer into one problem. A failure to forward is a problem of

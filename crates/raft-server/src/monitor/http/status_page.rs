@@ -1,5 +1,7 @@
 //! The status of this node in JSON.
 
+use std::sync::atomic::Ordering;
+
 use raft_api::pb::{Role, StatusResponse};
 use serde_json::{Value, json};
 
@@ -15,6 +17,7 @@ pub(super) fn status_page(instruments: &Instruments, health: &NodeHealth) -> Val
     let status = management.status_response(&health.status);
     let memory = management.memory();
     let cluster_id = Some(instruments.context.node.identity.probable_cluster_id());
+    let counters = &instruments.context.node.counters;
     json!({
         "id": status.node_id,
         "addr": instruments.context.client_address(Some(health.status.id)),
@@ -36,6 +39,7 @@ pub(super) fn status_page(instruments: &Instruments, health: &NodeHealth) -> Val
         "version": status.version,
         "debug_build": status.debug_build,
         "data_dir": status.data_dir,
+        "storage_repairs": counters.storage_repairs.load(Ordering::Relaxed),
         "memory": {
             "process": memory.process_bytes,
             "state": memory.state_bytes,
