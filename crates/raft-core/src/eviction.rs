@@ -4,8 +4,8 @@
 //! once an entry is applied here and durable everywhere, only a new member can need it. The log
 //! then keeps just its term and size. The WAL is unaffected.
 //!
-//! A peer that needs an evicted entry waits for a snapshot that covers it. Evicting too much
-//! therefore costs time, but is never unsafe.
+//! A peer that needs an evicted entry waits for a snapshot that covers it, or until the driver
+//! restores the entry from the WAL. Evicting too much therefore costs time, but is never unsafe.
 //!
 //! The leader tells its followers how far to evict, so that any successor still has the entries for
 //! an absent member. The notice is a ReadIndex response with an ID that no request has, which older

@@ -10,9 +10,9 @@
 //!   snapshot  │ in memory        base is entry 5
 //! ```
 //!
-//! A snapshot covers at least the entries up to `base`. A running node never reads its WAL, so the
-//! core does not need access to storage. Entries stay in the batches in which they arrived, so that
-//! disk writes and messages can share them.
+//! A snapshot covers at least the entries up to `base`, so the core does not need access to
+//! storage. Entries stay in the batches in which they arrived, so that disk writes and messages can
+//! share them.
 //!
 //! For a prefix of [evicted](crate::eviction) entries, only the terms and sizes are in memory.
 //!
@@ -29,6 +29,9 @@ use alloc::collections::VecDeque;
 use crate::config::Config;
 use crate::entries::Entries;
 use crate::types::{Entry, Index, LogId, Term};
+
+/// The maximum number of entries from disk that share an allocation.
+pub(crate) const RESTORED_BATCH_MAX: usize = 1024;
 
 /// The log after `base`.
 ///
@@ -309,6 +312,21 @@ impl Log {
         self.base_bytes = self.end_bytes(last_removed);
         self.marks.drain(..=position);
         self.base = base;
+    }
+
+    /// Reverses an eviction, as far back as `entries` match the log. By Log Matching, an entry with
+    /// the same index and term has the same payload.
+    pub(crate) fn restore_evicted(&mut self, entries: &[Entry]) {
+        let evicted = entries.partition_point(|entry| entry.id.index <= self.evicted);
+        let entries = entries.get(..evicted).unwrap_or_default();
+        let indexes = (self.base.index.next().0..=self.evicted.0).rev().map(Index);
+        let is_in_log = |(entry, index): &(&Entry, Index)| self.id_at(*index) == Some(entry.id);
+        let count = entries.iter().rev().zip(indexes).take_while(is_in_log).count();
+        let matching = entries.get(entries.len().saturating_sub(count)..).unwrap_or_default();
+        if let Some(first) = matching.first().map(|entry| entry.id.index) {
+            self.batches.push_front(Batch { first, entries: matching.iter().cloned().collect() });
+            self.evicted = first.prev();
+        }
     }
 
     /// Frees the entries up to `last`, except for their terms and sizes.

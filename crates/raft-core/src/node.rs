@@ -28,7 +28,7 @@ use crate::entries::Entries;
 use crate::error::RestoreError;
 use crate::incarnations::{VerifiedSenders, is_bootstrap_member};
 use crate::input::Input;
-use crate::log::Log;
+use crate::log::{Log, RESTORED_BATCH_MAX};
 use crate::membership::Membership;
 use crate::membership_history::MembershipHistory;
 use crate::message::{Body, HeartbeatReply, Message, NO_ROUND, SnapshotChunk};
@@ -46,9 +46,6 @@ pub(crate) const TERM_MAX: Term = Term(1 << 62);
 /// second do not exceed it within a month. It prevents a single forged message from exhausting the
 /// term space.
 const TERMS_AHEAD_MAX: u64 = 1 << 32;
-
-/// The maximum number of restored entries that share an allocation.
-const RESTORED_BATCH_MAX: usize = 1024;
 
 /// A member's consensus state. Only [`Node::step`] changes it. Effects accumulate until
 /// [`Node::take_effects`].

@@ -16,6 +16,7 @@
 //! keep       byte limit for the entries retained behind a snapshot u64
 //! commit     committed index u64 · term of the reporting node u64
 //! evict      last entry to evict u64
+//! restore    evicted entries that were read from the WAL
 //! turn       digest of the effects u64 · digest of the state summary u64
 //! state      digest of the state without the log's entries u64
 //! end        digest of the state with them u64
@@ -36,17 +37,18 @@ use core::ops::Deref;
 
 use self::digest::Digest;
 pub use self::player::{Difference, Moment, Player, ReplayError, Summary, replay};
-use crate::codec::{put_config, put_input, put_restored};
+use crate::codec::{put_config, put_entry, put_input, put_restored};
 use crate::config::{Config, Restored};
 use crate::effects::Effects;
 use crate::error::RestoreError;
 use crate::input::Input;
+use crate::log::RESTORED_BATCH_MAX;
 use crate::node::Node;
-use crate::types::{Index, Instant, Term};
+use crate::types::{Entry, Index, Instant, Term};
 
 /// The recording format version, incremented on every format change. Format 2 added the `keep`
-/// frame, format 3 the `commit` frame, and format 4 the `evict` frame.
-const FORMAT: u32 = 4;
+/// frame, format 3 the `commit` frame, format 4 `evict`, and format 5 `restore`.
+const FORMAT: u32 = 5;
 
 /// The number of turns between full state digests, which exclude the log entries. A turn ends each
 /// time the driver takes the node's effects.
@@ -147,6 +149,14 @@ impl<S: Sink> Recorder<S> {
         self.write(frame::END, |out| out.extend_from_slice(&state.to_le_bytes()));
     }
 
+    fn restore(&mut self, entries: &[Entry]) {
+        self.write(frame::RESTORE, |out| {
+            for entry in entries {
+                put_entry(out, entry);
+            }
+        });
+    }
+
     fn write(&mut self, kind: u8, body: impl FnOnce(&mut Vec<u8>)) {
         frame::put(&mut self.frame, self.frames, kind, body);
         self.frames = self.frames.wrapping_add(1);
@@ -211,6 +221,17 @@ impl<S: Sink> Recorded<S> {
             recorder.write(frame::EVICT, |out| out.extend_from_slice(&index.0.to_le_bytes()));
         }
         self.node.evict(index);
+    }
+
+    /// Puts evicted entries back into memory. Ignores those that do not match the log. Internal.
+    #[doc(hidden)]
+    pub fn restore_evicted(&mut self, entries: &[Entry]) {
+        for entries in entries.rchunks(RESTORED_BATCH_MAX) {
+            if let Some(recorder) = &mut self.recorder {
+                recorder.restore(entries);
+            }
+            self.node.log.restore_evicted(entries);
+        }
     }
 
     /// Like [`Node::take_effects`].

@@ -26,10 +26,10 @@ const PINNED_SNAPSHOTS: u64 = 4;
 impl Node {
     /// Handles a new durable local snapshot. Compacts the log, but retains some trailing entries
     /// for slightly lagging peers, and the entries that peers will need after their in-flight
-    /// snapshots.
+    /// snapshots. A snapshot at the same index as the newest replaces it.
     pub(crate) fn on_snapshot_built(&mut self, meta: SnapshotMeta) {
         let newest = self.snapshot.as_ref().map_or(Index(0), |snapshot| snapshot.last.index);
-        let usable = newest < meta.last.index
+        let usable = newest <= meta.last.index
             && meta.last.index <= self.applied
             && meta.last.index <= self.disk.durable()
             && self.log.contains(meta.last)

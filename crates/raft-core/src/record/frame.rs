@@ -14,6 +14,7 @@ pub(super) const END: u8 = 4;
 pub(super) const KEEP: u8 = 5;
 pub(super) const COMMIT: u8 = 6;
 pub(super) const EVICT: u8 = 7;
+pub(super) const RESTORE: u8 = 8;
 
 /// Length, inverted length and checksum.
 const HEADER_BYTES: usize = 16;

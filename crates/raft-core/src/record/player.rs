@@ -9,7 +9,7 @@ use bytes::{Buf as _, Bytes};
 use super::FORMAT;
 use super::digest::Digest;
 use super::frame::{self, NextFrame};
-use crate::codec::{take_config, take_input, take_restored};
+use crate::codec::{take_config, take_entry, take_input, take_restored};
 use crate::effects::Effects;
 use crate::error::RestoreError;
 use crate::input::Input;
@@ -218,6 +218,13 @@ impl Player {
             frame::EVICT => {
                 let index = body.try_get_u64_le().ok().ok_or_else(|| self.corrupt_error())?;
                 self.node.as_mut().ok_or(ReplayError::Empty)?.evict(Index(index));
+            }
+            frame::RESTORE => {
+                let mut entries = Vec::new();
+                while !body.is_empty() {
+                    entries.push(take_entry(&mut body).ok_or_else(|| self.corrupt_error())?);
+                }
+                self.node.as_mut().ok_or(ReplayError::Empty)?.log.restore_evicted(&entries);
             }
             frame::STATE => {
                 let node = self.node.as_ref().ok_or(ReplayError::Empty)?;
