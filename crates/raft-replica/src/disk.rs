@@ -6,6 +6,7 @@
 
 mod blocks;
 mod real_file;
+pub(crate) mod uncached;
 #[cfg(feature = "fault-injection")]
 mod volatile;
 
@@ -93,6 +94,14 @@ pub trait DiskFile: Send {
     /// Reads up to `buffer.len()` bytes at `offset`. Reads fewer bytes only at the end of the file.
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize>;
 
+    /// Like [`DiskFile::read_at`], but from the disk itself. The offset, and the buffer's address
+    /// and length, are multiples of 4 KiB. Internal.
+    #[doc(hidden)]
+    fn read_uncached_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
+        self.drop_cache();
+        self.read_at(offset, buffer)
+    }
+
     /// Writes all of `data` at `offset`, and extends the file if necessary.
     fn write_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()>;
 
@@ -117,6 +126,12 @@ pub trait DiskFile: Send {
     /// Whether the file has other hard links. If so, the node must not recycle or truncate it, even
     /// once it no longer needs the file.
     fn has_other_names(&self) -> io::Result<bool> {
+        Ok(false)
+    }
+
+    /// Whether the file has lost its last name. Internal.
+    #[doc(hidden)]
+    fn is_deleted(&self) -> io::Result<bool> {
         Ok(false)
     }
 

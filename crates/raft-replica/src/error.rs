@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use raft_console::owners::name_owner;
 use raft_core::LogId;
+use rustix::io::Errno;
 
 use crate::disk::UNFINISHED_RECOVERY;
 use crate::machine_name;
@@ -187,6 +188,18 @@ impl StorageError {
                  directory",
             ),
         }
+    }
+
+    /// Whether a failed read shows a problem with the file, not a lack of resources.
+    pub(crate) fn blames_file(&self) -> bool {
+        let Self::Disk(error) = self else { return true };
+        let errno = Errno::from_io_error(&error.source);
+        !matches!(errno, Some(Errno::MFILE | Errno::NFILE | Errno::NOMEM))
+    }
+
+    /// Whether a file was deleted or never existed.
+    pub(crate) fn is_not_found(&self) -> bool {
+        matches!(self, Self::Disk(error) if error.source.kind() == io::ErrorKind::NotFound)
     }
 
     /// Adds the last intact entry to a corruption error, unless it already has one.

@@ -1,5 +1,5 @@
 //! The identity of a data directory. It is written before the node votes or acknowledges anything,
-//! and never changes afterwards.
+//! and its content never changes afterwards.
 //!
 //! ```text
 //! IDENTITY    magic 8 bytes · version u32 · cluster u64 · node u64 · incarnation u64
@@ -27,7 +27,7 @@ use crate::error::{DiskError, IoContext as _, StorageError, Unreadable};
 use crate::wal::{self, Wal, WalOptions};
 
 /// Name of the file.
-const FILE: &str = "IDENTITY";
+pub(crate) const FILE: &str = "IDENTITY";
 
 const MAGIC: [u8; 8] = *b"RAFTID\r\n";
 const VERSION: u32 = 2;
@@ -193,7 +193,7 @@ impl Identity {
         bytes
     }
 
-    fn decode(bytes: &Bytes) -> Result<(Self, u32), Unreadable> {
+    pub(crate) fn decode(bytes: &Bytes) -> Result<(Self, u32), Unreadable> {
         const TRUNCATED: Unreadable = Unreadable::Corrupt("unexpected end of file");
         let checksum_at = bytes.len().checked_sub(4).ok_or(TRUNCATED)?;
         let checksum = bytes.slice(checksum_at..).get_u32_le();

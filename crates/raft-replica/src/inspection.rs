@@ -296,7 +296,7 @@ fn inspect_snapshots(
         for id in store.list()? {
             inspect_snapshot(&store, id, inspection);
         }
-        inspection.arriving = store.staged()?;
+        inspection.arriving = store.staged();
     }
     if let Some(meta) = referenced
         && let Err(error) = store.reader(&meta)

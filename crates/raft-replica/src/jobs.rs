@@ -3,14 +3,15 @@
 use std::io;
 use std::path::Path;
 
-use raft_core::{Input, LogId, Membership, SnapshotCommand, SnapshotMeta, Token};
+use raft_core::{Entry, Index, Input, LogId, Membership, SnapshotCommand, SnapshotMeta, Token};
 
 use crate::backup::BackupRequest;
 use crate::error::{DiskError, StorageError};
 use crate::machine_name;
-use crate::snapshot::{SnapshotReader, SnapshotStore};
+use crate::snapshot::{SnapshotReader, SnapshotStore, Staged};
 use crate::state::{State, StateImage};
 use crate::state_machine::StateMachine;
+use crate::wal::{self, WalOptions};
 
 /// A job on snapshot files.
 pub struct SnapshotJob<S: StateMachine>(pub(crate) Job<S>);
@@ -21,7 +22,7 @@ pub struct SnapshotDone<S: StateMachine>(pub(crate) Done<S>);
 impl<S: StateMachine> SnapshotJob<S> {
     /// Whether a peer is waiting for the result.
     pub fn is_for_a_peer(&self) -> bool {
-        matches!(self.0, Job::Core(_))
+        matches!(self.0, Job::Core(_) | Job::ReadLog { .. })
     }
 
     /// Whether this job writes a snapshot of the current state.
@@ -43,6 +44,8 @@ impl<S: StateMachine> SnapshotJob<S> {
             | Job::Build { .. }
             | Job::Load(_)
             | Job::Open { .. }
+            | Job::Verify(_)
+            | Job::ReadLog { .. }
             | Job::Prune(_)
             | Job::Discard(_) => 0,
         }
@@ -61,6 +64,10 @@ pub(crate) enum Job<S: StateMachine> {
     Load(SnapshotMeta),
     /// Opens a snapshot for a backup.
     Open { meta: SnapshotMeta, token: Token, request: BackupRequest },
+    /// Checks that a snapshot's file is intact.
+    Verify(SnapshotMeta),
+    /// Reads the entries after `after`, up to `last`, from the WAL.
+    ReadLog { wal: WalOptions, after: Index, last: LogId },
     /// Reads or stores a chunk of a snapshot for a transfer.
     Core(SnapshotCommand),
     /// Removes all snapshots except these.
@@ -81,6 +88,16 @@ pub(crate) enum Done<S: StateMachine> {
     Loaded(SnapshotMeta, Box<State<S>>),
     /// This backup request has completed.
     Opened(Token),
+    Verified(SnapshotMeta),
+    /// This snapshot is corrupt, missing or unreadable. `backup` is the request that needed it.
+    Corrupt {
+        meta: SnapshotMeta,
+        error: StorageError,
+        backup: Option<(Token, BackupRequest)>,
+    },
+    /// A transfer must restart.
+    Restart(Input),
+    LogRead(Vec<Entry>),
     /// The replica does not need the result.
     Nothing,
     /// The disk was full, and the job changed nothing. If a peer is waiting for the result,
@@ -93,7 +110,7 @@ pub(crate) enum Done<S: StateMachine> {
 
 impl SnapshotStore {
     /// Runs a job. An error is fatal to the node. A full disk is not an error here: the job is
-    /// skipped; see [`SnapshotDone::full`].
+    /// skipped; see [`SnapshotDone::full`]. Nor is an unreadable file that the node can replace.
     pub fn run<S: StateMachine>(
         &mut self,
         job: SnapshotJob<S>,
@@ -119,7 +136,12 @@ impl SnapshotStore {
                     }
                     None => None,
                 };
-                let written = self.write_over(old, last, &membership, |sink| image.write_to(sink));
+                let write = |sink: &mut dyn io::Write| image.write_to(sink);
+                let written = match self.write_over(old, last, &membership, write) {
+                    // The unfinished file was deleted.
+                    Err(error) if error.is_not_found() => self.write(last, &membership, write),
+                    written => written,
+                };
                 *kept = Some(image.machine);
                 match written {
                     Ok(meta) => Done::Built(meta),
@@ -134,10 +156,21 @@ impl SnapshotStore {
                 let state = self.load(&meta)?;
                 Done::Loaded(meta, Box::new(state))
             }
-            Job::Open { meta, token, request } => {
-                request.open(self, &meta);
-                Done::Opened(token)
-            }
+            Job::Open { meta, token, request } => match self.find_corruption(&meta) {
+                Some(error) => Done::Corrupt { meta, error, backup: Some((token, request)) },
+                None => {
+                    request.open(self, &meta);
+                    Done::Opened(token)
+                }
+            },
+            Job::Verify(meta) => match self.find_corruption(&meta) {
+                Some(error) => Done::Corrupt { meta, error, backup: None },
+                None => Done::Verified(meta),
+            },
+            Job::ReadLog { wal, after, last } => Done::LogRead(self.throttled(|store, pace| {
+                let (disk, root) = store.location();
+                wal::read_entries(disk, root, &wal, after, last, pace)
+            })),
             Job::Core(command) => self.run_command(command)?,
             Job::Prune(RetainedSnapshots { newest, needed }) => {
                 self.keep_only(&newest, &needed)?;
@@ -159,46 +192,55 @@ impl SnapshotStore {
         read_state(&mut self.reader(meta)?, &self.path(meta.last), meta.last)
     }
 
+    /// Verifies a snapshot. A failed read is tried again: the replacement may have the same name,
+    /// so a crash during the repair would leave no file that the WAL refers to.
+    fn find_corruption(&mut self, meta: &SnapshotMeta) -> Option<StorageError> {
+        let mut verify = || self.throttled(|store, pace| store.verify_on_disk(meta, pace));
+        match verify() {
+            Err(StorageError::Disk(_)) => verify().err().filter(StorageError::blames_file),
+            verified => verified.err(),
+        }
+    }
+
     fn run_command<S: StateMachine>(
         &mut self,
         command: SnapshotCommand,
     ) -> Result<Done<S>, StorageError> {
-        Ok(Done::Input(match command {
+        Ok(match command {
             SnapshotCommand::Read { to, meta, offset, len } => {
-                match self.read(&meta, offset, len) {
-                    Ok(data) => {
-                        let checksum = crc32c::crc32c(&data);
-                        Input::SnapshotRead { to, meta, offset, data, checksum }
+                if let Ok(data) = self.read(&meta, offset, len) {
+                    let checksum = crc32c::crc32c(&data);
+                    Done::Input(Input::SnapshotRead { to, meta, offset, data, checksum })
+                } else if let Some(error) = self.find_corruption(&meta) {
+                    Done::Corrupt { meta, error, backup: None }
+                } else {
+                    Done::Restart(Input::SnapshotFailed { last: meta.last })
+                }
+            }
+            SnapshotCommand::Stage { meta, offset, data, checksum } => {
+                match self.stage(&meta, offset, &data, checksum) {
+                    Ok(Staged { next_offset, complete }) => {
+                        Done::Input(Input::SnapshotStaged { meta, next_offset, complete })
                     }
-                    // The snapshot has since been removed. The transfer restarts with the newest
-                    // one.
-                    Err(StorageError::Disk(error))
-                        if error.source.kind() == io::ErrorKind::NotFound =>
+                    // The earlier chunks are still there. The leader must resend this one.
+                    Err(StorageError::Disk(error)) if error.is_full() => {
+                        let partial = self.staged().filter(|(staged, _)| *staged == meta);
+                        let next_offset = partial.map_or(0, |(_, end)| end);
+                        let response =
+                            Some(Input::SnapshotStaged { meta, next_offset, complete: false });
+                        Done::Full { error, response }
+                    }
+                    // The received chunks were corrupted or deleted.
+                    Err(error)
+                        if matches!(error, StorageError::Damaged(_)) || error.is_not_found() =>
                     {
-                        Input::SnapshotFailed { last: meta.last }
+                        let next_offset = 0;
+                        Done::Restart(Input::SnapshotStaged { meta, next_offset, complete: false })
                     }
                     Err(error) => return Err(error),
                 }
             }
-            SnapshotCommand::Stage { meta, offset, data, checksum } => {
-                let (next_offset, complete) = match self.stage(&meta, offset, &data, checksum) {
-                    Ok(staged) => (staged.next_offset, staged.complete),
-                    // All bytes have arrived, but the checksum does not match. The transfer
-                    // restarts from scratch.
-                    Err(StorageError::Damaged(_)) => (0, false),
-                    // The earlier chunks are still there. The leader must resend this one.
-                    Err(StorageError::Disk(error)) if error.is_full() => {
-                        let partial = self.staged()?.filter(|(staged, _)| *staged == meta);
-                        let next_offset = partial.map_or(0, |(_, end)| end);
-                        let response =
-                            Some(Input::SnapshotStaged { meta, next_offset, complete: false });
-                        return Ok(Done::Full { error, response });
-                    }
-                    Err(error) => return Err(error),
-                };
-                Input::SnapshotStaged { meta, next_offset, complete }
-            }
-        }))
+        })
     }
 }
 
@@ -230,28 +272,23 @@ pub(crate) fn read_state<S: StateMachine>(
 impl<S: StateMachine> SnapshotDone<S> {
     /// The metadata of the snapshot, if the job built a snapshot.
     pub fn built(&self) -> Option<&SnapshotMeta> {
-        match &self.0 {
-            Done::Built(meta) => Some(meta),
-            Done::Input(_)
-            | Done::Loaded(..)
-            | Done::Opened(_)
-            | Done::Nothing
-            | Done::Full { .. } => None,
-        }
+        let Done::Built(meta) = &self.0 else { return None };
+        Some(meta)
     }
 
     /// The OS error, if the disk was full. The replica backs off before building another snapshot,
     /// but peers retry immediately. The driver should therefore delay passing this result to the
     /// replica.
     pub fn full(&self) -> Option<&DiskError> {
-        match &self.0 {
-            Done::Full { error, .. } => Some(error),
-            Done::Input(_)
-            | Done::Built(_)
-            | Done::Loaded(..)
-            | Done::Opened(_)
-            | Done::Nothing => None,
-        }
+        let Done::Full { error, .. } = &self.0 else { return None };
+        Some(error)
+    }
+
+    /// Whether the driver should delay this result, because a peer would retry immediately.
+    /// Internal.
+    #[doc(hidden)]
+    pub fn needs_backoff(&self) -> bool {
+        matches!(self.0, Done::Full { .. } | Done::Restart(_))
     }
 }
 
@@ -261,6 +298,8 @@ impl<S: StateMachine> std::fmt::Debug for SnapshotJob<S> {
             Job::Build { image, .. } => f.debug_tuple("Build").field(image).finish(),
             Job::Load(meta) => f.debug_tuple("Load").field(&meta.last).finish(),
             Job::Open { meta, .. } => f.debug_tuple("Open").field(&meta.last).finish(),
+            Job::Verify(meta) => f.debug_tuple("Verify").field(&meta.last).finish(),
+            Job::ReadLog { last, .. } => f.debug_tuple("ReadLog").field(last).finish(),
             Job::Core(command) => command.fmt(f),
             Job::Prune(RetainedSnapshots { newest, needed }) => {
                 f.debug_tuple("Prune").field(&newest.last).field(needed).finish()
@@ -273,7 +312,10 @@ impl<S: StateMachine> std::fmt::Debug for SnapshotJob<S> {
 impl<S: StateMachine> std::fmt::Debug for SnapshotDone<S> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match &self.0 {
-            Done::Input(input) => input.fmt(f),
+            Done::Input(input) | Done::Restart(input) => input.fmt(f),
+            Done::Verified(meta) => f.debug_tuple("Verified").field(&meta.last).finish(),
+            Done::Corrupt { error, .. } => f.debug_tuple("Corrupt").field(error).finish(),
+            Done::LogRead(entries) => f.debug_tuple("LogRead").field(&entries.len()).finish(),
             Done::Built(meta) => f.debug_tuple("Built").field(&meta.last).finish(),
             Done::Loaded(meta, _) => f.debug_tuple("Loaded").field(&meta.last).finish(),
             Done::Opened(token) => f.debug_tuple("Opened").field(token).finish(),

@@ -12,7 +12,7 @@
 //! * [`SnapshotStore`] runs the snapshot jobs in order, concurrently with the WAL. After each job,
 //!   the driver calls [`Replica::snapshot_done`].
 //! * Any WAL or snapshot store error is fatal: the node must not acknowledge anything after it, and
-//!   the process exits.
+//!   the process exits. An unreadable snapshot is not an error: the replica builds another.
 //!
 //! The crate replicates any [`StateMachine`], and adds two things that all of them need: sessions,
 //! which deduplicate retried writes, and a rolling hash to detect divergence. The `kv` feature
@@ -44,6 +44,7 @@ mod recording;
 mod replica;
 mod request;
 mod restore;
+mod scrub;
 mod sessions;
 mod snapshot;
 mod snapshot_schedule;
@@ -75,6 +76,8 @@ pub use replica::Reachability;
 #[doc(hidden)]
 pub use replica::Relief;
 #[doc(hidden)]
+pub use replica::RepairEvent;
+#[doc(hidden)]
 pub use replica::SlowCall;
 #[doc(hidden)]
 pub use replica::is_founding_question;
@@ -86,6 +89,8 @@ pub use request::{Answer, Consistency, Outcome, Refused, Request, RequestKind, S
 #[doc(hidden)]
 pub use restore::restore_store;
 pub use restore::{BackupError, BackupInspection, inspect_backup, restore_backup};
+#[doc(hidden)]
+pub use scrub::{Corruption, ScrubJob};
 pub use sessions::Owner;
 pub use snapshot::{SnapshotReader, SnapshotStore, Staged, check_snapshot};
 pub use state::LEVEL_MAX;

@@ -185,7 +185,7 @@ pub fn open_at_level<S: StateMachine>(
     let lock = disk.lock(dir)?;
     let (identity, bootstrap_level, created) =
         load_or_create_identity(&**disk, dir, &options, level)?;
-    let Contents { wal, recovered, recovery_report, snapshots, state } =
+    let Contents { mut wal, recovered, recovery_report, snapshots, state } =
         read(disk, dir, &identity, options.segment_bytes, empty)?;
     let last = recovered.entries.last().map_or(recovered.base, |entry| entry.id);
     let report = OpenReport {
@@ -195,6 +195,8 @@ pub fn open_at_level<S: StateMachine>(
         snapshot: state.applied.index,
         log: recovery_report,
     };
+
+    wal.scrub_identity(identity.clone(), bootstrap_level);
 
     let mut core = options.core;
     core.cluster = identity.cluster;
@@ -216,7 +218,11 @@ pub fn open_at_level<S: StateMachine>(
         session_ttl_ms: options.session_ttl_ms,
         check: CheckPolicy { entries: options.check_entries, distrust: options.distrust },
     };
-    let replica = Replica::new(node, state, policy, bootstrap_level, random);
+    let mut replica = Replica::new(node, state, policy, bootstrap_level, random);
+    if let Some(corruption) = wal.take_skipped_corruption() {
+        replica.set_corrupt_entries(wal.corrupt_entries());
+        replica.on_corruption(now, corruption);
+    }
     Ok(Opened { replica, wal, snapshots, lock, report })
 }
 

@@ -16,6 +16,7 @@ mod memory;
 mod pending_reads;
 mod permissions;
 mod quota;
+mod repairs;
 mod results;
 mod retries;
 mod slow_calls;
@@ -47,6 +48,8 @@ pub use self::memory::{MemoryUse, Relief};
 use self::pending_reads::{PendingReads, ReadKind};
 use self::permissions::PermissionChanges;
 use self::quota::Quota;
+pub use self::repairs::RepairEvent;
+use self::repairs::Repairs;
 pub use self::slow_calls::SlowCall;
 use self::slow_calls::{Call, CallTimer};
 use self::snapshot_markers::SnapshotMarkers;
@@ -130,6 +133,7 @@ pub struct Replica<S: StateMachine> {
     markers: SnapshotMarkers,
     space: Space,
     failed_snapshots: FailedSnapshots,
+    repairs: Repairs,
     permission_changes: PermissionChanges,
     command_sink: Option<Arc<dyn CommandSink>>,
     /// The number of deduplicated writes.
@@ -179,6 +183,7 @@ impl<S: StateMachine> Replica<S> {
             markers,
             space: Space::default(),
             failed_snapshots: FailedSnapshots::default(),
+            repairs: Repairs::default(),
             permission_changes: PermissionChanges::default(),
             command_sink: None,
             duplicates: 0,
@@ -257,7 +262,7 @@ impl<S: StateMachine> Replica<S> {
             // Keep the previous snapshot for a transfer that may be about to start, and to recycle
             // its file for the next snapshot.
             let mut retained = self.retained(newest);
-            retained.needed.extend(previous);
+            retained.needed.extend(previous.filter(|&last| !self.repairs.was_corrupt(last)));
             self.turn.snapshots.push(SnapshotJob(Job::Prune(retained)));
         }
         self.node.step(now, Input::Persisted { seq });
@@ -271,7 +276,9 @@ impl<S: StateMachine> Replica<S> {
     /// Handles the result of a snapshot job.
     pub fn snapshot_done(&mut self, now: Instant, done: SnapshotDone<S>) {
         match done.0 {
-            Done::Input(input) | Done::Full { error: _, response: Some(input) } => {
+            Done::Input(input)
+            | Done::Restart(input)
+            | Done::Full { error: _, response: Some(input) } => {
                 self.node.step(now, input);
             }
             Done::Built(meta) => {
@@ -280,6 +287,7 @@ impl<S: StateMachine> Replica<S> {
                 self.failed_snapshots = FailedSnapshots::default();
                 self.node.limit_kept_bytes(self.bytes_for_peers_max());
                 self.node.step(now, Input::SnapshotBuilt(meta));
+                self.on_snapshot_replaced(now);
                 self.restart_stale_transfers(now);
             }
             Done::Loaded(meta, state) => {
@@ -293,6 +301,14 @@ impl<S: StateMachine> Replica<S> {
                 self.report_applied();
             }
             Done::Opened(token) => self.respond(token, Outcome::Done),
+            Done::Verified(meta) => self.on_snapshot_verified(meta),
+            Done::Corrupt { meta, error, backup } => {
+                self.on_corrupt_snapshot(now, meta, error);
+                if let Some((token, request)) = backup {
+                    self.await_snapshot(token, request);
+                }
+            }
+            Done::LogRead(entries) => self.node.restore_evicted(&entries),
             Done::Nothing => (),
             Done::Full { error: _, response: None } => {
                 self.unfreeze();
@@ -300,6 +316,7 @@ impl<S: StateMachine> Replica<S> {
                 self.failed_snapshots.add(now);
                 self.make_space_for_snapshot();
                 self.transfer_if_peer_needs_snapshot(now);
+                self.read_evicted_entries_for_peer();
             }
         }
     }
@@ -323,7 +340,8 @@ impl<S: StateMachine> Replica<S> {
         self.prepare_to_lead(self.node.now());
         self.propose_check();
         self.transfer_if_disk_unhealthy();
-        let Effects { send, persist, apply, mut reads, done, refused, snapshots, events } =
+        self.compact_corrupt_entries();
+        let Effects { send, persist, apply, mut reads, done, refused, mut snapshots, events } =
             self.node.take_effects();
 
         // Pass on the messages and the write.
@@ -362,6 +380,7 @@ impl<S: StateMachine> Replica<S> {
             self.respond(token, Outcome::Refused(refusal.into()));
         }
 
+        snapshots.retain(|command| !self.repairs.blocks(command));
         self.turn.snapshots.extend(snapshots.into_iter().map(|job| SnapshotJob(Job::Core(job))));
         self.turn.events = events;
         self.open_backups();

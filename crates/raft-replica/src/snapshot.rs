@@ -17,6 +17,7 @@
 mod header;
 mod staging;
 mod stream;
+mod verify;
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -83,20 +84,27 @@ impl SnapshotStore {
         root: &Path,
         cluster: ClusterId,
     ) -> Result<Self, StorageError> {
-        let dir = root.join("snapshots");
-        if disk.list(&dir).is_err() {
-            disk::create_dir_all(&*disk, &dir)?;
-        }
-        for name in disk.list(&dir).during("read", &dir)? {
+        let store = Self::new(disk, root.join("snapshots"), cluster);
+        store.ensure_dir()?;
+        let Self { disk, dir, .. } = &store;
+        for name in disk.list(dir).during("read", dir)? {
             if disk::is_temporary(&name) {
                 let path = dir.join(name);
                 disk.remove(&path).during("remove", &path)?;
             }
         }
-        if staging::find(&*disk, &dir, cluster)?.is_none() {
-            staging::remove(&*disk, &dir)?;
+        if staging::find(&**disk, dir, cluster).is_none() {
+            staging::remove(&**disk, dir)?;
         }
-        Ok(Self::new(disk, dir, cluster))
+        Ok(store)
+    }
+
+    /// Creates the directory if it is missing.
+    fn ensure_dir(&self) -> Result<(), StorageError> {
+        if self.disk.list(&self.dir).is_err() {
+            disk::create_dir_all(&*self.disk, &self.dir)?;
+        }
+        Ok(())
     }
 
     /// Opens the snapshots in the data directory `root` for reading. Changes nothing.
@@ -148,7 +156,9 @@ impl SnapshotStore {
         let mut meta = SnapshotMeta { last, membership, size: 0, checksum: 0 };
         let path = self.path(last);
         let temporary = disk::temporary(&path);
+        self.ensure_dir()?;
         disk::remove_if_exists(&*self.disk, &temporary)?;
+        self.open_files.retain(|(open, _)| open.last != last);
         let reused = match old {
             Some(old) => self.retire(old, &temporary, 0)?,
             None => None,
@@ -193,16 +203,12 @@ impl SnapshotStore {
         len: usize,
     ) -> Result<Bytes, StorageError> {
         let path = self.path(meta.last);
-        let position = match self.open_files.iter().position(|(open, _)| open == meta) {
-            Some(position) => position,
-            None => {
-                let file = self.open_verified(meta)?;
-                self.open_files.retain(|(open, _)| open.last != meta.last);
-                self.open_files.push((meta.clone(), file));
-                self.open_files.len() - 1
-            }
+        // The handle is kept only if there is more to read. If the file is corrupted during a
+        // transfer, the receiver starts over, and the file is verified again.
+        let file = match self.open_files.iter().position(|(open, _)| open == meta) {
+            Some(position) => self.open_files.swap_remove(position).1,
+            None => self.open_verified(meta)?,
         };
-        let (_, file) = &self.open_files[position];
         let rest = usize::try_from(meta.size.saturating_sub(offset)).unwrap_or(usize::MAX);
         let mut bytes = vec![0; len.min(rest)];
         let start = header::encode(self.cluster, meta).len() as u64;
@@ -210,6 +216,9 @@ impl SnapshotStore {
         if count < bytes.len() {
             let end = start.saturating_add(offset).saturating_add(count as u64);
             return Err(StorageError::corrupt(&path, Some(end), "unexpected end of file"));
+        }
+        if len < rest {
+            self.open_files.push((meta.clone(), file));
         }
         Ok(bytes.into())
     }
@@ -270,7 +279,7 @@ impl SnapshotStore {
     ) -> Result<(), StorageError> {
         let kept = |last| is_kept(last, newest, needed);
         self.open_files.retain(|(open, _)| kept(open.last));
-        let incoming = staging::find(&*self.disk, &self.dir, self.cluster)?;
+        let incoming = staging::find(&*self.disk, &self.dir, self.cluster);
         let mut removed = incoming.is_some_and(|meta| meta.last.index <= newest.last.index);
         if removed {
             self.staging = None;
@@ -293,15 +302,15 @@ impl SnapshotStore {
         let path = self.path(last);
         let temporary = disk::temporary(&path);
         let Some(mut file) = self.retire(last, &temporary, TRUNCATE_STEP_BYTES)? else {
-            return Ok(self.disk.remove(&path).during("remove", &path)?);
+            return Ok(disk::remove_if_exists(&*self.disk, &path)?);
         };
         self.truncate_in_steps(&mut *file, &temporary, TRUNCATE_STEP_BYTES)?;
-        Ok(self.disk.remove(&temporary).during("remove", &temporary)?)
+        Ok(disk::remove_if_exists(&*self.disk, &temporary)?)
     }
 
     /// Durably renames a snapshot to `temporary`, and returns its file. The caller can then modify
     /// it without a crash leaving a corrupt snapshot under a valid name. Returns `None` and changes
-    /// nothing if the snapshot is at most `small_max` bytes or is hard-linked.
+    /// nothing if the snapshot is at most `small_max` bytes, is hard-linked, or cannot be opened.
     fn retire(
         &mut self,
         last: LogId,
@@ -309,7 +318,7 @@ impl SnapshotStore {
         small_max: u64,
     ) -> Result<Option<Box<dyn DiskFile>>, StorageError> {
         let path = self.path(last);
-        let file = self.disk.open(&path).during("open", &path)?;
+        let Ok(file) = self.disk.open(&path) else { return Ok(None) };
         let is_small = file.len().during("read", &path)? <= small_max;
         if is_small || file.has_other_names().during("read", &path)? {
             return Ok(None);
@@ -410,8 +419,8 @@ impl SnapshotStore {
     }
 
     /// The partly received snapshot, and the number of valid payload bytes.
-    pub(crate) fn staged(&self) -> Result<Option<(SnapshotMeta, u64)>, StorageError> {
-        Ok(staging::inspect(&*self.disk, &self.dir, self.cluster)?)
+    pub(crate) fn staged(&self) -> Option<(SnapshotMeta, u64)> {
+        staging::inspect(&*self.disk, &self.dir, self.cluster)
     }
 
     /// Opens a whole snapshot file for copying. Its reader verifies the payload.
@@ -439,22 +448,32 @@ impl SnapshotStore {
     /// Resumes the transfer of an earlier process if it was the same snapshot. Otherwise starts a
     /// new transfer.
     fn start_staging(&mut self, meta: &SnapshotMeta) -> Result<Staging, StorageError> {
-        match Staging::resume(&*self.disk, &self.dir, self.cluster, meta)? {
-            Some(staging) => {
+        self.ensure_dir()?;
+        match Staging::resume(&*self.disk, &self.dir, self.cluster, meta) {
+            Ok(Some(staging)) => {
                 self.resumed_bytes += staging.end();
                 Ok(staging)
             }
-            None => Ok(Staging::create(&*self.disk, &self.dir, self.cluster, meta)?),
+            Err(error) if error.is_full() => Err(error.into()),
+            Ok(None) | Err(_) => Ok(Staging::create(&*self.disk, &self.dir, self.cluster, meta)?),
         }
     }
 
     /// The existing snapshots, oldest first.
     pub(crate) fn list(&self) -> Result<Vec<LogId>, StorageError> {
-        let names = self.disk.list(&self.dir).during("read", &self.dir)?;
+        let names = match self.disk.list(&self.dir) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+            names => names.during("read", &self.dir)?,
+        };
         let mut found: Vec<LogId> =
             names.iter().filter_map(|name| header::parse_name(name)).collect();
         found.sort_unstable_by_key(|last| (last.index, last.term));
         Ok(found)
+    }
+
+    /// The disk and the data directory.
+    pub(crate) fn location(&self) -> (&dyn Disk, &Path) {
+        (&*self.disk, self.dir.parent().expect("the snapshots are in a data directory"))
     }
 
     pub(crate) fn path(&self, last: LogId) -> PathBuf {

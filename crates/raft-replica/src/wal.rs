@@ -19,8 +19,10 @@ mod checksums;
 mod format;
 pub(crate) mod inspection;
 mod log_metadata;
+mod reader;
 mod record;
 mod recover;
+mod repair;
 mod segment;
 mod space;
 mod spare;
@@ -36,9 +38,12 @@ use raft_core::{Persist, SnapshotMeta};
 
 use crate::disk::{Disk, create_dir_all, is_temporary, list_without_lost_found, remove_if_exists};
 use crate::error::{DiskError, IoContext as _, StorageError};
+use crate::identity::Identity;
+use crate::scrub::Corruption;
 use active::{ActiveSegment, start_segment};
 use format::{FIRST_FRAME, FRAME_HEADER, LogOwner, SegmentHeader, padded};
 use log_metadata::LogMetadata;
+pub(crate) use reader::{NeededSegment, read_entries};
 pub use spare::{PrepareJob, Prepared};
 use spare::{RetiredSegment, Spare, segment_len};
 pub use trailer::TRAILER_DELAY;
@@ -166,6 +171,12 @@ pub struct Wal {
     seq: u64,
     /// The error from a failed write or sync. Every later write returns it.
     poisoned: Option<DiskError>,
+    /// The number of the newest segment that was found to be corrupt.
+    last_corrupt: Option<u64>,
+    /// The corruption that recovery found in segments that it could do without.
+    skipped_corruption: Option<Corruption>,
+    /// The content of `IDENTITY`, with its format version.
+    identity: Option<(Identity, u32)>,
     /// The frame that is being built. The buffer is reused.
     frame: Vec<u8>,
     stats: WalStats,
@@ -176,6 +187,8 @@ struct SegmentInfo {
     number: u64,
     path: PathBuf,
     len: u64,
+    /// The end offset of the frames, if the segment is sealed.
+    end: u64,
     /// The index of the last entry in this segment that has not been truncated. 0 if there is none.
     last: Index,
 }
@@ -243,6 +256,9 @@ impl Wal {
             last_spare_number: 0,
             seq: 0,
             poisoned: None,
+            last_corrupt: recovery.skipped.as_ref().map(|skipped| skipped.number),
+            skipped_corruption: recovery.skipped.map(recover::Skipped::into_corruption),
+            identity: None,
             frame: Vec::new(),
             stats: WalStats::default(),
         };
@@ -301,6 +317,9 @@ impl Wal {
         let is_out_of_space = self.full && self.retired.is_empty() && !self.should_retry;
         let needs_spare = self.spare.is_none() && !is_out_of_space && self.is_spare_due();
         let surplus = self.retired.len().saturating_sub(self.retired_to_keep());
+        // Removing a corrupt segment must not leave a gap.
+        let corrupt = self.retired.iter().rposition(|segment| segment.is_corrupt);
+        let surplus = surplus.max(corrupt.map_or(0, |position| position + 1));
         if self.preparing || (!needs_spare && surplus == 0) {
             return None;
         }
@@ -336,8 +355,9 @@ impl Wal {
     /// undersized, because that would fill up too soon.
     fn is_spare_due(&self) -> bool {
         let SegmentInfo { len, .. } = self.active.segment_info;
-        let is_urgent = self.full || len < self.segment_bytes || frame_capacity(len) / 2 <= self.active.end;
-        is_urgent || !self.retired.is_empty()
+        let is_urgent =
+            self.full || len < self.segment_bytes || frame_capacity(len) / 2 <= self.active.end;
+        is_urgent || !self.retired.is_empty() || self.is_corrupt(&self.active.segment_info)
     }
 
     fn writes_large_frames(&self) -> bool {
@@ -436,8 +456,12 @@ impl Wal {
         };
         let new = start_segment(&*self.disk, &self.dir, spare, &header, &mut frame, records + 1)?;
         let mut old = std::mem::replace(&mut self.active, new);
-        old.write_trailer(Trailer { frame: header.first_frame, has_successor: true })?;
-        self.sealed.push_back(old.segment_info);
+        match old.write_trailer(Trailer { frame: header.first_frame, has_successor: true }) {
+            // Nothing depends on a write to a deleted segment. A scrub finds that it is missing.
+            Err(error) if error.source.kind() == io::ErrorKind::NotFound => (),
+            written => written?,
+        }
+        self.sealed.push_back(SegmentInfo { end: old.end, ..old.segment_info });
         self.frame = frame;
         self.stats.rolls += 1;
         Ok(())
@@ -463,7 +487,8 @@ impl Wal {
             .sealed
             .pop_front_if(|segment_info| segment_info.last <= self.log_metadata.base.index)
         {
-            self.retired.push(RetiredSegment { path: old.path, len: old.len });
+            let is_corrupt = self.is_corrupt(&old);
+            self.retired.push(RetiredSegment { path: old.path, len: old.len, is_corrupt });
             if self.rolls_at_retirement != self.stats.rolls {
                 self.rolls_per_retirement = self.stats.rolls - self.rolls_at_retirement;
                 self.rolls_at_retirement = self.stats.rolls;

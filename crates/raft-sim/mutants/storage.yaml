@@ -105,7 +105,7 @@
       replace: let fits = data.len()
     - file: crates/raft-replica/src/snapshot/staging.rs
       find: |
-        if let Err(reason) = verified {
+        if let Err(reason) = verified.unwrap_or(Err((self.start, "the file is unreadable"))) {
             return Ok(Err(reason));
         }
       replace: ''

@@ -10,9 +10,10 @@ use std::io;
 use std::os::unix::fs::FileExt as _;
 
 use rustix::fs::{OFlags, fcntl_setfl};
+use rustix::io::{Errno, pread, retry_on_intr};
 
-/// The alignment of a direct write, in the file and in memory.
-const BLOCK: usize = 4 << 10;
+/// The alignment of direct I/O, in the file and in memory.
+pub(super) const BLOCK: usize = 4 << 10;
 
 /// The maximum length of a write.
 const CHUNK: usize = 2 << 20;
@@ -37,6 +38,15 @@ impl DualModeFile {
     /// The file, for reads and writes through the page cache.
     pub(super) fn cached(&self) -> io::Result<&File> {
         self.with_flags(OFlags::empty())
+    }
+
+    /// Reads with direct I/O. Returns `None` if the file system does not support it.
+    pub(super) fn read_direct(&self, offset: u64, buffer: &mut [u8]) -> io::Result<Option<usize>> {
+        let Ok(file) = self.with_flags(OFlags::DIRECT) else { return Ok(None) };
+        match retry_on_intr(|| pread(file, &mut *buffer, offset)) {
+            Err(Errno::INVAL) => Ok(None),
+            read => Ok(Some(read?)),
+        }
     }
 
     fn with_flags(&self, flags: OFlags) -> io::Result<&File> {

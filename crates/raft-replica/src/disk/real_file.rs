@@ -37,6 +37,14 @@ impl DiskFile for RealFile {
         Ok(filled)
     }
 
+    fn read_uncached_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
+        if let Some(count) = self.file.read_direct(offset, buffer)? {
+            return Ok(count);
+        }
+        self.drop_cache();
+        self.read_at(offset, buffer)
+    }
+
     fn write_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()> {
         // The writer caches only bytes before its end.
         self.writer.take_if(|writer| offset < writer.end());
@@ -56,7 +64,7 @@ impl DiskFile for RealFile {
     fn sync_data(&mut self) -> io::Result<()> {
         self.file.in_any_mode().sync_data()?;
         // The bytes of a deleted file disappear when the process exits, so they are not durable.
-        if link_count(self.file.in_any_mode())? == 0 {
+        if self.is_deleted()? {
             let text = "the file was deleted while it was in use";
             return Err(io::Error::new(io::ErrorKind::NotFound, text));
         }
@@ -69,6 +77,10 @@ impl DiskFile for RealFile {
 
     fn has_other_names(&self) -> io::Result<bool> {
         Ok(link_count(self.file.in_any_mode())? > 1)
+    }
+
+    fn is_deleted(&self) -> io::Result<bool> {
+        Ok(link_count(self.file.in_any_mode())? == 0)
     }
 
     fn set_len(&mut self, len: u64) -> io::Result<()> {

@@ -60,7 +60,7 @@ impl<S: StateMachine> Replica<S> {
         if self.backups.waiting.is_empty() {
             return;
         }
-        let newest = self.node.snapshot().cloned();
+        let newest = self.node.snapshot().filter(|_| !self.is_snapshot_corrupt()).cloned();
         for waiting in std::mem::take(&mut self.backups.waiting) {
             let WaitingBackup { token, index, ref request } = waiting;
             if request.is_finished() {

@@ -285,14 +285,21 @@ impl<S: StateMachine> Replica<S> {
         self.memory.relief == Relief::Reload && !self.memory.has_reloaded
     }
 
+    /// Reloads the state from a snapshot that has just passed verification. A reload frees the
+    /// state first, so it would destroy the only copy if the file were corrupt.
     pub(super) fn reload_if_due(&mut self) {
+        let verified = self.repairs.take_verified();
         if self.must_reload()
             && !(self.is_frozen() || self.is_loading())
             && let Some(meta) = self.node.snapshot().filter(|meta| meta.last == self.state.applied)
         {
-            let install = Apply::Install(meta.clone());
-            self.memory.has_reloaded = true;
-            self.apply(install);
+            match verified.filter(|verified| verified == meta) {
+                Some(meta) => {
+                    self.memory.has_reloaded = true;
+                    self.apply(Apply::Install(meta));
+                }
+                None => self.verify_snapshot(),
+            }
         }
     }
 

@@ -27,6 +27,11 @@ impl SnapshotMarkers {
         self.durable.as_ref()
     }
 
+    /// Whether a marker is being written.
+    pub(super) fn is_pending(&self) -> bool {
+        self.pending.is_some()
+    }
+
     /// Records the marker, if any, in a persist bound for the WAL writer.
     pub(super) fn record_write(&mut self, persist: &Persist) {
         let compacted = persist.compact.as_ref().map(|compact| &compact.snapshot);

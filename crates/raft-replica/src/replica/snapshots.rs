@@ -9,6 +9,7 @@ use crate::jobs::{Job, RetainedSnapshots, SnapshotJob};
 use crate::snapshot_schedule;
 use crate::state::StateImage;
 use crate::state_machine::StateMachine;
+use crate::wal::WalOptions;
 
 /// The initial backoff after a snapshot fails on a full disk. It doubles with each failure, up to
 /// `BACKOFF_EXPONENT_MAX` times.
@@ -81,7 +82,8 @@ impl<S: StateMachine> Replica<S> {
     /// space is freed, so the backoff is capped while clients are waiting.
     fn is_backing_off(&self) -> bool {
         let Some((since, duration)) = self.failed_snapshots.backoff else { return false };
-        let is_awaited = self.is_snapshot_requested() || self.needs_compaction();
+        let is_awaited =
+            self.is_snapshot_requested() || self.needs_compaction() || self.is_repair_due();
         let duration = if is_awaited { duration.min(AWAITED_BACKOFF_MAX) } else { duration };
         self.node.now() < since.after(duration)
     }
@@ -110,13 +112,33 @@ impl<S: StateMachine> Replica<S> {
     /// Transfers leadership after a failed snapshot that a peer is waiting for. It does so only
     /// once until a snapshot succeeds, because the other disks may be just as full.
     pub(super) fn transfer_if_peer_needs_snapshot(&mut self, now: Instant) {
+        let awaits_repair = self.is_snapshot_corrupt() && self.node.sends_snapshot();
         if !self.failed_snapshots.has_transferred
-            && self.node.peer_needs_new_snapshot()
+            && (self.node.peer_needs_new_snapshot() || awaits_repair)
             && self.node.successor().is_none()
             && let Some(to) = self.node.successor_with_space()
         {
             self.failed_snapshots.has_transferred = true;
             self.node.step(now, Input::Transfer { token: INTERNAL_TOKEN, to: Some(to) });
+        }
+    }
+
+    /// Loads the evicted entries from the WAL, if a peer needs them and there is neither space for
+    /// a snapshot nor another leader. The memory budget still accounts for them.
+    pub(super) fn read_evicted_entries_for_peer(&mut self) {
+        let node = &self.node;
+        if node.peer_needs_new_snapshot()
+            && node.successor().is_none()
+            && let Some(last) = node.id_at(node.evicted_index())
+        {
+            let wal = WalOptions {
+                cluster: node.cluster(),
+                node: node.id(),
+                incarnation: node.incarnation(),
+                segment_bytes: 0, // Only a writer needs it.
+            };
+            let after = node.first_index().prev();
+            self.turn.snapshots.push(SnapshotJob(Job::ReadLog { wal, after, last }));
         }
     }
 
@@ -145,13 +167,13 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// The last entry and the size of the newest snapshot.
-    fn newest_snapshot(&self) -> (Index, u64) {
+    pub(super) fn newest_snapshot(&self) -> (Index, u64) {
         self.node.snapshot().map_or((Index(0), 0), |meta| (meta.last.index, meta.size))
     }
 
     /// Whether the state differs from the newest snapshot, and can become a snapshot. A new member
     /// must first apply a configuration.
-    fn has_new_state(&self) -> bool {
+    pub(super) fn has_new_state(&self) -> bool {
         let applied = self.state.applied.index;
         let (snapshot_index, _size) = self.newest_snapshot();
         snapshot_index < applied && !self.node.membership_at(applied).is_empty()
@@ -192,8 +214,7 @@ impl<S: StateMachine> Replica<S> {
             && !self.is_frozen()
             && !self.is_loading()
             && !self.is_backing_off()
-            && self.has_new_state()
-            && self.is_snapshot_due()
+            && (self.is_repair_due() || (self.has_new_state() && self.is_snapshot_due()))
         {
             self.next_snapshot = NextSnapshot::Due(self.node.commit_index());
         }

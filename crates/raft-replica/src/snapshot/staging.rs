@@ -136,8 +136,8 @@ impl Staging {
         name: &Path,
     ) -> Result<Result<(), (u64, &'static str)>, DiskError> {
         let path = &self.path;
-        let verified = stream::verify(&*self.file, self.start, &self.meta).during("read", path)?;
-        if let Err(reason) = verified {
+        let verified = stream::verify(&*self.file, self.start, &self.meta);
+        if let Err(reason) = verified.unwrap_or(Err((self.start, "the file is unreadable"))) {
             return Ok(Err(reason));
         }
         self.file.sync_data().during("sync", path)?;
@@ -148,16 +148,11 @@ impl Staging {
     }
 }
 
-/// The metadata of the partly received snapshot, or `None`.
-pub(super) fn find(
-    disk: &dyn Disk,
-    dir: &Path,
-    cluster: ClusterId,
-) -> Result<Option<SnapshotMeta>, DiskError> {
-    let path = dir.join(INCOMING);
-    let Some(file) = open(disk, &path)? else { return Ok(None) };
-    let found = header::read(&*file).during("read", &path)?;
-    Ok(found.ok().filter(|(owner, _)| *owner == cluster).map(|(_, meta)| meta))
+/// The metadata of the partly received snapshot, if it has a readable header.
+pub(super) fn find(disk: &dyn Disk, dir: &Path, cluster: ClusterId) -> Option<SnapshotMeta> {
+    let file = disk.open(&dir.join(INCOMING)).ok()?;
+    let (owner, meta) = header::read(&*file).ok()?.ok()?;
+    (owner == cluster).then_some(meta)
 }
 
 /// The metadata of the partly received snapshot, and the number of valid payload bytes.
@@ -165,15 +160,15 @@ pub(super) fn inspect(
     disk: &dyn Disk,
     dir: &Path,
     cluster: ClusterId,
-) -> Result<Option<(SnapshotMeta, u64)>, DiskError> {
-    let Some(meta) = find(disk, dir, cluster)? else { return Ok(None) };
-    let path = dir.join(INCOMING);
-    let file = open(disk, &path)?;
-    let checksums = open(disk, &dir.join(CHECKSUMS))?;
-    let Some((file, checksums)) = file.zip(checksums) else { return Ok(Some((meta, 0))) };
-    let head = header::encode(cluster, &meta);
-    let progress = Progress::read(&*file, &*checksums, &head, meta.size).during("read", &path)?;
-    Ok(Some((meta, progress.end)))
+) -> Option<(SnapshotMeta, u64)> {
+    let meta = find(disk, dir, cluster)?;
+    let read_progress = || {
+        let file = disk.open(&dir.join(INCOMING))?;
+        let checksums = disk.open(&dir.join(CHECKSUMS))?;
+        Progress::read(&*file, &*checksums, &header::encode(cluster, &meta), meta.size)
+    };
+    let end = read_progress().map_or(0, |progress| progress.end);
+    Some((meta, end))
 }
 
 /// Removes the files of the partly received snapshot.

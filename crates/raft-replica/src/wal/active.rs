@@ -45,7 +45,8 @@ pub(super) fn start_segment(
     records: u32,
 ) -> Result<ActiveSegment, DiskError> {
     let path = segment_path(dir, header.number);
-    let segment_info = SegmentInfo { number: header.number, path, len: spare.len, last: Index(0) };
+    let segment_info =
+        SegmentInfo { number: header.number, path, len: spare.len, end: 0, last: Index(0) };
     let mut active = ActiveSegment {
         segment_info,
         file: spare.file,

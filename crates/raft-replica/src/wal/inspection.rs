@@ -107,7 +107,7 @@ fn read_into(
         && let Ok(needed) = recover::read_needed(disk, dir, owner)
     {
         flaw = problem.take();
-        (segments, replay) = needed;
+        (segments, replay, _) = needed;
         segments.drain(..segments.len() - replay.spans.len());
     }
 
@@ -125,7 +125,7 @@ fn read_into(
     inspection.frames = replay.frames;
     inspection.hard_state = replay.log_metadata.hard_state.clone();
     inspection.snapshot.clone_from(&replay.log_metadata.snapshot);
-    inspection.base = replay.log_metadata.base;
+    inspection.base = if flaw.is_some() { replay.base() } else { replay.log_metadata.base };
     inspection.entries = replay.entries.into();
     if let Some(problem) = problem {
         return Err(problem);

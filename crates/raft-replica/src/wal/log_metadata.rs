@@ -161,7 +161,7 @@ impl LogMetadata {
         Some(Self { hard_state, snapshot, base, last, runs })
     }
 
-    fn term_at(&self, index: Index) -> Option<Term> {
+    pub(super) fn term_at(&self, index: Index) -> Option<Term> {
         if index == self.base.index {
             return Some(self.base.term);
         }

@@ -8,7 +8,8 @@
 //! before the rename. Nor can it tear a frame that the [trailer](super::trailer) names.
 //!
 //! Each segment starts with a checkpoint of everything but the entries. Recovery therefore reads
-//! the segments newest first, and stops once it has all entries that are not compacted.
+//! the segments newest first, and stops once it has all entries that are not compacted. It can do
+//! without those that the snapshot covers, so it skips a corrupt segment that has no others.
 
 use std::collections::VecDeque;
 use std::io;
@@ -26,6 +27,7 @@ use super::{
 };
 use crate::disk::{self, Disk, DiskFile};
 use crate::error::{DiskError, IoContext as _, StorageError};
+use crate::scrub::{CorruptFile, Corruption};
 
 /// The results of recovery.
 pub(super) struct RecoveredLog {
@@ -34,6 +36,19 @@ pub(super) struct RecoveredLog {
     pub(super) sealed: VecDeque<SegmentInfo>,
     pub(super) recovered: Recovered,
     pub(super) report: RecoveryReport,
+    pub(super) skipped: Option<Skipped>,
+}
+
+/// A corrupt or missing segment that recovery could do without. It ignores all older ones too.
+pub(super) struct Skipped {
+    pub(super) number: u64,
+    error: StorageError,
+}
+
+impl Skipped {
+    pub(super) fn into_corruption(self) -> Corruption {
+        Corruption { file: CorruptFile::Segment(self.number), error: self.error }
+    }
 }
 
 pub(super) fn recover(
@@ -41,7 +56,7 @@ pub(super) fn recover(
     dir: &Path,
     owner: &LogOwner,
 ) -> Result<RecoveredLog, StorageError> {
-    let (mut segments, replay) =
+    let (mut segments, replay, skipped) =
         read_needed(disk, dir, owner).map_err(|error| diagnose(disk, dir, owner, error))?;
     let cut = segments.last_mut().expect("there is at least one segment").rewrite_end()?;
     if let [.., previous, last] = &mut segments[..] {
@@ -49,16 +64,27 @@ pub(super) fn recover(
     }
     sync(disk, &mut segments)?;
     let report = RecoveryReport { segments: segments.len() as u64, frames: replay.frames, cut };
+    let base = replay.base();
     let Replay { log_metadata, mut extents, entries, .. } = replay;
     for retired in segments.iter().rev().skip(extents.len()) {
         extents.push_front(empty_extent(retired));
+    }
+    for (extent, next) in extents.iter_mut().zip(&segments[1..]) {
+        extent.end = next.header.previous_end;
+    }
+    if let Some(skipped) = &skipped {
+        let older = numbers(disk, dir)?.into_iter().filter(|&number| number < skipped.number);
+        for number in older.chain([skipped.number]).rev() {
+            let path = segment_path(dir, number);
+            extents.push_front(SegmentInfo { number, path, len: 0, end: 0, last: base.index });
+        }
     }
     let last = segments.pop().expect("there is at least one segment");
     let segment_info = extents.pop_back().expect("every segment has an extent");
     let recovered = Recovered {
         hard_state: log_metadata.hard_state.clone(),
         snapshot: log_metadata.snapshot.clone(),
-        base: log_metadata.base,
+        base,
         entries: entries.into(),
     };
     let active = ActiveSegment {
@@ -70,7 +96,7 @@ pub(super) fn recover(
         next_frame: last.next_frame,
         checksum: last.checksum,
     };
-    Ok(RecoveredLog { log_metadata, active, sealed: extents, recovered, report })
+    Ok(RecoveredLog { log_metadata, active, sealed: extents, recovered, report, skipped })
 }
 
 /// Syncs all segments concurrently, because on a slow disk each fsync delays startup. Every frame
@@ -85,29 +111,46 @@ fn sync(disk: &dyn Disk, segments: &mut [Segment]) -> Result<(), DiskError> {
     synced.map_err(|(position, error)| DiskError::new("sync", &segments[position].path, error))
 }
 
-/// Opens all segments, and replays those that are not retired.
+/// Opens the segments, and replays those that are not retired.
 pub(super) fn read_needed(
     disk: &dyn Disk,
     dir: &Path,
     owner: &LogOwner,
-) -> Result<(Vec<Segment>, Replay), StorageError> {
-    let mut segments = Vec::new();
-    open_segments(disk, dir, owner, &mut segments)?;
-    let (last, sealed) = segments.split_last_mut().expect("there is at least one segment");
+) -> Result<(Vec<Segment>, Replay, Option<Skipped>), StorageError> {
+    let numbers = numbers(disk, dir)?;
+    let mut number = *numbers.last().expect("there is at least one segment");
     let mut replay = Replay::default();
+    let mut last = Segment::open(disk, segment_path(dir, number), number, owner)?;
     last.read_last(&mut replay)?;
 
-    let mut next = last.header;
-    for segment in sealed.iter_mut().rev() {
-        if replay.is_complete() {
-            segment.check_len()?;
-        } else {
-            replay.prepend(segment, &next)?;
+    let mut segments = VecDeque::from([last]);
+    while numbers[0] < number || !replay.is_complete() {
+        number = number.saturating_sub(1);
+        let path = segment_path(dir, number);
+        let read = match numbers.binary_search(&number) {
+            Ok(_) => Segment::open(disk, path, number, owner)
+                .and_then(|segment| replay.extend_back(segment, &segments[0].header)),
+            Err(_) => Err(missing(&path)),
+        };
+        match read {
+            Ok(segment) => segments.push_front(segment),
+            Err(error) if replay.continues_snapshot() && is_disposable(&error) => {
+                return Ok((segments.into(), replay, Some(Skipped { number, error })));
+            }
+            Err(error) => return Err(error),
         }
-        next = segment.header;
     }
-    replay.check_complete(dir)?;
-    Ok((segments, replay))
+    Ok((segments.into(), replay, None))
+}
+
+/// Whether a segment with this error may be removed. Another node may still need its own.
+fn is_disposable(error: &StorageError) -> bool {
+    error.blames_file() && !matches!(error, StorageError::Foreign { .. })
+}
+
+/// The error for a segment that should exist.
+pub(super) fn missing(path: &Path) -> StorageError {
+    StorageError::corrupt(path, None, "this segment is missing")
 }
 
 /// Finds the first corruption and the last valid entry, which requires reading from the start.
@@ -161,8 +204,7 @@ fn open_segments(
         if let Some(before) = segments.last().map(|segment| segment.header.number)
             && before + 1 != number
         {
-            let missing = segment_path(dir, before + 1);
-            return Err(StorageError::corrupt(&missing, None, "this segment is missing"));
+            return Err(missing(&segment_path(dir, before + 1)));
         }
         segments.push(Segment::open(disk, path, number, owner)?);
     }
@@ -207,6 +249,7 @@ fn empty_extent(segment: &Segment) -> SegmentInfo {
         number: segment.header.number,
         path: segment.path.clone(),
         len: segment.len,
+        end: 0,
         last: Index(0),
     }
 }
@@ -236,6 +279,21 @@ impl Replay {
     pub(super) fn add_segment(&mut self, segment: &Segment) {
         self.spans.push_back(None);
         self.extents.push_back(empty_extent(segment));
+    }
+
+    /// Replays the segment before those so far, unless it is retired. `next` is its successor's
+    /// header.
+    fn extend_back(
+        &mut self,
+        mut segment: Segment,
+        next: &SegmentHeader,
+    ) -> Result<Segment, StorageError> {
+        if self.is_complete() {
+            segment.check_len()?;
+        } else {
+            self.prepend(&mut segment, next)?;
+        }
+        Ok(segment)
     }
 
     /// Adds the segment before those replayed so far. `next` is its successor's header.
@@ -337,6 +395,19 @@ impl Replay {
     /// The index at which `entries` starts.
     fn first_index(&self) -> Index {
         self.entries.front().map_or(self.log_metadata.last.index.next(), |entry| entry.id.index)
+    }
+
+    /// The entry before `entries`.
+    pub(super) fn base(&self) -> LogId {
+        let index = self.first_index().prev();
+        let term = self.log_metadata.term_at(index);
+        term.map_or(self.log_metadata.base, |term| LogId::new(term, index))
+    }
+
+    /// Whether the replay has found all entries after the snapshot.
+    fn continues_snapshot(&self) -> bool {
+        let snapshot = self.log_metadata.snapshot.as_ref();
+        self.first_index() <= snapshot.map_or(Index(0), |meta| meta.last.index).next()
     }
 
     /// Whether the replay has found all entries that are not compacted.

@@ -8,7 +8,7 @@ use bytes::Bytes;
 
 use super::checksums::Checksums;
 use super::format::{FIRST_FRAME, FRAME_HEADER, FrameHeader, LogOwner, SECTOR, SegmentHeader};
-use super::recover::Replay;
+use super::recover::{Replay, missing};
 use super::trailer::Trailer;
 use super::{Cut, record, segment_path, spare};
 use crate::disk::{Disk, DiskFile, sync_parent};
@@ -127,8 +127,7 @@ impl Segment {
         let Some(trailer) = trailer.during("read", &self.path)? else { return Ok(()) };
         if trailer.has_successor && trailer.frame == self.next_frame {
             let dir = self.path.parent().expect("a segment is in a directory");
-            let next = segment_path(dir, self.header.number + 1);
-            return Err(StorageError::corrupt(&next, None, "this segment is missing"));
+            return Err(missing(&segment_path(dir, self.header.number + 1)));
         }
         if self.next_frame <= trailer.frame {
             return Err(self.corrupt("invalid frame, although its write had completed"));

@@ -36,6 +36,7 @@ impl Wal {
         let mut head = Vec::new();
         record::put_head(&mut head, &self.log_metadata);
         let needed = len_with_trailer(FIRST_FRAME + head.len() as u64 + self.frame.len() as u64);
+        self.discard_corrupt_spare();
         if self.spare.as_ref().is_some_and(|spare| needed <= spare.len) {
             return Ok(());
         }
@@ -90,7 +91,9 @@ impl Wal {
             (Some(old), Some(new)) if new.len < old.len => Some(new),
             (_, Some(new)) => self.spare.replace(new),
         };
-        self.retired.extend(surplus.map(|Spare { path, len, .. }| RetiredSegment { path, len }));
+        if let Some(Spare { path, len, .. }) = surplus {
+            self.retired.push(RetiredSegment { path, len, is_corrupt: false });
+        }
     }
 
     /// Prepares a spare quickly, because the writer is blocked on it. `retired_count` is the

@@ -30,6 +30,8 @@ pub(super) struct Spare {
 pub(super) struct RetiredSegment {
     pub(super) path: PathBuf,
     pub(super) len: u64,
+    /// Whether the file must be removed rather than recycled.
+    pub(super) is_corrupt: bool,
 }
 
 /// Background work that can run concurrently with WAL writes: removing retired segments and
@@ -88,14 +90,14 @@ impl PrepareJob {
         // Make each removal durable before the next. Otherwise a crash could leave a gap in the
         // numbers, and recovery would report a lost segment.
         for old in retired {
-            let fits = spare.is_none() && len <= old.len && old.len <= len_max;
+            let fits = spare.is_none() && !old.is_corrupt && len <= old.len && old.len <= len_max;
             if fits && let Some(path) = &spare_path {
                 spare = recycle(&*disk, &old, path)?;
                 if spare.is_some() {
                     continue;
                 }
             }
-            disk.remove(&old.path).during("remove", &old.path)?;
+            remove_if_exists(&*disk, &old.path)?;
             sync_parent(&*disk, &old.path)?;
             pause();
         }
@@ -126,12 +128,23 @@ impl Wal {
                     if self.retired.is_empty() && self.can_reuse(&path).unwrap_or(false) =>
                 {
                     self.last_spare_number = number.into();
-                    self.retired.push(RetiredSegment { path, len: self.segment_bytes });
+                    let len = self.segment_bytes;
+                    self.retired.push(RetiredSegment { path, len, is_corrupt: false });
                 }
                 _ => self.disk.remove(&path).during("remove", &path)?,
             }
         }
         Ok(())
+    }
+
+    /// Gives up a spare that was deleted or truncated since it was prepared.
+    pub(super) fn discard_corrupt_spare(&mut self) {
+        let is_corrupt = |spare: &mut Spare| {
+            spare.file.is_deleted().unwrap_or(true) || spare.file.len().ok() != Some(spare.len)
+        };
+        if let Some(Spare { path, len, .. }) = self.spare.take_if(is_corrupt) {
+            self.retired.push(RetiredSegment { path, len, is_corrupt: true });
+        }
     }
 
     /// Whether a spare left by an earlier process can be reused. Only a recycled segment qualifies.
@@ -193,10 +206,10 @@ fn reserve(disk: &dyn Disk, path: &Path, len: u64) -> Result<Option<Spare>, Disk
 
 /// Recycles a retired segment as a spare. The old frames remain, but are invalid in the new
 /// segment, because their checksum seed includes the old segment number. Returns `None` and changes
-/// nothing if the file is hard-linked.
+/// nothing if the file is hard-linked, or was deleted or truncated.
 fn recycle(disk: &dyn Disk, old: &RetiredSegment, path: &Path) -> Result<Option<Spare>, DiskError> {
-    let file = disk.open(&old.path).during("open", &old.path)?;
-    if file.has_other_names().during("read", &old.path)? {
+    let Ok(file) = disk.open(&old.path) else { return Ok(None) };
+    if file.has_other_names().unwrap_or(true) || file.len().ok() != Some(old.len) {
         return Ok(None);
     }
     disk.rename(&old.path, path).during("rename", &old.path)?;

@@ -136,13 +136,10 @@ fn leader_without_space_for_a_new_members_snapshot_transfers_leadership() {
     assert_eq!(elections, 1);
 }
 
+/// Leadership settles, and the last leader reads the evicted entries from its WAL.
 #[test]
-fn leadership_settles_if_no_node_has_space_for_a_new_members_snapshot() {
-    let (mut cluster, elections) = join_after_eviction(&[1, 2, 3]);
+fn member_joins_although_no_node_has_space_for_a_snapshot() {
+    let (cluster, elections) = join_after_eviction(&[1, 2, 3]);
     assert!(elections <= 3, "{elections}");
-    assert_eq!(cluster.replica(4).machine().count, 0);
-
-    cluster.disks.values().for_each(|disk| disk.leave_space(None));
-    cluster.pass(Duration::from_secs(3));
     assert_eq!(cluster.replica(4).machine().count, 3);
 }

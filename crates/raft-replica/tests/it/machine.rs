@@ -123,7 +123,7 @@ pub(crate) struct SingleNode<S: StateMachine = Lines> {
     /// The client that sends the next requests.
     pub(crate) client: Owner,
     wal: Wal,
-    snapshots: SnapshotStore,
+    pub(crate) snapshots: SnapshotStore,
     now: Instant,
     tokens: u64,
     pub(crate) answers: Vec<Answer>,

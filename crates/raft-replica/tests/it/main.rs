@@ -21,6 +21,7 @@ mod names;
 mod reads;
 #[path = "generated/released.rs"]
 mod released;
+mod repair;
 mod replicas;
 mod results;
 mod retries;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use raft_core::{Compact, Index, Membership, Persist};
+use raft_core::{Compact, Index, Membership, NodeId, Persist};
 use raft_replica::{Disk, Identity, Inspection, Recovered, StorageError, Wal, WalOptions, inspect};
 
 use crate::mem_disk::{Crash, Fault, MemDisk};
@@ -123,13 +123,13 @@ fn a_restart_after_any_batch_recovers_the_whole_log() {
     }
 }
 
-/// A single retained entry makes a segment needed, even if the snapshot covers that entry. An
-/// inspection reports the corruption either way.
+/// A single entry after the snapshot makes a segment needed. An inspection reports the corruption
+/// either way.
 #[test]
 fn a_corrupt_frame_prevents_startup_unless_its_segment_is_retired() {
     for (first_kept, first_needed) in [(4, 1), (5, 2), (14, 3), (15, 4), (19, 4), (23, 5)] {
         let mut fixture = Fixture::with_five_segments();
-        fixture.run(compaction(22, first_kept));
+        fixture.run(compaction(first_kept - 1, first_kept));
         for number in 1..=5 {
             let disk = fixture.disk.copy();
             let mut bytes = disk.bytes(&segment(number));
@@ -154,17 +154,15 @@ fn a_corrupt_frame_prevents_startup_unless_its_segment_is_retired() {
     }
 }
 
-/// The WAL will write to a retired segment again, so the file must be its own, and complete.
+/// The WAL would overwrite or remove a retired segment, so the file must be its own.
 #[test]
-fn the_header_and_length_of_a_retired_segment_are_checked() {
+fn a_retired_segment_of_another_node_is_rejected() {
     let mut fixture = Fixture::with_five_segments();
     fixture.run(compaction(22, 23));
-    let disk = fixture.disk;
-    let truncated = disk.bytes(&segment(1))[..8000].to_vec();
-    for bytes in [truncated, disk.bytes(&segment(2))] {
-        disk.set_bytes(&segment(1), bytes);
-        assert!(matches!(open(&disk), Err(StorageError::Damaged(_))));
-    }
+    let theirs = MemDisk::new();
+    Wal::create(&theirs, root(), &WalOptions { node: NodeId(2), ..options() }).unwrap();
+    fixture.disk.set_bytes(&segment(1), theirs.bytes(&segment(1)));
+    assert!(matches!(open(&fixture.disk), Err(StorageError::Foreign { .. })));
 }
 
 #[test]

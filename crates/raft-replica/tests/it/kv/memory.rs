@@ -239,12 +239,16 @@ fn reload_moves_the_state_once_and_changes_nothing() {
 fn turn_that_starts_a_reload_serves_no_read() {
     let mut node = new_leader();
     node.run(&put("key", 100));
-    // After the first reload, the snapshot is current, so the second starts immediately.
+    // After the first reload, the snapshot is current, so the second only verifies it.
     for relief in [Relief::Reload, Relief::None] {
         node.replica.set_relief(relief);
         (0..5).for_each(|_| node.settle());
     }
     node.replica.set_relief(Relief::Reload);
+    for job in node.replica.take().snapshots {
+        let done = node.snapshots.run(job).unwrap();
+        node.replica.snapshot_done(node.now(), done);
+    }
     node.replica.await_machine(node.now(), Token(1000), Consistency::Stale);
     let answers = node.replica.take().answers;
     assert!(node.replica.is_loading());

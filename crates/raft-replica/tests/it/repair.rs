@@ -1,0 +1,153 @@
+//! A running replica replaces its corrupt files, and recovery does without those it does not need.
+
+use std::path::Path;
+use std::time::Duration;
+
+use raft_core::{Compact, Index, NodeId, Persist, Token};
+use raft_replica::{Backup, Disk as _, Outcome, Relief, RepairEvent, Replica, StorageError};
+
+use crate::mem_disk::MemDisk;
+use crate::replicas::{Cluster, Counter};
+use crate::support::{create, entry, id, open, root, segment, snapshot, term};
+
+const LEADER: NodeId = NodeId(1);
+
+/// A quiet cluster whose leader has a snapshot of its whole state.
+fn quiet_cluster() -> Cluster {
+    let mut cluster = Cluster::new(0, &[]);
+    cluster.elect(LEADER.0);
+    cluster.write_all(LEADER.0, 5);
+    back_up(&mut cluster);
+    cluster
+}
+
+fn leader(cluster: &mut Cluster) -> &mut Replica<Counter> {
+    &mut cluster.processes.get_mut(&LEADER).unwrap().replica
+}
+
+/// Takes a backup and verifies it. Returns the time that the leader needed.
+fn back_up(cluster: &mut Cluster) -> Duration {
+    let backup = Backup::default();
+    let started_at = cluster.now;
+    leader(cluster).back_up(started_at, Token(999), &backup);
+    cluster.settle();
+    while cluster.answers.remove(&Token(999)) != Some(Outcome::Done) {
+        assert!(cluster.now.since(started_at) < Duration::from_mins(1), "there is no backup");
+        cluster.pass(Duration::from_millis(10));
+    }
+    let mut file = backup.into_file().unwrap().unwrap();
+    while !file.read(1000).unwrap().is_empty() {}
+    cluster.now.since(started_at)
+}
+
+fn corrupt_snapshot(cluster: &Cluster) {
+    let disk = &cluster.disks[&LEADER];
+    let dir = root().join("snapshots");
+    let path = dir.join(disk.list(&dir).unwrap().pop().unwrap());
+    let last_byte = disk.bytes(&path).len() - 1;
+    flip(disk, &path, last_byte);
+}
+
+fn flip(disk: &MemDisk, path: &Path, at: usize) {
+    let mut bytes = disk.bytes(path);
+    bytes[at] ^= 1;
+    disk.set_bytes(path, bytes);
+}
+
+#[test]
+fn a_backup_replaces_a_corrupt_snapshot() {
+    let mut cluster = quiet_cluster();
+    corrupt_snapshot(&cluster);
+    assert_eq!(back_up(&mut cluster), Duration::ZERO);
+    let events = leader(&mut cluster).take_repair_events();
+    assert!(matches!(events[..], [RepairEvent::Started(_), RepairEvent::Completed]), "{events:?}");
+    cluster.stop(LEADER.0);
+    cluster.start(LEADER.0);
+}
+
+/// The previous snapshot usually stays, and its file is recycled.
+#[test]
+fn a_corrupt_snapshot_is_removed_once_a_newer_one_exists() {
+    let mut cluster = quiet_cluster();
+    corrupt_snapshot(&cluster);
+    cluster.processes.get_mut(&LEADER).unwrap().holds_jobs = true;
+    let backup = Backup::default();
+    let now = cluster.now;
+    leader(&mut cluster).back_up(now, Token(999), &backup);
+    cluster.settle();
+    cluster.write_all(LEADER.0, 1);
+    drop(backup);
+    cluster.processes.get_mut(&LEADER).unwrap().holds_jobs = false;
+    cluster.settle();
+    assert_eq!(leader(&mut cluster).take_repair_events().len(), 2);
+    assert_eq!(cluster.disks[&LEADER].list(&root().join("snapshots")).unwrap().len(), 1);
+}
+
+#[test]
+fn repeated_repairs_back_off() {
+    let mut cluster = quiet_cluster();
+    let repair = |cluster: &mut Cluster| {
+        corrupt_snapshot(cluster);
+        back_up(cluster).as_secs_f64().round()
+    };
+    let seconds: Vec<f64> = (0..4).map(|_| repair(&mut cluster)).collect();
+    assert_eq!(seconds, [0.0, 1.0, 2.0, 4.0]);
+}
+
+/// A reload frees the state before it reads the snapshot.
+#[test]
+fn a_reload_does_not_trust_an_old_snapshot() {
+    let mut cluster = quiet_cluster();
+    corrupt_snapshot(&cluster);
+    leader(&mut cluster).set_relief(Relief::Reload);
+    cluster.settle();
+    assert_eq!(leader(&mut cluster).take_repair_events().len(), 2);
+    leader(&mut cluster).set_relief(Relief::None);
+    cluster.write_all(LEADER.0, 1);
+}
+
+/// A WAL with seven entries in each of its first four segments, and a snapshot at entry 21. The
+/// first segment is retired, and the next two have only entries for lagging followers.
+fn compacted_log() -> MemDisk {
+    let disk = MemDisk::new();
+    let mut wal = create(&disk);
+    for index in 1..=30 {
+        let entries = vec![entry(index, 1, 600)].into();
+        let hard_state = Some(term(1));
+        wal.run(vec![Persist { seq: index, hard_state, entries, ..Persist::default() }]).unwrap();
+    }
+    let compact = Some(Compact { snapshot: snapshot(id(21, 1)), first_kept: Index(10) });
+    wal.run(vec![Persist { seq: 31, compact, ..Persist::default() }]).unwrap();
+    disk
+}
+
+#[test]
+fn recovery_skips_corrupt_segments_that_the_snapshot_covers() {
+    let faults: [fn(&MemDisk, &Path); 3] = [
+        |disk, path| flip(disk, path, 20),
+        |disk, path| disk.set_bytes(path, disk.bytes(path)[..1000].to_vec()),
+        |disk, path| disk.remove(path).unwrap(),
+    ];
+    for fault in faults {
+        for (number, base) in [(1, 9), (2, 14), (3, 21)] {
+            let disk = compacted_log();
+            fault(&disk, &segment(number));
+            let (mut wal, found, _) = open(&disk).unwrap();
+            assert_eq!((found.base, found.entries.len() as u64), (id(base, 1), 30 - base));
+
+            // The segment and its predecessors are removed, so that older versions find no gap.
+            let compact =
+                Some(Compact { snapshot: snapshot(id(21, 1)), first_kept: Index(base + 1) });
+            wal.run(vec![Persist { seq: 1, compact, ..Persist::default() }]).unwrap();
+            assert_eq!(wal.corrupt_entries(), None);
+            wal.prepare().map(|job| job.run().unwrap());
+            let names = disk.list(&root().join("wal")).unwrap();
+            assert_eq!(root().join("wal").join(&names[0]), segment(number + 1));
+            assert_eq!(open(&disk).unwrap().1, found);
+        }
+
+        let disk = compacted_log();
+        fault(&disk, &segment(4));
+        assert!(matches!(open(&disk), Err(StorageError::Damaged(_))));
+    }
+}
