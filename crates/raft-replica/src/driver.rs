@@ -34,7 +34,7 @@ mod watchdog;
 use std::mem;
 use std::time::Duration;
 
-use raft_core::{Instant, Membership, Message, NodeId, Token};
+use raft_core::{Index, Instant, Membership, Message, NodeId, Token};
 
 use self::clock::Pauses;
 use self::delayed::DelayedWrites;
@@ -51,7 +51,9 @@ pub use self::request::{
 use self::shutdown::Shutdown;
 use self::watchdog::Watchdog;
 pub use self::watchdog::{DiskEvent, DiskKind, STALL_THRESHOLD, Space, WAL_JOBS_MAX};
-use crate::{Owner, Replica, Request, SnapshotDone, StateMachine, Status, Turn};
+use crate::{
+    Corruption, Owner, RepairEvent, Replica, Request, SnapshotDone, StateMachine, Status, Turn,
+};
 
 /// Owns a replica, and applies admission control and backpressure to its inputs.
 #[derive(Debug)]
@@ -150,6 +152,8 @@ pub struct Effects<S: StateMachine> {
     pub turn: Turn<S>,
     /// The disks that have stalled or recovered.
     pub disk_events: Vec<DiskEvent>,
+    /// The repairs of corrupt files that have started or completed.
+    pub repair_events: Vec<RepairEvent>,
 }
 
 /// How often to check whether the log has capacity for delayed writes and appends.
@@ -217,6 +221,17 @@ impl<S: StateMachine> Driver<S> {
         self.replica.snapshot_done(now, done);
     }
 
+    /// Handles a finding that [`crate::Wal::on_corruption`] has returned.
+    pub fn on_corruption(&mut self, now: Instant, corruption: Corruption) {
+        let now = self.advance_clock(now);
+        self.replica.on_corruption(now, corruption);
+    }
+
+    /// Reports a change of [`crate::Wal::corrupt_entries`].
+    pub fn set_corrupt_entries(&mut self, last: Option<Index>) {
+        self.replica.set_corrupt_entries(last);
+    }
+
     /// Handles timeouts, and appends the writes that were submitted since the last turn.
     pub fn step(&mut self, now: Instant, env: &impl Environment<S>) {
         self.expire_parked(now);
@@ -258,6 +273,7 @@ impl<S: StateMachine> Driver<S> {
             rejected: mem::take(&mut self.rejected),
             turn,
             disk_events: mem::take(&mut self.disk_events),
+            repair_events: self.replica.take_repair_events(),
         }
     }
 

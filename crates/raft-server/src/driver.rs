@@ -325,12 +325,13 @@ impl<S: StateMachine> EventLoop<S> {
 
         // Take the effects, and record the replica's new state.
         let started_at = StdInstant::now();
-        let Effects { submitted, rejected, turn, disk_events } =
+        let Effects { submitted, rejected, turn, disk_events, repair_events } =
             self.driver.take(now, &self.outputs);
         let Turn { send, persist, answers, snapshots, events } = turn;
         let times = self.record_apply_time(started_at);
         self.outputs.requests.record_submitted(&submitted, proposed_at, &self.outputs.stages);
         self.reporter.log_disk_events(&disk_events);
+        self.reporter.log_repairs(&repair_events);
         let replica = self.driver.replica();
         self.outputs.budget.publish(&replica.memory_use(), replica.room());
         self.outputs.budget.check_quota(replica.applied() == replica.node().last().index);
@@ -508,6 +509,8 @@ impl<S: StateMachine> EventLoop<S> {
                 self.reporter.log_space(space);
                 self.driver.set_space(now, space);
             }
+            Completion::Corrupt(corruption) => self.driver.on_corruption(now, *corruption),
+            Completion::CorruptEntries(last) => self.driver.set_corrupt_entries(last),
             Completion::Freed(_loader) => self.outputs.budget.gauge.release_before_loading(),
             Completion::Snapshot(done) => {
                 if done.built().is_some() {

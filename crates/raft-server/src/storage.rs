@@ -4,11 +4,12 @@ pub(crate) mod disk;
 #[cfg_attr(not(feature = "fault-injection"), path = "storage/fault_injection/absent.rs")]
 pub(crate) mod fault_injection;
 pub(crate) mod queue;
+pub(crate) mod scrub;
 pub(crate) mod snapshots;
 pub(crate) mod writer;
 
-use raft_core::Message;
-use raft_replica::{SnapshotDone, StateMachine};
+use raft_core::{Index, Message};
+use raft_replica::{Corruption, SnapshotDone, StateMachine};
 use tokio::sync::oneshot;
 
 use self::writer::Space;
@@ -19,6 +20,10 @@ pub(crate) enum Completion<S: StateMachine> {
     Persisted { seq: u64, then_send: Vec<Message> },
     /// The free space for the WAL has changed.
     Space(Space),
+    /// A scrub has found a corrupt file.
+    Corrupt(Box<Corruption>),
+    /// The last entry in corrupt WAL segments has changed.
+    CorruptEntries(Option<Index>),
     /// A snapshot job is finished.
     Snapshot(Box<SnapshotDone<S>>),
     /// The old state is freed. The thread loads the new state when this sender is dropped.

@@ -4,7 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use raft_core::{DropReason, ElectionCause, Event, Incarnation, LogId, NodeId, RoleName, Term};
+use raft_core::{
+    DropReason, ElectionCause, Event, Incarnation, Index, LogId, NodeId, RoleName, Term,
+};
+use raft_replica::RepairEvent;
 use raft_replica::driver::{DiskEvent, DiskKind, STALL_THRESHOLD, Space};
 
 use crate::handle::NodeView;
@@ -160,6 +163,20 @@ impl Reporter {
         }
     }
 
+    /// Logs and counts the repairs of corrupt files.
+    pub(super) fn log_repairs(&self, events: &[RepairEvent]) {
+        let node = self.me;
+        for event in events {
+            match event {
+                RepairEvent::Started(error) => {
+                    self.counters.storage_repairs.fetch_add(1, Ordering::Relaxed);
+                    tracing::warn!(%node, %error, "disk fault: replacing a file with the data in memory");
+                }
+                RepairEvent::Completed => tracing::info!(%node, "repaired all corrupt files"),
+            }
+        }
+    }
+
     /// Logs a change in free WAL space.
     pub(super) fn log_space(&self, space: Space) {
         if space == Space::Enough {
@@ -251,11 +268,7 @@ impl Reporter {
                 tracing::info!(%node, members = %membership, "membership changed");
             }
             Event::Dropped { from, reason } => self.on_dropped(from, view.term, reason),
-            Event::PeerLostEntries { peer, acknowledged } => tracing::warn!(
-                %node, %peer, %acknowledged,
-                "disk fault: a follower has lost log entries that it had acknowledged. Sending \
-                 them again. Check that its disk honours fsync"
-            ),
+            Event::PeerLostEntries { peer, acknowledged } => self.on_peer_loss(peer, acknowledged),
             Event::Stranger { by, known } => self.on_incarnation_mismatch(by, known),
             Event::SnapshotStarted { .. } | Event::SnapshotInstalled { .. } => {
                 self.on_snapshot(&event);
@@ -319,6 +332,14 @@ impl Reporter {
         } else {
             tracing::debug!(%node, %from, ?reason, "dropped a message");
         }
+    }
+
+    fn on_peer_loss(&self, peer: NodeId, acknowledged: Index) {
+        tracing::warn!(
+            node = %self.me, %peer, %acknowledged,
+            "disk fault: a follower has lost log entries that it had acknowledged. Sending them \
+             again. Check that its disk honours fsync"
+        );
     }
 
     fn on_incarnation_mismatch(&mut self, by: NodeId, known: Incarnation) {

@@ -3,18 +3,20 @@
 use std::sync::Arc;
 use std::thread;
 
+use raft_api::cluster::NodeConfig;
 use raft_replica::disk::DirLock;
 use raft_replica::driver::WAL_JOBS_MAX;
 use raft_replica::{SnapshotJob, SnapshotStore, StateMachine, Wal};
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::task::TaskTracker;
 
+use super::{ServerBuilder, origin};
 use crate::error::ServerError;
 use crate::latency::WriteLatency;
 use crate::memory::budget::MemoryBudget;
 use crate::storage::queue::Queue;
 use crate::storage::writer::{self, Writer};
-use crate::storage::{Completion, snapshots};
+use crate::storage::{Completion, scrub, snapshots};
 
 /// The capacity of the completion channel. If it is full, the disk thread blocks.
 const COMPLETIONS_MAX: usize = 1024;
@@ -36,44 +38,47 @@ pub(super) struct DiskThreads<S: StateMachine> {
 pub(super) struct Queues<S: StateMachine> {
     pub(super) log: Arc<Queue<writer::Job>>,
     pub(super) snapshots: Arc<Queue<SnapshotJob<S>>>,
+    scrub: Arc<Queue<()>>,
 }
 
 impl<S: StateMachine> Drop for Queues<S> {
     fn drop(&mut self) {
         self.log.close();
         self.snapshots.close();
+        self.scrub.close();
     }
 }
 
 impl<S: StateMachine> DiskThreads<S> {
-    /// Starts the threads. Each stays registered with `tracker` until it exits.
+    /// Starts the threads. Each stays registered with the builder's tracker until it exits.
     pub(super) fn start(
         wal: Wal,
         lock: Box<dyn DirLock>,
         store: SnapshotStore,
         write_latency: &Arc<WriteLatency>,
         budget: &Arc<MemoryBudget>,
-        tracker: &TaskTracker,
+        options: &ServerBuilder,
+        node: &NodeConfig,
     ) -> Result<Self, ServerError> {
+        let tracker = &options.threads;
         let queues = Queues {
             log: Arc::new(Queue::new(WAL_JOBS_MAX)),
             snapshots: Arc::new(Queue::new(snapshots::JOBS_MAX)),
+            scrub: Arc::new(Queue::new(0)),
         };
         let preparations = Arc::new(Queue::new(1));
         let stats = Arc::new(writer::Stats::default());
         let (completions_sender, completions) = mpsc::channel(COMPLETIONS_MAX);
         let (lock_sender, returned_lock) = oneshot::channel();
 
-        let writer = Writer {
+        let writer = Writer::new(
             wal,
-            jobs: Arc::clone(&queues.log),
-            completions: completions_sender.clone(),
-            preparations: Arc::clone(&preparations),
-            stats: Arc::clone(&stats),
-            write_latency: Arc::clone(write_latency),
-            entries_arrived_at: Vec::new(),
-            space: writer::Space::default(),
-        };
+            Arc::clone(&queues.log),
+            completions_sender.clone(),
+            Arc::clone(&preparations),
+            Arc::clone(&stats),
+            Arc::clone(write_latency),
+        );
         let to_prepare = Arc::clone(&preparations);
         spawn("log", tracker, move || {
             writer.run();
@@ -83,6 +88,14 @@ impl<S: StateMachine> DiskThreads<S> {
 
         let log_jobs = Arc::clone(&queues.log);
         spawn("segments", tracker, move || writer::prepare_segments(&to_prepare, &log_jobs))?;
+
+        let interval = options.config.scrub_interval;
+        let stop = Arc::clone(&queues.scrub);
+        let log_jobs = Arc::clone(&queues.log);
+        let data_dir = node.data_dir.clone();
+        // Otherwise the next start would take the directory for a copy, which is only a warning.
+        let record_origin = move || drop(origin::record(&data_dir));
+        spawn("scrub", tracker, move || scrub::run(interval, &stop, &log_jobs, record_origin))?;
 
         let jobs = Arc::clone(&queues.snapshots);
         let budget = Arc::clone(budget);

@@ -1,9 +1,9 @@
 //! Detects a copied data directory at startup.
 //!
-//! `ORIGIN` holds a fingerprint of the `IDENTITY` file, which a member never replaces. A copied
-//! directory has the same fingerprint, but its `IDENTITY` is a different file. Moving a directory
-//! within its file system preserves its files. Copies of a whole file system cannot be detected,
-//! nor can copies of a directory that only older versions have used.
+//! `ORIGIN` holds a fingerprint of the `IDENTITY` file, which a member replaces only to repair it.
+//! A copied directory has the same fingerprint, but its `IDENTITY` is a different file. Moving a
+//! directory within its file system preserves its files. Copies of a whole file system cannot be
+//! detected, nor can copies of a directory that only older versions have used.
 
 use std::fs;
 use std::io::{self, Write as _};

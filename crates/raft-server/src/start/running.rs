@@ -119,7 +119,7 @@ impl Running {
         // The disk threads and the driver's channels.
         replica.set_random(rand::random);
         let stages = Arc::new(WriteLatency::default());
-        let disk = DiskThreads::start(wal, lock, snapshots, &stages, &budget, &options.threads)?;
+        let disk = DiskThreads::start(wal, lock, snapshots, &stages, &budget, options, &node)?;
         let view = NodeView::from_node(replica.node());
         let (handle, channels) =
             Handle::new(view, command_bytes_max, &budget.buffer_limit(), Arc::clone(&stages));

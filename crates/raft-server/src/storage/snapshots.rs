@@ -20,8 +20,8 @@ use crate::storage::Completion;
 /// The maximum number of queued snapshot jobs: one build, and one chunk per peer.
 pub(crate) const JOBS_MAX: usize = 1024;
 
-/// The backoff after a job runs out of disk space.
-const DISK_FULL_BACKOFF: Duration = Duration::from_millis(250);
+/// The backoff after a job runs out of disk space, or a transfer fails.
+const FAILURE_BACKOFF: Duration = Duration::from_millis(250);
 
 /// After each step of a long job, the thread pauses for this multiple of the step's duration, so
 /// that other threads can use the disk and the CPU. If other threads are busy, the steps take
@@ -107,9 +107,9 @@ pub(crate) fn run<S: StateMachine>(
             }
 
             match done {
-                Ok(done) if done.full().is_some() => {
+                Ok(done) if done.needs_backoff() => {
                     // Back off before reporting the failure, because the peer retries immediately.
-                    jobs.pause(DISK_FULL_BACKOFF);
+                    jobs.pause(FAILURE_BACKOFF);
                     if !was_full && let Some(error) = done.full() {
                         tracing::warn!(%error, "the disk is full: could not store a snapshot");
                     }

@@ -16,10 +16,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
 use std::time::Duration;
 
-use raft_core::{Entry, Persist};
+use raft_core::{Entry, Index, Persist};
 pub(crate) use raft_replica::driver::Space;
-use raft_replica::{DiskError, Durable, PrepareJob, Prepared, StateMachine, TRAILER_DELAY, Wal};
-use tokio::sync::mpsc;
+use raft_replica::{
+    Corruption, DiskError, Durable, PrepareJob, Prepared, ScrubJob, StateMachine, TRAILER_DELAY,
+    Wal,
+};
+use tokio::sync::{mpsc, oneshot};
 
 use super::queue::Queue;
 use crate::latency::{StdInstant, WriteLatency};
@@ -32,6 +35,10 @@ pub(crate) enum Job {
     Persist(Persist, JobTimes),
     /// A new segment is ready for later use.
     Prepared(Prepared),
+    /// Requests a job that verifies the needed files.
+    Scrub(oneshot::Sender<ScrubJob>),
+    /// Reports a finding of that job.
+    Corrupt(Corruption),
 }
 
 /// A job's start timestamps.
@@ -56,17 +63,20 @@ pub(crate) struct Stats {
 /// fsync. Messages that were waiting for the fsync return to the driver with the completion, so
 /// that the driver wakes only once.
 pub(crate) struct Writer<S: StateMachine> {
-    pub(crate) wal: Wal,
-    pub(crate) jobs: Arc<Queue<Job>>,
-    pub(crate) completions: mpsc::Sender<Completion<S>>,
+    wal: Wal,
+    jobs: Arc<Queue<Job>>,
+    completions: mpsc::Sender<Completion<S>>,
     /// Segments for another thread to preallocate.
-    pub(crate) preparations: Arc<Queue<PrepareJob>>,
-    pub(crate) stats: Arc<Stats>,
-    pub(crate) write_latency: Arc<WriteLatency>,
+    preparations: Arc<Queue<PrepareJob>>,
+    stats: Arc<Stats>,
+    write_latency: Arc<WriteLatency>,
     /// The arrival times of the entries from leaders that are being written.
-    pub(crate) entries_arrived_at: Vec<StdInstant>,
-    /// The last state that was reported to the driver.
-    pub(crate) space: Space,
+    entries_arrived_at: Vec<StdInstant>,
+    /// When the last write finished.
+    written_at: StdInstant,
+    /// The last states that were reported to the driver.
+    space: Space,
+    corrupt_entries: Option<Index>,
 }
 
 /// A batch is closed once it reaches this size. If one batch held all pending large values, all
@@ -85,6 +95,28 @@ const REMOVAL_PAUSE: Duration = Duration::from_millis(50);
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 impl<S: StateMachine> Writer<S> {
+    pub(crate) fn new(
+        wal: Wal,
+        jobs: Arc<Queue<Job>>,
+        completions: mpsc::Sender<Completion<S>>,
+        preparations: Arc<Queue<PrepareJob>>,
+        stats: Arc<Stats>,
+        write_latency: Arc<WriteLatency>,
+    ) -> Self {
+        Self {
+            corrupt_entries: wal.corrupt_entries(),
+            wal,
+            jobs,
+            completions,
+            preparations,
+            stats,
+            write_latency,
+            entries_arrived_at: Vec::new(),
+            written_at: StdInstant::now(),
+            space: Space::default(),
+        }
+    }
+
     /// The thread's main loop. Runs until the queue is closed, and is either drained or blocked by
     /// a full disk.
     pub(crate) fn run(mut self) {
@@ -97,6 +129,8 @@ impl<S: StateMachine> Writer<S> {
             if !self.persist(persists) {
                 break;
             }
+            self.wal.leave_corrupt_segment().unwrap_or_else(|error| fail(&error));
+            self.report_corrupt_entries();
             self.prepare();
             self.report_space(if self.wal.is_short_of_space() {
                 Space::Short
@@ -113,7 +147,7 @@ impl<S: StateMachine> Writer<S> {
     /// Waits for jobs. The result is empty if there is work for an idle writer.
     fn next_jobs(&self) -> Option<VecDeque<Job>> {
         if self.wal.needs_trailer() {
-            self.jobs.take_all_timeout(TRAILER_DELAY)
+            self.jobs.take_all_timeout(TRAILER_DELAY.saturating_sub(self.written_at.elapsed()))
         } else if self.wal.is_full() {
             self.jobs.take_all_timeout(POLL_INTERVAL)
         } else {
@@ -129,7 +163,7 @@ impl<S: StateMachine> Writer<S> {
         }
     }
 
-    /// Hands preallocated segments to the WAL, and returns the data that must be written.
+    /// Returns the data that must be written, and handles all other jobs.
     fn collect_persists(&mut self, jobs: VecDeque<Job>) -> Vec<Persist> {
         let mut persists = Vec::with_capacity(jobs.len());
         let dequeued_at = StdInstant::now();
@@ -141,6 +175,8 @@ impl<S: StateMachine> Writer<S> {
                     persists.push(persist);
                 }
                 Job::Prepared(prepared) => self.wal.prepared(prepared),
+                Job::Scrub(scrubber) => drop(scrubber.send(self.wal.scrub())),
+                Job::Corrupt(corruption) => self.on_corruption(corruption),
             }
         }
         persists
@@ -177,6 +213,7 @@ impl<S: StateMachine> Writer<S> {
         let written =
             self.wal.run_watched(persists, &mut || sync_started_at = Some(StdInstant::now()));
         let finished_at = StdInstant::now();
+        self.written_at = finished_at;
         if let Some(from) = sync_started_at {
             self.write_latency.wal_write.record_between(started_at, from);
             self.write_latency.fsync.record_between(from, finished_at);
@@ -202,6 +239,20 @@ impl<S: StateMachine> Writer<S> {
             let waits =
                 self.entries_arrived_at.drain(..).map(|since| now.saturating_duration_since(since));
             self.write_latency.follow.record_all(waits);
+        }
+    }
+
+    fn on_corruption(&mut self, corruption: Corruption) {
+        if let Some(corruption) = self.wal.on_corruption(corruption) {
+            self.report_corrupt_entries();
+            drop(self.completions.blocking_send(Completion::Corrupt(Box::new(corruption))));
+        }
+    }
+
+    fn report_corrupt_entries(&mut self) {
+        let last = self.wal.corrupt_entries();
+        if std::mem::replace(&mut self.corrupt_entries, last) != last {
+            drop(self.completions.blocking_send(Completion::CorruptEntries(last)));
         }
     }
 

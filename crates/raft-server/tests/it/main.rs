@@ -57,6 +57,7 @@ mod released;
 mod requests;
 mod rolling_update;
 mod scrape;
+mod scrub;
 mod single;
 mod slow_disk;
 mod snapshot;

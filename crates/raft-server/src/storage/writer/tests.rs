@@ -44,16 +44,15 @@ fn jobs_keep_their_order_on_a_full_disk() {
 
     let jobs = Arc::new(Queue::new(WAL_JOBS_MAX));
     let (completions, mut completed) = mpsc::channel(64);
-    let writer: Writer<KvStore> = Writer {
+    let preparations = Arc::new(Queue::new(1));
+    let writer: Writer<KvStore> = Writer::new(
         wal,
-        jobs: Arc::clone(&jobs),
+        Arc::clone(&jobs),
         completions,
-        preparations: Arc::new(Queue::new(1)),
-        stats: Arc::default(),
-        write_latency: Arc::default(),
-        entries_arrived_at: Vec::new(),
-        space: Space::default(),
-    };
+        preparations,
+        Arc::default(),
+        Arc::default(),
+    );
     for seq in 1..=5 {
         assert!(jobs.push(job(seq)).is_ok());
     }

@@ -1,0 +1,85 @@
+//! A running node finds and replaces its corrupt files, so that it can start again.
+
+use std::fs::{self, File};
+use std::os::unix::fs::FileExt as _;
+use std::path::{Path, PathBuf};
+
+use test_support::{Cluster, wait_for};
+
+const REPAIRED: &str = "repaired all corrupt files";
+
+/// The last file in a subdirectory with this extension.
+fn newest(cluster: &Cluster, dir: &str, extension: &str) -> PathBuf {
+    let entries = fs::read_dir(cluster.data_dir(1).join(dir)).unwrap();
+    let paths = entries.map(|entry| entry.unwrap().path());
+    paths.filter(|path| path.extension().is_some_and(|found| found == extension)).max().unwrap()
+}
+
+fn flip(path: &Path, offset: u64) {
+    let file = File::options().read(true).write(true).open(path).unwrap();
+    let mut byte = [0];
+    file.read_exact_at(&mut byte, offset).unwrap();
+    file.write_all_at(&[byte[0] ^ 1], offset).unwrap();
+    file.sync_data().unwrap();
+}
+
+/// Flips a bit in the last copy of this text in the newest WAL segment.
+fn flip_in_wal(cluster: &Cluster, text: &[u8]) {
+    let path = newest(cluster, "wal", "log");
+    let offset = fs::read(&path).unwrap().windows(text.len()).rposition(|found| found == text);
+    flip(&path, offset.unwrap() as u64);
+}
+
+/// A single node has no other copy of its data.
+#[tokio::test]
+async fn a_node_repairs_each_kind_of_file() {
+    let mut cluster = Cluster::with(1, "  scrub_interval: 100ms");
+    let faults: [fn(&Cluster); 4] = [
+        // This repair takes the first snapshot.
+        |cluster| flip_in_wal(cluster, b"the value"),
+        |cluster| flip(&newest(cluster, "snapshots", "snap"), 150),
+        |cluster| fs::remove_dir_all(cluster.data_dir(1).join("snapshots")).unwrap(),
+        |cluster| fs::remove_file(cluster.data_dir(1).join("IDENTITY")).unwrap(),
+    ];
+    cluster.start(1);
+    cluster.put("key", b"the value").await;
+    for fault in faults {
+        fault(&cluster);
+        cluster.wait_for_log(1, REPAIRED);
+        assert_eq!(cluster.log(1).matches("disk fault").count(), 1);
+        cluster.kill(1);
+        cluster.clear_log(1);
+        cluster.start(1);
+        assert_eq!(cluster.get("key").await.unwrap(), b"the value");
+        assert!(!cluster.log(1).contains("is a copy"));
+    }
+}
+
+#[tokio::test]
+async fn a_corrupt_last_write_prevents_startup() {
+    for is_graceful in [true, false] {
+        let mut cluster = Cluster::started(1);
+        cluster.put("key", b"the value").await;
+        let path = newest(&cluster, "wal", "log");
+        if is_graceful {
+            cluster.stop(1);
+        } else {
+            // The trailer is the only frame with a payload of one byte.
+            let is_trailer = |block: &[u8]| block.starts_with(&[1, 0, 0, 0]);
+            let last_frame = |block: &[u8]| u64::from_le_bytes(block[8..16].try_into().unwrap());
+            wait_for("the trailer of the last write", || {
+                let bytes = fs::read(&path).unwrap();
+                let write = bytes
+                    .chunks(512)
+                    .find(|sector| sector.windows(9).any(|text| text == b"the value"));
+                let trailer = bytes.chunks(4096).find(|block| is_trailer(block));
+                trailer.map(last_frame) == write.map(last_frame)
+            });
+            cluster.kill(1);
+        }
+        flip_in_wal(&cluster, b"the value");
+        cluster.start(1);
+        assert!(!cluster.ended(1).await.success());
+        assert!(cluster.log(1).contains("is corrupt"), "{}", cluster.log(1));
+    }
+}
