@@ -30,8 +30,8 @@ pub enum Event {
     Snapshot(NodeId, Life),
     /// A node preallocates a WAL segment.
     Prepare(NodeId, Life),
-    /// A node's WAL writer probes for free space, unless it has written in the meantime. The number
-    /// identifies the writer's idle period.
+    /// A node's WAL writer writes the trailer and probes for free space, unless it has written in
+    /// the meantime. The number identifies the writer's idle period.
     LookForSpace(NodeId, Life, u64),
     /// A node starts.
     Start(NodeId),

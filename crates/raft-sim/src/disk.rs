@@ -6,11 +6,12 @@
 //! subset of the unsynced changes, and can tear a write at sector boundaries. Directory entries are
 //! synced separately from file contents.
 //!
-//! The disk also injects I/O errors: a write, read or fsync can fail, and the disk can fill up. Old
-//! durable data can suffer bit rot. A failed fsync is reported only once, as by an operating system
+//! The disk also injects I/O errors: a write, read or fsync can fail, and the disk can fill up.
+//! Durable data can be corrupted. A failed fsync is reported only once, as by an operating system
 //! that then marks the dirty pages clean. The disk can also lie, and acknowledge an fsync without
 //! persisting anything. No system survives that; it exists to show that the simulator detects it.
 
+pub(crate) mod corruption;
 mod file;
 mod io_faults;
 
@@ -22,7 +23,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use raft_replica::disk::DirLock;
 use raft_replica::{Disk, DiskError, DiskFile, LockError};
 
-pub use self::io_faults::Flip;
+use self::corruption::CorruptFile;
+pub use self::corruption::Flip;
 use self::io_faults::IoFaults;
 use crate::rng::Rng;
 use file::{Inode, OpenFile};
@@ -49,10 +51,12 @@ enum Keep {
     Subset,
 }
 
+#[derive(Default)]
 struct State {
     dirs: BTreeMap<PathBuf, Directory>,
     locked: BTreeSet<PathBuf>,
     io_faults: IoFaults,
+    corrupt_file: Option<CorruptFile>,
 }
 
 #[derive(Clone, Default)]
@@ -85,24 +89,21 @@ impl SimDisk {
     /// A disk with an empty directory `root`.
     pub fn new(root: &Path) -> Self {
         let dirs = BTreeMap::from([(root.to_owned(), Directory::default())]);
-        Self(Arc::new(Mutex::new(State {
-            dirs,
-            locked: BTreeSet::new(),
-            io_faults: IoFaults::default(),
-        })))
+        Self(Arc::new(Mutex::new(State { dirs, ..State::default() })))
     }
 
-    /// Copies all currently readable data to a new disk.
+    /// Copies all currently readable data to a new disk, without any corruption.
     #[must_use]
     pub fn copy(&self) -> Self {
         let state = self.state();
         let copy = |(path, dir): (&PathBuf, &Directory)| (path.clone(), dir.copy());
-        let dirs = state.dirs.iter().map(copy).collect();
-        Self(Arc::new(Mutex::new(State {
-            dirs,
-            locked: BTreeSet::new(),
-            io_faults: IoFaults::default(),
-        })))
+        let mut copy = State { dirs: state.dirs.iter().map(copy).collect(), ..State::default() };
+        if let Some(CorruptFile { path, inode }) = &state.corrupt_file
+            && file::lock_inode(inode).is_deleted()
+        {
+            copy.relink(path, file::copy(inode));
+        }
+        Self(Arc::new(Mutex::new(copy)))
     }
 
     /// Cuts the power. Files that are open on this disk must not be used afterwards.
@@ -280,6 +281,9 @@ impl Disk for SimDisk {
         assert_eq!(dir, to_dir, "rename across directories");
         let directory = state.directory(dir)?;
         let entry = directory.live.get(&from).cloned().ok_or(io::ErrorKind::NotFound)?;
+        if let Entry::File(inode) = &entry {
+            file::lock_inode(inode).keep_truncation();
+        }
         directory.change(NameChange::Rename(from, to, entry));
         Ok(())
     }

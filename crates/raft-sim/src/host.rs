@@ -5,6 +5,7 @@
 //! interrupt any of them.
 
 mod controls;
+mod corruption;
 mod disk_copies;
 mod log_length;
 mod note;
@@ -34,6 +35,7 @@ use process::Process;
 const ROOT: &str = "/";
 
 /// A machine.
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct Host {
     /// The node on this machine.
     pub id: NodeId,
@@ -72,8 +74,15 @@ pub struct Host {
     bootstrap: Membership,
     /// Whether the disk was ever replaced.
     was_disk_replaced: bool,
-    /// Whether a bit has flipped on disk since the last process exited.
-    has_flipped_bit: bool,
+    /// Whether the disk has ever corrupted or lost data.
+    has_bad_disk: bool,
+    /// Whether the WAL has gone idle or was closed since its last write. Otherwise, recovery cannot
+    /// tell corruption in that write from a torn write.
+    is_wal_settled: bool,
+    /// Whether the last start failed on a corrupt file.
+    refuses_to_start: bool,
+    /// The incarnation of the last process on this disk.
+    disk_incarnation: Option<Incarnation>,
     /// Whether the machine is powered on.
     is_on: bool,
 }
@@ -128,7 +137,10 @@ impl Host {
             paused_as_leader_in: None,
             bootstrap: if is_initial_member { bootstrap.clone() } else { Membership::default() },
             was_disk_replaced: false,
-            has_flipped_bit: false,
+            has_bad_disk: false,
+            is_wal_settled: false,
+            refuses_to_start: false,
+            disk_incarnation: None,
             is_on: is_initial_member,
         }
     }
@@ -136,6 +148,11 @@ impl Host {
     /// The incarnation, if the process is running.
     pub fn incarnation(&self) -> Option<Incarnation> {
         self.replica().map(|replica| replica.node().incarnation())
+    }
+
+    /// The incarnation, if the process is running or refuses to start.
+    pub(crate) fn known_incarnation(&self) -> Option<Incarnation> {
+        self.disk_incarnation.filter(|_| self.process.is_some() || self.refuses_to_start)
     }
 
     /// Whether the machine is powered on.
@@ -160,6 +177,7 @@ impl Host {
         self.cluster = env.scenario.cluster();
         self.bootstrap = Membership::default();
         self.was_disk_replaced = true;
+        self.refuses_to_start = false;
     }
 
     /// Replaces the disk with an empty one. The node then starts as an initial member again.
@@ -204,11 +222,11 @@ impl Host {
             return Ok(());
         }
         self.life += 1;
-        if env.faulty
-            && env.scenario.has(Fault::Fuse)
-            && !self.has_flipped_bit
-            && self.rng.chance(250)
-        {
+        self.refuses_to_start = false;
+        if !self.is_wal_settled {
+            self.disk.restore_last_write();
+        }
+        if env.faulty && env.scenario.has(Fault::Fuse) && self.rng.chance(250) {
             self.disk.light_fuse(self.rng.between(0, 25));
         }
 
@@ -240,9 +258,9 @@ impl Host {
                 self.crash_and_restart(env);
                 return Ok(());
             }
-            Err(error) if self.has_flipped_bit => {
+            Err(error) if self.disk.was_corrupted() => {
                 env.witness.sometimes.hit(Mark::RotRefused);
-                self.has_flipped_bit = false;
+                self.refuses_to_start = true;
                 env.witness
                     .trace
                     .note(env.now_us, format_args!("{} cannot start: {error}", self.id));
@@ -282,11 +300,14 @@ impl Host {
         let view = View { id: self.id, life: self.life, replica };
         env.witness.on_start(&view, report)?;
         env.witness.on_turn(&view)?;
+        self.disk_incarnation = Some(report.incarnation);
+        self.is_wal_settled = false;
         self.process = Some(Process::new(opened, &env.scenario));
         self.wake_at = None;
         self.last_leader = None;
         self.end_before_truncation = None;
         self.schedule_preallocation(env);
+        self.schedule_idle_work(env);
         self.schedule_wake(env, env.now_us);
         Ok(())
     }
@@ -361,22 +382,6 @@ impl Host {
     /// The disk, so that a caller can inject faults.
     pub fn disk(&self) -> &SimDisk {
         &self.disk
-    }
-
-    /// Flips a bit on a stopped node's disk, and starts the node. Returns whether it refuses to
-    /// start.
-    ///
-    /// An undetected flip is repaired, because the node might detect it later.
-    pub fn rot(&mut self, env: &mut Env, salt: u64) -> Result<bool, Violation> {
-        let Some(flip) = self.disk.rot(&mut Rng::stream(salt, "rot")) else {
-            self.start(env)?;
-            return Ok(false);
-        };
-        env.witness.sometimes.hit(Mark::Rotted);
-        self.has_flipped_bit = true;
-        self.start(env)?;
-        self.disk.mend(&flip);
-        Ok(!std::mem::take(&mut self.has_flipped_bit))
     }
 
     /// Pauses the machine. Returns whether the node is the leader and the pause is long enough for

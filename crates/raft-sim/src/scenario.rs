@@ -65,7 +65,7 @@ pub enum Fault {
     ReadError,
     /// A disk is full for a while.
     Full,
-    /// A bit flips on the disk of a stopped node.
+    /// A file is corrupted, truncated or deleted.
     Rot,
     /// All messages to and from a node are held back.
     Clog,

@@ -80,10 +80,10 @@ sometimes! {
     DiskFailed = "processes that exited after a disk error",
     /// A process exited because an fsync failed.
     SyncFailed = "processes that exited after a failed fsync",
-    /// A bit flipped on a stopped node's disk.
-    Rotted = "flipped bits on disks",
-    /// A node detected a bit flip on its disk, and refused to start.
-    RotRefused = "startups aborted by a bit flip",
+    /// A file was corrupted, truncated or deleted.
+    Rotted = "corrupted files",
+    /// A node detected a corrupt file, and refused to start.
+    RotRefused = "startups aborted by a corrupt file",
     /// A machine lost power while its node was starting.
     CrashedInOpen = "crashes during startup",
     /// A power loss destroyed unsynced data or directory entries.

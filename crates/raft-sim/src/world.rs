@@ -2,6 +2,7 @@
 //! discrete-event loop that drives them.
 
 mod arrivals;
+mod corruption;
 mod drills;
 mod empty_founders;
 mod faults;
@@ -222,8 +223,9 @@ impl World {
                 Ok(())
             }
             Event::Operator => {
+                self.attend_to_corrupt_disks();
                 self.on_operator_timer();
-                Ok(())
+                self.scrub()
             }
             Event::Act(position) => match self.acts.get(position) {
                 Some(planned) if self.env.faulty => self.act(planned.act.clone()),

@@ -6,11 +6,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use raft_replica::DiskFile;
 
+use super::corruption::{Corruption, Overlay};
 use super::{Keep, Loss, SimDisk, io_faults};
 use crate::rng::Rng;
 
 /// Sector writes are atomic.
-const SECTOR: usize = 512;
+pub(super) const SECTOR: usize = 512;
 
 pub(super) type Inode = Arc<Mutex<File>>;
 
@@ -22,6 +23,10 @@ pub(super) struct File {
     /// The range of the last durable write. Zeros do not count: startup writes them after the last
     /// WAL frame, which remains the last frame.
     last: Range<usize>,
+    /// The offsets of the last append, and of the last append that was synced.
+    appended_at: Option<usize>,
+    synced_append_at: Option<usize>,
+    pub(super) overlay: Option<Overlay>,
 }
 
 enum Change {
@@ -46,6 +51,11 @@ pub(super) fn copy(inode: &Inode) -> Inode {
 
 impl File {
     fn change(&mut self, change: Change) {
+        if let Some(overlay) = &mut self.overlay
+            && let Change::Write(offset, data) = &change
+        {
+            overlay.on_write(*offset..offset + data.len());
+        }
         match &change {
             Change::Write(offset, data) => write(&mut self.live, *offset, data),
             Change::SetLen(len) => self.live.resize(*len, 0),
@@ -57,6 +67,9 @@ impl File {
         for change in self.unsynced.drain(..) {
             match change {
                 Change::Write(offset, data) => {
+                    if self.appended_at == Some(offset) && data.iter().any(|&byte| byte != 0) {
+                        self.synced_append_at = Some(offset);
+                    }
                     write(&mut self.durable, offset, &data);
                     if data.iter().any(|&byte| byte != 0) {
                         self.last = offset..offset + data.len();
@@ -77,33 +90,37 @@ impl File {
     }
 
     pub(super) fn len(&self) -> usize {
-        self.live.len()
+        self.live.len().min(self.overlay.as_ref().map_or(usize::MAX, |overlay| overlay.len_max))
     }
 
-    /// The first offset at or after `from` where a bit may flip: a non-zero byte outside the last
-    /// write. A bit flip in the last write is indistinguishable from a torn write.
-    pub(super) fn next_corruptible_offset(&self, from: usize) -> Option<usize> {
+    /// Makes a truncation permanent, because the node reuses the file at the length that it sees.
+    pub(super) fn keep_truncation(&mut self) {
+        if let Some(overlay) = &self.overlay {
+            self.live.truncate(overlay.len_max);
+            self.durable.truncate(overlay.len_max);
+        }
+    }
+
+    /// Whether another process has deleted the file.
+    pub(super) fn is_deleted(&self) -> bool {
+        self.overlay.as_ref().is_some_and(|overlay| overlay.kind == Corruption::Deleted)
+    }
+
+    /// The offset from which the appends may be the last that survive a crash.
+    pub(super) fn last_append(&self) -> Option<usize> {
+        self.synced_append_at.or(self.appended_at)
+    }
+
+    /// A random offset before the trailing zeros.
+    pub(super) fn draw_offset(&self, rng: &mut Rng) -> usize {
+        rng.below(self.live.iter().rposition(|&byte| byte != 0).unwrap_or(0) + 1)
+    }
+
+    /// The offset of a random non-zero byte outside the last write.
+    pub(super) fn draw_old_offset(&self, rng: &mut Rng) -> Option<usize> {
+        let from = rng.below(self.len().max(1));
         let is_nonzero = |&at: &usize| self.durable.get(at).is_some_and(|&byte| byte != 0);
         (from..self.durable.len()).filter(|at| !self.last.contains(at)).find(is_nonzero)
-    }
-
-    /// Flips bits of one byte, and returns the byte's old value.
-    pub(super) fn flip(&mut self, at: usize, bits: u8) -> Option<u8> {
-        let byte = self.durable.get_mut(at)?;
-        let before = std::mem::replace(byte, *byte ^ bits);
-        self.live.clone_from(&self.durable);
-        Some(before)
-    }
-
-    /// Restores a byte whose bits were flipped, unless a later write has changed it.
-    pub(super) fn undo_flip(&mut self, at: usize, before: u8, bits: u8) {
-        for image in [&mut self.durable, &mut self.live] {
-            if let Some(byte) = image.get_mut(at)
-                && *byte == before ^ bits
-            {
-                *byte = before;
-            }
-        }
     }
 
     pub(super) fn lose_power(&mut self, rng: &mut Rng, loss: &mut Loss) {
@@ -162,9 +179,13 @@ impl DiskFile for OpenFile {
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
         self.disk.state().io_faults.read()?;
         let file = lock_inode(&self.inode);
-        let found = file.live.get(position(offset)?..).unwrap_or_default();
+        let offset = position(offset)?;
+        let found = file.live.get(offset..file.len()).unwrap_or_default();
         let count = found.len().min(buffer.len());
         buffer[..count].copy_from_slice(&found[..count]);
+        if let Some(overlay) = &file.overlay {
+            overlay.on_read(offset, &mut buffer[..count])?;
+        }
         Ok(count)
     }
 
@@ -178,6 +199,12 @@ impl DiskFile for OpenFile {
         Ok(())
     }
 
+    fn append_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()> {
+        self.write_at(offset, data)?;
+        lock_inode(&self.inode).appended_at = Some(position(offset)?);
+        Ok(())
+    }
+
     fn sync_data(&mut self) -> io::Result<()> {
         let mut disk = self.disk.state();
         disk.io_faults.change()?;
@@ -188,11 +215,18 @@ impl DiskFile for OpenFile {
         if !disk.io_faults.skips_sync {
             lock_inode(&self.inode).sync();
         }
+        if lock_inode(&self.inode).is_deleted() {
+            return Err(io::ErrorKind::NotFound.into());
+        }
         Ok(())
     }
 
     fn len(&self) -> io::Result<u64> {
-        Ok(lock_inode(&self.inode).live.len() as u64)
+        Ok(lock_inode(&self.inode).len() as u64)
+    }
+
+    fn is_deleted(&self) -> io::Result<bool> {
+        Ok(lock_inode(&self.inode).is_deleted())
     }
 
     fn set_len(&mut self, len: u64) -> io::Result<()> {

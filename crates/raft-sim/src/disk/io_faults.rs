@@ -2,8 +2,7 @@
 
 use std::io;
 
-use super::{Entry, SimDisk, file};
-use crate::rng::Rng;
+use super::SimDisk;
 
 /// Pending and past faults.
 #[derive(Default)]
@@ -19,8 +18,10 @@ pub(super) struct IoFaults {
     read: Option<u64>,
     /// The free space in bytes.
     free_bytes: Option<u64>,
-    /// The first operation that failed for a reason other than a full disk.
+    /// The first change or fsync that failed for a reason other than a full disk.
     first_failure: Option<IoFault>,
+    /// Whether a read has failed.
+    has_failed_read: bool,
     /// Whether an operation has failed because the disk was full.
     ran_full: bool,
     /// Whether fsync reports success without doing anything.
@@ -34,14 +35,6 @@ enum IoFault {
     Sync,
     /// Any other operation.
     Other,
-}
-
-/// A byte with a flipped bit.
-pub struct Flip {
-    inode: file::Inode,
-    at: usize,
-    before: u8,
-    bits: u8,
 }
 
 impl IoFaults {
@@ -61,22 +54,20 @@ impl IoFaults {
             Some(remaining) => *remaining -= 1,
             None => (),
         }
-        Self::count_down(&mut self.change, &mut self.first_failure)
+        Self::count_down(&mut self.change).inspect_err(|_| {
+            self.first_failure.get_or_insert(IoFault::Other);
+        })
     }
 
     /// Counts a read and fails it if it is due to fail.
     pub(super) fn read(&mut self) -> io::Result<()> {
-        Self::count_down(&mut self.read, &mut self.first_failure)
+        Self::count_down(&mut self.read).inspect_err(|_| self.has_failed_read = true)
     }
 
-    fn count_down(
-        remaining: &mut Option<u64>,
-        first_failure: &mut Option<IoFault>,
-    ) -> io::Result<()> {
+    fn count_down(remaining: &mut Option<u64>) -> io::Result<()> {
         match remaining {
             Some(0) => {
                 *remaining = None;
-                first_failure.get_or_insert(IoFault::Other);
                 Err(eio())
             }
             Some(remaining) => {
@@ -172,6 +163,11 @@ impl SimDisk {
     /// Whether an operation has failed since the last [`Self::calm`] for a reason other than a full
     /// disk.
     pub fn has_failed(&self) -> bool {
+        self.has_failed_to_write() || self.state().io_faults.has_failed_read
+    }
+
+    /// Like [`Self::has_failed`], but ignores reads.
+    pub(crate) fn has_failed_to_write(&self) -> bool {
         self.state().io_faults.first_failure.is_some()
     }
 
@@ -183,34 +179,5 @@ impl SimDisk {
     /// Cancels all pending faults, except the space limit.
     pub fn calm(&self) {
         self.state().io_faults.clear();
-    }
-
-    /// Flips a bit of data that has been durable for a while. No process may have a file open.
-    pub fn rot(&self, rng: &mut Rng) -> Option<Flip> {
-        let state = self.state();
-        let mut inodes = Vec::new();
-        for directory in state.dirs.values() {
-            let files = directory.live.values().filter_map(|entry| match entry {
-                Entry::File(inode) => Some(inode),
-                Entry::Directory => None,
-            });
-            inodes.extend(files.cloned());
-        }
-        if inodes.is_empty() {
-            return None;
-        }
-        let inode = inodes.swap_remove(rng.below(inodes.len()));
-        let mut file = file::lock_inode(&inode);
-        let from = rng.below(file.len().max(1));
-        let at = file.next_corruptible_offset(from)?;
-        let bits = 1 << rng.below(8);
-        let before = file.flip(at, bits)?;
-        drop(file);
-        Some(Flip { inode, at, before, bits })
-    }
-
-    /// Undoes a flip, unless a later write has replaced the byte.
-    pub fn mend(&self, flip: &Flip) {
-        file::lock_inode(&flip.inode).undo_flip(flip.at, flip.before, flip.bits);
     }
 }

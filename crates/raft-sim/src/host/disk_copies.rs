@@ -50,6 +50,7 @@ impl Host {
             self.end(env, End::Kill);
         }
         self.heal();
+        self.disk.restore();
         let recovery_error = |error: &dyn std::fmt::Display| {
             let description = format!("{} cannot be recovered: {error}", self.id);
             Violation::named("a survivor's disk can start a new cluster")(description)

@@ -104,7 +104,8 @@ impl Host {
             | Event::Dropped {
                 reason: DropReason::Contradiction | DropReason::NotAMember, ..
             } => (),
-            Event::Dropped { reason: DropReason::Forgotten, .. } if self.was_disk_replaced => {}
+            Event::Dropped { reason: DropReason::Forgotten, .. }
+                if self.was_disk_replaced || self.has_bad_disk => {}
             // Initial members with empty disks have recorded each other's new disks.
             Event::Dropped { reason: DropReason::OtherDisk { .. }, .. }
                 if self.was_disk_replaced && !self.bootstrap.is_empty() => {}

@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use raft_core::{Index, Instant, LogId, NodeId, Persist, RoleName, Term, Token};
 use raft_replica::disk::DirLock;
 use raft_replica::driver::{Capacity, ClientRequest, Driver, Environment, Operation, Space};
-use raft_replica::{Opened, PrepareJob, Replica, SnapshotJob, SnapshotStore, Wal};
+use raft_replica::{
+    Corruption, Opened, PrepareJob, Replica, ScrubJob, SnapshotJob, SnapshotStore, Wal,
+};
 
 use super::log_length::LogLength;
 use super::requests::{client_request, client_token, operation};
@@ -36,6 +38,9 @@ pub(super) struct Process {
     /// Snapshot jobs back off until this time, because the disk was full.
     pub(super) snapshot_backoff_until: u64,
     pub(super) preparation: Option<PrepareJob>,
+    pub(super) scrub: Option<ScrubJob>,
+    /// The last entry in corrupt segments, as last reported to the driver.
+    pub(super) corrupt_entries: Option<Index>,
     /// The reads that arrived while this node was leader, and its term.
     pub(super) reads: BTreeMap<Token, Term>,
     /// Whether the node is transferring leadership because its disk is full.
@@ -48,6 +53,8 @@ pub(super) enum Input {
     Arrival(Arrival),
     Request { token: Token, operation: Operation, stream: Option<u64> },
     Partial(NodeId),
+    Corrupt(Corruption),
+    CorruptEntries(Option<Index>),
     Stop,
 }
 
@@ -94,6 +101,7 @@ impl Process {
         let Opened { replica, wal, snapshots, lock, report: _ } = opened;
         Self {
             driver: Driver::new(replica, scenario.driver_limits),
+            corrupt_entries: wal.corrupt_entries(),
             wal,
             snapshots,
             _lock: lock,
@@ -108,6 +116,7 @@ impl Process {
             finished_snapshot_jobs: 0,
             snapshot_backoff_until: 0,
             preparation: None,
+            scrub: None,
             reads: BTreeMap::new(),
             transfers_for_space: false,
             log_length: LogLength::default(),
@@ -164,6 +173,8 @@ impl Process {
                     self.driver.request(now, request, facts);
                 }
                 Input::Partial(from) => self.driver.receive_partial(now, from),
+                Input::Corrupt(corruption) => self.driver.on_corruption(now, corruption),
+                Input::CorruptEntries(last) => self.driver.set_corrupt_entries(last),
                 Input::Stop => self.driver.stop(now),
             }
         }

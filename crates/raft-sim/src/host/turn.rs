@@ -5,9 +5,9 @@ use raft_core::{Event as CoreEvent, Index, Instant, NodeId};
 use raft_replica::driver::{Effects, Environment as _};
 use raft_replica::{Answer, EntryInspection, Turn};
 
+use super::Host;
 use super::process::{Facts, Input, LogBeforeTurn};
 use super::requests::client_responses;
-use super::{End, Host};
 use crate::agenda::{Arrival, Env, Event};
 use crate::client::Ask;
 use crate::invariants::{View, Violation};
@@ -88,8 +88,7 @@ impl Host {
         // Simulated clients have no connections to close.
         driver.clients_drained();
         if driver.is_stopped(now) {
-            self.end(env, End::Kill);
-            return Ok(());
+            return self.shut_down(env);
         }
         let deadline = driver.next_deadline(now);
         if deadline != Instant(u64::MAX) {
@@ -108,10 +107,12 @@ impl Host {
         let Some(process) = &mut self.process else { return Ok(()) };
         process.driver.step(now, facts);
         let checked = process.replica().checked();
-        let Effects { rejected, turn, disk_events, .. } = process.driver.take(now, facts);
+        let Effects { rejected, turn, disk_events, repair_events, .. } =
+            process.driver.take(now, facts);
         for event in disk_events {
             env.witness.trace.note(env.now_us, format_args!("{} {event:?}", self.id));
         }
+        self.check_repairs(env, &repair_events)?;
         self.check_backpressure(facts, &turn)?;
         self.check_turn(env, checked, &turn)?;
 

@@ -1,9 +1,11 @@
 //! Background I/O between turns: WAL writes with group commit, snapshot files and segment
 //! preallocation.
 
+use std::io::ErrorKind;
+
 use raft_core::Persist;
 use raft_replica::driver::Space;
-use raft_replica::{DiskError, Durable, SnapshotJob, StorageError};
+use raft_replica::{DiskError, Durable, SnapshotJob, StorageError, TRAILER_DELAY};
 
 use super::Host;
 use crate::agenda::{Arrival, Env, Event};
@@ -66,6 +68,7 @@ impl Host {
             self.disk.light_fuse(1); // The write succeeds, but its fsync fails.
         }
         env.witness.ledger.disk(self.id).begin(&jobs);
+        self.is_wal_settled = false;
         let rolls = process.wal.stats().rolls;
         let Durable { seq, then_send } = match process.wal.run(jobs) {
             Ok(durable) => durable,
@@ -80,8 +83,8 @@ impl Host {
             .note(env.now_us, format_args!("{} has synced its writes up to {seq}", self.id));
         let delay = self.latency_rng.within(env.scenario.notice_us);
         env.after(delay, Event::Complete(self.at, self.life, Arrival::Persisted(seq)));
-        self.on_writer_idle(env);
-        env.send(self.sender(), then_send)
+        env.send(self.sender(), then_send)?;
+        self.on_writer_idle(env)
     }
 
     /// Handles a full disk. The WAL is still consistent, and the writer retries.
@@ -92,35 +95,43 @@ impl Host {
         env.witness.trace.note(env.now_us, format_args!("{} waits: {error}", self.id));
         env.witness.sometimes.hit(Mark::DiskFull);
         self.report_space(env, Space::Out);
-        self.schedule_space_probe(env);
+        self.schedule_idle_work(env);
         Ok(())
     }
 
     /// Called when the writer goes idle.
-    fn on_writer_idle(&mut self, env: &mut Env) {
-        self.schedule_preallocation(env);
-        let Some(process) = &self.process else { return };
-        let short = process.wal.is_short_of_space();
-        if process.wal.is_full() {
-            self.schedule_space_probe(env);
+    pub(super) fn on_writer_idle(&mut self, env: &mut Env) -> Result<(), Violation> {
+        let Some(process) = &mut self.process else { return Ok(()) };
+        if let Err(error) = process.wal.leave_corrupt_segment() {
+            return self.on_disk_error(env, &error.into());
         }
+        let short = process.wal.is_short_of_space();
+        self.report_corrupt_entries(env);
+        self.schedule_preallocation(env);
+        self.schedule_idle_work(env);
         self.report_space(env, if short { Space::Short } else { Space::Enough });
+        Ok(())
     }
 
-    fn schedule_space_probe(&mut self, env: &mut Env) {
+    /// Starts an idle period of the writer, if it has anything to do at the end of one.
+    pub(super) fn schedule_idle_work(&mut self, env: &mut Env) {
         let Some(process) = &mut self.process else { return };
+        let delay_us = if !self.is_wal_settled {
+            u64::try_from(TRAILER_DELAY.as_micros()).unwrap_or(u64::MAX)
+        } else if process.wal.is_full() {
+            SPACE_PROBE_INTERVAL_US
+        } else {
+            return;
+        };
         process.idle_periods += 1;
-        env.after(
-            SPACE_PROBE_INTERVAL_US,
-            Event::LookForSpace(self.at, self.life, process.idle_periods),
-        );
+        env.after(delay_us, Event::LookForSpace(self.at, self.life, process.idle_periods));
     }
 
-    /// Probes for space after the writer has been idle on a full disk for a while. `since`
+    /// Writes the trailer and probes for space, after the writer has been idle for a while. `since`
     /// identifies the idle period.
     pub fn look_for_space(&mut self, env: &mut Env, since: u64) -> Result<(), Violation> {
         let until_us = self.paused_until.max(self.stalled_until);
-        let Some(process) = &mut self.process else { return Ok(()) };
+        let Some(process) = &self.process else { return Ok(()) };
         if process.idle_periods != since || process.writing {
             return Ok(());
         }
@@ -128,13 +139,23 @@ impl Host {
             env.at(until_us, Event::LookForSpace(self.at, self.life, since));
             return Ok(());
         }
+        self.write_trailer(env)?;
+        let Some(process) = &mut self.process else { return Ok(()) };
         if process.writes.is_empty() {
             process.wal.try_again();
-            self.on_writer_idle(env);
-            return Ok(());
+            return self.on_writer_idle(env);
         }
         process.writing = true;
         self.write(env)
+    }
+
+    pub(super) fn write_trailer(&mut self, env: &mut Env) -> Result<(), Violation> {
+        let Some(process) = &mut self.process else { return Ok(()) };
+        if let Err(error) = process.wal.write_trailer() {
+            return self.on_disk_error(env, &error.into());
+        }
+        self.is_wal_settled = true;
+        Ok(())
     }
 
     /// Reports a change in free space to the driver.
@@ -176,8 +197,18 @@ impl Host {
             self.disk.light_fuse(self.rng.between(0, 3)); // Any chunk may be interrupted.
         }
         let resumed = process.snapshots.resumed_bytes();
+        let is_load = job.is_load();
         let done = match process.snapshots.run(job) {
             Ok(done) => done,
+            // The node has just received this snapshot, and has no other copy of the state.
+            Err(error) if is_load && self.disk.was_corrupted() => {
+                self.exit(env, &error);
+                return Ok(());
+            }
+            Err(error) if !is_load && !self.disk.has_failed_to_write() => {
+                let description = format!("{} stopped: {error}", self.id);
+                return Err(Violation::named("an unreadable file stops no node")(description));
+            }
             Err(error) => return self.on_disk_error(env, &error),
         };
         if resumed < process.snapshots.resumed_bytes() {
@@ -186,10 +217,9 @@ impl Host {
         process.finished_snapshot_jobs += 1;
         let has_more = !process.snapshot_jobs.is_empty();
         let mut delay = self.latency_rng.within(env.scenario.notice_us);
-        if done.full().is_some() {
-            env.witness.sometimes.hit(Mark::NoSpaceForSnapshot);
-            // A peer retries as soon as it learns that the disk is full, so the next job must back
-            // off.
+        env.witness.sometimes.add(Mark::NoSpaceForSnapshot, u64::from(done.full().is_some()));
+        if done.needs_backoff() {
+            // A peer retries as soon as it learns of the failure, so the next job must back off.
             process.snapshot_backoff_until = env.now_us + SPACE_PROBE_INTERVAL_US;
             delay += SPACE_PROBE_INTERVAL_US;
         }
@@ -214,26 +244,32 @@ impl Host {
             Err(error) => return self.on_disk_error(env, &error.into()),
         }
         if !process.writing && process.writes.is_empty() {
-            self.on_writer_idle(env);
+            return self.on_writer_idle(env);
         }
         Ok(())
     }
 
     /// Terminates the process after a disk error, as a server would.
     fn on_disk_error(&mut self, env: &mut Env, error: &StorageError) -> Result<(), Violation> {
+        let kind =
+            if let StorageError::Disk(error) = error { Some(error.source.kind()) } else { None };
+        let violation =
+            |property| Violation::named(property)(format!("{} stopped: {error}", self.id));
+        if kind == Some(ErrorKind::StorageFull) {
+            return Err(violation("a full disk stops no node"));
+        }
+        // An fsync fails if its file was deleted.
+        let is_deleted = kind == Some(ErrorKind::NotFound) && self.disk.is_active_segment_deleted();
+        if !self.disk.has_failed() && !is_deleted {
+            return Err(violation("nodes with intact disks keep running"));
+        }
+        self.exit(env, error);
+        Ok(())
+    }
+
+    fn exit(&mut self, env: &mut Env, error: &StorageError) {
         env.witness.trace.note(env.now_us, format_args!("{}: {error}", self.id));
-        if let StorageError::Disk(error) = error
-            && error.is_full()
-        {
-            let description = format!("{} stopped: {error}", self.id);
-            return Err(Violation::named("a full disk stops no node")(description));
-        }
-        if !self.disk.has_failed() {
-            let description = format!("{} stopped: {error}", self.id);
-            return Err(Violation::named("nodes with intact disks keep running")(description));
-        }
         env.witness.sometimes.hit(Mark::CrashedInWrite);
         self.crash_and_restart(env);
-        Ok(())
     }
 }

@@ -71,7 +71,7 @@ impl fmt::Display for Finder {
 }
 
 /// The definition files, in the order in which their mutants run.
-const FILES: [&str; 10] = [
+pub(super) const FILES: [&str; 11] = [
     "elections",
     "replication",
     "clients",
@@ -82,6 +82,7 @@ const FILES: [&str; 10] = [
     "users",
     "driver",
     "eviction",
+    "repairs",
 ];
 
 /// All mutants.

@@ -184,3 +184,19 @@ fn collect(root: &Path, dir: &Path, names: &mut BTreeSet<PathBuf>) -> io::Result
     }
     Ok(())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::mutants_command::bugs::FILES;
+
+    #[test]
+    fn every_definition_file_is_read() {
+        for entry in fs::read_dir(source().unwrap().join("crates/raft-sim/mutants")).unwrap() {
+            let name = entry.unwrap().file_name().into_string().unwrap();
+            if let Some(stem) = name.strip_suffix(".yaml") {
+                assert!(stem == "additions" || FILES.contains(&stem), "{name} is not in FILES");
+            }
+        }
+    }
+}

@@ -115,7 +115,7 @@ acts! {
     ReadError = "read-error" { who: Who, after: u64, },
     /// A disk temporarily has only this many free bytes.
     Full = "full" { who: Who, room: u64, lasts: Span, },
-    /// A bit flips on a stopped node's disk, if the cluster can tolerate losing that disk.
+    /// A file of a running or stopped node is corrupted, truncated or deleted.
     Rot = "rot" { who: Who, salt: Salt, },
     /// A disk is permanently lost, if the cluster can tolerate that. The machine continues with a
     /// new disk.

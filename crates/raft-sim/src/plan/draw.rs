@@ -38,6 +38,7 @@ impl Plan {
         draw_operator_commands(&scenario, &mut acts);
         draw_singular_faults(&scenario, &mut acts);
         draw_shared_pause(&scenario, &mut acts);
+        draw_corruption(&scenario, &mut acts);
         draw_upgrades(&scenario, &mut acts);
         acts.sort_by_key(|planned| planned.at);
         let recovery = if nemesis.chance(500) {
@@ -171,6 +172,19 @@ fn draw_shared_pause(scenario: &Scenario, acts: &mut Vec<Planned>) {
         let lasts = Span(rng.between(10_000, 1_500_000));
         let pause = |id| Planned { at, act: Act::Pause { who: Who::Node(id), lasts } };
         acts.extend(scenario.ids().into_iter().map(pause));
+    }
+}
+
+/// Corrupts files more often than the other faults occur, because there are many combinations of
+/// file, kind and moment.
+fn draw_corruption(scenario: &Scenario, acts: &mut Vec<Planned>) {
+    let mut rng = Rng::stream(scenario.seed, "corruption");
+    if scenario.has(Fault::Rot) {
+        let ids = scenario.ids();
+        at_random_times(&mut rng, scenario, 900_000, |rng, at_us| {
+            let who = if rng.chance(400) { Who::Leader } else { Who::Node(rng.pick(&ids)) };
+            acts.push(Planned { at: Span(at_us), act: Act::Rot { who, salt: Salt(rng.draw()) } });
+        });
     }
 }
 

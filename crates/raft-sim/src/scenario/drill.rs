@@ -21,6 +21,8 @@ pub(crate) enum Drill {
     BulkCatchUp,
     SharedPauses,
     StaleTransfer,
+    CorruptSnapshot,
+    LostWrites,
 }
 
 impl Drill {
@@ -39,6 +41,8 @@ impl Drill {
         Self::BulkCatchUp,
         Self::SharedPauses,
         Self::StaleTransfer,
+        Self::CorruptSnapshot,
+        Self::LostWrites,
     ];
 
     /// The drill for a seed. Consecutive seeds cycle through all drills.
@@ -63,6 +67,16 @@ impl Drill {
                 scenario.nodes = 3;
                 scenario.template.snapshot_entries = rng.pick(&[10, 10_000]);
                 scenario.template.core.trailing_entries = 0;
+            }
+            Self::CorruptSnapshot => {
+                scenario.template.snapshot_entries = 10;
+                scenario.template.core.trailing_entries = 0;
+                scenario.template.core.snapshot_chunk_bytes = 100;
+            }
+            Self::LostWrites => {
+                scenario.nodes = 3;
+                // Without trailing entries, the leader evicts those that the follower will lose.
+                scenario.template.core.trailing_entries = rng.pick(&[0, 0, 100]);
             }
             _ => (),
         }

@@ -1,7 +1,7 @@
-//! Coverage marks for runs with revisions, and for log eviction.
+//! Coverage marks for runs with revisions, for log eviction and for repairs.
 
 sometimes! {
-    /// A store or log eviction event. The public [`super::Mark`] cannot gain variants.
+    /// A store, log eviction or repair event. The public [`super::Mark`] cannot gain variants.
     pub(crate) enum StoreMark;
 
     /// A non-empty store was upgraded to state machine version 2.
@@ -10,6 +10,8 @@ sometimes! {
     HistoryDropped = "turns in which a node dropped history",
     /// A peer waited for a new snapshot, because the leader had evicted its next entry.
     EvictedEntryNeeded = "turns in which a peer needed an evicted entry",
+    /// A running node replaced its corrupt files.
+    Repaired = "completed repairs of corrupt files",
     /// A snapshot omitted uncompacted history.
     HistoryCut = "snapshots loaded with partial history",
     /// A command was rejected because it read a revision older than the history window that every

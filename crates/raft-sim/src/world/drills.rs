@@ -8,6 +8,7 @@ mod backpressure;
 mod bulk_data;
 mod leadership;
 mod pauses;
+mod storage_faults;
 
 use std::mem;
 use std::time::Duration;
@@ -65,6 +66,8 @@ fn script(drill: Drill) -> (&'static str, Script) {
         Drill::BulkCatchUp => ("narrow links carry bulk data", bulk_data::catch_up),
         Drill::SharedPauses => ("nodes continue after a pause", pauses::shared_pauses),
         Drill::StaleTransfer => ("nodes continue after a pause", pauses::stale_transfer),
+        Drill::CorruptSnapshot => ("a leader replaces its snapshot", storage_faults::snapshot),
+        Drill::LostWrites => ("a leader resends lost entries", storage_faults::lost_writes),
     }
 }
 

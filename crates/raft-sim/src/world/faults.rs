@@ -88,7 +88,7 @@ impl World {
             Act::Fuse { changes, .. } => host.disk().light_fuse(changes),
             Act::SyncError { stays, .. } => host.disk().fail_next_sync(stays),
             Act::WriteError { after, .. } => host.disk().fail_change(after),
-            Act::ReadError { after, .. } => host.disk().fail_read(after),
+            Act::ReadError { after, .. } => host.fail_read(after),
             Act::Full { room, lasts, .. } => {
                 host.disk().limit(Some(room));
                 self.env.after(lasts.0, Event::Free(id));
@@ -153,22 +153,7 @@ impl World {
         self.env.after(down.0, Event::Start(id));
     }
 
-    /// Flips a bit on a member's disk while it is powered off. If the node detects the corruption,
-    /// the disk is treated as lost.
-    fn rot(&mut self, id: NodeId, salt: u64) -> Result<(), Violation> {
-        if !self.can_be_lost(id) {
-            return Ok(());
-        }
-        let Some(host) = self.hosts.get_mut(&id) else { return Ok(()) };
-        host.end(&mut self.env, End::Power);
-        if host.rot(&mut self.env, salt)? {
-            host.wipe(&mut self.env);
-            self.env.after(1_000, Event::Start(id));
-        }
-        Ok(())
-    }
-
-    fn can_be_lost(&mut self, id: NodeId) -> bool {
+    pub(super) fn can_be_lost(&mut self, id: NodeId) -> bool {
         self.is_disk_known(id) && self.has_quorum_without(&BTreeSet::from([id]))
     }
 
@@ -177,7 +162,7 @@ impl World {
     pub(super) fn is_disk_known(&self, id: NodeId) -> bool {
         let ledger = &self.env.witness.ledger;
         let Some(host) = self.hosts.get(&id) else { return false };
-        let Some(incarnation) = host.incarnation() else { return false };
+        let Some(incarnation) = host.known_incarnation() else { return false };
         let membership = ledger.membership();
         let Some(member_id) = membership.member_id(id) else { return false };
         let knows_incarnation = |other: NodeId| {

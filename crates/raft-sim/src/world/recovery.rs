@@ -30,6 +30,8 @@ impl World {
         self.heal()?;
         self.check_progress()?;
         self.check_convergence()?;
+        self.check_repairs()?;
+        self.check_convergence()?;
         self.finish_applications()
     }
 

@@ -5,7 +5,7 @@ use raft_sim::{Plan, Scenario, run};
 /// Runs only the drills of these seeds, which takes a fraction of the time of their fault phases.
 #[test]
 fn drills_pass() {
-    for seed in 1..=70 {
+    for seed in 1..=80 {
         let settings = Scenario::draw(seed).settings();
         let (_, drill) = settings.iter().find(|(name, _)| *name == "drill").unwrap();
         let text = format!("raft-sim plan 1\nseed {seed}\nfaults_us 0\ndrill {drill}\nrecover all");

@@ -77,6 +77,14 @@ fn applications_let_a_slow_cluster_recover() {
     batch(&[2_541]);
 }
 
+/// In the first seed, a node recycles a truncated snapshot, and restoring the file must not lengthen
+/// it. In the second, a leader resets a match index and raises it again within one turn.
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn storage_faults_cause_no_false_violation() {
+    batch(&[782, 1_146]);
+}
+
 #[test]
 fn the_same_seed_gives_the_same_run() {
     let has_holders = |seed: &u64| Plan::draw(*seed).to_string().contains("holders 3");
