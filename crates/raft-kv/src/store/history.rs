@@ -95,6 +95,8 @@ struct Block {
     start: u64,
     end: u64,
     last_revision: i64,
+    /// The number of changes before this block.
+    first_index: usize,
     count: usize,
     data: Vec<u8>,
     shared_keys: Vec<Arc<[u8]>>,
@@ -170,6 +172,7 @@ impl History {
             }));
             open.data.clear();
             open.start = open.end;
+            open.first_index += open.count;
             open.count = 0;
             self.sections.add_last(&self.closed);
         }
@@ -208,22 +211,20 @@ impl History {
         changes.skip_while(move |change| change.revision < from)
     }
 
-    /// Like [`History::changes`], but skips the first `skipped` bytes of changes. The seek time is
+    /// Like [`History::changes`], but skips the first `skipped` changes. The seek time is
     /// independent of `skipped`.
     pub(crate) fn changes_after(
         &self,
         from: i64,
-        skipped: u64,
+        skipped: usize,
     ) -> impl Iterator<Item = Change<'_>> {
         let first = self.blocks(|block| block.last_revision < from).next().unwrap_or(&self.open);
         let earlier = first.changes().take_while(|change| change.revision < from);
-        let position = first.start + earlier.map(|change| change.size()).sum::<u64>() + skipped;
-        let mut blocks = self.blocks(move |block| block.end <= position).peekable();
-        let mut end = blocks.peek().map_or(position, |block| block.start);
-        blocks.flat_map(Block::changes).skip_while(move |change| {
-            end += change.size();
-            end <= position
-        })
+        let index = first.first_index + earlier.count() + skipped;
+        let mut blocks =
+            self.blocks(move |block| block.first_index + block.count <= index).peekable();
+        let first_index = blocks.peek().map_or(index, |block| block.first_index);
+        blocks.flat_map(Block::changes).skip(index - first_index)
     }
 
     /// The first revision of the longest complete suffix that fits in `bytes`. The result is

@@ -159,11 +159,11 @@ impl Store {
     }
 
     /// The changes starting at a [retained](Store::retains_revision) revision, skipping the first
-    /// `skipped` bytes.
+    /// `skipped` of them.
     pub(crate) fn retained_changes(
         &self,
         from: i64,
-        skipped: u64,
+        skipped: usize,
     ) -> impl Iterator<Item = Change<'_>> {
         self.history.changes_after(from, skipped)
     }

@@ -46,8 +46,8 @@ pub(super) struct Pass {
     stream: Option<StreamId>,
     /// The first revision that has not been read completely.
     revision: i64,
-    /// The size of the changes already read from `revision`.
-    skipped: u64,
+    /// The number of changes already read from `revision`.
+    skipped: usize,
     last_revision: i64,
     changes: usize,
     /// The watchers still waiting for the current change.
@@ -181,7 +181,7 @@ impl Watchers {
             if self.work == 0 || !self.distribute(pass, &change) {
                 return false;
             }
-            pass.skipped += change.size();
+            pass.skipped += 1;
             pass.changes += 1;
         }
         pass.revision = store.revision() + 1;

@@ -38,8 +38,8 @@ pub struct EncodedResponse {
 struct LargeRevision {
     history: History,
     revision: i64,
-    /// The size of the changes that have been read.
-    skipped: u64,
+    /// The number of changes that have been read.
+    skipped: usize,
     key: Bytes,
     range_end: Bytes,
     options: WatchOptions,
@@ -148,7 +148,7 @@ impl EncodedResponse {
         let Some(rest) = self.rest.as_mut().filter(|rest| rest.len > 0) else { return };
         let remaining = rest.len.saturating_sub(ENCODE_CHUNK_BYTES);
         for change in rest.history.changes_after(rest.revision, rest.skipped) {
-            rest.skipped += change.size();
+            rest.skipped += 1;
             if KeyRange::new(&rest.key, &rest.range_end).contains(change.key)
                 && rest.options.accepts(&change)
             {
