@@ -5,7 +5,9 @@ use bytes::Bytes;
 use lin_check::store::{Action, Reply, Step, Txn};
 use raft_core::NodeId;
 use raft_kv::auth::AuthChange;
-use raft_kv::messages::{LeaseGrantRequest, LeaseKeepAliveRequest, PutResponse, TxnRequest};
+use raft_kv::messages::{
+    CompactionRequest, LeaseGrantRequest, LeaseKeepAliveRequest, PutResponse, TxnRequest,
+};
 use raft_kv::request::{Request, Response, Revoke, StoreError};
 use raft_replica::{Outcome, Refused, RequestKind};
 
@@ -33,6 +35,8 @@ pub(super) enum Intent {
     Renew(i64),
     /// A recorded lease revocation.
     Revoke(i64),
+    /// A recorded compaction.
+    Compact(i64),
     /// An unrecorded command.
     Write(Request),
     /// An unrecorded, encoded command. For an auth change, the role sees success as
@@ -228,6 +232,9 @@ impl Intent {
             }
             &Self::Renew(id) => Request::Renew(LeaseKeepAliveRequest { id }),
             &Self::Revoke(id) => Request::Revoke(Revoke::new(id)),
+            &Self::Compact(revision) => {
+                Request::Compact(CompactionRequest { revision, physical: false })
+            }
             Self::Write(request) => request.clone(),
             Self::Command(command) => {
                 return Ask::Write(RequestKind::Command {
@@ -271,6 +278,10 @@ impl Intent {
                     Err(_) => None,
                 });
                 Action::Revoke { lease, reply }
+            }
+            Self::Compact(revision) => {
+                let reply = reply(call_outcome, |returned| returned.is_ok().then_some(()));
+                Action::Compact { revision, reply }
             }
             Self::Write(_) | Self::Command(_) | Self::Read(_) => return None,
         })

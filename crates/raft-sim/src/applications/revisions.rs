@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use lin_check::store::messages;
 use lin_check::store::{Action, Keys, Notice, Record, Watch};
 use raft_core::NodeId;
-use raft_kv::{Change, KeyInfo, Store};
+use raft_kv::{Change, KeyInfo, Store, Version};
 
 use super::{NO_NODE, SIMULATOR};
 use crate::agenda::{Env, Life};
@@ -21,8 +21,10 @@ const HASHED_BYTES: usize = 16;
 /// The revisions of a cluster.
 pub(super) struct Revisions {
     prefix: String,
-    /// A hash of the changes of each revision.
+    /// A hash of the keys and new versions of each revision.
     hashes: BTreeMap<i64, u64>,
+    /// A hash of the old versions of each revision. A compaction removes them.
+    old_hashes: BTreeMap<i64, u64>,
     /// The highest revision of any node.
     newest: i64,
     checked: BTreeMap<NodeId, CheckedStore>,
@@ -49,6 +51,7 @@ impl Revisions {
         Self {
             prefix: prefix.to_owned(),
             hashes: BTreeMap::new(),
+            old_hashes: BTreeMap::new(),
             newest: 0,
             checked: BTreeMap::new(),
             watches: Vec::new(),
@@ -128,8 +131,7 @@ impl Revisions {
             let matching: Vec<_> =
                 std::iter::from_fn(|| changes.next_if(|change| change.revision == revision))
                     .collect();
-            let hash = matching.iter().fold(FNV_START, hash_change);
-            if *self.hashes.entry(revision).or_insert(hash) != hash {
+            if !self.agrees(revision, &matching, store.compacted()) {
                 let keys: Vec<_> =
                     matching.iter().map(|change| String::from_utf8_lossy(change.key)).collect();
                 return Err(format!("diverges at revision {revision}, where it changes {keys:?}"));
@@ -142,6 +144,20 @@ impl Revisions {
             Some(stray) => Err(format!("has a stray change at revision {}", stray.revision)),
             None => Ok(()),
         }
+    }
+
+    /// Whether a revision has the same changes as on the nodes that had it before.
+    fn agrees(&mut self, revision: i64, changes: &[Change<'_>], compacted: i64) -> bool {
+        let mut hash = FNV_START;
+        let mut old_hash = FNV_START;
+        for change in changes {
+            hash = hash_version(fnv(hash, change.key), change.new);
+            old_hash = hash_version(old_hash, change.old);
+        }
+        let matches =
+            |hashes: &mut BTreeMap<_, _>, hash| *hashes.entry(revision).or_insert(hash) == hash;
+        matches(&mut self.hashes, hash)
+            && (revision <= compacted || matches(&mut self.old_hashes, old_hash))
     }
 
     /// Adds a revision that no node had before.
@@ -179,14 +195,12 @@ impl Revisions {
     }
 }
 
-/// Adds a change to a hash.
-fn hash_change(hash: u64, change: &Change<'_>) -> u64 {
-    [change.old, change.new].iter().fold(fnv(hash, change.key), |hash, version| {
-        let Some(version) = version else { return fnv(hash, &[0]) };
-        let KeyInfo { create_revision, mod_revision, version: count, lease } = version.info;
-        let value = version.value();
-        let numbers = [create_revision, mod_revision, count, lease].map(i64::to_le_bytes);
-        let hash = fnv(fnv(hash, numbers.as_flattened()), &value.len().to_le_bytes());
-        fnv(hash, &value[..value.len().min(HASHED_BYTES)])
-    })
+/// Adds a version to a hash.
+fn hash_version(hash: u64, version: Option<Version<'_>>) -> u64 {
+    let Some(version) = version else { return fnv(hash, &[0]) };
+    let KeyInfo { create_revision, mod_revision, version: count, lease } = version.info;
+    let value = version.value();
+    let numbers = [create_revision, mod_revision, count, lease].map(i64::to_le_bytes);
+    let hash = fnv(fnv(hash, numbers.as_flattened()), &value.len().to_le_bytes());
+    fnv(hash, &value[..value.len().min(HASHED_BYTES)])
 }

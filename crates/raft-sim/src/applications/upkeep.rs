@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use lin_check::store::Reply;
-use raft_kv::messages::{CompactionRequest, PutRequest, TxnRequest};
+use raft_kv::messages::{PutRequest, TxnRequest};
 use raft_kv::request::{Request, Response};
 
 use super::SharedState;
@@ -43,7 +43,7 @@ impl Role for Compactor {
             return Intent::Read(TxnRequest::default()); // The response carries the revision.
         }
         shared.compacted = revision;
-        Intent::Write(Request::Compact(CompactionRequest { revision, physical: false }))
+        Intent::Compact(revision)
     }
 
     fn on_complete(
