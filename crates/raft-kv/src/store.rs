@@ -124,11 +124,15 @@ impl PartialEq for Store {
             )
         };
         let first = self.window_start();
+        let after_compaction = |change| Change::after_compaction(change, self.compacted);
+        let [window, other_window] =
+            [self, other].map(|store| store.history.changes(first).map(after_compaction));
         numbers(self) == numbers(other)
             && self.pairs == other.pairs
             && self.leases == other.leases
             && self.auth == other.auth
-            && self.history.changes(first).eq(other.history.changes(first))
+            && self.history.size_from(first) == other.history.size_from(first)
+            && window.eq(other_window)
     }
 }
 

@@ -198,7 +198,8 @@ struct WatchOptions {
     start_revision: i64,
     puts: bool,
     deletes: bool,
-    prev_kv: bool,
+    /// The first revision whose events include `prev_kv`, or `i64::MAX`.
+    prev_kv_from: i64,
     fragment: bool,
     progress_notify: bool,
 }
@@ -384,7 +385,7 @@ impl Watchers {
             self.move_position(end);
         }
         if self.position <= self.round.revision.min(store.revision()) {
-            self.pass = Some(Pass::shared(self.position, self.round.revision));
+            self.pass = Some(Pass::shared(self.position, self.round.revision, store));
         } else if let Some((id, watchers)) = self.closed.last_mut() {
             match watchers.pop_first() {
                 Some((watch_id, watcher)) => {

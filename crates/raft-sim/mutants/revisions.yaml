@@ -40,6 +40,14 @@
         let old: Option<Version<'_>> = None;
         if old.is_some() {
 
+- name: a compaction removes the old versions of the next revision
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/store/version.rs
+      find: self.old.filter(|_| compacted < self.revision)
+      replace: self.old.filter(|_| compacted + 1 < self.revision)
+
 - name: a recovered cluster repeats the revisions of its former cluster
   found_by:
     - simulation

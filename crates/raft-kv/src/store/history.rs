@@ -16,6 +16,7 @@
 //! If a length has the `SHARED` bit set, the key or value is the next item in a separate list. If
 //! it has the `CREATED` bit set, the four numbers are omitted.
 
+mod erasure;
 mod sections;
 
 use std::cmp::Ordering::{Greater, Less};
@@ -24,6 +25,8 @@ use std::sync::Arc;
 use bytes::{Buf as _, Bytes};
 use imbl::Vector;
 
+pub(super) use self::erasure::ERASED_BYTES_MIN;
+use self::erasure::Erasure;
 pub(crate) use self::sections::SECTION_CHANGES;
 use self::sections::Sections;
 use super::version::{Change, Entry, KeyInfo, Value, Version};
@@ -66,6 +69,9 @@ pub(crate) struct History {
     start: u64,
     /// All changes from this revision onwards are retained.
     complete_from: i64,
+    /// The sum of [`Block::erased_bytes`].
+    erased_bytes: u64,
+    erasure: Erasure,
     pub(super) limits: HistoryLimits,
 }
 
@@ -94,6 +100,8 @@ impl HistoryLimits {
 struct Block {
     start: u64,
     end: u64,
+    /// The size of the old values erased from the block's first revision. Positions include it.
+    erased_bytes: u64,
     last_revision: i64,
     /// The number of changes before this block.
     first_index: usize,
@@ -118,6 +126,8 @@ impl History {
             sections: Sections::default(),
             start: 0,
             complete_from,
+            erased_bytes: 0,
+            erasure: Erasure::completed(-1),
             limits: HistoryLimits::of(LIMIT_DEFAULT),
         }
     }
@@ -131,9 +141,9 @@ impl History {
         self.complete_from
     }
 
-    /// The size of all changes.
+    /// The size of all changes, without erased values.
     pub(super) fn bytes(&self) -> u64 {
-        self.open.end - self.start
+        self.open.end - self.start - self.erased_bytes
     }
 
     pub(super) fn push(&mut self, change: &Change<'_>) {
@@ -147,20 +157,8 @@ impl History {
     }
 
     fn push_sharing(&mut self, change: &Change<'_>, key: Option<&Arc<[u8]>>) {
-        let inline_max =
-            if change.new.is_some() { INLINE_BYTES_MAX } else { DELETED_INLINE_BYTES_MAX };
         let open = &mut self.open;
-        open.data.extend_from_slice(&change.revision.to_le_bytes());
-        open.put_len(change.key, if key.is_some() { SHARED } else { 0 });
-        match key {
-            Some(key) => open.shared_keys.push(Arc::clone(key)),
-            None => open.data.extend_from_slice(change.key),
-        }
-        open.put_version(change.old, change.revision, inline_max);
-        open.put_version(change.new, change.revision, inline_max);
-        open.last_revision = change.revision;
-        open.end += change.size();
-        open.count += 1;
+        open.push(change, key);
         if open.end - open.start >= BLOCK_BYTES {
             // Close a copy of the block rather than moving it. The copy has no spare capacity, and
             // the open block's buffer stays in the CPU cache.
@@ -172,17 +170,31 @@ impl History {
             }));
             open.data.clear();
             open.start = open.end;
+            open.erased_bytes = 0;
             open.first_index += open.count;
             open.count = 0;
             self.sections.add_last(&self.closed);
         }
     }
 
-    /// Drops blocks that are compacted or over the limit, but not much more than `bytes` per call,
-    /// to avoid stalls. Changes at revision `newest` are kept. Deleting all keys would add
-    /// `deletable` bytes.
+    /// Frees what is compacted or over the limit, but not much more than `bytes` per call, to avoid
+    /// stalls. Changes at revision `newest` are kept. Deleting all keys would add `deletable`
+    /// bytes.
     pub(super) fn trim(&mut self, compacted: i64, newest: i64, deletable: u64, bytes: u64) {
         let stop = self.start + bytes + 2 * BLOCK_BYTES;
+        self.drop_blocks(compacted, newest, deletable, stop);
+        if !self.is_erased(compacted) && !self.is_unread(compacted, deletable) {
+            self.erase(compacted, stop.saturating_sub(self.start));
+        }
+    }
+
+    /// Whether this revision is retained for a watcher that has yet to read it.
+    fn is_unread(&self, revision: i64, deletable: u64) -> bool {
+        self.limits.unread_from <= revision && self.bytes() + deletable <= self.limits.unread_bytes
+    }
+
+    /// Drops blocks that are compacted or over the limit, and start before the position `stop`.
+    fn drop_blocks(&mut self, compacted: i64, newest: i64, deletable: u64, stop: u64) {
         let limits = self.limits;
         // The revision before `complete_from` may span further blocks.
         while (limits.bytes < self.bytes() || self.complete_from <= compacted) && self.start < stop
@@ -191,14 +203,13 @@ impl History {
             let is_surplus = limits.bytes < self.bytes()
                 && WINDOW_BYTES <= self.open.end - first.end
                 && first.last_revision < newest;
-            let is_unread = limits.unread_from <= first.last_revision
-                && self.bytes() + deletable <= limits.unread_bytes;
             let is_compacted = first.last_revision < compacted;
             let may_drop = is_surplus || is_compacted;
-            if is_unread || !may_drop {
+            if self.is_unread(first.last_revision, deletable) || !may_drop {
                 return;
             }
             self.start = first.end;
+            self.erased_bytes -= first.erased_bytes;
             self.complete_from = first.last_revision + 1;
             self.sections.remove_first(first);
             self.closed.pop_front();
@@ -235,7 +246,7 @@ impl History {
             return self.complete_from;
         }
         let block = self.blocks(|block| block.end < first).next().unwrap_or(&self.open);
-        let mut end = block.start;
+        let mut end = block.start + block.erased_bytes;
         let boundary = block.changes().find(|change| {
             end += change.size();
             first <= end
@@ -243,15 +254,29 @@ impl History {
         boundary.expect("the block contains the position").revision + 1
     }
 
+    /// The size of the changes from this revision onwards, including erased values.
+    pub(super) fn size_from(&self, revision: i64) -> u64 {
+        let block =
+            self.blocks(|block| block.last_revision < revision).next().unwrap_or(&self.open);
+        let earlier = block.changes().take_while(|change| change.revision < revision);
+        let position = match earlier.map(|change| change.size()).sum::<u64>() {
+            0 => block.start,
+            size => block.start + block.erased_bytes + size,
+        };
+        self.open.end - position
+    }
+
     /// A copy without the blocks before this revision.
     pub(super) fn since(&self, revision: i64) -> Self {
         let first = self.partition_point(|block| block.last_revision < revision);
-        let closed =
+        let closed: Vector<_> =
             (first..self.closed.len()).map(|index| Arc::clone(&self.closed[index])).collect();
         let start = self.closed.get(first).map_or(self.open.start, |block| block.start);
         let open = self.open.clone();
         let sections = Sections::from_position(self.open.start);
-        Self { closed, open, sections, start, complete_from: revision, ..*self }
+        let erased_bytes =
+            closed.iter().map(|block| block.erased_bytes).sum::<u64>() + open.erased_bytes;
+        Self { closed, open, sections, start, complete_from: revision, erased_bytes, ..*self }
     }
 
     /// Iterates over the blocks, skipping the leading ones for which `is_too_old` holds. The open
@@ -273,6 +298,23 @@ impl History {
 }
 
 impl Block {
+    /// Appends a change. `key` is its key, if the block should share it.
+    fn push(&mut self, change: &Change<'_>, key: Option<&Arc<[u8]>>) {
+        let inline_max =
+            if change.new.is_some() { INLINE_BYTES_MAX } else { DELETED_INLINE_BYTES_MAX };
+        self.data.extend_from_slice(&change.revision.to_le_bytes());
+        self.put_len(change.key, if key.is_some() { SHARED } else { 0 });
+        match key {
+            Some(key) => self.shared_keys.push(Arc::clone(key)),
+            None => self.data.extend_from_slice(change.key),
+        }
+        self.put_version(change.old, change.revision, inline_max);
+        self.put_version(change.new, change.revision, inline_max);
+        self.last_revision = change.revision;
+        self.end += change.size();
+        self.count += 1;
+    }
+
     fn put_len(&mut self, bytes: &[u8], flags: u32) {
         let len = u32::try_from(bytes.len()).ok().filter(|len| *len < CREATED);
         let len = len.expect("keys and values are far below 1 GiB");

@@ -19,6 +19,11 @@
 //! Each version in a change starts with a flag byte: 0 if it is absent, 1 if it follows, and 2 for
 //! an old version that equals the new version of an earlier change in the image.
 //!
+//! The changes of the compacted revision omit their old versions. In their place, the history
+//! starts with *padding*: a change of the same size, or 1 MiB if that is less, which deletes zeros
+//! from the empty key. No client can watch that key. A binary that treats the padding as an
+//! ordinary change therefore sends no wrong event, and computes the same shared window.
+//!
 //! Untyped numbers are Protobuf varints. Keys and serial numbers are strictly ascending, so every
 //! state has exactly one image, apart from the length of its history. The image is self-delimiting,
 //! and other data may follow it. It has no checksum, because the snapshot file has one.
@@ -29,9 +34,9 @@ use std::io::{self, Read, Write};
 use bytes::Bytes;
 use prost::Message;
 
-use super::history::{History, WINDOW_BYTES};
+use super::history::{ERASED_BYTES_MIN, History, WINDOW_BYTES};
 use super::leases::Lease;
-use super::version::{Change, Entry, KeyInfo, Version};
+use super::version::{Change, Entry, KeyInfo, Value, Version};
 use super::{RULES_MAX, RULES_WITH_REVISIONS, RULES_WITH_USERS, Store};
 use crate::auth::Auth;
 use crate::key::Key;
@@ -62,6 +67,8 @@ impl Store {
     /// all nodes share. Internal.
     #[doc(hidden)]
     pub fn image_with_history(&self, bytes: u64) -> StoreImage {
+        // Erased values take no space.
+        let bytes = if self.history.bytes() <= bytes { u64::MAX } else { bytes };
         let first = self.history.start_of_newest(bytes.max(WINDOW_BYTES)).max(self.compacted);
         StoreImage(Self { history: self.history.since(first), ..self.clone() })
     }
@@ -134,7 +141,8 @@ impl Store {
         let mut previous = read_number(input)?;
         self.history = History::from_revision(previous);
         let mut latest = BTreeMap::new();
-        for _ in 0..read_varint(input)? {
+        let count = read_varint(input)?;
+        for index in 0..count {
             let revision = read_number(input)?;
             let key = read_bytes(input, KEY_BYTES_MAX)?;
             if !(previous..=self.revision).contains(&revision) {
@@ -155,12 +163,19 @@ impl Store {
             {
                 new = Some(current.clone());
             }
-            self.history.push(&Change {
+            let change = Change {
                 revision,
                 key: &key,
                 old: old.as_ref().map(Entry::version),
                 new: new.as_ref().map(Entry::version),
-            });
+            };
+            if !key.is_empty() {
+                self.history.push(&change);
+            } else if index == 0 && count > 1 && revision == self.compacted {
+                self.history.start_with_erased(revision, change.size());
+            } else {
+                return Err(corrupt("misplaced padding"));
+            }
             latest.insert(key, new);
             previous = revision;
         }
@@ -196,20 +211,7 @@ impl StoreImage {
             write_version(out, entry.version())?;
         }
 
-        let first = store.history.complete_from();
-        write_numbers(out, [first])?;
-        write_varints(out, [store.history.changes(first).count() as u64])?;
-        for Change { revision, key, old, new } in store.history.changes(first) {
-            write_numbers(out, [revision])?;
-            write_bytes(out, key)?;
-            if old.is_some_and(|old| first <= old.info.mod_revision) {
-                out.write_all(&[REPEATED])?;
-            } else {
-                write_optional(out, old)?;
-            }
-            write_optional(out, new)?;
-        }
-
+        write_history(out, &store.history, store.compacted)?;
         if store.rules >= RULES_WITH_USERS {
             write_auth(out, &store.auth)?;
         }
@@ -225,6 +227,39 @@ impl StoreImage {
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
+}
+
+fn write_history(out: &mut impl Write, history: &History, compacted: i64) -> io::Result<()> {
+    let first = history.complete_from();
+    let count = history.changes(first).count() as u64;
+    let mut changes = history.changes(first);
+    write_numbers(out, [first])?;
+
+    let old_bytes = if first == compacted { history.old_bytes(compacted) } else { 0 };
+    if old_bytes < ERASED_BYTES_MIN {
+        write_varints(out, [count])?;
+        return changes.try_for_each(|change| write_change(out, change, first));
+    }
+
+    let len = old_bytes.min(WINDOW_BYTES) - ERASED_BYTES_MIN;
+    let zeros = vec![0; usize::try_from(len).expect("the window fits in memory")];
+    let old = Some(Version { info: KeyInfo::default(), value: Value::Copied(&zeros) });
+    write_varints(out, [count + 1])?;
+    write_change(out, Change { revision: compacted, key: &[], old, new: None }, first)?;
+    changes.try_for_each(|change| write_change(out, change.after_compaction(compacted), first))
+}
+
+/// Writes a change of a history that starts at revision `first`.
+fn write_change(out: &mut impl Write, change: Change<'_>, first: i64) -> io::Result<()> {
+    let Change { revision, key, old, new } = change;
+    write_numbers(out, [revision])?;
+    write_bytes(out, key)?;
+    if old.is_some_and(|old| first <= old.info.mod_revision) {
+        out.write_all(&[REPEATED])?;
+    } else {
+        write_optional(out, old)?;
+    }
+    write_optional(out, new)
 }
 
 fn write_auth(out: &mut impl Write, auth: &Auth) -> io::Result<()> {

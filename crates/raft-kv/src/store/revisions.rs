@@ -66,13 +66,13 @@ impl Store {
     }
 
     /// The changes from this revision onwards, in order. Fails if it precedes
-    /// [`Store::oldest_revision`].
+    /// [`Store::oldest_revision`]. The changes of the compacted revision have no old versions.
     pub fn changes(&self, from: i64) -> Result<impl Iterator<Item = Change<'_>>, StoreError> {
         self.check_upgraded()?;
         if from < self.oldest_revision() {
             return Err(StoreError::Compacted);
         }
-        Ok(self.history.changes(from))
+        Ok(self.history.changes(from).map(|change| change.after_compaction(self.compacted)))
     }
 
     /// The revisions and the lease of a key, if it is set.
@@ -166,6 +166,11 @@ impl Store {
         skipped: usize,
     ) -> impl Iterator<Item = Change<'_>> {
         self.history.changes_after(from, skipped)
+    }
+
+    /// The last revision whose retained changes may have lost their old versions.
+    pub(crate) fn erased_revision(&self) -> i64 {
+        self.history.erased_revision()
     }
 
     /// See [`History::skip`].

@@ -113,6 +113,11 @@ impl PartialEq for Version<'_> {
 impl Eq for Version<'_> {}
 
 impl Change<'_> {
+    /// The change after a compaction, which removes the old versions up to its revision.
+    pub(super) fn after_compaction(self, compacted: i64) -> Self {
+        Self { old: self.old.filter(|_| compacted < self.revision), ..self }
+    }
+
     /// The watch event, including the old version if `prev_kv` is set.
     pub fn event(&self, prev_kv: bool) -> Event {
         let (kind, kv) = match self.new {

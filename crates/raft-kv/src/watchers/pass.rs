@@ -49,6 +49,9 @@ pub(super) struct Pass {
     /// The number of changes already read from `revision`.
     skipped: usize,
     last_revision: i64,
+    /// [`Store::erased_revision`] at the start of the pass. The pass stops if it changes, so that
+    /// the events of a revision either all include `prev_kv`, or all omit it.
+    erased_revision: i64,
     changes: usize,
     /// The watchers still waiting for the current change.
     targets: Vec<WatcherId>,
@@ -77,8 +80,20 @@ pub(super) struct Batch {
 }
 
 impl Pass {
-    pub(super) fn shared(revision: i64, last_revision: i64) -> Self {
-        Self { revision, last_revision, ..Self::default() }
+    pub(super) fn shared(revision: i64, last_revision: i64, store: &Store) -> Self {
+        Self {
+            revision,
+            last_revision,
+            erased_revision: store.erased_revision(),
+            ..Self::default()
+        }
+    }
+
+    /// Whether the store still has this revision, as it was at the start of the pass.
+    fn can_read(&self, revision: i64, store: &Store) -> bool {
+        revision <= store.revision()
+            && store.retains_revision(revision)
+            && store.erased_revision() == self.erased_revision
     }
 
     /// The state of the watchers that this pass serves.
@@ -133,7 +148,7 @@ impl Watchers {
             return Some(Pass {
                 stream: Some(id),
                 is_reading_done,
-                ..Pass::shared(next, self.position - 1)
+                ..Pass::shared(next, self.position - 1, store)
             });
         }
 
@@ -161,9 +176,7 @@ impl Watchers {
 
     /// Adds changes to the batches. Returns whether the pass needs no more of them.
     fn read(&mut self, pass: &mut Pass, store: &Store) -> bool {
-        if pass.revision > pass.last_revision.min(store.revision())
-            || !store.retains_revision(pass.revision)
-        {
+        if pass.revision > pass.last_revision || !pass.can_read(pass.revision, store) {
             return true;
         }
         for change in store.retained_changes(pass.revision, pass.skipped) {
@@ -240,7 +253,7 @@ impl Watchers {
         let mut state = WatcherState::Stopped;
         let mut work = 0;
         if fits {
-            let prev_kv = watcher.options.prev_kv;
+            let prev_kv = watcher.options.has_prev_kv(change.revision, pass.erased_revision);
             let event = pass.events[usize::from(prev_kv)].get_or_insert_with(|| {
                 let event = encode_event(change, prev_kv);
                 work = 2 + event.len() / WORK_BYTES;
@@ -309,8 +322,7 @@ impl Watchers {
         }
 
         // The store may have been replaced since the pass read the revision.
-        let is_complete =
-            next < pass.revision && next <= store.revision() && store.retains_revision(next);
+        let is_complete = next < pass.revision && pass.can_read(next, store);
         if state == WatcherState::Oversized && is_complete {
             let len = batch.revision_len;
             let fragment = watcher.options.fragment;
@@ -391,6 +403,11 @@ impl Watcher {
 }
 
 impl WatchOptions {
+    /// Whether the events of this revision include the old versions.
+    pub(super) fn has_prev_kv(&self, revision: i64, erased_revision: i64) -> bool {
+        self.prev_kv_from <= revision && erased_revision < revision
+    }
+
     pub(super) fn accepts(&self, change: &Change<'_>) -> bool {
         if change.new.is_some() { self.puts } else { self.deletes }
     }

@@ -68,7 +68,7 @@ impl Job {
             start_revision: request.start_revision,
             puts: accepts(FilterType::Noput),
             deletes: accepts(FilterType::Nodelete),
-            prev_kv: request.prev_kv,
+            prev_kv_from: if request.prev_kv { 0 } else { i64::MAX },
             fragment: request.fragment,
             progress_notify: request.progress_notify,
         };
@@ -170,6 +170,8 @@ impl Watchers {
         if starts_now {
             watcher.next = store.revision() + 1;
         }
+        // As in etcd, the versions before the compacted revision are gone.
+        watcher.options.prev_kv_from = watcher.options.prev_kv_from.max(store.compacted() + 1);
         let is_compacted = watcher.next < store.oldest_revision();
         if watcher.next < self.position && !is_compacted {
             watcher.state = WatcherState::Behind;

@@ -43,6 +43,7 @@ struct LargeRevision {
     key: Bytes,
     range_end: Bytes,
     options: WatchOptions,
+    prev_kv: bool,
     /// The length of the events that are not encoded yet.
     len: usize,
 }
@@ -71,6 +72,7 @@ impl EncodedResponse {
             key: watcher.key.clone(),
             range_end: watcher.range_end.clone(),
             options: watcher.options,
+            prev_kv: watcher.options.has_prev_kv(watcher.next, store.erased_revision()),
             len,
         };
         let mut response = Self { head, events: VecDeque::new(), rest: Some(Box::new(rest)), cost };
@@ -152,7 +154,7 @@ impl EncodedResponse {
             if KeyRange::new(&rest.key, &rest.range_end).contains(change.key)
                 && rest.options.accepts(&change)
             {
-                let event = encode_event(&change, rest.options.prev_kv);
+                let event = encode_event(&change, rest.prev_kv);
                 rest.len -= event.len();
                 self.events.push_back(event);
             }

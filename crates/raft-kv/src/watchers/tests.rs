@@ -1,5 +1,6 @@
 //! Example-based watch tests. The randomized tests are in `model` and `long_history`.
 
+mod compaction;
 mod long_history;
 mod model;
 

@@ -3,6 +3,7 @@
 #![cfg(test)]
 
 mod auth;
+mod compaction;
 mod encoding;
 mod image;
 mod model;

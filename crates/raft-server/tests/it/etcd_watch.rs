@@ -3,11 +3,15 @@
 use futures_util::stream;
 use nix::sys::signal::Signal;
 use raft_api::etcd::kv_client::KvClient;
+use raft_api::etcd::maintenance_client::MaintenanceClient;
 use raft_api::etcd::watch_client::WatchClient;
 use raft_api::etcd::watch_request::RequestUnion;
 use raft_api::etcd::{
-    CompactionRequest, PutRequest, WatchCreateRequest, WatchRequest, WatchResponse,
+    CompactionRequest, DefragmentRequest, DeleteRangeRequest, PutRequest, WatchCreateRequest,
+    WatchRequest, WatchResponse,
 };
+use raft_api::pb::BackupRequest;
+use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use test_support::{Cluster, TIME_LIMIT, connect, until};
 use tokio::time::timeout;
 use tonic::transport::Channel;
@@ -81,6 +85,20 @@ async fn put(channel: &Channel, key: &'static str, len: usize, count: usize) -> 
     revisions
 }
 
+/// Takes a backup, and returns whether it contains a value that [`put`] has written.
+async fn backup_has_values(channel: &Channel) -> bool {
+    let mut client = ClusterRpcClient::new(channel.clone());
+    let mut responses = client.backup(BackupRequest {}).await.unwrap().into_inner();
+    let mut file = Vec::new();
+    loop {
+        let response = responses.message().await.unwrap().expect("the backup is complete");
+        file.extend_from_slice(&response.data);
+        if response.checksum.is_some() {
+            return file.windows(32).any(|bytes| bytes == [7; 32]);
+        }
+    }
+}
+
 #[tokio::test]
 async fn watch_at_a_follower_survives_the_leader_and_resumes_at_another_node() {
     let mut cluster = Cluster::new(3);
@@ -126,6 +144,37 @@ async fn watcher_survives_a_compaction_while_its_node_is_paused() {
         cluster.signal(follower, Signal::SIGCONT);
         watcher.expect(&written).await;
     }
+}
+
+/// This is how etcd's manual frees space. The deletion's response has the values too.
+#[tokio::test]
+async fn compaction_at_a_deletion_frees_the_values_and_keeps_the_revision_watchable() {
+    let mut cluster = Cluster::with(1, "  history_saved: 64MiB\n");
+    cluster.start(1);
+    cluster.leader().await;
+    let channel = connect(&cluster.client_address(1)).await;
+    for (key, len) in [("key1", 50), ("key2", 1_000), ("key3", 1 << 20)] {
+        put(&channel, key, len, 1).await;
+    }
+    let mut kv = KvClient::new(channel.clone());
+    let all = DeleteRangeRequest { key: "key".into(), range_end: "kez".into(), prev_kv: true };
+    let revision = kv.delete_range(all).await.unwrap().into_inner().header.unwrap().revision;
+    assert!(backup_has_values(&channel).await);
+
+    kv.compact(CompactionRequest { revision, physical: false }).await.unwrap();
+    MaintenanceClient::new(channel.clone()).defragment(DefragmentRequest {}).await.unwrap();
+    assert!(!backup_has_values(&channel).await);
+    until("the history to shrink", || async {
+        Scrape::of(&cluster, 1).await.count("raft_history_bytes", &[]) < 1_000
+    })
+    .await;
+    Watcher::at(&cluster, 1, revision).await.expect(&[revision; 3]).await;
+
+    // The node restarts from the snapshot that it took for the backup.
+    cluster.stop(1);
+    cluster.start(1);
+    cluster.leader().await;
+    Watcher::at(&cluster, 1, revision).await.expect(&[revision; 3]).await;
 }
 
 /// The events total 80 MiB, which the node must not buffer for the slow watchers.

@@ -89,6 +89,16 @@ impl Sections {
             self.all.pop_front();
         }
     }
+
+    /// Called when the history replaces one of its oldest blocks, which no section may keep alive.
+    pub(super) fn replace(&mut self, old: &Block, new: &Block) {
+        if self.end <= old.start {
+            self.pending_changes -= old.count - new.count;
+        }
+        while self.all.front().is_some_and(|section| section.start() <= old.start) {
+            self.all.pop_front();
+        }
+    }
 }
 
 impl History {

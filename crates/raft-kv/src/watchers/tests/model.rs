@@ -42,8 +42,9 @@ struct Watch {
 }
 
 impl Watch {
-    /// Checks that these are all events up to the revision.
-    fn advance(&mut self, revision: i64, events: &[Event], log: &[Event]) {
+    /// Checks that these are all events up to the revision. Those up to `compacted` may omit their
+    /// old versions.
+    fn advance(&mut self, revision: i64, events: &[Event], log: &[Event], compacted: i64) {
         let Self { request, next } = &*self;
         assert!(*next <= revision + 1, "the position regressed from {next} to {revision}");
         let wanted = log.iter().filter(|event| {
@@ -52,11 +53,15 @@ impl Watch {
                 && KeyRange::new(&request.key, &request.range_end).contains(&kv.key)
                 && !request.filters.contains(&event.r#type)
         });
-        let wanted = wanted.cloned().map(|mut event| {
-            event.prev_kv.take_if(|_| !request.prev_kv);
-            event
-        });
-        assert!(wanted.eq(events.iter().cloned()), "{request:?} from {next} to {revision}");
+        let wanted: Vec<_> = wanted.collect();
+        assert_eq!(wanted.len(), events.len(), "{request:?} from {next} to {revision}");
+        for (wanted, event) in wanted.into_iter().zip(events) {
+            let is_compacted = event.kv.as_ref().unwrap().mod_revision <= compacted;
+            let is_erased = is_compacted && event.prev_kv.is_none();
+            let mut wanted = wanted.clone();
+            wanted.prev_kv.take_if(|_| !request.prev_kv || is_erased);
+            assert!(wanted == *event, "{request:?} from {next} to {revision}");
+        }
         self.next = revision + 1;
     }
 }
@@ -179,12 +184,16 @@ impl Run {
                 "compacted"
             }
         } else if id == -1 {
-            client.watches.values_mut().for_each(|watch| watch.advance(revision, &[], &self.log));
+            client
+                .watches
+                .values_mut()
+                .for_each(|watch| watch.advance(revision, &[], &self.log, 0));
             client.progress = Some(revision);
             "progress"
         } else {
             let events = std::mem::take(&mut client.fragments);
-            client.watches.get_mut(&id).unwrap().advance(revision, &events, &self.log);
+            let watch = client.watches.get_mut(&id).unwrap();
+            watch.advance(revision, &events, &self.log, self.oldest);
             match events.iter().map(prost::Message::encoded_len).sum::<usize>() {
                 0 => "notification",
                 len if self.limits.unsent_bytes_max / 2 < len => "oversized",

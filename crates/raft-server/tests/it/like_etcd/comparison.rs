@@ -73,7 +73,7 @@ async fn compare(etcd: &Path, seed: u64) -> BTreeSet<String> {
         let watches: Vec<_> = (0..WATCHES_PER_ROUND).map(|_| generator.watch()).collect();
         let (found, expected) = tokio::join!(watch(&ours, &watches), watch(&theirs, &watches));
         for ((mut found, mut expected), watch) in found.into_iter().zip(expected).zip(&watches) {
-            hide_documented_differences(&mut found, &mut expected, generator.compacted);
+            hide_documented_differences(&mut found, &mut expected);
             let at = found.iter().zip(&expected).take_while(|(one, other)| one == other).count();
             differences.extend(difference(&generator, watch, &found.get(at), &expected.get(at)));
         }
@@ -85,13 +85,9 @@ async fn compare(etcd: &Path, seed: u64) -> BTreeSet<String> {
     errors
 }
 
-/// etcd reads `prev_kv` at the previous revision. It therefore finds none if that revision is
-/// compacted, and skips an earlier change in the same transaction.
-fn hide_documented_differences(
-    ours: &mut [WatchResponse],
-    theirs: &mut [WatchResponse],
-    compacted: i64,
-) {
+/// etcd reads `prev_kv` at the previous revision. It therefore skips an earlier change in the same
+/// transaction.
+fn hide_documented_differences(ours: &mut [WatchResponse], theirs: &mut [WatchResponse]) {
     let pairs = ours.iter_mut().zip(theirs);
     for (ours, theirs) in
         pairs.flat_map(|(one, other)| one.events.iter_mut().zip(&mut other.events))
@@ -99,7 +95,7 @@ fn hide_documented_differences(
         let revision = ours.kv.as_ref().unwrap().mod_revision;
         let is_second =
             ours.prev_kv.as_ref().is_some_and(|previous| previous.mod_revision == revision);
-        if revision == compacted || is_second {
+        if is_second {
             ours.prev_kv = None;
             theirs.prev_kv = None;
         }
