@@ -25,7 +25,6 @@ use std::sync::Arc;
 use bytes::{Buf as _, Bytes};
 use imbl::Vector;
 
-pub(super) use self::erasure::ERASED_BYTES_MIN;
 use self::erasure::Erasure;
 pub(crate) use self::sections::SECTION_CHANGES;
 use self::sections::Sections;

@@ -24,6 +24,11 @@
 //! from the empty key. No client can watch that key. A binary that treats the padding as an
 //! ordinary change therefore sends no wrong event, and computes the same shared window.
 //!
+//! No change is smaller than 96 bytes, so the padding's `version` holds the bytes by which it is
+//! too large. Versions up to 0.1.4 count them. Such a node disagrees with the others only if a
+//! write transaction reads the compacted revision while that is within those bytes of leaving the
+//! window.
+//!
 //! Untyped numbers are Protobuf varints. Keys and serial numbers are strictly ascending, so every
 //! state has exactly one image, apart from the length of its history. The image is self-delimiting,
 //! and other data may follow it. It has no checksum, because the snapshot file has one.
@@ -34,9 +39,9 @@ use std::io::{self, Read, Write};
 use bytes::Bytes;
 use prost::Message;
 
-use super::history::{ERASED_BYTES_MIN, History, WINDOW_BYTES};
+use super::history::{History, WINDOW_BYTES};
 use super::leases::Lease;
-use super::version::{Change, Entry, KeyInfo, Value, Version};
+use super::version::{CHANGE_OVERHEAD, Change, Entry, KeyInfo, Value, Version};
 use super::{RULES_MAX, RULES_WITH_REVISIONS, RULES_WITH_USERS, Store};
 use crate::auth::Auth;
 use crate::key::Key;
@@ -172,7 +177,8 @@ impl Store {
             if !key.is_empty() {
                 self.history.push(&change);
             } else if index == 0 && count > 1 && revision == self.compacted {
-                self.history.start_with_erased(revision, change.size());
+                let excess = change.old.map_or(0, |old| old.info.version.unsigned_abs());
+                self.history.start_with_erased(revision, change.size().saturating_sub(excess));
             } else {
                 return Err(corrupt("misplaced padding"));
             }
@@ -236,14 +242,16 @@ fn write_history(out: &mut impl Write, history: &History, compacted: i64) -> io:
     write_numbers(out, [first])?;
 
     let old_bytes = if first == compacted { history.old_bytes(compacted) } else { 0 };
-    if old_bytes < ERASED_BYTES_MIN {
+    if old_bytes == 0 {
         write_varints(out, [count])?;
         return changes.try_for_each(|change| write_change(out, change, first));
     }
 
-    let len = old_bytes.min(WINDOW_BYTES) - ERASED_BYTES_MIN;
-    let zeros = vec![0; usize::try_from(len).expect("the window fits in memory")];
-    let old = Some(Version { info: KeyInfo::default(), value: Value::Copied(&zeros) });
+    let size = usize::try_from(old_bytes.min(WINDOW_BYTES)).expect("the window fits in memory");
+    let zeros = vec![0; size.saturating_sub(CHANGE_OVERHEAD)];
+    let excess = i64::try_from(CHANGE_OVERHEAD.saturating_sub(size)).expect("it is small");
+    let info = KeyInfo { version: excess, ..KeyInfo::default() };
+    let old = Some(Version { info, value: Value::Copied(&zeros) });
     write_varints(out, [count + 1])?;
     write_change(out, Change { revision: compacted, key: &[], old, new: None }, first)?;
     changes.try_for_each(|change| write_change(out, change.after_compaction(compacted), first))

@@ -58,7 +58,7 @@ fn has_secret(image: &[u8]) -> bool {
 
 #[test]
 fn compaction_at_a_deletion_frees_the_values_and_keeps_the_events() {
-    for (count, len) in [(1, 96), (1, 300), (5000, 10), (5000, 300), (80, 100_000)] {
+    for (count, len) in [(1, 6), (1, 96), (1, 300), (5000, 10), (5000, 300), (80, 100_000)] {
         let mut store = with_secrets(count, len);
         let values: Vec<Bytes> = store.iter().map(|(_, value)| value.clone()).collect();
         delete_all(&mut store);

@@ -55,8 +55,8 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat()
 }
 
-/// None of these bytes may ever change: the Raft log contains the requests, the divergence check
-/// hashes the responses and the digest, and snapshots contain the image.
+/// None of these encodings may ever change: the Raft log contains the requests, the divergence
+/// check hashes the responses and the digest, and snapshots contain the image.
 #[test]
 fn requests_responses_and_image_have_fixed_bytes() {
     let compare = Compare {
@@ -92,10 +92,17 @@ fn requests_responses_and_image_have_fixed_bytes() {
         "16080710011a00 1f11",
         "130804 130a021804",
         "726166746b76320a00000000000000000000000000000000010000000000000004040201070a0201000000\
-         6101000000310202010704010401000000620101000000320303010000",
+         6101000000310202010704020400000000010000000000005f00000401000000620000",
         "9b1a06c93377c9e1",
     ];
     assert_eq!(lines, expected);
+
+    // Released versions wrote the deleted value instead of padding.
+    let released = "726166746b76320a00000000000000000000000000000000010000000000000004040201070a02\
+                    010000006101000000310202010704010401000000620101000000320303010000";
+    let byte = |at| u8::from_str_radix(&released[at..at + 2], 16).unwrap();
+    let released: Vec<u8> = (0..released.len()).step_by(2).map(byte).collect();
+    assert_eq!(Store::restore(&mut &released[..]).unwrap(), store);
 }
 
 #[test]

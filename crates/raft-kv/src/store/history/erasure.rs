@@ -10,11 +10,7 @@
 use std::sync::Arc;
 
 use super::{Block, BlockReader, History};
-use crate::store::version::{CHANGE_OVERHEAD, Change};
-
-/// A revision keeps its old values if they total less than this. In an image, a change of the same
-/// size must take their place, and no change is smaller.
-pub(in crate::store) const ERASED_BYTES_MIN: u64 = CHANGE_OVERHEAD as u64;
+use crate::store::version::Change;
 
 /// The progress of erasing what a compaction has removed.
 #[derive(Clone, Copy, Debug)]
@@ -23,13 +19,11 @@ pub(super) struct Erasure {
     revision: i64,
     /// The position up to which the blocks are rewritten, or `None` once all of them are.
     position: Option<u64>,
-    /// See [`ERASED_BYTES_MIN`].
-    keeps_old_versions: bool,
 }
 
 impl Erasure {
     pub(super) fn completed(revision: i64) -> Self {
-        Self { revision, position: None, keeps_old_versions: false }
+        Self { revision, position: None }
     }
 
     /// A copy of the block without what the compaction has removed. It ends at the same position.
@@ -40,8 +34,6 @@ impl Erasure {
         while let Some((change, key)) = reader.next_with_shared_key() {
             if change.revision < self.revision {
                 dropped_bytes += change.size();
-            } else if self.keeps_old_versions {
-                copy.push(&change, key);
             } else {
                 copy.push(&change.after_compaction(self.revision), key);
             }
@@ -92,8 +84,7 @@ impl History {
             return;
         }
         if self.erasure.revision != compacted {
-            let keeps_old_versions = !self.has_enough_to_erase(compacted);
-            self.erasure = Erasure { revision: compacted, position: Some(0), keeps_old_versions };
+            self.erasure = Erasure { revision: compacted, position: Some(0) };
             self.complete_from = self.complete_from.max(compacted);
         }
 
@@ -120,16 +111,6 @@ impl History {
                 self.closed.set(index, Arc::new(new));
             }
         }
-    }
-
-    /// Whether a revision's old values reach [`ERASED_BYTES_MIN`]. Reads no more than necessary.
-    fn has_enough_to_erase(&self, revision: i64) -> bool {
-        let changes = self.changes(revision).take_while(|change| change.revision == revision);
-        let mut bytes = 0;
-        changes.filter_map(|change| change.old).any(|old| {
-            bytes += old.value().len() as u64;
-            ERASED_BYTES_MIN <= bytes
-        })
     }
 }
 
