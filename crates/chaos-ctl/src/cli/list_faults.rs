@@ -48,7 +48,7 @@ const FAULTS: [FaultEntry; 16] = [
     entry(Kind::SlowDisk, "every fsync takes longer", Requirement::Disk, "disk --slow-fsync"),
     entry(Kind::DiskError, "the next fsync fails", Requirement::Disk, "disk --io-error"),
     entry(Kind::DiskFull, "writes fail because the disk is full", Requirement::Disk, "disk --full"),
-    entry(Kind::BitFlip, "a bit flips in a stopped node's files", Requirement::None, ""),
+    entry(Kind::BitFlip, "a bit flips in a node's files", Requirement::None, ""),
     entry(Kind::Clock, "the wall clock jumps or drifts", Requirement::Clock, ""),
     entry(Kind::FileDescriptors, "the node cannot open more files", Requirement::None, ""),
     entry(Kind::BlockLog, "the node's log output is not read", Requirement::Log, ""),

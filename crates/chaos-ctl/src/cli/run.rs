@@ -394,7 +394,7 @@ fn check_data_can_be_kept(scenario: &Scenario, config: &ClusterSpec) -> Result<(
     let message = if injects(FaultKind::Membership) {
         "a scenario with membership changes must start with the members in the cluster file"
     } else if injects(FaultKind::BitFlip) && has_data {
-        "a scenario with bit flips would corrupt the existing data, and replace members"
+        "a scenario with bit flips would corrupt the existing data"
     } else {
         return Ok(());
     };

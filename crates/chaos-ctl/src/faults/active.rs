@@ -8,6 +8,7 @@ use raft_console::units::DurationRange;
 use tokio::task::JoinSet;
 
 use super::FaultInjector;
+use super::bit_flip::CorruptFiles;
 use super::disks::DiskFaults;
 use super::effect::{AwaitedEffect, EXTENSION_MAX};
 use super::links::LinkFaults;
@@ -48,6 +49,8 @@ pub(super) enum Undo {
     Pause,
     Links(LinkFaults),
     Disks(DiskFaults),
+    /// Running nodes have corrupt files, which only they can repair.
+    Corruption(CorruptFiles),
     /// Wall clocks are skewed. The task updates the drifting ones.
     Clocks(JoinSet<()>),
     /// Nodes have a lowered open file limit. The map holds their previous soft and hard limits.
@@ -65,6 +68,7 @@ impl ActiveFault {
         let duration = match &undo {
             Undo::Membership(..) => CHANGE_TIMEOUT,
             Undo::Transfer(_) => TRANSFER_TIMEOUT,
+            Undo::Corruption(files) => files.repair_timeout(),
             _ => fault_duration(&draw.fault),
         };
         let missing_members =
@@ -109,9 +113,11 @@ impl ActiveFault {
         let is_cluster_request = matches!(self.undo, Undo::Membership(..) | Undo::Transfer(_));
         let same_kind = self.record.kind == other.kind();
         let same_nodes = match &self.undo {
-            Undo::Pause | Undo::Disks(_) | Undo::Clocks(_) | Undo::OpenFiles(_) => {
-                !self.record.nodes.is_disjoint(victims)
-            }
+            Undo::Pause
+            | Undo::Disks(_)
+            | Undo::Corruption(_)
+            | Undo::Clocks(_)
+            | Undo::OpenFiles(_) => !self.record.nodes.is_disjoint(victims),
             Undo::Kill
             | Undo::Links(_)
             | Undo::BlockedLogs
@@ -129,7 +135,10 @@ impl ActiveFault {
         let are_both_requests =
             is_cluster_request && matches!(other, Fault::Membership(_) | Fault::Transfer(_));
         let is_same_fault = same_kind && same_nodes;
-        are_both_partitions || are_both_requests || is_same_fault
+        // A node that exits before it has repaired its files cannot start again.
+        let has_repair = matches!(self.undo, Undo::Corruption(_)) || other.needs_repair();
+        let disturbs_repair = has_repair && !self.record.nodes.is_disjoint(victims);
+        are_both_partitions || are_both_requests || is_same_fault || disturbs_repair
     }
 }
 
@@ -208,7 +217,12 @@ impl FaultInjector {
             Fault::DiskFull(_) => self.inject_disk_fault(record, DiskEffect::Full, time, view)?,
             Fault::Clock(clock) => self.inject_clock_skew(record, clock, view)?,
             Fault::FileDescriptors(_) => self.limit_open_files(record, time, view),
-            Fault::BitFlip(_) => return self.flip_bit(record, draw.random_bits, view).await,
+            Fault::BitFlip(flip) if flip.running => {
+                return self.flip_while_running(record, flip, draw.random_bits, view).await;
+            }
+            Fault::BitFlip(flip) => {
+                return self.flip_while_stopped(record, flip, draw.random_bits, view).await;
+            }
             Fault::BlockLog(_) => self.block_logs(record, time, view),
             Fault::Transfer(_) => self.start_transfer(record, view)?,
             Fault::Membership(membership) => self.start_change(record, membership.change).await?,
@@ -304,6 +318,7 @@ impl FaultInjector {
                 let runs = |id: &NodeId| self.supervisor.cluster().process(*id).is_running();
                 due || !record.nodes.iter().any(runs)
             }
+            Undo::Corruption(files) => due || files.are_gone(),
             Undo::Transfer(transfer) => transfer.is_done() || due,
             Undo::Membership(change, _) => change.is_done(),
             Undo::Pause
@@ -370,6 +385,7 @@ impl FaultInjector {
             Undo::Pause => return Ok(self.resume(&record.nodes)),
             Undo::Links(links) => self.heal_links(record, &links).await?,
             Undo::Disks(disks) => self.heal_disks(record, &disks).await?,
+            Undo::Corruption(files) => self.count_repairs(record, &files).await,
             Undo::Clocks(updates) => self.reset_clocks(record, updates).await?,
             Undo::OpenFiles(limits) => self.restore_open_files(record, limits),
             Undo::BlockedLogs => self.unblock_logs(record),

@@ -57,6 +57,10 @@ impl FaultInjector {
         if self.list.active_scenario_faults().any(|active| active.excludes(fault, victims)) {
             return false;
         }
+        // A node that is still starting would find the corrupt file and exit.
+        if fault.needs_repair() && !self.supervisor.is_healthy() {
+            return false;
+        }
         if max_down == MaxDown::All {
             return true;
         }

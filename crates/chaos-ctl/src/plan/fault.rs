@@ -35,7 +35,7 @@ pub(crate) enum Fault {
     DiskError(FileFault),
     /// Writes fail because the disk is full.
     DiskFull(FileFault),
-    /// Flips a bit in the WAL of a stopped node.
+    /// Flips a bit in a node's WAL or snapshot.
     BitFlip(Flip),
     /// The wall clock jumps or drifts.
     Clock(Clock),
@@ -224,13 +224,31 @@ pub(crate) struct FileFault {
     pub(crate) duration: DurationRange,
 }
 
+/// The file in which a bit flips.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum DataFile {
+    /// The newest WAL segment.
+    #[default]
+    Wal,
+    /// The newest snapshot.
+    Snapshot,
+}
+
 /// See [`Fault::BitFlip`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields, expecting = "a mapping: target")]
+#[serde(deny_unknown_fields, expecting = "a mapping: target, file, running")]
 pub(crate) struct Flip {
     #[serde(default = "follower")]
     pub(crate) target: TargetSelector,
+    #[serde(default)]
+    pub(crate) file: DataFile,
+    /// Whether the node keeps running, and must repair the file. Otherwise it is killed first, must
+    /// detect the corruption at startup, and is replaced.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) running: bool,
 }
 
 /// See [`Fault::Clock`].
@@ -515,8 +533,8 @@ impl Fault {
             | Self::Swizzle(_)
             | Self::DiskError(_)
             | Self::DiskFull(_)
-            | Self::BitFlip(_)
             | Self::BlockLog(_) => true,
+            Self::BitFlip(flip) => !flip.running,
             Self::Link(_)
             | Self::SlowDisk(_)
             | Self::Clock(_)
@@ -526,12 +544,17 @@ impl Fault {
         }
     }
 
+    /// Whether the fault corrupts a file that the running node must repair.
+    pub(crate) fn needs_repair(&self) -> bool {
+        matches!(self, Self::BitFlip(flip) if flip.running)
+    }
+
     /// The membership change that the fault causes, if any.
     pub(crate) fn membership_change(&self) -> Option<MembershipChange> {
         match self {
             Self::Membership(membership) => Some(membership.change),
-            // A new member replaces the node with the corrupt WAL.
-            Self::BitFlip(_) => Some(MembershipChange::Replace),
+            // A node cannot start with a corrupt file, so a new member replaces it.
+            Self::BitFlip(flip) => (!flip.running).then_some(MembershipChange::Replace),
             Self::Kill(_)
             | Self::PowerLoss(_)
             | Self::Restart(_)

@@ -77,7 +77,10 @@ impl Run {
         let new_files = self.new_files(&dir);
         let config = match &self.config {
             Some((config, _)) => config.clone(),
-            None => self.write_cluster_file(ids.max(system::ids_for_ports(&self.system, nodes)))?,
+            None => {
+                let ids = ids.max(system::ids_for_ports(&self.system, nodes));
+                self.write_cluster_file(prepared_for, ids)?
+            }
         };
         let config = if self.tls { enable_tls(&config, self.bin.as_deref(), ids)? } else { config };
         let bench = find_binary(Path::new("raft-client"), &config)?;
@@ -164,7 +167,11 @@ impl Run {
         }
     }
 
-    fn write_cluster_file(&self, ids: u16) -> Result<ClusterSpec, Failure> {
+    fn write_cluster_file(
+        &self,
+        prepared_for: &Scenario,
+        ids: u16,
+    ) -> Result<ClusterSpec, Failure> {
         let nodes = (1..=self.scenario.nodes).map(|id| format!("{{id: {id}}}"));
         let nodes = nodes.collect::<Vec<_>>().join(", ");
         let entries = self.scenario.snapshot.0;
@@ -177,10 +184,13 @@ impl Run {
             self.system.custom_timeout().map(HumanDuration).map_or_else(String::new, |time| {
                 format!("  stop: {{grace: {time}}}\n  ready_timeout: {time}\n")
             });
+        // Older servers reject this key, so it is set only if a fault depends on it.
+        let needs_scrubs = prepared_for.faults().any(Fault::needs_repair);
+        let scrubs = if needs_scrubs { ", scrub_interval: 200ms" } else { "" };
         let yaml = format!(
             "version: 1\ncluster: {{name: NAME, host: 127.0.0.1, base_port: BASE_PORT}}\nnodes: \
              [{nodes}]\nraft:\n  snapshot: {{entries: {entries}, bytes: {bytes}, trailing: {trailing}}}\nstorage: \
-             {{dir: 'n{{id}}', segment: 2MiB}}\nrunner:\n  logs: {{dir: logs}}\n{stop}"
+             {{dir: 'n{{id}}', segment: 2MiB{scrubs}}}\nrunner:\n  logs: {{dir: logs}}\n{stop}"
         );
         let name = &self.scenario.name;
         ScratchCluster { dir: &self.dir, mark: MARKER, hint: DIR_HINT, yaml: &yaml, name, ids }

@@ -245,6 +245,12 @@ pub(crate) trait Observer: Debug + Send + Sync {
         Box::pin(async { None })
     }
 
+    /// The number of corrupt files that a node has found since it started. `None` if it does not
+    /// report them.
+    fn storage_repairs(&self, _id: NodeId) -> BoxFuture<'_, Option<u64>> {
+        Box::pin(async { None })
+    }
+
     /// All keys and values of each member. `None` if a client cannot read an individual node's
     /// state.
     fn contents<'a>(&'a self, _members: &'a [NodeId]) -> BoxFuture<'a, Option<Contents>> {

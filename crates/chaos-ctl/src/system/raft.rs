@@ -14,6 +14,7 @@ use futures_util::future::BoxFuture;
 use nix::sys::signal::Signal;
 use parking_lot::Mutex;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
+use raft_api::diagnostics::Diagnostics;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
 use raft_api::pb::{
@@ -164,6 +165,16 @@ impl Observer for RaftObserver {
             let mut response = GetMessageTraceResponse::default();
             response.trace = Some(trace);
             Some(response)
+        })
+    }
+
+    fn storage_repairs(&self, id: NodeId) -> BoxFuture<'_, Option<u64>> {
+        let mut client = ManagementRpcClient::new(self.channels.lock()[&id].clone());
+        Box::pin(async move {
+            let mut request = tonic::Request::new(StatusRequest::default());
+            Diagnostics::request(request.metadata_mut());
+            let response = client.status(request).await.ok()?;
+            Some(Diagnostics::from_metadata(response.metadata()).ok()?.storage_repairs)
         })
     }
 
