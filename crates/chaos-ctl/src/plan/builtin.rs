@@ -9,7 +9,7 @@ macro_rules! builtins {
 }
 
 /// The name and YAML source of each scenario, in listing order.
-pub(crate) const BUILTINS: [(&str, &str); 38] = builtins![
+pub(crate) const BUILTINS: [(&str, &str); 39] = builtins![
     "kill-leader",
     "kill-random",
     "kill-all",
@@ -42,6 +42,7 @@ pub(crate) const BUILTINS: [(&str, &str); 38] = builtins![
     "failed-syncs",
     "disk-trouble",
     "bit-flip",
+    "bit-rot",
     "snapshot-catchup",
     "crash-loop",
     "clock-jumps",

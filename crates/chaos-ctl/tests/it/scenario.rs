@@ -410,6 +410,25 @@ fn a_flipped_bit_is_found_and_its_node_replaced() {
     assert_eq!(processes_in(cluster.dir.path()), []);
 }
 
+/// A quick version of `bit-rot`.
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn running_nodes_repair_flipped_bits_and_restart() {
+    let cluster = Cluster::supervised();
+    let yaml = "version: 1\nname: repairs\nshows: Nodes repair their files.\nsnapshot: 100M\n\
+                warmup: 0s\nguards: {max_down: all}\nload: {rate: 200}\nschedule:\n\
+                - {at: 0ms, bit_flip: {target: all, file: wal, running: true}}\n\
+                - {at: 1ms, kill: {target: all, downtime: 100ms}}\n\
+                - {at: 2ms, bit_flip: {target: all, file: snapshot, running: true}}\n\
+                - {at: 3ms, kill: {target: all, downtime: 100ms}}\n";
+    let file = cluster.path("repairs.yaml");
+    std::fs::write(&file, yaml).unwrap();
+    let (output, results) = scenario(&cluster, &[file.to_str().unwrap()]);
+    expect_pass(&output, &results);
+    let repaired = |fault: &&Value| fault["evidence"]["files repaired"].as_u64();
+    assert_eq!(faults(&results).iter().filter_map(repaired).sum::<u64>(), 6, "{results:#}");
+}
+
 #[test]
 fn invalid_run_is_a_usage_error() {
     let cluster = Cluster::supervised();
