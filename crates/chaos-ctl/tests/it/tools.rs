@@ -176,13 +176,19 @@ fn doctor_and_list_faults_describe_the_machine() {
 #[test]
 fn doctor_checks_shifted_ports_before_the_first_start() {
     let cluster = Cluster::supervised();
-    let address = cluster.client_address(1);
-    let _holder = std::net::TcpListener::bind(&address).unwrap();
-    let output = cluster.run_chaos_ctl(&["doctor", "--port-offset", "1", "-o", "json"]);
+    // Concurrent tests take ports too, so these two need not be adjacent.
+    let port = |address: String| address.parse::<std::net::SocketAddr>().unwrap().port();
+    let mut ports =
+        [(port(cluster.peer_address(1)), "peer"), (port(cluster.client_address(1)), "client")];
+    ports.sort_unstable();
+    let [(lower, kind), (higher, _)] = ports;
+    let _holder = std::net::TcpListener::bind(("127.0.0.1", higher)).unwrap();
+    let offset = (higher - lower).to_string();
+    let output = cluster.run_chaos_ctl(&["doctor", "--port-offset", &offset, "-o", "json"]);
     assert_eq!(code(&output), 8, "{output:?}");
-    let expected = format!("n1's peer address {address} is in use");
+    let expected = format!("n1's {kind} address 127.0.0.1:{higher} is in use");
     assert!(text(&output.stdout).contains(&expected), "{output:?}");
-    assert!(!cluster.path(".raft/test-p1").exists());
+    assert!(!cluster.path(&format!(".raft/test-p{offset}")).exists());
 }
 
 /// Under a launcher with a seccomp filter, the kernel rejects a second filter.
