@@ -28,6 +28,9 @@ pub struct Diagnostics {
     /// The number of corrupt files that the node has found since it started.
     #[prost(uint64, tag = "4")]
     pub storage_repairs: u64,
+    /// Whether the node has yet to replace a corrupt file.
+    #[prost(bool, tag = "5")]
+    pub is_repairing: bool,
 }
 
 /// The last error on an outbound link.

@@ -223,6 +223,9 @@ impl<S: StateMachine> EventLoop<S> {
             self.write().await;
         }
 
+        if self.driver.replica().is_repairing() {
+            tracing::error!(node = %self.me, "stopping with a corrupt file: the next start may fail");
+        }
         self.outputs.requests.fail_all();
         self.inbox.channels.requests.close();
         while let Some(request) = self.inbox.channels.requests.recv().await {

@@ -1,5 +1,5 @@
 //! Graceful shutdown: a leader first transfers leadership, then the node drains its pending
-//! requests.
+//! requests and completes its repairs.
 
 use std::time::Duration;
 
@@ -49,6 +49,7 @@ impl<S: StateMachine> Driver<S> {
     /// Starts the shutdown. New requests are queued during the leadership transfer, and then
     /// redirected to the new leader.
     pub fn stop(&mut self, now: Instant) {
+        self.replica.repair_now();
         if self.is_leader() && self.replica.node().membership().voters.len() > 1 {
             self.shutdown = Some(Shutdown::Transferring { since: now, retry_at: now });
         } else {
@@ -98,7 +99,8 @@ impl<S: StateMachine> Driver<S> {
         let Some(Shutdown::Draining { deadline, has_clients }) = self.shutdown else {
             return false;
         };
-        deadline <= now || (!has_clients && self.in_flight.is_empty())
+        deadline <= now
+            || (!has_clients && self.in_flight.is_empty() && !self.replica.is_repairing())
     }
 
     fn start_draining(&mut self, now: Instant) {

@@ -113,6 +113,11 @@ impl<S: StateMachine> Replica<S> {
         self.repairs.has_compacted = false;
     }
 
+    /// Whether the next start would still need a file that is known to be corrupt.
+    pub fn is_repairing(&self) -> bool {
+        self.repairs.has_started
+    }
+
     /// Takes the events since the last call. Call this after [`Replica::take`].
     pub fn take_repair_events(&mut self) -> Vec<RepairEvent> {
         if self.repairs.has_started
@@ -134,6 +139,13 @@ impl<S: StateMachine> Replica<S> {
             .corrupt_snapshot
             .as_ref()
             .is_some_and(|meta| self.node.snapshot() == Some(meta))
+    }
+
+    /// Starts a repair that is backing off.
+    pub(crate) fn repair_now(&mut self) {
+        if let Some((start, _)) = &mut self.repairs.backoff {
+            *start = self.node.now().min(*start);
+        }
     }
 
     /// Starts verifying the newest snapshot.

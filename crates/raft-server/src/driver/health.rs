@@ -39,6 +39,8 @@ pub(crate) struct NodeHealth {
     pub(crate) committed: Index,
     /// How long the WAL writer has been working on its oldest job.
     pub(crate) disk_wait: Duration,
+    /// Whether the node is replacing a corrupt file.
+    pub(crate) is_repairing: bool,
     /// The number of pending client requests.
     pub(crate) requests_waiting: usize,
     /// The connections to other nodes.
@@ -136,6 +138,7 @@ impl<S: StateMachine> EventLoop<S> {
             has_leader: is_leader || is_following,
             committed: commit.max(self.leader_commit.committed).max(committed_min),
             disk_wait: self.driver.disk_wait(),
+            is_repairing: self.driver.replica().is_repairing(),
             requests_waiting: self.outputs.requests.len() + self.inbox.channels.requests.len(),
             links: self.outputs.peers.links(),
             status,

@@ -173,13 +173,14 @@ impl Management {
         let node = &self.context.node;
         let (reply, health) = oneshot::channel();
         node.health_queries.send(HealthQuery::State(reply)).await.ok()?;
-        let NodeHealth { links, disk_wait, status, .. } = health.await.ok()?;
+        let NodeHealth { links, disk_wait, is_repairing, status, .. } = health.await.ok()?;
         let links = links.into_iter().filter(|link| status.membership.contains(link.peer));
         Some(Diagnostics {
             links: links.filter_map(|link| link.error).chain(node.forwarding.error()).collect(),
             is_disk_stalled: STALL_THRESHOLD <= disk_wait,
             is_joining: self.context.handle.view().is_joining,
             storage_repairs: node.counters.storage_repairs.load(Ordering::Relaxed),
+            is_repairing,
         })
     }
 

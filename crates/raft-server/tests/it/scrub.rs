@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
-use test_support::{Cluster, wait_for};
+use test_support::{Cluster, until, wait_for};
 
 const REPAIRED: &str = "repaired all corrupt files";
 
@@ -81,5 +81,36 @@ async fn a_corrupt_last_write_prevents_startup() {
         cluster.start(1);
         assert!(!cluster.ended(1).await.success());
         assert!(cluster.log(1).contains("is corrupt"), "{}", cluster.log(1));
+    }
+}
+
+/// From the second, each repair waits for its backoff. A restart in the meantime would fail.
+#[tokio::test]
+async fn a_planned_restart_waits_for_the_repair() {
+    let mut cluster = Cluster::with(3, "  scrub_interval: 100ms");
+    cluster.start_all();
+    cluster.put("key", b"the value").await;
+    until("the write", async || cluster.status(1).await.keys == 1).await;
+    let count = |cluster: &Cluster, text| cluster.log(1).matches(text).count();
+    for is_graceful in [true, false] {
+        for round in 1..=3 {
+            wait_for("the earlier repairs", || count(&cluster, REPAIRED) == round - 1);
+            if is_graceful && round == 1 {
+                // The repair takes the first snapshot.
+                flip(&newest(&cluster, "wal", "log"), 20);
+            } else {
+                flip(&newest(&cluster, "snapshots", "snap"), 150);
+            }
+            wait_for("the finding", || count(&cluster, "disk fault") == round);
+        }
+        if is_graceful {
+            cluster.stop(1);
+        } else {
+            assert!(cluster.run_client(&["health", "--can-stop", "1"]).status.success());
+            cluster.kill(1);
+        }
+        cluster.clear_log(1);
+        cluster.start(1);
+        until("the restart", async || cluster.status(1).await.keys == 1).await;
     }
 }

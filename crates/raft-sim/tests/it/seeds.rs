@@ -77,8 +77,8 @@ fn applications_let_a_slow_cluster_recover() {
     batch(&[2_541]);
 }
 
-/// In the first seed, a node recycles a truncated snapshot, and restoring the file must not lengthen
-/// it. In the second, a leader resets a match index and raises it again within one turn.
+/// In the first seed, a node recycles a truncated snapshot, and restoring the file must not
+/// lengthen it. In the second, a leader resets a match index and raises it again within one turn.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn storage_faults_cause_no_false_violation() {

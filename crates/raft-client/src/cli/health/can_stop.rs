@@ -11,7 +11,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use raft_console::exit::ProgramExit;
 use raft_sdk::health::names;
-use raft_sdk::{Fault, FaultKind, Member};
+use raft_sdk::{Client, Fault, FaultKind, Member};
 use serde_json::json;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -185,6 +185,12 @@ impl StopRequest {
         others.retain(|voter| view.is_healthy(voter));
         let this_node = this_node.first().filter(|this_node| view.response_from(this_node).is_ok());
         if let Some(this_node) = this_node
+            && is_safe
+            && let Some(reason) = restart_blocker(&client, this_node).await
+        {
+            return StopAdvice::Wait(reason);
+        }
+        if let Some(this_node) = this_node
             && let Err(fault) = client.set_stop_notice(&this_node.client, true).await
             && is_safe
         {
@@ -215,6 +221,15 @@ impl StopRequest {
         // Clients connect by host name, so a quorum that is only reachable at the fallback IP
         // addresses (`use_detours`) does not make the stop safe.
         if advice == StopAdvice::Safe { direct_advice } else { advice }
+    }
+}
+
+/// Why a responding node may be unable to start again.
+async fn restart_blocker(client: &Client, node: &Member) -> Option<String> {
+    let id = node.id;
+    match client.diagnostics(&node.client).await {
+        Ok(report) => report.is_repairing.then(|| format!("n{id} is replacing a corrupt file")),
+        Err(fault) => Some(format!("n{id} is not responding ({fault})")),
     }
 }
 
