@@ -23,8 +23,7 @@ pub struct ScrubJob {
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) root: PathBuf,
     pub(crate) cluster: ClusterId,
-    /// The content of `IDENTITY`, with its format version.
-    pub(crate) identity: Option<(Identity, u32)>,
+    pub(crate) identity: Option<Identity>,
     pub(crate) snapshot: Option<SnapshotMeta>,
     pub(crate) segments: Vec<NeededSegment>,
 }
@@ -43,13 +42,6 @@ pub(crate) enum CorruptFile {
     Segment(u64),
 }
 
-impl Corruption {
-    /// Whether the file is `IDENTITY`, which the scrub has replaced with a new file.
-    pub fn is_identity(&self) -> bool {
-        matches!(self.file, CorruptFile::Identity)
-    }
-}
-
 impl ScrubJob {
     /// Verifies the files, and passes each finding to `report`, for [`crate::Wal::on_corruption`].
     /// Calls `pause` before every read of 256 KiB at most, and stops if it returns false.
@@ -64,12 +56,9 @@ impl ScrubJob {
             Some(Corruption { file, error })
         };
 
-        if let Some((identity, level)) = &self.identity
-            && let Some(found) = corruption(CorruptFile::Identity, self.verify_identity(&mut pace))
-        {
-            // If this fails, the next scrub tries again.
-            drop(identity.replace(&*self.disk, &self.root, *level));
-            report(found);
+        if let Some(identity) = &self.identity {
+            let result = self.verify_identity(identity, &mut pace);
+            corruption(CorruptFile::Identity, result).map(&mut report);
         }
         if let Some(meta) = &self.snapshot {
             let store = SnapshotStore::read_only(Arc::clone(&self.disk), &self.root, self.cluster);
@@ -82,11 +71,15 @@ impl ScrubJob {
         }
     }
 
-    fn verify_identity(&self, pace: Pace<'_>) -> Result<(), StorageError> {
+    fn verify_identity(&self, expected: &Identity, pace: Pace<'_>) -> Result<(), StorageError> {
         let path = self.root.join(identity::FILE);
         let mut bytes = Vec::new();
         let mut file = UncachedReader::open(&*self.disk, &path, pace)?;
         file.read_to_end(&mut bytes).during("read", &path)?;
-        Identity::decode(&bytes.into()).map(drop).map_err(|reason| reason.in_file(&path, 0))
+        match Identity::decode(&bytes.into()) {
+            Ok((found, _level)) if found == *expected => Ok(()),
+            Ok(_) => Err(StorageError::corrupt(&path, None, "it belongs to another directory")),
+            Err(reason) => Err(reason.in_file(&path, 0)),
+        }
     }
 }

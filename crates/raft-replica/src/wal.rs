@@ -38,12 +38,12 @@ use raft_core::{Persist, SnapshotMeta};
 
 use crate::disk::{Disk, create_dir_all, is_temporary, list_without_lost_found, remove_if_exists};
 use crate::error::{DiskError, IoContext as _, StorageError};
-use crate::identity::Identity;
 use crate::scrub::Corruption;
 use active::{ActiveSegment, start_segment};
 use format::{FIRST_FRAME, FRAME_HEADER, LogOwner, SegmentHeader, padded};
 use log_metadata::LogMetadata;
 pub(crate) use reader::{NeededSegment, read_entries};
+use repair::IdentityFile;
 pub use spare::{PrepareJob, Prepared};
 use spare::{RetiredSegment, Spare, segment_len};
 pub use trailer::TRAILER_DELAY;
@@ -175,8 +175,7 @@ pub struct Wal {
     last_corrupt: Option<u64>,
     /// The corruption that recovery found in segments that it could do without.
     skipped_corruption: Option<Corruption>,
-    /// The content of `IDENTITY`, with its format version.
-    identity: Option<(Identity, u32)>,
+    identity: Option<IdentityFile>,
     /// The frame that is being built. The buffer is reused.
     frame: Vec<u8>,
     stats: WalStats,

@@ -84,8 +84,8 @@
   found_by:
     - simulation
   places:
-    - file: crates/raft-replica/src/scrub.rs
-      find: drop(identity.replace(&*self.disk, &self.root, *level));
+    - file: crates/raft-replica/src/wal/repair.rs
+      find: file.identity.replace(&*self.disk, self.root(), file.level)?;
       replace: ''
 
 - name: a corrupt snapshot is replaced only after new entries

@@ -71,6 +71,9 @@ impl<S: StateMachine> DiskThreads<S> {
         let (completions_sender, completions) = mpsc::channel(COMPLETIONS_MAX);
         let (lock_sender, returned_lock) = oneshot::channel();
 
+        let data_dir = node.data_dir.clone();
+        // Otherwise the next start would take the directory for a copy, which is only a warning.
+        let record_origin = move || drop(origin::record(&data_dir));
         let writer = Writer::new(
             wal,
             Arc::clone(&queues.log),
@@ -78,6 +81,7 @@ impl<S: StateMachine> DiskThreads<S> {
             Arc::clone(&preparations),
             Arc::clone(&stats),
             Arc::clone(write_latency),
+            Box::new(record_origin),
         );
         let to_prepare = Arc::clone(&preparations);
         spawn("log", tracker, move || {
@@ -92,10 +96,7 @@ impl<S: StateMachine> DiskThreads<S> {
         let interval = options.config.scrub_interval;
         let stop = Arc::clone(&queues.scrub);
         let log_jobs = Arc::clone(&queues.log);
-        let data_dir = node.data_dir.clone();
-        // Otherwise the next start would take the directory for a copy, which is only a warning.
-        let record_origin = move || drop(origin::record(&data_dir));
-        spawn("scrub", tracker, move || scrub::run(interval, &stop, &log_jobs, record_origin))?;
+        spawn("scrub", tracker, move || scrub::run(interval, &stop, &log_jobs))?;
 
         let jobs = Arc::clone(&queues.snapshots);
         let budget = Arc::clone(budget);

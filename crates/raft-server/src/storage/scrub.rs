@@ -13,12 +13,7 @@ const READ_PAUSE: Duration = Duration::from_millis(16);
 
 /// Scrubs after each `interval`, until `stop` is closed. The WAL writer knows which files are
 /// needed, and receives the findings.
-pub(crate) fn run(
-    interval: Duration,
-    stop: &Queue<()>,
-    writer: &Queue<Job>,
-    on_identity_replaced: impl Fn(),
-) {
+pub(crate) fn run(interval: Duration, stop: &Queue<()>, writer: &Queue<Job>) {
     background::lower_priority();
     let pause = |duration| {
         stop.pause(duration);
@@ -30,15 +25,7 @@ pub(crate) fn run(
         // the same way recurs in the next scrub.
         drop(writer.push(Job::Scrub(sender)));
         let Ok(job) = job.blocking_recv() else { continue };
-        job.run(
-            || pause(READ_PAUSE),
-            |corruption| {
-                if corruption.is_identity() {
-                    on_identity_replaced();
-                }
-                drop(writer.push(Job::Corrupt(corruption)));
-            },
-        );
+        job.run(|| pause(READ_PAUSE), |corruption| drop(writer.push(Job::Corrupt(corruption))));
         tracing::debug!("finished a scrub");
     }
 }

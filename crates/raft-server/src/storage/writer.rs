@@ -70,10 +70,13 @@ pub(crate) struct Writer<S: StateMachine> {
     preparations: Arc<Queue<PrepareJob>>,
     stats: Arc<Stats>,
     write_latency: Arc<WriteLatency>,
+    on_identity_replaced: Box<dyn Fn() + Send>,
     /// The arrival times of the entries from leaders that are being written.
     entries_arrived_at: Vec<StdInstant>,
     /// When the last write finished.
     written_at: StdInstant,
+    /// When the work that failed on a full disk was last retried.
+    retried_at: StdInstant,
     /// The last states that were reported to the driver.
     space: Space,
     corrupt_entries: Option<Index>,
@@ -102,6 +105,7 @@ impl<S: StateMachine> Writer<S> {
         preparations: Arc<Queue<PrepareJob>>,
         stats: Arc<Stats>,
         write_latency: Arc<WriteLatency>,
+        on_identity_replaced: Box<dyn Fn() + Send>,
     ) -> Self {
         Self {
             corrupt_entries: wal.corrupt_entries(),
@@ -111,8 +115,10 @@ impl<S: StateMachine> Writer<S> {
             preparations,
             stats,
             write_latency,
+            on_identity_replaced,
             entries_arrived_at: Vec::new(),
             written_at: StdInstant::now(),
+            retried_at: StdInstant::now(),
             space: Space::default(),
         }
     }
@@ -122,8 +128,11 @@ impl<S: StateMachine> Writer<S> {
     pub(crate) fn run(mut self) {
         self.prepare();
         while let Some(jobs) = self.next_jobs() {
-            if jobs.is_empty() {
-                self.on_idle();
+            if jobs.is_empty() && TRAILER_DELAY <= self.written_at.elapsed() {
+                self.wal.write_trailer().unwrap_or_else(|error| fail(&error));
+            }
+            if self.time_until_retry().is_some_and(|time| time.is_zero()) {
+                self.retry();
             }
             let persists = self.collect_persists(jobs);
             if !self.persist(persists) {
@@ -144,23 +153,34 @@ impl<S: StateMachine> Writer<S> {
         }
     }
 
-    /// Waits for jobs. The result is empty if there is work for an idle writer.
+    /// Waits for jobs. The result is empty if the trailer or a retry is due.
     fn next_jobs(&self) -> Option<VecDeque<Job>> {
-        if self.wal.needs_trailer() {
-            self.jobs.take_all_timeout(TRAILER_DELAY.saturating_sub(self.written_at.elapsed()))
-        } else if self.wal.is_full() {
-            self.jobs.take_all_timeout(POLL_INTERVAL)
-        } else {
-            self.jobs.take_all()
+        let until_trailer = (self.wal.needs_trailer())
+            .then(|| TRAILER_DELAY.saturating_sub(self.written_at.elapsed()));
+        match until_trailer.into_iter().chain(self.time_until_retry()).min() {
+            Some(timeout) => self.jobs.take_all_timeout(timeout),
+            None => self.jobs.take_all(),
         }
     }
 
-    fn on_idle(&mut self) {
-        self.wal.write_trailer().unwrap_or_else(|error| fail(&error));
-        if self.wal.is_full() {
-            // Space may become free without a new job.
-            self.wal.try_again();
+    /// Space may become free at any time, whether or not jobs keep arriving.
+    fn time_until_retry(&self) -> Option<Duration> {
+        let has_failed = self.wal.is_full() || self.wal.is_identity_corrupt();
+        has_failed.then(|| POLL_INTERVAL.saturating_sub(self.retried_at.elapsed()))
+    }
+
+    fn retry(&mut self) {
+        self.retried_at = StdInstant::now();
+        self.wal.try_again();
+        // The first error has been logged.
+        drop(self.replace_corrupt_identity());
+    }
+
+    fn replace_corrupt_identity(&mut self) -> Result<(), DiskError> {
+        if self.wal.replace_corrupt_identity()? {
+            (self.on_identity_replaced)();
         }
+        Ok(())
     }
 
     /// Returns the data that must be written, and handles all other jobs.
@@ -244,6 +264,9 @@ impl<S: StateMachine> Writer<S> {
 
     fn on_corruption(&mut self, corruption: Corruption) {
         if let Some(corruption) = self.wal.on_corruption(corruption) {
+            if let Err(error) = self.replace_corrupt_identity() {
+                tracing::warn!(%error, "could not replace IDENTITY; retrying");
+            }
             self.report_corrupt_entries();
             drop(self.completions.blocking_send(Completion::Corrupt(Box::new(corruption))));
         }

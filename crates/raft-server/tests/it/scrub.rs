@@ -56,6 +56,31 @@ async fn a_node_repairs_each_kind_of_file() {
 }
 
 #[tokio::test]
+async fn a_failed_repair_is_pending_until_a_retry_succeeds() {
+    let mut cluster = Cluster::with(3, "  scrub_interval: 100ms");
+    cluster.start_all();
+    cluster.put("key", b"the value").await;
+    for id in [1, 2] {
+        until("the write", async || cluster.status(id).await.keys == 1).await;
+    }
+    let obstacle = cluster.data_dir(1).join("IDENTITY.tmp");
+    fs::create_dir(&obstacle).unwrap();
+    let [own, other] = [1, 2].map(|id| cluster.data_dir(id).join("IDENTITY"));
+    fs::copy(other, own).unwrap();
+    cluster.wait_for_log(1, "disk fault");
+    cluster.put("key", b"another value").await;
+    assert!(cluster.log(1).contains("could not replace IDENTITY"));
+    assert!(!cluster.log(1).contains(REPAIRED));
+
+    fs::remove_dir(obstacle).unwrap();
+    cluster.wait_for_log(1, REPAIRED);
+    assert_eq!(cluster.log(1).matches("disk fault").count(), 1);
+    cluster.kill(1);
+    cluster.start(1);
+    until("the restart", async || cluster.status(1).await.keys == 1).await;
+}
+
+#[tokio::test]
 async fn a_corrupt_last_write_prevents_startup() {
     for is_graceful in [true, false] {
         let mut cluster = Cluster::started(1);

@@ -80,7 +80,9 @@ impl Host {
             job.run(|| true, |corruption| findings.push(corruption));
         }
         findings = findings.into_iter().filter_map(|it| process.wal.on_corruption(it)).collect();
-        if findings.is_empty() {
+        // After an error, the next scrub retries.
+        let has_replaced = process.wal.replace_corrupt_identity().unwrap_or(false);
+        if findings.is_empty() && !has_replaced {
             return Ok(());
         }
         let is_idle = !process.writing && process.writes.is_empty();
