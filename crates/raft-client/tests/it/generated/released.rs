@@ -2871,3 +2871,63 @@ const _: () = { fn check(it: raft_client::pb::GetMessageTraceResponse) { let _: 
 use raft_client::pb::TraceMessage as _;
 const _: () = { fn check(it: &raft_client::pb::TraceMessage) { let raft_client::pb::TraceMessage { mono_us: f0, kind: f1, from: f2, to: f3, term: f4, index: f5, refusal: f6, .. } = it; let _: *const u64 = &raw const *f0; let _: *const std::string::String = &raw const *f1; let _: *const u64 = &raw const *f2; let _: *const u64 = &raw const *f3; let _: *const u64 = &raw const *f4; let _: *const u64 = &raw const *f5; let _: *const std::string::String = &raw const *f6; } };
 const _: () = { fn check(it: raft_client::pb::TraceMessage) { let _: raft_api::pb::TraceMessage = it; } };
+
+// raft_sdk of release 861a748
+const _: () = { fn check(it: &raft_sdk::FaultCause) { use raft_sdk::FaultCause::{OverQuota as _, Denied as _, PeerPort as _, Certificate as _, UntrustedNode as _, OtherName as _, FailedLeader as _, OtherStateMachine as _, Credentials as _, OtherId as _}; match it {
+    raft_sdk::FaultCause::OverQuota => { }
+    raft_sdk::FaultCause::Denied => { }
+    raft_sdk::FaultCause::PeerPort => { }
+    raft_sdk::FaultCause::Certificate => { }
+    raft_sdk::FaultCause::UntrustedNode => { }
+    raft_sdk::FaultCause::OtherName => { }
+    raft_sdk::FaultCause::FailedLeader => { }
+    raft_sdk::FaultCause::OtherStateMachine => { }
+    raft_sdk::FaultCause::Credentials => { }
+    raft_sdk::FaultCause::OtherId => { }
+    _ => {}
+} } };
+const _: () = { async fn check(a0: &raft_sdk::KeepAlive) { let _: raft_sdk::StoreError = <raft_sdk::KeepAlive>::loss(a0).await; } };
+const _: () = { async fn check(a0: &raft_sdk::KeepAlive) { let _: raft_sdk::StoreError = <raft_sdk::KeepAlive>::ended(a0).await; } };
+const _: () = { fn check(a0: &raft_sdk::Lock, a1: impl std::convert::AsRef<[u8]>) { let _: raft_sdk::Call<'static, ()> = <raft_sdk::Lock>::proclaim(a0, a1); } };
+const _: () = { fn check(a0: impl std::convert::AsRef<[u8]>, a1: impl std::convert::AsRef<[u8]>) { let _: raft_sdk::Op = <raft_sdk::Op>::put_keeping_lease(a0, a1); } };
+const _: () = { fn check(it: &raft_sdk::StoreError) { use raft_sdk::StoreError::{Failed as _, Unknown as _, NotUpgraded as _, Compacted as _, FutureRevision as _, LeaseNotFound as _, LeaseLost as _, LockTimeout as _, Invalid as _, LockRevoked as _}; match it {
+    raft_sdk::StoreError::Failed(f0) => { let _: *const raft_sdk::Failed = &raw const *f0; }
+    raft_sdk::StoreError::Unknown(f0) => { let _: *const raft_sdk::Unknown = &raw const *f0; }
+    raft_sdk::StoreError::NotUpgraded => { }
+    raft_sdk::StoreError::Compacted { oldest: f0, .. } => { let _: *const std::option::Option<i64> = &raw const *f0; }
+    raft_sdk::StoreError::FutureRevision => { }
+    raft_sdk::StoreError::LeaseNotFound => { }
+    raft_sdk::StoreError::LeaseLost => { }
+    raft_sdk::StoreError::LockTimeout => { }
+    raft_sdk::StoreError::Invalid(f0) => { let _: *const std::string::String = &raw const *f0; }
+    raft_sdk::StoreError::LockRevoked => { }
+    _ => {}
+} } };
+
+// raft_client of release 861a748
+const _: () = { fn check(it: &raft_client::FaultCause) { use raft_client::FaultCause::{OverQuota as _, Denied as _, PeerPort as _, Certificate as _, UntrustedNode as _, OtherName as _, FailedLeader as _, OtherStateMachine as _, Credentials as _, OtherId as _}; match it {
+    raft_client::FaultCause::OverQuota => { }
+    raft_client::FaultCause::Denied => { }
+    raft_client::FaultCause::PeerPort => { }
+    raft_client::FaultCause::Certificate => { }
+    raft_client::FaultCause::UntrustedNode => { }
+    raft_client::FaultCause::OtherName => { }
+    raft_client::FaultCause::FailedLeader => { }
+    raft_client::FaultCause::OtherStateMachine => { }
+    raft_client::FaultCause::Credentials => { }
+    raft_client::FaultCause::OtherId => { }
+    _ => {}
+} } };
+const _: () = { fn check(it: &raft_client::StoreError) { use raft_client::StoreError::{Failed as _, Unknown as _, NotUpgraded as _, Compacted as _, FutureRevision as _, LeaseNotFound as _, LeaseLost as _, LockTimeout as _, Invalid as _, LockRevoked as _}; match it {
+    raft_client::StoreError::Failed(f0) => { let _: *const raft_client::Failed = &raw const *f0; }
+    raft_client::StoreError::Unknown(f0) => { let _: *const raft_client::Unknown = &raw const *f0; }
+    raft_client::StoreError::NotUpgraded => { }
+    raft_client::StoreError::Compacted { oldest: f0, .. } => { let _: *const std::option::Option<i64> = &raw const *f0; }
+    raft_client::StoreError::FutureRevision => { }
+    raft_client::StoreError::LeaseNotFound => { }
+    raft_client::StoreError::LeaseLost => { }
+    raft_client::StoreError::LockTimeout => { }
+    raft_client::StoreError::Invalid(f0) => { let _: *const std::string::String = &raw const *f0; }
+    raft_client::StoreError::LockRevoked => { }
+    _ => {}
+} } };

@@ -1276,3 +1276,42 @@ const _: () = { fn check(it: raft_server::client::pb::GetMessageTraceResponse) {
 use raft_server::client::pb::TraceMessage as _;
 const _: () = { fn check(it: &raft_server::client::pb::TraceMessage) { let raft_server::client::pb::TraceMessage { mono_us: f0, kind: f1, from: f2, to: f3, term: f4, index: f5, refusal: f6, .. } = it; let _: *const u64 = &raw const *f0; let _: *const std::string::String = &raw const *f1; let _: *const u64 = &raw const *f2; let _: *const u64 = &raw const *f3; let _: *const u64 = &raw const *f4; let _: *const u64 = &raw const *f5; let _: *const std::string::String = &raw const *f6; } };
 const _: () = { fn check(it: raft_server::client::pb::TraceMessage) { let _: raft_api::pb::TraceMessage = it; } };
+
+// raft_server of release 861a748
+use raft_server::NodeState as _;
+const _: () = { fn check(it: &raft_server::NodeState) { let raft_server::NodeState { is_leader: f0, leader: f1, term: f2, applied_index: f3, .. } = it; let _: *const bool = &raw const *f0; let _: *const std::option::Option<raft_server::NodeId> = &raw const *f1; let _: *const u64 = &raw const *f2; let _: *const u64 = &raw const *f3; } };
+const _: () = { fn check(it: raft_server::NodeState) -> impl std::clone::Clone + std::cmp::Eq + std::cmp::PartialEq + std::default::Default + std::fmt::Debug + std::marker::Copy + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+use raft_server::NodeWatch as _;
+const _: () = { fn check(it: &raft_server::NodeWatch) { let raft_server::NodeWatch { .. } = it; } };
+const _: () = { fn check(a0: &raft_server::NodeWatch) { let _: std::option::Option<raft_server::NodeState> = <raft_server::NodeWatch>::current(a0); } };
+const _: () = { async fn check(a0: &mut raft_server::NodeWatch) { let _: std::option::Option<raft_server::NodeState> = <raft_server::NodeWatch>::changed(a0).await; } };
+const _: () = { async fn check(a0: &mut raft_server::NodeWatch, a1: impl std::ops::FnMut(raft_server::NodeState) -> bool) { let _: std::option::Option<raft_server::NodeState> = <raft_server::NodeWatch>::wait_for(a0, a1).await; } };
+const _: () = { fn check(it: raft_server::NodeWatch) -> impl std::clone::Clone + std::fmt::Debug + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+const _: () = { fn check(a0: &raft_server::ServerBuilder) { let _: raft_server::NodeWatch = <raft_server::ServerBuilder>::watch(a0); } };
+const _: () = { fn check(it: &raft_server::client::FaultCause) { use raft_server::client::FaultCause::{OverQuota as _, Denied as _, PeerPort as _, Certificate as _, UntrustedNode as _, OtherName as _, FailedLeader as _, OtherStateMachine as _, Credentials as _, OtherId as _}; match it {
+    raft_server::client::FaultCause::OverQuota => { }
+    raft_server::client::FaultCause::Denied => { }
+    raft_server::client::FaultCause::PeerPort => { }
+    raft_server::client::FaultCause::Certificate => { }
+    raft_server::client::FaultCause::UntrustedNode => { }
+    raft_server::client::FaultCause::OtherName => { }
+    raft_server::client::FaultCause::FailedLeader => { }
+    raft_server::client::FaultCause::OtherStateMachine => { }
+    raft_server::client::FaultCause::Credentials => { }
+    raft_server::client::FaultCause::OtherId => { }
+    _ => {}
+} } };
+const _: () = { fn check(it: &raft_server::client::StoreError) { use raft_server::client::StoreError::{Failed as _, Unknown as _, NotUpgraded as _, Compacted as _, FutureRevision as _, LeaseNotFound as _, LeaseLost as _, LockTimeout as _, Invalid as _, LockRevoked as _}; match it {
+    raft_server::client::StoreError::Failed(f0) => { let _: *const raft_server::client::Failed = &raw const *f0; }
+    raft_server::client::StoreError::Unknown(f0) => { let _: *const raft_server::client::Unknown = &raw const *f0; }
+    raft_server::client::StoreError::NotUpgraded => { }
+    raft_server::client::StoreError::Compacted { oldest: f0, .. } => { let _: *const std::option::Option<i64> = &raw const *f0; }
+    raft_server::client::StoreError::FutureRevision => { }
+    raft_server::client::StoreError::LeaseNotFound => { }
+    raft_server::client::StoreError::LeaseLost => { }
+    raft_server::client::StoreError::LockTimeout => { }
+    raft_server::client::StoreError::Invalid(f0) => { let _: *const std::string::String = &raw const *f0; }
+    raft_server::client::StoreError::LockRevoked => { }
+    _ => {}
+} } };
+const _: () = { fn check(it: &raft_server::config::EtcdConfig) { let raft_server::config::EtcdConfig { request_bytes_max: f0, operations_max: f1, progress_interval: f2, keepalive_interval: f3, keepalive_timeout: f4, retention: f5, .. } = it; let _: *const std::option::Option<u64> = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const std::time::Duration = &raw const *f2; let _: *const std::time::Duration = &raw const *f3; let _: *const std::time::Duration = &raw const *f4; let _: *const std::option::Option<raft_server::config::Retention> = &raw const *f5; } };

@@ -844,3 +844,6 @@ use raft_sim::invariants::RecoveredState as _;
 const _: () = { fn check(it: &raft_sim::invariants::RecoveredState) { let raft_sim::invariants::RecoveredState { node: f0, entries: f1, disk: f2 } = it; let _: *const raft_core::NodeId = &raw const *f0; let _: *const std::vec::Vec<raft_core::Entry> = &raw const *f1; let _: *const raft_sim::invariants::DiskModel = &raw const *f2; } };
 const _: () = { fn check(it: raft_sim::invariants::RecoveredState) -> impl std::clone::Clone + std::fmt::Debug + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
 const _: () = { fn check(a0: &raft_sim::Scenario, a1: raft_sim::invariants::RecoveredState) { let _: raft_sim::invariants::Witness = <raft_sim::invariants::Witness>::heir(a0, a1); } };
+
+// raft_sim of release 861a748
+// Not covered: a use of raft_sim::host::Host that needs raft_replica::replica::bootstrap::Reachability.
