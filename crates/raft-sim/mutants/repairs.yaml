@@ -34,7 +34,7 @@
 
 - name: recovery skips a corrupt segment with needed entries
   found_by:
-    - simulation
+    - test raft-replica repair::recovery_skips_corrupt_segments_that_the_snapshot_covers
   places:
     - file: crates/raft-replica/src/wal/recover.rs
       find: replay.continues_snapshot() && is_disposable(&error)
@@ -74,7 +74,7 @@
 
 - name: the log keeps the entries of a corrupt segment
   found_by:
-    - simulation
+    - test raft-replica repair::an_idle_node_replaces_a_corrupt_segment
   places:
     - file: crates/raft-replica/src/replica/repairs.rs
       find: intact_bytes.min(self.bytes_for_peers_max())
@@ -106,7 +106,7 @@
 
 - name: a snapshot is verified only for its first transfer
   found_by:
-    - simulation
+    - test raft-replica transfer::a_corrupt_snapshot_is_not_sent
   places:
     - file: crates/raft-replica/src/snapshot.rs
       find: if len < rest {

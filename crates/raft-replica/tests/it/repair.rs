@@ -83,6 +83,21 @@ fn a_corrupt_snapshot_is_removed_once_a_newer_one_exists() {
     assert_eq!(cluster.disks[&LEADER].list(&root().join("snapshots")).unwrap().len(), 1);
 }
 
+/// A snapshot usually leaves trailing entries in the log, which would keep their segment.
+#[test]
+fn an_idle_node_replaces_a_corrupt_segment() {
+    let mut cluster = quiet_cluster();
+    flip(&cluster.disks[&LEADER], &segment(1), 20);
+    for _ in 0..2 {
+        cluster.processes.get_mut(&LEADER).unwrap().scrub(cluster.now);
+        cluster.settle();
+    }
+    let events = leader(&mut cluster).take_repair_events();
+    assert!(matches!(events[..], [RepairEvent::Started(_), RepairEvent::Completed]), "{events:?}");
+    cluster.stop(LEADER.0);
+    cluster.start(LEADER.0);
+}
+
 #[test]
 fn repeated_repairs_back_off() {
     let mut cluster = quiet_cluster();

@@ -267,6 +267,21 @@ impl Process {
         true
     }
 
+    /// Scrubs the files, and does the WAL writer's part of any repair.
+    pub(crate) fn scrub(&mut self, now: Instant) {
+        let mut findings = Vec::new();
+        let job = self.wal.scrub();
+        job.run(|| true, |corruption| findings.extend(self.wal.on_corruption(corruption)));
+        if let Some(job) = self.wal.prepare() {
+            self.wal.prepared(job.run().unwrap());
+        }
+        self.wal.leave_corrupt_segment().unwrap();
+        self.replica.set_corrupt_entries(self.wal.corrupt_entries());
+        for corruption in findings {
+            self.replica.on_corruption(now, corruption);
+        }
+    }
+
     /// Runs a turn. Returns whether there was nothing to do.
     fn turn(
         &mut self,

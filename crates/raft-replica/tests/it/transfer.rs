@@ -294,12 +294,15 @@ fn a_useless_staging_file_is_removed() {
 #[test]
 fn a_corrupt_snapshot_is_not_sent() {
     let disk = MemDisk::new();
-    let (meta, _) = write(&mut store(&disk, 7), 5, 450);
+    let mut leader = store(&disk, 7);
+    let (meta, _) = write(&mut leader, 5, 450);
+    // The file was intact during an earlier transfer.
+    leader.read(&meta, 0, 450).unwrap();
     let path = root().join("snapshots/00000001-0000000000000005.snap");
     let mut bytes = disk.bytes(&path);
     *bytes.last_mut().unwrap() ^= 1;
     disk.set_bytes(&path, bytes);
-    match store(&disk, 7).read(&meta, 0, 10) {
+    match leader.read(&meta, 0, 10) {
         Err(StorageError::Damaged(corruption)) => {
             assert_eq!(corruption.what, "checksum mismatch in the payload");
         }

@@ -38,7 +38,7 @@ pub(super) enum Finder {
     Explore(String),
     /// A script in `crates/raft-core/tests/scripts`.
     Script(String),
-    /// A unit test: the crate, and the name of the test.
+    /// A crate and the name of a test: a unit test in a `tests` module, or an integration test.
     Test(String, String),
 }
 

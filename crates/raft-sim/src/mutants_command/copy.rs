@@ -115,7 +115,12 @@ fn test_of(finder: &Finder) -> Option<(Vec<&str>, String)> {
             let name = format!("scripts::{}", name.replace('/', "::"));
             Some((vec!["--package", "raft-core", "--test", "it"], name))
         }
-        Finder::Test(package, name) => Some((vec!["--package", package, "--lib"], name.clone())),
+        Finder::Test(package, name) if name.contains("tests::") => {
+            Some((vec!["--package", package, "--lib"], name.clone()))
+        }
+        Finder::Test(package, name) => {
+            Some((vec!["--package", package, "--test", "it"], name.clone()))
+        }
     }
 }
 
