@@ -7,6 +7,7 @@
 //! messages that were waiting for it. Only this module and the core decide what must be durable
 //! before a message is sent, and the simulator runs the same code.
 
+mod apply;
 mod backups;
 mod bootstrap;
 mod catch_up;
@@ -33,8 +34,8 @@ use bytes::Bytes;
 use raft_core::pack::BytesArena;
 use raft_core::record::Recorded;
 use raft_core::{
-    Apply, CommitAnnouncer, Committed, Effects, Event, Index, Input, Instant, MembershipChange,
-    Message, Node, NodeId, Persist, Refusal, SnapshotMeta, Term, Token,
+    Apply, CommitAnnouncer, Effects, Event, Index, Input, Instant, MembershipChange, Message, Node,
+    NodeId, Persist, Refusal, SnapshotMeta, Term, Token,
 };
 
 use self::backups::Backups;
@@ -50,14 +51,13 @@ use self::permissions::PermissionChanges;
 use self::quota::Quota;
 pub use self::repairs::RepairEvent;
 use self::repairs::Repairs;
+use self::slow_calls::CallTimer;
 pub use self::slow_calls::SlowCall;
-use self::slow_calls::{Call, CallTimer};
 use self::snapshot_markers::SnapshotMarkers;
 use self::snapshots::{FailedSnapshots, NextSnapshot};
 use self::space::Space;
 use self::turn_limits::TurnLimits;
 use crate::check::{CheckPolicy, Checks, Divergence};
-use crate::envelope::Envelope;
 use crate::jobs::{Done, Job, SnapshotDone, SnapshotJob};
 use crate::log_time::LogTime;
 use crate::random::Random;
@@ -321,17 +321,6 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Switches to a state loaded from a snapshot.
-    fn replace_state(&mut self, loaded: State<S>) {
-        let checks = std::mem::take(&mut self.state.checks);
-        let old = std::mem::replace(&mut self.state, State { checks, ..loaded });
-        self.discard(old.machine);
-        self.reset_state_peak();
-        self.limit_history();
-        self.state.checks.restart(self.state.applied, self.state.fingerprint());
-        self.log_time.follow(self.node.now(), self.state.sessions.clock_ms());
-    }
-
     /// Takes the work that has accumulated since the last call. Returns an empty turn after the
     /// state has diverged.
     pub fn take(&mut self) -> Turn<S> {
@@ -455,60 +444,6 @@ impl<S: StateMachine> Replica<S> {
 
     pub(crate) fn is_leader(&self) -> bool {
         self.node.leader() == Some(self.node.id())
-    }
-
-    fn apply(&mut self, item: Apply) {
-        match item {
-            Apply::Install(meta) => {
-                self.abandon_next_snapshot();
-                self.free_memory_for_loading();
-                self.turn.snapshots.push(SnapshotJob(Job::Load(meta.clone())));
-                self.loading = Some(meta);
-            }
-            Apply::Entries(committed) => self.apply_entries(&committed),
-        }
-    }
-
-    /// Applies entries and responds to their clients. If an entry must wait for the disk or the
-    /// next turn, it and all later entries return to the backlog.
-    fn apply_entries(&mut self, committed: &Committed) {
-        let clock_ms = self.state.sessions.clock_ms();
-        for (position, (entry, token)) in committed.iter().enumerate() {
-            if self.divergence().is_some() {
-                return;
-            }
-            let envelope = Envelope::from_entry(entry);
-            if self.awaits_disk(entry, envelope.as_ref()) || !self.prepare(envelope.as_ref()) {
-                self.defer_entries(committed, position);
-                break;
-            }
-
-            let started_at = self.call_timer.now();
-            let outcome = self.state.apply_decoded(entry, envelope.as_ref());
-            self.call_timer.record(Call::Apply(entry.id.index), started_at);
-            self.record_copies(entry);
-            self.permission_changes.record::<S>(envelope.as_ref(), &outcome);
-            self.report_command(envelope.as_ref(), &outcome);
-            if let Outcome::Applied { duplicate: true, .. } = &outcome {
-                self.duplicates += 1;
-            }
-            match token.filter(|token| *token != INTERNAL_TOKEN) {
-                Some(token) => self.respond(token, outcome),
-                None => self.count_result(&outcome),
-            }
-        }
-        if self.state.sessions.clock_ms() != clock_ms {
-            self.update_log_time();
-        }
-    }
-
-    /// Reports the applied index to the core, which bounds the number of unapplied entries.
-    fn report_applied(&mut self) {
-        if self.loading.is_none() {
-            let index = self.state.applied.index;
-            // This input is not an external event, so it does not advance the node's time.
-            self.node.step(Instant::default(), Input::Applied { index });
-        }
     }
 
     /// Rejects reads that are waiting for an uncommitted index while no leader is known. A

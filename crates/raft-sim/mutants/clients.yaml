@@ -51,7 +51,7 @@
   found_by:
     - simulation
   places:
-    - file: crates/raft-replica/src/replica.rs
+    - file: crates/raft-replica/src/replica/apply.rs
       find: 'if let Outcome::Applied { duplicate: true, .. } = &outcome {'
       replace: |
         if token.is_none() {
@@ -94,7 +94,7 @@
   found_by:
     - simulation
   places:
-    - file: crates/raft-replica/src/replica.rs
+    - file: crates/raft-replica/src/replica/apply.rs
       find: 'if let Outcome::Applied { duplicate: true, .. } = &outcome {'
       replace: |
         let ahead_ms = self.state.sessions.clock_ms() + self.node.id().0 * 500;

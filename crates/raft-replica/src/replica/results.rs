@@ -4,7 +4,8 @@
 use bytes::Bytes;
 use raft_core::{Apply, Committed, Index, Token};
 
-use super::{Call, ReadKind, Replica};
+use super::slow_calls::Call;
+use super::{ReadKind, Replica};
 use crate::envelope::Envelope;
 use crate::panic_guard;
 use crate::request::{Answer, Outcome, Refused};
