@@ -152,9 +152,11 @@ impl State {
         }
     }
 
-    /// Restores a deleted file, unless the node has created another with its name.
+    /// Restores a deleted file, unless the node has created another with its name. A temporary file
+    /// is not worth restoring, and a restarted node may want to use its name.
     pub(super) fn relink(&mut self, path: &Path, inode: Inode) {
-        if self.files().iter().all(|file| file.path != path) {
+        let is_temporary = path.extension().is_some_and(|extension| extension == "tmp");
+        if !is_temporary && self.files().iter().all(|file| file.path != path) {
             self.set_link(path, Some(inode));
         }
     }

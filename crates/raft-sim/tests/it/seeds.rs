@@ -78,11 +78,12 @@ fn applications_let_a_slow_cluster_recover() {
 }
 
 /// In the first seed, a node recycles a truncated snapshot, and restoring the file must not
-/// lengthen it. In the second, a leader resets a match index and raises it again within one turn.
+/// lengthen it. In the second, a leader resets a match index and raises it again within one turn. In
+/// the third, a deleted spare must not reappear after its node has restarted.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn storage_faults_cause_no_false_violation() {
-    batch(&[782, 1_146]);
+    batch(&[782, 1_146, 7_172]);
 }
 
 #[test]
