@@ -60,7 +60,7 @@ pub(super) fn flip_in(dir: &Path, flip: &Flip, random_bits: u64) -> io::Result<O
     file.read_to_end(&mut bytes)?;
 
     let index = match flip.file {
-        DataFile::Wal => choose_byte(&early_frames(frames_in(&bytes), flip.running), random_bits),
+        DataFile::Wal => choose_byte(&target_frames(frames_in(&bytes), flip.running), random_bits),
         DataFile::Snapshot => usize::try_from(random_bits).unwrap_or(0).checked_rem(bytes.len()),
     };
     let Some(index) = index else { return Ok(None) };
@@ -85,15 +85,16 @@ fn newest_file(dir: &Path, extension: &str) -> io::Result<Option<PathBuf>> {
 }
 
 /// The frames in which a flipped bit persists, and is detected as corruption.
-fn early_frames(mut frames: Vec<Range<usize>>, is_running: bool) -> Vec<Range<usize>> {
-    let end = frames.last().map_or(0, |frame| frame.end);
-    // Stay away from the tail: recovery treats an invalid tail as a torn write, and truncates it. A
-    // segment's first frame is never torn.
-    frames.truncate((frames.len() / 2).max(1));
+fn target_frames(mut frames: Vec<Range<usize>>, is_running: bool) -> Vec<Range<usize>> {
     if is_running {
         // The node's next write restores the last block from memory.
+        let end = frames.last().map_or(0, |frame| frame.end);
         let last_block = end - end % BLOCK_BYTES;
         frames.retain(|frame| frame.end <= last_block);
+    } else if frames.len() > 1 {
+        // After a kill, a corrupt last frame looks like a torn write. A segment's first frame is
+        // never torn.
+        frames.pop();
     }
     frames
 }
@@ -129,6 +130,8 @@ fn frames_in(segment: &[u8]) -> Vec<Range<usize>> {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use super::*;
     use crate::plan::Target;
 
@@ -140,7 +143,7 @@ mod tests {
 
     /// The newest segment is a recycled file: stale frames follow its first four.
     #[test]
-    fn a_bit_flips_in_an_early_frame_of_the_newest_segment() {
+    fn a_bit_flips_in_any_frame_of_the_newest_segment_but_the_last() {
         let golden = test_support::root().join(GOLDEN);
         let names = ["wal/0000000000000002.log", "wal/0000000000000003.log"];
         let [stale, mut newest] = names.map(|name| fs::read(golden.join(name)).unwrap());
@@ -152,21 +155,23 @@ mod tests {
         let [older_path, newest_path] = names.map(|name| dir.path().join(name));
         fs::create_dir(dir.path().join("wal")).unwrap();
         fs::write(older_path, stale).unwrap();
-        for random_bits in (0..2000).step_by(199) {
+        let mut hit = BTreeSet::new();
+        for random_bits in (0..2000).step_by(23) {
             fs::write(&newest_path, &newest).unwrap();
             flip_in(dir.path(), &flip(DataFile::Wal, false), random_bits).unwrap();
             let flipped = fs::read(&newest_path).unwrap();
             let at = flipped.iter().zip(&newest).position(|(new, old)| new != old).unwrap();
-            assert!(frames[..2].iter().any(|frame| frame.contains(&at)), "byte {at}");
+            hit.insert(frames.iter().position(|frame| frame.contains(&at)).unwrap());
         }
+        assert_eq!(hit, BTreeSet::from([0, 1, 2]));
     }
 
     #[test]
     fn a_running_node_keeps_the_block_that_it_rewrites() {
         let frames = |count| (1..=count).map(|sector| sector * 512..sector * 512 + 100).collect();
-        assert_eq!(early_frames(frames(7), false).len(), 3);
-        assert_eq!(early_frames(frames(7), true).len(), 0);
-        assert_eq!(early_frames(frames(8), true).len(), 4);
+        assert_eq!(target_frames(frames(7), false).len(), 6);
+        assert_eq!(target_frames(frames(7), true).len(), 0);
+        assert_eq!(target_frames(frames(8), true).len(), 7);
     }
 
     #[test]
