@@ -298,7 +298,7 @@ impl<S: StateMachine> Driver<S> {
         let deadlines = [
             self.parked.next_deadline(),
             self.next_pause_check(now),
-            self.shutdown.map(Shutdown::next_deadline),
+            self.shutdown_deadline(),
             awaits_capacity.then(|| now.after(CAPACITY_POLL_INTERVAL)),
             self.announce_at,
         ];

@@ -15,21 +15,15 @@ pub(super) enum Shutdown {
     /// The leader is trying to transfer leadership.
     Transferring { since: Instant, retry_at: Instant },
     /// The node waits for its client connections to close, and for the requests in flight.
-    Draining { deadline: Instant, has_clients: bool },
-}
-
-impl Shutdown {
-    /// When the driver must wake up to advance the shutdown.
-    pub(super) fn next_deadline(self) -> Instant {
-        match self {
-            Self::Transferring { retry_at, .. } => retry_at,
-            Self::Draining { deadline, .. } => deadline,
-        }
-    }
+    Draining { since: Instant, has_clients: bool },
 }
 
 /// How long to drain pending requests after the leadership transfer.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// How long a shutdown waits for a repair, which writes a snapshot of the whole state. It is shorter
+/// than Kubernetes' default grace period of 30 s.
+const REPAIR_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// How long a leader tries to transfer leadership.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3);
@@ -96,16 +90,27 @@ impl<S: StateMachine> Driver<S> {
 
     /// Whether the shutdown is complete. Writes that are still in flight have an unknown outcome.
     pub fn is_stopped(&self, now: Instant) -> bool {
-        let Some(Shutdown::Draining { deadline, has_clients }) = self.shutdown else {
+        let Some(Shutdown::Draining { since, has_clients }) = self.shutdown else {
             return false;
         };
-        deadline <= now
+        self.drain_deadline(since) <= now
             || (!has_clients && self.in_flight.is_empty() && !self.replica.is_repairing())
     }
 
+    /// When the driver must wake up to advance the shutdown.
+    pub(super) fn shutdown_deadline(&self) -> Option<Instant> {
+        Some(match self.shutdown? {
+            Shutdown::Transferring { retry_at, .. } => retry_at,
+            Shutdown::Draining { since, .. } => self.drain_deadline(since),
+        })
+    }
+
+    fn drain_deadline(&self, since: Instant) -> Instant {
+        since.after(if self.replica.is_repairing() { REPAIR_TIMEOUT } else { DRAIN_TIMEOUT })
+    }
+
     fn start_draining(&mut self, now: Instant) {
-        self.shutdown =
-            Some(Shutdown::Draining { deadline: now.after(DRAIN_TIMEOUT), has_clients: true });
+        self.shutdown = Some(Shutdown::Draining { since: now, has_clients: true });
         self.reject_queued();
     }
 

@@ -19,7 +19,7 @@ use raft_replica::{
 
 use crate::machine::options;
 use crate::mem_disk::MemDisk;
-use crate::support::root;
+use crate::support::{root, segment};
 
 /// A process with unlimited memory and patient clients.
 struct Unlimited;
@@ -117,7 +117,7 @@ impl Node {
     /// Lets time pass, and wakes the driver whenever it asks to.
     fn sleep(&mut self, duration: Duration) {
         let end = self.now.after(duration);
-        while self.now < end {
+        while self.now < end && !self.driver.is_stopped(self.now) {
             self.now = self.driver.next_deadline(self.now).clamp(self.now, end);
             self.run();
         }
@@ -280,4 +280,26 @@ fn only_the_leaders_bytes_repeat_its_last_heartbeat() {
         assert_eq!(rounds.collect::<Vec<_>>(), vec![1; if is_kept { 10 } else { 0 }]);
         assert_eq!(node.leader().is_some(), is_kept);
     }
+}
+
+/// A repair writes a snapshot of the whole state, which takes seconds. Here it never finishes.
+#[test]
+fn a_shutdown_waits_for_a_slow_repair() {
+    let disk = MemDisk::new();
+    let mut node = Node::new_leader(&disk);
+    node.sync();
+    let mut bytes = disk.bytes(&segment(1));
+    bytes[20] ^= 1;
+    disk.set_bytes(&segment(1), bytes);
+    let mut findings = Vec::new();
+    node.wal.scrub().run(|| true, |corruption| findings.extend(node.wal.on_corruption(corruption)));
+    node.driver.set_corrupt_entries(node.wal.corrupt_entries());
+    node.driver.on_corruption(node.now, findings.pop().unwrap());
+
+    node.driver.stop(node.now);
+    node.driver.clients_drained();
+    node.sleep(Duration::from_secs(19));
+    assert!(!node.driver.is_stopped(node.now));
+    node.sleep(Duration::from_secs(1));
+    assert!(node.driver.is_stopped(node.now));
 }
