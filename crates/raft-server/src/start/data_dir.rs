@@ -185,7 +185,7 @@ pub(super) fn log_wal_truncation(node: NodeId, report: &OpenReport) {
         tracing::warn!(
             %node, %file, offset, %last_index,
             "truncated a torn write at the end of the WAL. This is normal after a crash during a \
-             write, which was then never acknowledged"
+             write"
         );
     } else {
         tracing::info!(

@@ -21,8 +21,7 @@ pub(crate) fn run(interval: Duration, stop: &Queue<()>, writer: &Queue<Job>) {
     };
     while pause(interval) {
         let (sender, job) = oneshot::channel();
-        // If the writer's queue is closed or full, the sender is dropped. A finding that is lost in
-        // the same way recurs in the next scrub.
+        // The writer's queue never fills up. If it is closed, the sender is dropped.
         drop(writer.push(Job::Scrub(sender)));
         let Ok(job) = job.blocking_recv() else { continue };
         job.run(|| pause(READ_PAUSE), |corruption| drop(writer.push(Job::Corrupt(corruption))));

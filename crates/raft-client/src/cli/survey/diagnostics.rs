@@ -64,7 +64,7 @@ impl<'a> MemberReports<'a> {
             let text = match response {
                 Ok(report) if report.is_disk_stalled => Problem::DiskStalled { node }.to_string(),
                 Ok(report) if report.is_repairing => {
-                    format!("n{node} is replacing a corrupt file; do not restart it until then")
+                    format!("n{node} is replacing a corrupt file; do not restart it meanwhile")
                 }
                 Ok(report) if report.is_joining => {
                     format!("n{node} is joining, and has not caught up yet")
