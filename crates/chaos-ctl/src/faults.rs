@@ -29,6 +29,7 @@ mod manual;
 mod manual_numbers;
 mod membership;
 mod node_limits;
+mod power;
 mod processes;
 pub(crate) mod record;
 mod removed_nodes;

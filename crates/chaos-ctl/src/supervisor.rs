@@ -13,6 +13,7 @@ mod health;
 mod members;
 mod nodes;
 mod polls;
+mod power;
 mod shutdown;
 mod start;
 mod states;
@@ -340,7 +341,8 @@ impl Supervisor {
     }
 
     fn next_wake(&self) -> Instant {
-        let restarts = self.nodes.values().filter_map(|node| match node.phase {
+        let startable = self.nodes.iter().filter(|(id, _)| !self.is_frozen(**id));
+        let restarts = startable.filter_map(|(_, node)| match node.phase {
             Phase::Down { restart, .. } => restart,
             Phase::Up | Phase::Joining { .. } => None,
         });

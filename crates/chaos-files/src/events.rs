@@ -31,6 +31,7 @@ named_enum! {
     /// How a leader was lost.
     pub enum LeaderLoss {
         Kill = "kill",
+        PowerLoss = "power loss",
         Pause = "pause",
         Crash = "crash",
         /// It exited because of a disk fault.
@@ -98,7 +99,7 @@ events! {
             /// The reason.
             why: String,
         },
-        /// The supervisor killed a node.
+        /// The supervisor killed a node, or cut its power.
         Kill {
             /// The node ID.
             node: u64,
@@ -112,6 +113,10 @@ events! {
             running: usize,
             /// The total number of nodes.
             nodes: usize,
+            /// Whether the node lost power. Its process is then frozen, and receives the signal
+            /// only when the node restarts.
+            #[serde(skip_serializing_if = "std::ops::Not::not")]
+            power_loss: bool,
         },
         /// The supervisor sent SIGTERM to a node.
         Terminate {

@@ -41,9 +41,6 @@ pub(crate) use running::RunningDisk;
 /// The maximum number of passes that a full sync makes to catch concurrently renamed files.
 const PASSES_MAX: usize = 5;
 
-/// A file modified within this time is assumed to be in active use by a node under load.
-const RECENT_WRITE_WINDOW: Duration = Duration::from_secs(2);
-
 /// The simulated disk of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Disk {
@@ -69,8 +66,8 @@ pub struct Lost {
     pub paths: Vec<PathBuf>,
     /// A description of what survived in each file that lost only some of its changes.
     pub torn: Vec<String>,
-    /// Whether the node recently wrote to an `O_SYNC` file, which has no unsynced data to lose.
-    pub has_synchronous_data: bool,
+    /// When the node last wrote to an `O_SYNC` file, which has no unsynced data to lose.
+    pub last_synchronous_write: Option<SystemTime>,
     /// Set if a file may have kept unsynced changes because its durable content is unknown.
     /// Contains the explanation.
     pub doubt: Option<String>,
@@ -140,10 +137,8 @@ impl Disk {
                      its durable content is unknown"
                 ));
             } else if self.has_mark(Mark::Synchronous, file.id) {
-                let age = fs::metadata(&path)?.modified()?.elapsed().unwrap_or_default();
-                if age < RECENT_WRITE_WINDOW {
-                    lost.has_synchronous_data = true;
-                }
+                let modified = fs::metadata(&path)?.modified()?;
+                lost.last_synchronous_write = lost.last_synchronous_write.max(Some(modified));
             } else if !self.is_exempt(file.id) && !is_old(file.id) {
                 let (bytes, kept) = self.restore(&path, file, rng.as_mut())?;
                 lost.bytes += bytes;

@@ -218,7 +218,9 @@ impl HealArgs {
     }
 }
 
-/// Kill nodes and drop their unsynced data; needs `up --lab`
+/// Cut the power of nodes; needs `up --lab`
+///
+/// The nodes go silent without closing their connections, and lose their unsynced data.
 #[derive(Debug, Args)]
 pub(super) struct PowerLossArgs {
     #[command(flatten)]

@@ -39,7 +39,12 @@ const fn entry(
 /// Each fault's name in scenarios, description, requirement and manual command.
 const FAULTS: [FaultEntry; 16] = [
     entry(Kind::Kill, "the node is killed and restarted later", Requirement::None, "kill"),
-    entry(Kind::PowerLoss, "a kill that also drops unsynced data", Requirement::Disk, "power-loss"),
+    entry(
+        Kind::PowerLoss,
+        "silence, and the loss of unsynced data",
+        Requirement::Disk,
+        "power-loss",
+    ),
     entry(Kind::Restart, "the node is restarted gracefully", Requirement::None, "restart"),
     entry(Kind::Pause, "the node is paused for some time", Requirement::None, "pause"),
     entry(Kind::Partition, "some nodes cannot reach other nodes", Requirement::Net, "partition"),

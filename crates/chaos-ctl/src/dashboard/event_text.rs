@@ -36,6 +36,9 @@ pub(super) fn event(event: &Event) -> Option<String> {
         Event::Refused { what: description, why } => {
             format!("the supervisor rejected `{description}`: {why}")
         }
+        Event::Kill { node, role, power_loss: true, .. } => {
+            format!("{} lost power", node_with_role(*node, *role))
+        }
         Event::Kill { node, role, signal, .. } => {
             format!("{} killed with {signal}", node_with_role(*node, *role))
         }

@@ -269,7 +269,15 @@ pub(crate) mod tests {
     use super::*;
 
     pub(crate) fn kill(node: u64, role: Role) -> Event {
-        Event::Kill { node, role, pid: 7, signal: "SIGKILL".to_owned(), running: 2, nodes: 3 }
+        Event::Kill {
+            node,
+            role,
+            pid: 7,
+            signal: "SIGKILL".to_owned(),
+            running: 2,
+            nodes: 3,
+            power_loss: false,
+        }
     }
 
     /// The progress up to `end_ms`. `pause_ms` is the start and end of the longest gap.

@@ -165,6 +165,7 @@ mod tests {
         assert_eq!(summary.to_string(), "0 kills\n0 unexpected exits");
         for after in [900_000, 60_000, 80_000] {
             summary.record(&Event::Kill {
+                power_loss: false,
                 node: 1,
                 role: Role::Leader,
                 pid: 1,

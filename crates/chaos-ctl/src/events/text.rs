@@ -54,9 +54,11 @@ fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> 
     use AnsiColor::{Cyan, Green, Magenta, Red, White};
     let none = String::new;
     Some(match event {
-        Event::Kill { node, role, pid, signal, running, nodes } => {
-            let description = format!("{}, pid {pid}, {signal}", with_role(*node, *role));
-            ("KILL", Magenta, description, format!("{running} of {nodes} nodes up"))
+        Event::Kill { node, role, pid, signal, running, nodes, power_loss } => {
+            let (label, how) =
+                if *power_loss { ("POWER", "lost power") } else { ("KILL", &**signal) };
+            let description = format!("{}, pid {pid}, {how}", with_role(*node, *role));
+            (label, Magenta, description, format!("{running} of {nodes} nodes up"))
         }
         Event::Terminate { node, role, pid } => {
             ("TERM", Magenta, format!("{}, pid {pid}, SIGTERM", with_role(*node, *role)), none())
@@ -114,15 +116,12 @@ fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> 
                 format!("after {}, {restart_text}", HumanMicros(*uptime_us)),
             )
         }
-        Event::Diverged { node, other, index, .. } => {
-            ("DIVERGED", Red, super::summary::divergence(*node, *other, *index), none())
-        }
         Event::Note { text, .. } => ("NOTE", White, text.clone(), none()),
         other => return describe_other(other),
     })
 }
 
-/// Describes faults, commands, rejected commands, and nodes that ignore SIGTERM. The remaining
+/// Describes faults, divergence, commands, and nodes that ignore SIGTERM. The remaining
 /// events are shown differently, or not at all.
 fn describe_other(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> {
     match event {
@@ -138,6 +137,10 @@ fn describe_other(event: &Event) -> Option<(&'static str, AnsiColor, String, Str
             };
             let description = format!("{} {number} {outcome}", fault.title());
             Some(("OVER", color, description, evidence.clone()))
+        }
+        Event::Diverged { node, other, index, .. } => {
+            let description = super::summary::divergence(*node, *other, *index);
+            Some(("DIVERGED", AnsiColor::Red, description, String::new()))
         }
         Event::Order { what: description } => {
             Some(("COMMAND", AnsiColor::White, description.clone(), String::new()))
@@ -195,7 +198,15 @@ mod tests {
         ];
         vec![
             Event::Order { what: "kill n1 --restart-after 3s".to_owned() },
-            Event::Kill { node: 1, role: Role::Leader, pid, signal, running: 2, nodes: 3 },
+            Event::Kill {
+                node: 1,
+                role: Role::Leader,
+                pid,
+                signal,
+                running: 2,
+                nodes: 3,
+                power_loss: false,
+            },
             Event::Leader {
                 node: 2,
                 term: 7,

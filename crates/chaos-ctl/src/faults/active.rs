@@ -13,6 +13,7 @@ use super::disks::DiskFaults;
 use super::effect::{AwaitedEffect, EXTENSION_MAX};
 use super::links::LinkFaults;
 use super::membership::{ClusterRequest, TRANSFER_TIMEOUT};
+use super::power::PowerLoss;
 use super::record::FaultRecord;
 use crate::NodeId;
 use crate::control::DiskEffect;
@@ -45,6 +46,8 @@ pub(super) struct ActiveFault {
 pub(super) enum Undo {
     /// Nodes are down. The supervisor restarts them.
     Kill,
+    /// Nodes have no power, and their processes are frozen.
+    PowerLoss(PowerLoss),
     /// Nodes are paused.
     Pause,
     Links(LinkFaults),
@@ -119,6 +122,7 @@ impl ActiveFault {
             | Undo::Clocks(_)
             | Undo::OpenFiles(_) => !self.record.nodes.is_disjoint(victims),
             Undo::Kill
+            | Undo::PowerLoss(_)
             | Undo::Links(_)
             | Undo::BlockedLogs
             | Undo::Transfer(_)
@@ -188,17 +192,15 @@ impl FaultInjector {
             return Ok(None);
         }
         let time = fault_duration(&draw.fault);
+        // If a node must stay down until the others have made progress, schedule the latest
+        // possible restart. `is_awaiting_effect` brings it forward once they have.
+        let downtime = match self.awaited_effect(draw, &record.nodes) {
+            Some(_) => time.saturating_add(EXTENSION_MAX),
+            None => time,
+        };
         let undo = match &draw.fault {
-            Fault::Kill(_) => {
-                // If the node must stay down until the others have made progress, schedule the
-                // latest possible restart. `is_awaiting_effect` brings it forward once they have.
-                let downtime = match self.awaited_effect(draw, &record.nodes) {
-                    Some(_) => time.saturating_add(EXTENSION_MAX),
-                    None => time,
-                };
-                self.kill(record, downtime, view).await?
-            }
-            Fault::PowerLoss(_) => self.lose_power(record, draw, view).await?,
+            Fault::Kill(_) => self.kill(record, downtime, view).await?,
+            Fault::PowerLoss(_) => self.lose_power(record, draw, downtime, view).await?,
             Fault::Restart(_) => return self.restart(record, view).await,
             Fault::Pause(_) => self.pause(record, time, view).await?,
             Fault::Partition(partition) => {
@@ -321,7 +323,8 @@ impl FaultInjector {
             Undo::Corruption(files) => due || files.are_gone(),
             Undo::Transfer(transfer) => transfer.is_done() || due,
             Undo::Membership(change, _) => change.is_done(),
-            Undo::Pause
+            Undo::PowerLoss(_)
+            | Undo::Pause
             | Undo::Links(_)
             | Undo::Disks(_)
             | Undo::Clocks(_)
@@ -382,6 +385,7 @@ impl FaultInjector {
     async fn undo(&mut self, undo: Undo, record: &mut FaultRecord) -> Result<Vec<String>, Failure> {
         match undo {
             Undo::Kill => self.supervisor.end_downtime(&record.nodes),
+            Undo::PowerLoss(loss) => self.restore_power(record, loss).await?,
             Undo::Pause => return Ok(self.resume(&record.nodes)),
             Undo::Links(links) => self.heal_links(record, &links).await?,
             Undo::Disks(disks) => self.heal_disks(record, &disks).await?,

@@ -239,11 +239,7 @@ impl FaultInjector {
     }
 
     /// Describes the nodes that a command terminated.
-    pub(super) fn report_exits(
-        &mut self,
-        exited: &[ExitedNode],
-        shutdown: Shutdown,
-    ) -> Vec<String> {
+    fn report_exits(&mut self, exited: &[ExitedNode], shutdown: Shutdown) -> Vec<String> {
         let mut lines = Vec::new();
         for node in exited {
             let ExitedNode { id, pid, role, took, cause, status_text, has_exit_code } = node;
@@ -265,17 +261,26 @@ impl FaultInjector {
             lines.push(format!(
                 "{node}, pid {pid}, {signal}{timeout_suffix}; exited after {took}: {status_text}"
             ));
-            self.manual.stopped.insert(*id);
         }
+        let nodes = exited.iter().map(|node| node.id).collect();
+        lines.push(self.report_stopped(&nodes, shutdown.restart_after));
+        lines
+    }
+
+    /// Records that the user took these nodes down, and says when they return.
+    pub(super) fn report_stopped(
+        &mut self,
+        stopped: &BTreeSet<NodeId>,
+        restart_after: Option<Duration>,
+    ) -> String {
+        self.manual.stopped.extend(stopped);
         let responsive = self.supervisor.members_responsive().len();
         let nodes = self.supervisor.members().len();
-        let down: Vec<String> = exited.iter().map(|node| node.id.to_string()).collect();
-        let restart_hint = match shutdown.restart_after {
-            Some(after) => format!("restarting {} after the signal", HumanMicros(micros(after))),
-            None => format!("down until `chaos-ctl start {}`", down.join(" ")),
+        let restart_hint = match restart_after {
+            Some(after) => format!("restarting {} after the fault", HumanMicros(micros(after))),
+            None => format!("down until `chaos-ctl start {}`", names(stopped)),
         };
-        lines.push(format!("{responsive} of {nodes} nodes up; {restart_hint}"));
-        lines
+        format!("{responsive} of {nodes} nodes up; {restart_hint}")
     }
 
     async fn handle_stop(&mut self, target: &Target) -> Lines {
@@ -300,7 +305,7 @@ impl FaultInjector {
         for id in chosen {
             lines.push(match self.supervisor.cluster().pid(id) {
                 Some(pid) => format!("{id} is already running, pid {pid}"),
-                None => self.supervisor.start_now(id).await?,
+                None => self.start_node(id).await?,
             });
         }
         Ok(lines)

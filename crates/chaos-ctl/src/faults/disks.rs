@@ -9,6 +9,7 @@ use chaos_files::fault::FaultKind;
 
 use super::FaultInjector;
 use super::active::{ActiveFault, Undo};
+use super::power::PowerLoss;
 use super::processes::with_roles;
 use super::record::FaultRecord;
 use super::simulated_disks::{HANG_TIMEOUT, SimulatedDisks};
@@ -16,7 +17,7 @@ use crate::NodeId;
 use crate::control::DiskEffect;
 use crate::exit::Failure;
 use crate::observe::View;
-use crate::supervisor::Supervisor;
+use crate::supervisor::{Shutdown, Supervisor};
 
 /// How long to wait for the nodes to notice that a disk fault was healed.
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -260,7 +261,7 @@ impl FaultInjector {
             record.inconclusive_reason =
                 record.evidence.is_empty().then(|| "no fsync failed".to_owned());
             record.title.push_str(", followed by a power loss");
-            self.drop_unsynced(record, None)?;
+            self.drop_unsynced(record, PowerLoss::now())?;
         }
         if faults.effect == DiskEffect::IoError {
             for &id in &record.nodes {
@@ -270,10 +271,12 @@ impl FaultInjector {
         Ok(())
     }
 
-    /// Kills nodes. They are restarted in the next iteration of the supervisor's event loop.
+    /// Kills nodes. They are restarted in the next iteration of the supervisor's event loop, so the
+    /// power loss has no silent period.
     async fn cut_power_briefly(&mut self, nodes: &BTreeSet<NodeId>) -> Result<(), Failure> {
         let view = self.supervisor.observe().await;
-        self.cut_power(nodes, Some(Duration::ZERO), &view).await.map(drop)
+        let shutdown = Shutdown::kill(Some(Duration::ZERO));
+        self.supervisor.terminate_nodes(nodes, shutdown, &view).await.map(drop)
     }
 
     /// Waits briefly for an fsync with more blocks than usual and makes it hang. Such an fsync

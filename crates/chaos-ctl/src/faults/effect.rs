@@ -19,6 +19,10 @@ pub(super) const EXTENSION_MAX: Duration = Duration::from_secs(25);
 /// them.
 const PLANNED_DURATION_MIN: Duration = Duration::from_millis(500);
 
+/// A power loss of up to this length tests what a node recovers from its disk, not the failover, so
+/// it is never extended either.
+const BRIEF_POWER_LOSS_MAX: Duration = Duration::from_secs(1);
+
 /// The number of writes that the other nodes must acknowledge under their own leader.
 const WRITES_MIN: u64 = 40;
 
@@ -45,6 +49,7 @@ impl FaultInjector {
     ) -> Option<AwaitedEffect> {
         let absent = match &draw.fault {
             Fault::Kill(_) | Fault::Pause(_) => nodes.clone(),
+            Fault::PowerLoss(loss) if BRIEF_POWER_LOSS_MAX < loss.downtime.max() => nodes.clone(),
             Fault::Partition(cut) if matches!(cut.shape[..], [Shape::Isolate | Shape::Halves]) => {
                 self.cut_off(cut, nodes, draw.random_bits)
             }

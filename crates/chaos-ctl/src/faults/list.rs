@@ -26,7 +26,8 @@ impl FaultList {
 
     /// Whether any active fault leaves its nodes running.
     pub(super) fn has_other_fault(&self) -> bool {
-        self.active.iter().any(|fault| !matches!(fault.undo, Undo::Kill | Undo::Pause))
+        let takes_down = |undo: &_| matches!(undo, Undo::Kill | Undo::PowerLoss(_) | Undo::Pause);
+        self.active.iter().any(|fault| !takes_down(&fault.undo))
     }
 
     pub(super) fn active_mut(&mut self) -> &mut [ActiveFault] {

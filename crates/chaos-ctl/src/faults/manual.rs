@@ -18,11 +18,11 @@ use super::processes::with_roles;
 use super::record::{FaultRecord, names};
 use crate::NodeId;
 use crate::control::{ControlCommand, Direction, DiskEffect, LinkEffect, Scope};
-use crate::events::{Event, HumanMicros, counted, grouped, monotonic_us};
+use crate::events::{HumanMicros, counted, monotonic_us};
 use crate::exit::Failure;
 use crate::observe::View;
 use crate::plan::{self, Links, LinksOf, Scenario, Target};
-use crate::supervisor::{Shutdown, Supervisor};
+use crate::supervisor::Supervisor;
 
 /// How long to collect evidence of a new fault before responding.
 const EVIDENCE_WINDOW: Duration = Duration::from_millis(300);
@@ -205,25 +205,6 @@ impl FaultInjector {
         ])
     }
 
-    pub(super) async fn handle_power_loss(
-        &mut self,
-        nodes: &BTreeSet<NodeId>,
-        restart_after: Option<Duration>,
-        view: &View,
-    ) -> Lines {
-        self.hang_syncs(nodes, Duration::ZERO).await?;
-        let ended = self.cut_power(nodes, restart_after, view).await?;
-        let mut lines = self.report_exits(&ended, Shutdown::kill(restart_after));
-        for (id, disk) in self.ledgers(nodes) {
-            let bytes = grouped(disk.unsynced_bytes);
-            let names = counted(disk.unsynced_names, "directory entry");
-            let text = format!("{id} lost its unsynced data: {bytes} bytes, {names}");
-            self.supervisor.journal().record(&Event::note(text.clone()));
-            lines.push(text);
-        }
-        Ok(lines)
-    }
-
     pub(super) async fn handle_disk(
         &mut self,
         nodes: BTreeSet<NodeId>,
@@ -272,7 +253,7 @@ impl FaultInjector {
         if scope == Scope::All {
             for id in self.supervisor.members() {
                 if self.supervisor.is_down(id) {
-                    lines.push(self.supervisor.start_now(id).await?);
+                    lines.push(self.start_node(id).await?);
                 }
             }
         }

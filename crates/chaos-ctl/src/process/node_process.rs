@@ -1,4 +1,4 @@
-//! A node's process, which is either stopped or running.
+//! A node's process, which is stopped, running or frozen.
 //!
 //! A single owner signals and reaps each process, and never signals it after reaping it. PID reuse
 //! therefore cannot misdirect a signal.
@@ -64,6 +64,8 @@ pub struct Process {
 enum ProcessState {
     Stopped,
     Running(Box<Running>),
+    /// The node is down, but its suspended process keeps the sockets open.
+    Frozen(Box<Running>),
 }
 
 #[derive(Debug)]
@@ -167,7 +169,7 @@ impl Process {
     pub fn identity(&self) -> Option<&ProcessIdentity> {
         match &self.state {
             ProcessState::Running(running) => Some(&running.identity),
-            ProcessState::Stopped => None,
+            ProcessState::Stopped | ProcessState::Frozen(_) => None,
         }
     }
 
@@ -176,9 +178,35 @@ impl Process {
         matches!(self.state, ProcessState::Running(_))
     }
 
+    /// Whether the node is down, but its process has not been killed yet.
+    pub(crate) fn is_frozen(&self) -> bool {
+        matches!(self.state, ProcessState::Frozen(_))
+    }
+
+    /// Suspends a running process for good. From now on, the node does not count as running.
+    pub(crate) fn freeze(&mut self) {
+        self.signal(Signal::SIGSTOP);
+        if let ProcessState::Running(running) =
+            std::mem::replace(&mut self.state, ProcessState::Stopped)
+        {
+            self.state = ProcessState::Frozen(running);
+        }
+    }
+
+    /// Sends SIGKILL to a frozen process. The node counts as running until [`Self::exit`] returns.
+    pub(crate) fn kill_frozen(&mut self) {
+        let ProcessState::Frozen(frozen) =
+            std::mem::replace(&mut self.state, ProcessState::Stopped)
+        else {
+            panic!("{} is not frozen", self.id);
+        };
+        self.state = ProcessState::Running(frozen);
+        self.signal(Signal::SIGKILL);
+    }
+
     /// Starts the process. The node must be stopped.
     pub async fn start(&mut self, spawner: &Spawner) -> io::Result<()> {
-        assert!(!self.is_running(), "{} is already running", self.id);
+        assert!(matches!(self.state, ProcessState::Stopped), "{} still has a process", self.id);
         self.exit_report().remove();
         let log = open_log(&self.launch_spec.log)?;
         let log_start = log.metadata()?.len();
@@ -266,7 +294,7 @@ impl Process {
     /// The last lines that the running process has logged.
     pub fn tail(&self) -> Vec<String> {
         match &self.state {
-            ProcessState::Running(running) => {
+            ProcessState::Running(running) | ProcessState::Frozen(running) => {
                 tail(&self.launch_spec.log, running.log_start).unwrap_or_default()
             }
             // The log file contains only output from earlier processes.

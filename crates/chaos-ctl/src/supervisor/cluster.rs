@@ -206,6 +206,19 @@ impl Cluster {
         self.processes.get_mut(&id).expect("IDs come from the configuration").signal(signal);
     }
 
+    /// Freezes running nodes.
+    pub(crate) fn freeze(&mut self, ids: impl Iterator<Item = NodeId>) -> Result<(), Failure> {
+        for id in ids {
+            self.processes.get_mut(&id).expect("IDs come from the configuration").freeze();
+        }
+        self.refresh_state()
+    }
+
+    /// Sends SIGKILL to a frozen node. The caller must wait for its exit.
+    pub(crate) fn kill_frozen(&mut self, id: NodeId) {
+        self.processes.get_mut(&id).expect("IDs come from the configuration").kill_frozen();
+    }
+
     /// Signals all running nodes.
     pub(crate) fn signal_all(&mut self, signal: Signal) {
         for process in self.processes.values_mut().filter(|process| process.is_running()) {

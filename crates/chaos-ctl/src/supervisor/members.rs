@@ -88,6 +88,7 @@ impl Supervisor {
 
     /// Permanently stops a removed node.
     pub(crate) async fn retire(&mut self, id: NodeId) -> Result<(), Failure> {
+        self.kill_frozen(&[id].into()).await?;
         if self.cluster.process(id).is_running() {
             self.cluster.signal(id, Signal::SIGTERM);
             let grace = self.cluster.config().runner.stop_grace;

@@ -4,7 +4,6 @@ use std::collections::{BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 
 use chaos_files::events::LeaderLoss;
-use chaos_files::progress::Health;
 use chaos_files::states::Role;
 use nix::sys::signal::Signal;
 use tokio::time::timeout;
@@ -35,6 +34,14 @@ impl Shutdown {
     /// Terminates the nodes with SIGKILL.
     pub(crate) fn kill(restart_after: Option<Duration>) -> Self {
         Self { signal: Signal::SIGKILL, restart_after, election: LeaderLoss::Kill }
+    }
+
+    /// The phase of a node that went down at this time.
+    fn phase(self, since: Instant) -> Phase {
+        Phase::Down {
+            since,
+            restart: self.restart_after.and_then(|after| since.checked_add(after)),
+        }
     }
 }
 
@@ -75,7 +82,7 @@ impl Supervisor {
         shutdown: Shutdown,
         view: &View,
     ) -> Result<Vec<ExitedNode>, Failure> {
-        let Shutdown { signal, restart_after, election } = shutdown;
+        let signal = shutdown.signal;
         let since = Instant::now();
         let running = nodes.iter().filter_map(|id| Some((*id, self.cluster.pid(*id)?)));
         let running: Vec<(NodeId, i32)> = running.collect();
@@ -87,59 +94,65 @@ impl Supervisor {
             }
         }
 
-        let members = self.members();
+        self.mark_down(&running, shutdown, since, view);
+
+        let mut exited = Vec::new();
+        for (id, pid) in running {
+            let (exit, cause) = self.await_exit(id, signal, since).await?;
+            exited.push(ExitedNode {
+                id,
+                pid,
+                role: view.role_of(id),
+                took: since.elapsed(),
+                cause,
+                status_text: exit.cause(),
+                has_exit_code: exit.status.code().is_some(),
+            });
+            if cause == ExitCause::Crash {
+                self.on_exit(exit);
+                self.set_phase(id, shutdown.phase(since));
+            }
+        }
+        Ok(exited)
+    }
+
+    /// Records that these nodes, given with their PIDs, went down at this time. It does not wait
+    /// for their exits, because a large process takes a while to exit.
+    pub(super) fn mark_down(
+        &mut self,
+        nodes: &[(NodeId, i32)],
+        shutdown: Shutdown,
+        since: Instant,
+        view: &View,
+    ) {
         let mut remaining = self.members_responsive();
-        remaining.retain(|id| !running.iter().any(|(exited, _)| exited == id));
-        for &(id, pid) in &running {
+        remaining.retain(|id| !nodes.iter().any(|(down, _)| down == id));
+        for &(id, pid) in nodes {
             let node = id.0;
             let role = view.role_of(id);
-            self.journal.record(&if signal == Signal::SIGTERM {
+            let event = if shutdown.signal == Signal::SIGTERM {
                 Event::Terminate { node, role, pid }
             } else {
                 Event::Kill {
                     node,
                     role,
                     pid,
-                    signal: signal.as_str().to_owned(),
+                    signal: shutdown.signal.as_str().to_owned(),
                     running: remaining.len(),
-                    nodes: members.len(),
+                    nodes: self.members().len(),
+                    power_loss: shutdown.election == LeaderLoss::PowerLoss,
                 }
-            });
-        }
-
-        // Publish the cluster's health now, because a large process takes a while to exit.
-        if running.iter().any(|(id, _)| members.contains(id)) {
-            self.health.publish(Health::NodeDown);
-        }
-
-        let mut exited = Vec::new();
-        for (id, pid) in running {
-            let (exit, cause) = self.await_exit(id, signal, since).await?;
-            let took = since.elapsed();
-            let status_text = exit.cause();
-            let has_exit_code = exit.status.code().is_some();
-            if cause == ExitCause::Crash {
-                self.on_exit(exit);
-            }
-            let restart = restart_after.and_then(|after| since.checked_add(after));
-            self.set_phase(id, Phase::Down { since, restart });
+            };
+            self.journal.record(&event);
+            self.set_phase(id, shutdown.phase(since));
             self.node(id).paused_since = None;
-            self.expect_election(id, since, election);
-            exited.push(ExitedNode {
-                id,
-                pid,
-                role: view.role_of(id),
-                took,
-                cause,
-                status_text,
-                has_exit_code,
-            });
+            self.expect_election(id, since, shutdown.election);
         }
-        Ok(exited)
+        self.update_health();
     }
 
     /// Waits until a signalled node has exited. After the grace period, the node is killed.
-    async fn await_exit(
+    pub(super) async fn await_exit(
         &mut self,
         id: NodeId,
         signal: Signal,
@@ -356,14 +369,15 @@ impl Supervisor {
         self.node(id).phase = phase;
     }
 
-    /// Restarts the nodes whose downtime has elapsed.
+    /// Restarts the nodes whose downtime has elapsed. A node without power must wait for
+    /// [`Self::kill_frozen`].
     pub(super) async fn restart_due(&mut self, now: Instant) -> Result<(), Failure> {
         for id in self.node_ids() {
             let node = &self.nodes[&id];
             let Phase::Down { since, restart: Some(due) } = node.phase else {
                 continue;
             };
-            if now < due {
+            if now < due || self.is_frozen(id) {
                 continue;
             }
             let missed_from = node.applied;

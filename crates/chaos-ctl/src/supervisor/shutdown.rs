@@ -216,6 +216,7 @@ impl Supervisor {
         let started = Instant::now();
         self.journal.record(&Event::Stop { reason: reason.to_owned() });
         self.poller.observer.notify(Change::Stopping);
+        self.kill_frozen(&self.cluster.ids().into_iter().collect()).await?;
         let names = self.running_node_names();
         self.cluster.signal_all(self.cluster.system().adapter().stop_signal());
         // A paused node cannot handle SIGTERM until it is resumed.

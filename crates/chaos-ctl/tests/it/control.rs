@@ -1,6 +1,8 @@
 //! A running cluster must execute, report and record commands from another terminal.
 
 use std::fs;
+use std::io::{ErrorKind, Read as _};
+use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Stdio;
 
@@ -293,6 +295,32 @@ fn event_log_reports_the_cost_of_random_faults() {
         let mut notes = of_kind(&seen, "note").into_iter().filter_map(|note| note["text"].as_str());
         notes.any(|text| text.contains(" killed; writes "))
     });
+}
+
+/// A machine without power closes no sockets, and refuses no connections.
+#[test]
+fn power_loss_is_silent_until_the_node_restarts() {
+    let cluster = DetachedCluster::start(&["--lab"]);
+    cluster.wait_until_healthy();
+    let leader = cluster.leader();
+    let address = cluster.inner.client_address(leader.cast_unsigned());
+    let mut connection = TcpStream::connect(&address).unwrap();
+    cluster.succeed(&["power-loss", &leader.to_string()]);
+
+    wait_for("a new leader", || cluster.leader() != leader);
+    assert_eq!(cluster.status()["nodes"][usize::try_from(leader - 1).unwrap()]["role"], "down");
+    TcpStream::connect(&address).expect("no connection is refused");
+    connection.set_nonblocking(true).unwrap();
+    let error = connection.read_to_end(&mut Vec::new()).expect_err("the connection is open");
+    assert_eq!(error.kind(), ErrorKind::WouldBlock);
+
+    cluster.succeed(&["start", &leader.to_string()]);
+    cluster.wait_until_healthy();
+    let end = connection.read_to_end(&mut Vec::new()).map_err(|error| error.kind());
+    assert_ne!(end, Err(ErrorKind::WouldBlock), "the old process is gone");
+
+    // `down` must also end a node without power.
+    cluster.succeed(&["power-loss", "any"]);
 }
 
 /// If an outage lasts until the user restarts nodes, the command returns without its duration. The

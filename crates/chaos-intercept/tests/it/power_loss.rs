@@ -118,7 +118,8 @@ fn only_a_file_without_other_writers_counts_as_synchronous() {
             let lost = test.disk.lose_power(Some(1)).unwrap();
             let is_named =
                 lost.doubt.is_some_and(|doubt| doubt.starts_with("$DATA/db lost nothing"));
-            assert_eq!((is_named, lost.has_synchronous_data), (is_mixed, !is_mixed), "{before}");
+            let is_synchronous = lost.last_synchronous_write.is_some();
+            assert_eq!((is_named, is_synchronous), (is_mixed, !is_mixed), "{before}");
             assert_eq!(test.files(), "db=kept");
         }
     }

@@ -62,6 +62,7 @@ impl FaultLog {
         let faults = events.filter_map(|line| {
             let at = Duration::from_nanos(line.mono_ns).checked_sub(self.started)?;
             let (kind, node, role) = match line.event {
+                Event::Kill { node, role, power_loss: true, .. } => ("power_loss", node, role),
                 Event::Kill { node, role, .. } => ("kill", node, role),
                 Event::Terminate { node, role, .. } => ("terminate", node, role),
                 Event::Pause { node, role, .. } => ("pause", node, role),
