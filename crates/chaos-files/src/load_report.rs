@@ -15,7 +15,7 @@ use serde_json::{Map, Value};
 
 pub use self::json::Micros;
 pub use self::parts::{
-    Cluster, GapSummary, Latency, Quantile, Service, Stall, Verification, VerifyResult,
+    Cluster, GapSummary, Latency, Quantile, QuorumLoss, Service, Stall, Verification, VerifyResult,
 };
 use crate::outage::Window;
 use crate::statistics::Variation;
@@ -42,6 +42,8 @@ pub struct FaultSummary {
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct FailoverSummary {
+    /// When the leader was lost, relative to the start of the run.
+    pub at_us: u64,
     /// The time without a completed operation.
     pub outage_us: u64,
 }
@@ -100,6 +102,8 @@ pub struct LoadReport {
     pub events: Vec<FaultSummary>,
     #[serde(skip_serializing)]
     pub failovers: Vec<FailoverSummary>,
+    #[serde(skip_serializing)]
+    pub quorum_losses: Vec<QuorumLoss>,
     pub forgotten: Vec<String>,
     pub verify: Option<Verification>,
     #[serde(skip_serializing_if = "Vec::is_empty")]

@@ -84,6 +84,8 @@ named_enum! {
         Healthy = "healthy",
         /// A member is not running, or is paused.
         NodeDown = "node_down",
+        /// No running member can reach a majority of the members.
+        NoQuorum = "no_quorum",
         /// All members are running, and a fault such as a partition or a slow disk is active.
         OtherFault = "other_fault",
         /// All faults have ended, and a member is still behind.

@@ -67,6 +67,7 @@ fn write_report(out: &mut String, summary: &Summary, notes: &str) -> fmt::Result
     write_availability(out, summary)?;
     chart::availability(out, summary)?;
     write_failovers(out, summary)?;
+    write_quorum_losses(out, summary)?;
     let list_gaps =
         if summary.load.has_clients() { write_gaps_without_leaders } else { write_gaps };
     list_gaps(out, "outages", &summary.gaps, summary.writes.or(summary.reads))?;
@@ -79,7 +80,7 @@ fn write_report(out: &mut String, summary: &Summary, notes: &str) -> fmt::Result
     write_cpu_time(out, summary)?;
     write_failed_attempts(out, summary)?;
     write_footer(out, summary, notes)?;
-    phases::write(out, &summary.phases, summary.failovers.len())
+    phases::write(out, &summary.phases, summary.true_failovers().len())
 }
 
 /// Writes a section of the report, and word-wraps its long lines.
@@ -227,7 +228,8 @@ fn write_availability(out: &mut String, summary: &Summary) -> fmt::Result {
         }
     }
     let gap = milliseconds(summary.longest_gap);
-    let changes = summary.leader_changes;
+    let failovers = summary.true_failovers();
+    let changes = failovers.iter().filter(|one| one.leader_before != one.leader_after).count();
     let label = if summary.writes.is_some() { "write" } else { "read" };
     write!(out, "  longest time without a {label} {gap}")?;
     if summary.load.has_clients() {
@@ -248,7 +250,8 @@ fn describe_outages(service: &Service) -> String {
 }
 
 fn write_failovers(out: &mut String, summary: &Summary) -> fmt::Result {
-    if summary.failovers.is_empty() {
+    let failovers = summary.true_failovers();
+    if failovers.is_empty() {
         return Ok(());
     }
     writeln!(
@@ -256,7 +259,7 @@ fn write_failovers(out: &mut String, summary: &Summary) -> fmt::Result {
         "\nfailovers   at  leader term   by         detect  elect redirect  outage retries"
     )?;
     writeln!(out, "                                             ms     ms       ms      ms")?;
-    for (number, failover) in summary.failovers.iter().take(LINES_MAX).enumerate() {
+    for (number, failover) in failovers.iter().copied().take(LINES_MAX).enumerate() {
         let Failover { leader_before, leader_after, term_before, term_after, .. } = *failover;
         let leaders = format!("{}>{}", node_name(leader_before), node_name(leader_after));
         let terms = format!("{term_before}>{term_after}");
@@ -274,7 +277,20 @@ fn write_failovers(out: &mut String, summary: &Summary) -> fmt::Result {
              {detect:>7}{elect:>7}{redirect:>9}{outage:>8}{retries:>8}",
         )?;
     }
-    let omitted = summary.failovers.len().saturating_sub(LINES_MAX);
+    let omitted = failovers.len().saturating_sub(LINES_MAX);
+    if omitted > 0 { writeln!(out, "  and {omitted} more") } else { Ok(()) }
+}
+
+fn write_quorum_losses(out: &mut String, summary: &Summary) -> fmt::Result {
+    let losses = &summary.phases.quorum_losses;
+    if losses.is_empty() {
+        return Ok(());
+    }
+    writeln!(out, "\nno quorum   at       length")?;
+    for loss in losses.iter().take(LINES_MAX) {
+        writeln!(out, "{:>14} {:>12}", seconds(loss.at), span(loss.length))?;
+    }
+    let omitted = losses.len().saturating_sub(LINES_MAX);
     if omitted > 0 { writeln!(out, "  and {omitted} more") } else { Ok(()) }
 }
 

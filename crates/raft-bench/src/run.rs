@@ -10,6 +10,7 @@ mod final_lists;
 mod live_report;
 mod prepare;
 pub(crate) mod progress;
+mod quorum_probe;
 mod read_back;
 mod stage;
 pub(crate) mod stop;
@@ -213,6 +214,7 @@ impl Bench {
             never = self.shared.stop_after_faults() => match never {},
             never = stage.watch_stop() => match never {},
             never = self.shared.detect_stalls() => match never {},
+            never = quorum_probe::watch(&self.shared) => match never {},
             never = live_report::send(&self.shared) => match never {},
         };
 

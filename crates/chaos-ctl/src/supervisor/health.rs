@@ -18,6 +18,8 @@ pub(super) struct HealthTracker {
     has_other_fault: bool,
     /// The nodes that were stopped by an external SIGSTOP.
     pub(super) frozen: BTreeSet<NodeId>,
+    /// The links that drop messages, as sender and recipient.
+    pub(super) cuts: BTreeSet<(NodeId, NodeId)>,
     /// The progress of the nodes since the last fault ended.
     catch_up: CatchUp,
     /// The members according to the last leader, if the system reports them. A user can remove a
@@ -72,7 +74,15 @@ impl Supervisor {
         let is_down = |id: &NodeId| {
             self.is_down(*id) || self.is_paused(*id) || self.health.frozen.contains(id)
         };
-        if members.iter().any(is_down) {
+        let up: Vec<NodeId> = members.iter().copied().filter(|id| !is_down(id)).collect();
+        // A member that the user has added runs without the supervisor, and is assumed to be up.
+        let reported = self.health.reported_members.iter().flatten().copied();
+        let added: Vec<NodeId> = reported.filter(|id| !self.nodes.contains_key(id)).collect();
+        if !has_quorum(&[&up[..], &added].concat(), members.len() + added.len(), &self.health.cuts)
+        {
+            return Health::NoQuorum;
+        }
+        if up.len() < members.len() {
             return Health::NodeDown;
         }
         if self.health.has_other_fault {
@@ -89,8 +99,36 @@ impl Supervisor {
             Health::CatchingUp => {
                 are_up && self.election.is_none() && members.iter().all(has_caught_up)
             }
-            Health::NodeDown | Health::OtherFault | Health::Other(_) => false,
+            Health::NodeDown | Health::NoQuorum | Health::OtherFault | Health::Other(_) => false,
         };
         if is_healthy { Health::Healthy } else { Health::CatchingUp }
+    }
+}
+
+/// Whether one of the nodes that are `up` can exchange messages with a majority of `members` nodes.
+fn has_quorum(up: &[NodeId], members: usize, cuts: &BTreeSet<(NodeId, NodeId)>) -> bool {
+    let is_linked = |from, to| !cuts.contains(&(from, to)) && !cuts.contains(&(to, from));
+    let reached = |from: NodeId| up.iter().filter(|to| is_linked(from, **to)).count();
+    up.iter().any(|id| members < 2 * reached(*id))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_quorum_must_be_up_and_connected() {
+        let has = |up: &[u64], members, cuts: &[(u64, u64)]| {
+            let up: Vec<NodeId> = up.iter().copied().map(NodeId).collect();
+            let cuts = cuts.iter().map(|(from, to)| (NodeId(*from), NodeId(*to))).collect();
+            has_quorum(&up, members, &cuts)
+        };
+        assert!(has(&[1, 2], 3, &[]));
+        assert!(!has(&[1], 3, &[]));
+        assert!(!has(&[], 1, &[]));
+        assert!(has(&[1, 2, 3], 3, &[(1, 2), (1, 3)]), "n1 is cut off");
+        assert!(has(&[1, 2, 3], 3, &[(1, 3)]), "n2 bridges the others");
+        assert!(!has(&[1, 2], 3, &[(2, 1)]), "a one-way cut, with n3 down");
+        assert!(!has(&[1, 2, 3, 4], 4, &[(1, 3), (1, 4), (2, 3), (2, 4)]), "equal halves");
     }
 }

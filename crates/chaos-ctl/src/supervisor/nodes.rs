@@ -309,10 +309,12 @@ impl Supervisor {
                 node.cut_off_since = Some(Instant::now());
             }
         }
+        let links = members.iter().flat_map(|from| members.iter().map(|to| (*from, *to)));
+        self.health.cuts = links.filter(|(from, to)| is_cut(from.0, to.0)).collect();
         if let Some(sink) = &self.sink {
-            let links = members.iter().flat_map(|from| members.iter().map(|to| (from.0, to.0)));
-            sink.cuts(links.filter(|(from, to)| is_cut(*from, *to)).collect());
+            sink.cuts(self.health.cuts.iter().map(|(from, to)| (from.0, to.0)).collect());
         }
+        self.update_health();
     }
 
     /// The faults that may make this node exit. Such an exit is not a crash.

@@ -44,6 +44,7 @@ fn bench_reports_the_phases_and_the_recovery_of_each_fault() {
         (["kill", "leader", "--restart-after", "500ms"], Health::NodeDown),
         (["partition", "follower", "--for", "250ms"], Health::OtherFault),
         (["pause", "follower", "--for", "500ms"], Health::NodeDown),
+        (["kill", "majority", "--restart-after", "1s"], Health::NoQuorum),
     ];
     for (fault, during) in faults {
         chaos_ctl(&fault);
@@ -63,10 +64,11 @@ fn bench_reports_the_phases_and_the_recovery_of_each_fault() {
     chaos_ctl(&["down"]);
 
     let phases = report["phases"].as_array().unwrap();
-    for name in ["healthy", "failover", "node_down"] {
+    for name in ["healthy", "failover", "no_quorum", "node_down"] {
         assert!(phases.iter().any(|row| row["phase"] == name), "{name}: {phases:?}");
     }
     assert_eq!(report["ok"], phases.iter().map(|row| row["ok"].as_u64().unwrap()).sum::<u64>());
-    assert_eq!(report["recoveries"].as_array().unwrap().len(), 3, "{report}");
+    assert_eq!(report["recoveries"].as_array().unwrap().len(), 4, "{report}");
+    assert_eq!(report["quorum_losses"].as_array().unwrap().len(), 1, "{report}");
     assert_eq!(report["last_phase"], "node_down");
 }

@@ -2,9 +2,12 @@
 
 use std::time::Duration;
 
+use raft_console::numbers::micros;
 use serde::{Deserialize, Serialize};
 
 use super::json::{ErrorObject, Micros};
+
+use crate::outage::Window;
 
 /// Maximum number of errors that are described.
 const FINDINGS_MAX: usize = 5;
@@ -154,6 +157,30 @@ impl GapSummary {
     pub fn is_failover(&self) -> bool {
         let has_ended = self.term_after != 0;
         has_ended && (self.leader_after, self.term_after) != (self.leader_before, self.term_before)
+    }
+}
+
+/// A period in which requests waited because the cluster had no quorum. It includes any
+/// election that followed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(!default))]
+#[serde(default)]
+pub struct QuorumLoss {
+    /// Start time, relative to the start of the run.
+    #[serde(rename = "at_us", with = "Micros")]
+    pub at: Duration,
+    /// The time without a successful operation.
+    #[serde(rename = "length_us", with = "Micros")]
+    pub length: Duration,
+}
+
+impl QuorumLoss {
+    /// Whether the failover with this time and outage is the same wait as this quorum loss. A
+    /// failover has the time of its fault, so the two need not start together.
+    pub fn is_same_wait(&self, at: Duration, outage: Duration) -> bool {
+        let from_us = micros(self.at);
+        let wait = Window { from_us, to_us: from_us + micros(self.length) };
+        micros(self.length) == micros(outage) && wait.is_effect_of(micros(at))
     }
 }
 

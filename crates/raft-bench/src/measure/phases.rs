@@ -2,7 +2,8 @@
 //! separate baseline run.
 //!
 //! The client detects failovers and outages itself. For the remaining time, the phase comes from
-//! the cluster health that the supervisor (`chaos-ctl`) reports.
+//! the cluster health that the supervisor (`chaos-ctl`) reports. A wait during which the cluster
+//! had no quorum is neither a failover nor an outage, however it ends.
 //!
 //! Classification is deferred in two ways. Only the next success shows whether a wait was a
 //! failover, so elapsed time and results are buffered until then. The outage threshold depends on
@@ -14,12 +15,12 @@ mod tests;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use chaos_files::load_report::Micros;
+use chaos_files::load_report::{Micros, QuorumLoss};
 use chaos_files::progress::Health;
 use raft_console::numbers::{as_float, micros};
 use serde::Serialize;
 
-/// The maximum number of recorded recoveries.
+/// The maximum number of recorded recoveries, and of quorum losses.
 const RECOVERIES_MAX: usize = 50_000;
 
 /// A state of the cluster.
@@ -35,6 +36,8 @@ pub(crate) enum Phase {
     Healthy,
     /// Requests are blocked until there is a new leader or term.
     Failover,
+    /// Requests are blocked until a quorum is available again, and has a leader.
+    NoQuorum,
     /// Requests are blocked for an unusually long time, without a leader or term change.
     Outage,
     /// A member is not running, or is paused.
@@ -52,6 +55,7 @@ impl Phase {
         match health {
             Some(Health::Healthy) => Self::Healthy,
             Some(Health::NodeDown) => Self::NodeDown,
+            Some(Health::NoQuorum) => Self::NoQuorum,
             Some(Health::OtherFault | Health::Other(_)) => Self::OtherFault,
             Some(Health::CatchingUp) => Self::CatchingUp,
             None => Self::After,
@@ -60,7 +64,7 @@ impl Phase {
 
     /// Whether the supervisor has reported a fault, or the recovery from it.
     pub(crate) fn is_degraded(self) -> bool {
-        matches!(self, Self::NodeDown | Self::OtherFault | Self::CatchingUp)
+        matches!(self, Self::NoQuorum | Self::NodeDown | Self::OtherFault | Self::CatchingUp)
     }
 }
 
@@ -113,6 +117,10 @@ pub(crate) struct PhaseReport {
     /// The first 50 000 completed recoveries that `chaos-ctl` reported.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) recoveries: Vec<Recovery>,
+    /// The first 50 000 periods in which requests waited for a quorum. If one ended with a new
+    /// term, it also has an entry in `failovers`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) quorum_losses: Vec<QuorumLoss>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -163,6 +171,7 @@ enum Wait {
         millis: u128,
     },
     Failover,
+    NoQuorum,
 }
 
 /// Assigns time and requests to phases. Times are relative to the start of the run.
@@ -180,6 +189,9 @@ pub(crate) struct PhaseTracker {
     waits: Vec<(Duration, Wait)>,
     degraded_since: Option<Duration>,
     recoveries: Vec<Recovery>,
+    /// Whether the cluster has been without a quorum since the last success.
+    has_lost_quorum: bool,
+    quorum_losses: Vec<QuorumLoss>,
 }
 
 impl PhaseTracker {
@@ -199,6 +211,7 @@ impl PhaseTracker {
             }
         }
         self.current = phase;
+        self.has_lost_quorum |= phase == Phase::NoQuorum;
 
         if phase.is_degraded() {
             self.degraded_since.get_or_insert(since);
@@ -210,16 +223,41 @@ impl PhaseTracker {
         }
     }
 
+    /// Whether a supervisor is reporting the cluster's health.
+    pub(crate) fn is_supervised(&self) -> bool {
+        !matches!(self.current, Phase::Before | Phase::After)
+    }
+
+    /// Records that the client has found too few nodes for a quorum.
+    pub(crate) fn record_quorum_loss(&mut self) {
+        self.has_lost_quorum = true;
+    }
+
+    /// Records a success that ends any wait.
+    pub(crate) fn record_progress(&mut self, now: Duration) {
+        self.advance(now);
+        // The response may have been sent before the quorum was lost.
+        self.has_lost_quorum = self.current == Phase::NoQuorum;
+    }
+
     /// Assigns all pending time and results to the current phase.
     pub(crate) fn advance(&mut self, now: Duration) {
         let pending = std::mem::take(&mut self.pending);
         self.assign(Wait::Short, now, pending);
     }
 
-    /// Assigns the pending results to a failover or a possible outage that ends now.
+    /// Assigns the pending results to a quorum loss, a failover or a possible outage that ends now.
     pub(crate) fn end_wait(&mut self, now: Duration, length: Duration, is_failover: bool) {
-        let wait =
-            if is_failover { Wait::Failover } else { Wait::Long { millis: length.as_millis() } };
+        let wait = if self.has_lost_quorum {
+            Wait::NoQuorum
+        } else if is_failover {
+            Wait::Failover
+        } else {
+            Wait::Long { millis: length.as_millis() }
+        };
+        if wait == Wait::NoQuorum && self.quorum_losses.len() < RECOVERIES_MAX {
+            self.quorum_losses.push(QuorumLoss { at: now.saturating_sub(length), length });
+        }
         // A stall of this process is not part of the wait.
         self.assign(Wait::Short, now.saturating_sub(length), PhaseStats::default());
         let pending = std::mem::take(&mut self.pending);
@@ -263,10 +301,15 @@ impl PhaseTracker {
         }
     }
 
-    /// Assigns the rest of the run.
-    pub(crate) fn finish(&mut self, end: Duration, is_outage: bool) {
-        if is_outage {
-            self.current = Phase::Outage;
+    /// Assigns the rest of the run. `outage` is the length of an outage that lasted until the end.
+    pub(crate) fn finish(&mut self, end: Duration, outage: Option<Duration>) {
+        match outage {
+            Some(length) if self.has_lost_quorum => {
+                self.end_wait(end, length, false);
+                self.current = Phase::NoQuorum;
+            }
+            Some(_) => self.current = Phase::Outage,
+            None => (),
         }
         self.advance(end);
     }
@@ -277,6 +320,7 @@ impl PhaseTracker {
         let mut totals: BTreeMap<Phase, PhaseStats> = BTreeMap::new();
         for (&(phase, wait), &stats) in &self.totals {
             let (phase, delayed) = match wait {
+                Wait::NoQuorum => (Phase::NoQuorum, stats.delayed),
                 Wait::Failover => (Phase::Failover, stats.delayed),
                 Wait::Long { millis } if outage_min.as_millis() <= millis => {
                     (Phase::Outage, stats.delayed)
@@ -301,6 +345,7 @@ impl PhaseTracker {
                 .collect(),
             last_phase: Some(self.current),
             recoveries: self.recoveries.clone(),
+            quorum_losses: self.quorum_losses.clone(),
         }
     }
 }

@@ -248,7 +248,7 @@ impl Recorder {
         }
         self.phases.record(due_at - self.started, Some(Duration::from_nanos(since_due)));
         if is_primary {
-            self.phases.advance(at);
+            self.phases.record_progress(at);
         }
 
         if let Some(recent) = &mut self.recent {
@@ -323,8 +323,9 @@ impl Recorder {
         self.writes.finish(end);
         self.reads.finish(end);
         let primary = self.primary();
-        let is_outage = primary.ends_in_gap && primary.is_outage(primary.current_wait(end));
-        self.phases.finish(self.elapsed(), is_outage);
+        let wait = primary.current_wait(end);
+        let outage = (primary.ends_in_gap && primary.is_outage(wait)).then_some(wait);
+        self.phases.finish(self.elapsed(), outage);
         let leader_term = self.leader_term();
         self.intervals.finish(self.elapsed(), leader_term);
         self.is_finished = true;

@@ -15,7 +15,7 @@ const ROWS_MAX: usize = 20;
 #[doc(hidden)]
 pub fn brief(summary: &Summary, notes: &str) -> String {
     let mut out = report(summary, notes).expect("writing to a String cannot fail");
-    phases::write(&mut out, &summary.phases, summary.failovers.len())
+    phases::write(&mut out, &summary.phases, summary.true_failovers().len())
         .expect("writing to a String cannot fail");
     out
 }

@@ -6,9 +6,10 @@ mod tests;
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use chaos_files::check::BusyMachine;
-use chaos_files::load_report::{LoadReport, Verification};
+use chaos_files::load_report::{FailoverSummary, LoadReport, Verification};
 use chaos_files::statistics::{Estimate, RATE, Trend};
 use raft_console::fold::fold;
 use raft_console::numbers::{as_float, counted, micros};
@@ -373,12 +374,19 @@ fn counts(runs: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
 /// Shows the failovers, if a run has any. These rows have no verdict, because the outage rows
 /// already cover their impact.
 fn failovers(runs: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
-    let counts = runs.map(|run| run.failovers.len() as u64);
+    let outages = runs.map(|run| {
+        let is_quorum_loss = |failover: &FailoverSummary| {
+            let [at, outage] = [failover.at_us, failover.outage_us].map(Duration::from_micros);
+            run.quorum_losses.iter().any(|loss| loss.is_same_wait(at, outage))
+        };
+        let failovers = run.failovers.iter().filter(|failover| !is_quorum_loss(failover));
+        failovers.map(|failover| failover.outage_us).collect::<Vec<_>>()
+    });
+    let counts = outages.each_ref().map(|outages| outages.len() as u64);
     if counts == [0, 0] {
         return Vec::new();
     }
-    let longest =
-        runs.map(|run| run.failovers.iter().map(|failover| failover.outage_us).max().unwrap_or(0));
+    let longest = outages.map(|outages| outages.into_iter().max().unwrap_or(0));
     let row = |name, unit, values: [u64; 2]| {
         let row = ComparisonRow::new(name, unit, values.map(as_float).map(Estimate::single), noise);
         ComparisonRow { trend: Trend::NotCompared, may_be_worse: false, ..row }

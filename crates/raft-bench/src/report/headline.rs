@@ -35,12 +35,21 @@ pub(super) fn write(out: &mut String, summary: &Summary) -> fmt::Result {
         (None, None, None) => (),
     }
     // A failover is often too short to count as an outage.
-    if let Some(longest) = summary.failovers.iter().map(|failover| failover.outage).max() {
-        let text = match summary.failovers.len() {
+    let failovers = summary.true_failovers();
+    if let Some(longest) = failovers.iter().map(|failover| failover.outage).max() {
+        let text = match failovers.len() {
             1 => format!("1 leader change, which took {}", span(longest)),
             count => format!("{count} leader changes; the longest took {}", span(longest)),
         };
         row("failovers", text)?;
+    }
+    let losses = &summary.phases.quorum_losses;
+    if let Some(longest) = losses.iter().map(|loss| loss.length).max() {
+        let text = match losses.len() {
+            1 => format!("once, for {}", span(longest)),
+            count => format!("{count} times, for up to {}", span(longest)),
+        };
+        row("quorum lost", text)?;
     }
     if summary.retries > 0 {
         row("retries", format!("{} (requests that were sent again)", grouped(summary.retries)))?;

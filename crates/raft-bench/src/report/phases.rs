@@ -24,6 +24,7 @@ fn name(phase: Phase) -> &'static str {
         Phase::Before => "before",
         Phase::Healthy => "healthy",
         Phase::Failover => "failover",
+        Phase::NoQuorum => "no quorum",
         Phase::Outage => "outage",
         Phase::NodeDown => "node down",
         Phase::OtherFault => "other fault",
@@ -65,17 +66,16 @@ fn write_table(out: &mut String, phases: &[PhaseSummary]) -> fmt::Result {
 fn write_impact(out: &mut String, phases: &[PhaseSummary], failovers: usize) -> fmt::Result {
     let find = |phase| phases.iter().find(|row| row.phase == phase);
     if let Some(failover) = find(Phase::Failover) {
-        let requests = counted(failover.delayed + failover.errors, "request");
-        let outcome = match failover.errors {
-            0 => "none failed".to_owned(),
-            errors => format!("{} did not succeed", grouped(errors)),
-        };
         let time = span(failover.duration);
         let duration = match failovers {
             1 => format!("the failover took {time}"),
             _ => format!("{failovers} failovers took {time} in total"),
         };
-        writeln!(out, "{duration} and delayed {requests}; {outcome}")?;
+        writeln!(out, "{duration} and {}", delayed_requests(failover))?;
+    }
+    if let Some(loss) = find(Phase::NoQuorum) {
+        let time = span(loss.duration);
+        writeln!(out, "the lost quorum cost {time} and {}", delayed_requests(loss))?;
     }
     let mean = |phase| find(phase)?.mean_us;
     if let Some((down, healthy)) = mean(Phase::NodeDown).zip(mean(Phase::Healthy))
@@ -87,6 +87,14 @@ fn write_impact(out: &mut String, phases: &[PhaseSummary], failovers: usize) -> 
         )?;
     }
     Ok(())
+}
+
+fn delayed_requests(phase: &PhaseSummary) -> String {
+    let requests = counted(phase.delayed + phase.errors, "request");
+    match phase.errors {
+        0 => format!("delayed {requests}; none failed"),
+        errors => format!("delayed {requests}; {} did not succeed", grouped(errors)),
+    }
 }
 
 fn write_recovery(out: &mut String, recoveries: &[Recovery], last: Phase) -> fmt::Result {
@@ -148,6 +156,7 @@ mod tests {
             ],
             last_phase: Some(Phase::Healthy),
             recoveries: vec![Recovery { fault_at: MS(10_000), healthy_at: MS(13_000) }],
+            quorum_losses: Vec::new(),
         }
     }
 

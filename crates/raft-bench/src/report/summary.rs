@@ -177,7 +177,7 @@ pub struct Summary {
     pub read_gaps_left_out: u64,
     /// Number of leader changes, according to the responses.
     pub leader_changes: u64,
-    /// All leader and term changes, with their impact.
+    /// All leader and term changes, with their impact. This includes those after a quorum loss.
     pub failovers: Vec<Failover>,
     #[serde(flatten)]
     pub(crate) phases: PhaseReport,
@@ -252,6 +252,16 @@ impl Summary {
     #[doc(hidden)]
     pub fn wrong_client(&self) -> Option<Failure> {
         self.wrong_client.as_ref().map(scripts::usage)
+    }
+
+    /// Internal. The leader and term changes that did not follow a quorum loss.
+    #[doc(hidden)]
+    pub fn true_failovers(&self) -> Vec<&Failover> {
+        let losses = &self.phases.quorum_losses;
+        let is_quorum_loss = |failover: &Failover| {
+            losses.iter().any(|loss| loss.is_same_wait(failover.at, failover.outage))
+        };
+        self.failovers.iter().filter(|failover| !is_quorum_loss(failover)).collect()
     }
 
     /// `write` or `read`, if the run has sent such operations and none of them has succeeded.

@@ -171,6 +171,35 @@ fn a_pipelined_run_survives_its_leader() {
     assert!(number(&report, "/ok") <= number(&report, "/verify/checked"));
 }
 
+/// No supervisor reports the cluster's health here, so the benchmark must query the nodes.
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn a_lost_quorum_is_not_reported_as_a_failover() {
+    let mut real = Cluster::started(3);
+    bench(&real, &["-n", "1", "--no-files"]);
+    let leader = leader(&real).node_id;
+    let workload =
+        ["bench", "--no-files", "-c", "2", "-r", "20", "--until-faults", "1", "-z", "1m"];
+    let mut command = real.client(&workload);
+    let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
+    assert!(progress.any(|line| line.starts_with("after ")), "the run makes progress");
+    let majority = [leader, leader % 3 + 1];
+    for id in majority {
+        real.kill(id);
+    }
+    let without_quorum = progress.by_ref().filter(|line| line.ends_with("nodes up, 2 needed"));
+    assert_eq!(without_quorum.take(3).count(), 3);
+    for id in majority {
+        real.start(id);
+    }
+    progress.for_each(drop);
+    let report = String::from_utf8(child.wait_with_output().unwrap().stdout).unwrap();
+    assert!(report.contains("\nquorum lost          once, for "), "{report}");
+    assert!(report.contains("\nno quorum "), "{report}");
+    assert!(!report.contains("failover") && !report.contains("leader change"), "{report}");
+}
+
 /// A paused benchmark must not be reported as a cluster outage.
 #[test]
 fn paused_benchmark_reports_a_stall() {

@@ -4,7 +4,12 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_api::leaderless::VoterCount;
-use raft_api::pb::{Role, StatusResponse};
+use raft_api::pb::{MemberRole, Role, StatusResponse};
+
+use crate::Client;
+
+/// The timeout for fetching the membership.
+const MEMBERS_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Who leads a cluster, according to the nodes that respond.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,6 +33,21 @@ pub enum Leadership {
 }
 
 impl Leadership {
+    /// Queries the status of all nodes.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: it only reads.
+    pub async fn query(client: Client) -> Self {
+        let members = client.get_configuration_within(MEMBERS_TIMEOUT);
+        let (nodes, members) = tokio::join!(client.status_all(), members);
+        let members =
+            members.ok().filter(|response| !response.removed).map(|response| response.members);
+        let voters = members.iter().flatten().filter(|member| member.role() == MemberRole::Voter);
+        let reports: Vec<_> = nodes.iter().filter_map(|node| node.status.as_ref().ok()).collect();
+        Self::of(&reports, nodes.len() - reports.len(), &voters.map(|member| member.id).collect())
+    }
+
     /// Evaluates the reports of the responding nodes. `unresponsive` counts the other nodes. If
     /// `voters` is empty, all nodes count as voters.
     pub fn of(reports: &[&StatusResponse], unresponsive: usize, voters: &BTreeSet<u64>) -> Self {
@@ -88,6 +108,15 @@ impl Leadership {
     /// Whether [`Leadership::text`] already includes the number of responding nodes.
     pub fn counts_nodes(&self) -> bool {
         matches!(self, Self::Silent { .. } | Self::Nobody(_))
+    }
+
+    /// Whether there is no leader, and too few nodes respond to elect one.
+    pub fn lacks_quorum(&self) -> bool {
+        match self {
+            Self::Nobody(voters) => voters.up < voters.needed(),
+            Self::Unreachable => true,
+            Self::Leader { .. } | Self::Several(_) | Self::Silent { .. } => false,
+        }
     }
 
     /// Whether a leader responds.

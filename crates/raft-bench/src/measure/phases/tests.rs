@@ -4,6 +4,7 @@ use tokio::time::Instant;
 
 use super::*;
 use crate::load::operation::{Kind, OpError};
+use crate::measure::failover::failovers;
 use crate::measure::outages::LeaderTerm;
 use crate::measure::recorder::{Recorder, RecorderSettings, Success};
 
@@ -190,4 +191,52 @@ fn whole_run_decides_whether_a_wait_is_an_outage() {
     };
     assert_eq!(rows_with(1), [(Phase::Outage, 200, 1, 200), (Phase::NodeDown, 10, 10, 1)]);
     assert_eq!(rows_with(200), [(Phase::NodeDown, 2200, 11, 200)]);
+}
+
+/// The restarted nodes elect a leader in a new term, so the wait ends like a failover.
+#[test]
+fn wait_without_a_quorum_is_not_a_failover() {
+    let mut run = Script::new();
+    run.health(Health::Healthy);
+    run.write(10, 1);
+    let due = run.send(Kind::Put);
+    run.wait(1);
+    run.health(Health::NoQuorum);
+    run.wait(1699);
+    run.health(Health::CatchingUp);
+    run.wait(300);
+    run.term = 2;
+    run.succeed(Kind::Put, due);
+    run.health(Health::Healthy);
+    run.write(10, 1);
+    run.term = 3;
+    run.write(1, 15);
+
+    let failovers = failovers(&run.recorder.primary().changes, &[]);
+    let report = run.finish();
+    let expected = [
+        (Phase::Healthy, 20, 20, 1),
+        (Phase::Failover, 15, 1, 15),
+        (Phase::NoQuorum, 2000, 1, 2000),
+    ];
+    assert_eq!(rows(&report), expected);
+    let [loss] = report.quorum_losses[..] else { panic!("{report:?}") };
+    assert_eq!(loss, QuorumLoss { at: MS(10), length: MS(2000) });
+    let is_loss: Vec<_> =
+        failovers.iter().map(|one| loss.is_same_wait(one.at, one.outage)).collect();
+    assert_eq!(is_loss, [true, false]);
+}
+
+#[test]
+fn run_can_end_without_a_quorum() {
+    let mut run = Script::new();
+    run.write(10, 1);
+    let write = run.send(Kind::Put);
+    run.wait(900);
+    run.recorder.phases.record_quorum_loss();
+    run.recorder.record_error(run.now, Kind::Put, write, &OpError::Unknown("timeout".into()));
+
+    let report = run.finish();
+    assert_eq!(rows(&report), [(Phase::Before, 10, 10, 1), (Phase::NoQuorum, 900, 0, 0)]);
+    assert_eq!(report.last_phase, Some(Phase::NoQuorum));
 }

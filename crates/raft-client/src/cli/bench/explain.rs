@@ -99,6 +99,8 @@ phases
   failover      Requests wait for a new leader. They count here although they
                 succeed afterwards, so the write throughput is 0.
   outage        The same without a new leader or term.
+  no quorum     Requests wait because most nodes are down or cut off. This
+                includes the election after they return.
   node down     A node is stopped or paused, and the others serve requests.
   other fault   A fault such as a partition or a slow disk is active.
   catching up   The fault has ended, and a node is still behind.

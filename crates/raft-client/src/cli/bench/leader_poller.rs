@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use raft_api::pb;
 use raft_bench::Progress;
 use raft_sdk::Client;
 use raft_sdk::survey::Leadership;
@@ -11,9 +10,6 @@ use tokio::task::JoinSet;
 
 /// The leader is presumed lost after this long without an acknowledged operation.
 const STALL_TIMEOUT: Duration = Duration::from_millis(100);
-
-/// Timeout for fetching the membership.
-const MEMBERS_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Tracks the current leader.
 #[derive(Debug, Default)]
@@ -54,23 +50,11 @@ impl LeaderPoller {
             if self.query.is_empty()
                 && let Some(client) = &self.client
             {
-                self.query.spawn(query_leadership(client.clone()));
+                self.query.spawn(Leadership::query(client.clone()));
             }
         }
         Headline::new(now, self.response.as_ref())
     }
-}
-
-/// Queries the status of all nodes.
-async fn query_leadership(client: Client) -> Leadership {
-    let members = client.get_configuration_within(MEMBERS_TIMEOUT);
-    let (nodes, members) = tokio::join!(client.status_all(), members);
-    let members =
-        members.ok().filter(|response| !response.removed).map(|response| response.members);
-    let members = members.iter().flatten();
-    let voters = members.filter(|member| member.role() == pb::MemberRole::Voter);
-    let reports: Vec<_> = nodes.iter().filter_map(|node| node.status.as_ref().ok()).collect();
-    Leadership::of(&reports, nodes.len() - reports.len(), &voters.map(|member| member.id).collect())
 }
 
 impl Headline {

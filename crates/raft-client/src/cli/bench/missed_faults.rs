@@ -5,7 +5,7 @@ use raft_bench::{Plan, Summary};
 
 /// Returns a note if the run saw no failover although `chaos-ctl` is injecting faults.
 pub(super) fn note(plan: &Plan, summary: &Summary) -> Option<String> {
-    if !summary.failovers.is_empty() || plan.faults.is_some() {
+    if !summary.true_failovers().is_empty() || plan.faults.is_some() {
         return None;
     }
     let home = plan.events.as_ref()?.parent()?;
