@@ -5,7 +5,6 @@
 
 mod cluster_view;
 mod event_text;
-mod fault_cost;
 mod feed;
 mod lesson;
 mod load_total;

@@ -167,7 +167,8 @@ impl FaultInjector {
         self.supervisor.journal().costs.begin(monotonic_us());
         let injected = self.inject(&draw, &mut record, &view).await;
         if injected.is_ok() {
-            self.measure_random(before, draw.fault.kind());
+            self.supervisor.journal().costs.describe(&record.title);
+            self.measure(before);
         }
         self.supervisor.count_random_fault()?;
         match injected {

@@ -73,6 +73,7 @@ pub struct OutcomeCounts {
 /// A fault in `results.json`, and how the cluster reacted to it.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts about a fault")]
 pub struct FaultResult {
     /// The fault's zero-based sequence number.
     pub number: u32,
@@ -88,6 +89,9 @@ pub struct FaultResult {
     pub until_mono_us: Option<u64>,
     /// Whether it took down the leader.
     pub leader_hit: bool,
+    /// Whether it left a cluster of several nodes without a quorum.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub lost_quorum: bool,
     /// The leader before the fault.
     pub leader_before: Option<u64>,
     /// Its term.

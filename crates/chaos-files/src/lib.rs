@@ -8,6 +8,7 @@
 
 pub mod check;
 pub mod clock;
+pub mod cost;
 pub mod cpu_time;
 pub mod disk;
 pub mod events;

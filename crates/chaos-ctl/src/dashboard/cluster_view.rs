@@ -159,19 +159,6 @@ impl ClusterView {
         self.leader.map(|(leader, _)| leader)
     }
 
-    /// The nodes that are down, paused or cut off.
-    pub(super) fn missing(&self) -> Vec<u64> {
-        let is_missing = |node: &NodeReport| {
-            node.is_cut_off || matches!(node.state, NodeState::Down | NodeState::Paused)
-        };
-        self.nodes.iter().filter(|(_, node)| is_missing(node)).map(|(id, _)| *id).collect()
-    }
-
-    /// The leader and its term.
-    pub(super) fn leader_term(&self) -> Option<(u64, u64)> {
-        self.leader
-    }
-
     /// A one-line summary of the cluster state.
     pub(super) fn headline(&self) -> Headline {
         if self.is_stopping {

@@ -5,7 +5,7 @@ use chaos_files::states::Role;
 use crate::events::{Event, HumanMicros, counted, leads};
 
 /// Formats a list of nodes: `n1`, `n1 and n2`, `n1, n2 and n3`.
-pub(super) fn nodes(ids: &[u64]) -> String {
+fn nodes(ids: &[u64]) -> String {
     let names: Vec<String> = ids.iter().map(|id| format!("n{id}")).collect();
     match names.split_last() {
         Some((last, [])) => last.clone(),

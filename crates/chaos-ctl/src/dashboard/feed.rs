@@ -180,9 +180,8 @@ impl Feed {
         shared.board.cluster.has_proxies = !faults.capabilities.nets.is_empty();
         shared.board.cluster.foreign = (system.kind() != SystemKind::Raft).then_some(title);
         shared.board.cluster.hides_leader = !system.file.reports_leader();
-        shared.board.fault.hides_leader = !system.file.reports_leader();
+        shared.board.costs = faults.supervisor.journal().costs.clone();
         drop(shared);
-        self.shared.lock().board.fault.costs = faults.supervisor.journal().costs.clone();
         faults.supervisor.send_to(Arc::new(self.clone()));
     }
 
@@ -277,7 +276,7 @@ impl Feed {
 impl EventSink for Feed {
     fn event(&self, event: &Event, line: &str) {
         let mut shared = self.shared.lock();
-        let description = shared.board.on_event(monotonic_us(), event);
+        let description = shared.board.on_event(event);
         // The last event of a scenario must be its verdict.
         if self.kind != RunKind::Scenario || !matches!(event, Event::Stopped { .. }) {
             shared.send_event(&with_description(line, description.as_deref()));

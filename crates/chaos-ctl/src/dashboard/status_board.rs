@@ -4,21 +4,22 @@
 use std::collections::BTreeSet;
 
 use chaos_files::fault::FaultOutcome;
+use chaos_files::outage::WriteEffect;
 use chaos_files::states::StateLine;
 use serde::Serialize;
 
-use super::cluster_view::{ClusterView, Headline, NodeControls};
+use super::cluster_view::{ClusterView, Headline, NodeControls, Tone};
 use super::event_text;
-use super::fault_cost::FaultHeadline;
 use super::feed::RunKind;
 use super::slow_motion::SlowMotion;
+use crate::events::cost::CostTracker;
 use crate::events::{Event, Traces};
 
 /// Tracks events and node states, and describes them.
 #[derive(Debug, Default)]
 pub(super) struct StatusBoard {
     pub(super) cluster: ClusterView,
-    pub(super) fault: FaultHeadline,
+    pub(super) costs: CostTracker,
     /// Whether the dashboard's workload is running. `None` if it cannot start one.
     pub(super) own_load: Option<bool>,
     pub(super) slow: Option<SlowMotion>,
@@ -45,8 +46,7 @@ impl StatusBoard {
     }
 
     /// Processes an event. Returns its description, if the dashboard lists it.
-    pub(super) fn on_event(&mut self, now_us: u64, event: &Event) -> Option<String> {
-        self.fault.on_event(now_us, event, self.cluster.leader_term());
+    pub(super) fn on_event(&mut self, event: &Event) -> Option<String> {
         let text = match event {
             Event::Over { number, fault, outcome, evidence } => {
                 match (self.cluster.faults.get(number), *outcome) {
@@ -72,17 +72,25 @@ impl StatusBoard {
 
     pub(super) fn on_states(&mut self, now_us: u64, states: &[StateLine], traces: &Traces) {
         self.cluster.on_states(now_us, states);
-        self.fault.missing = self.cluster.missing();
         if let Some(slow) = &mut self.slow {
             slow.on_states(now_us, states, traces);
         }
+    }
+
+    /// The cost of the latest fault.
+    fn latest_fault(&self) -> Option<Headline> {
+        let cost = self.costs.latest()?;
+        let is_stopped = matches!(cost.writes, Some(WriteEffect::StillStopped(_)));
+        let end = if self.costs.has_faults() { "" } else { "; the fault has ended" };
+        let tone = if is_stopped { Tone::Bad } else { Tone::Neutral };
+        Some(Headline { tone, text: format!("{cost}{end}") })
     }
 
     /// The status as JSON.
     pub(super) fn to_json(&self) -> String {
         let status = Status {
             cluster: self.cluster.headline(),
-            fault: self.fault.headline(self.cluster.leader_term()),
+            fault: self.latest_fault(),
             nodes: self.cluster.rows(),
             acts: self.cluster.acts(),
             own_load: self.own_load,
@@ -95,9 +103,23 @@ impl StatusBoard {
 
 #[cfg(test)]
 mod tests {
+    use chaos_files::cost::Leadership;
     use chaos_files::fault::FaultKind;
+    use chaos_files::states::Role;
 
     use super::*;
+    use crate::events::cost::tests::kill;
+
+    #[test]
+    fn the_cost_says_when_the_fault_has_ended() {
+        let board = StatusBoard::default();
+        assert_eq!(board.latest_fault(), None);
+        board.costs.record(1, &kill(1, Role::Follower));
+        let has_ended = || board.latest_fault().unwrap().text.ends_with("; the fault has ended");
+        assert!(!has_ended());
+        board.costs.set_cluster_state(Leadership::Leader(2), false);
+        assert!(has_ended());
+    }
 
     #[test]
     fn the_end_of_a_fault_names_the_fault() {
@@ -105,11 +127,11 @@ mod tests {
         let description = "n3 cut off from all others, until `chaos-ctl heal`".to_owned();
         let title = "n3 cut off from all others".to_owned();
         let fault = FaultKind::Partition;
-        let text = board.on_event(1, &Event::Fault { number: 1, fault, what: description, title });
+        let text = board.on_event(&Event::Fault { number: 1, fault, what: description, title });
         assert_eq!(text.unwrap(), "n3 cut off from all others");
         let mut over = |number, outcome| {
             let evidence = "8 bytes held back".to_owned();
-            board.on_event(2, &Event::Over { number, fault, outcome, evidence })
+            board.on_event(&Event::Over { number, fault, outcome, evidence })
         };
         assert_eq!(
             over(1, FaultOutcome::Installed).unwrap(),

@@ -1,14 +1,17 @@
 //! Tracks the cost of recent faults, that is, how long they stalled writes. It is derived from
 //! write gaps: periods in which no write was acknowledged.
 //!
-//! Command responses, the event log, scenario output and the dashboard all take their numbers from
-//! here.
+//! Command responses, the event log and the dashboard take their [`Cost`] records from here.
+
+#[cfg(test)]
+pub(crate) mod tests;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fs::File;
 use std::io::Write as _;
 use std::sync::Arc;
 
+use chaos_files::cost::{Cause, Cost, Leadership, Verb};
 use chaos_files::events::Event;
 use chaos_files::outage::{EFFECT_MAX_US, FaultSpan, LivePauses, Window, WriteEffect};
 use chaos_files::progress::BenchProgress;
@@ -37,7 +40,9 @@ struct Costs {
     /// Receives the preferred benchmark's progress, for the report.
     progress_file: Option<File>,
     faults: VecDeque<TrackedFault>,
-    leader: Option<u64>,
+    leadership: Leadership,
+    /// Whether any fault is still active.
+    has_faults: bool,
     is_stopping: bool,
 }
 
@@ -59,13 +64,37 @@ impl SourceKind {
 }
 
 /// A fault and its effect. Faults injected before writes resume are merged into it.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct TrackedFault {
-    pub(crate) span: FaultSpan,
-    pub(crate) effect: WriteEffect,
+#[derive(Debug)]
+struct TrackedFault {
+    span: FaultSpan,
+    causes: Vec<Cause>,
+    effect: WriteEffect,
+    lost_quorum: bool,
     /// When the last merged fault started.
     last_us: u64,
     source: Option<u64>,
+}
+
+impl TrackedFault {
+    /// Adds a cause. Nodes that go down in the same way share one.
+    fn add_cause(&mut self, cause: Cause) {
+        match (self.causes.last_mut(), cause) {
+            (Some(Cause::Nodes(verb, nodes)), Cause::Nodes(same, more)) if *verb == same => {
+                nodes.retain(|id| !more.contains(id));
+                nodes.extend(more);
+            }
+            (_, cause) => self.causes.push(cause),
+        }
+    }
+
+    /// Records that a node has started. If it was shut down gracefully, that was a restart.
+    fn record_start(&mut self, node: u64) {
+        if let Some(Cause::Nodes(verb @ Verb::Stopped, nodes)) = self.causes.last_mut()
+            && nodes.contains(&node)
+        {
+            *verb = Verb::Restarted;
+        }
+    }
 }
 
 /// A source of write gaps. Dropping it ends its measurement.
@@ -149,20 +178,25 @@ impl CostTracker {
     /// Processes an event.
     pub(crate) fn record(&self, now_us: u64, event: &Event) {
         let mut costs = self.0.lock();
-        match *event {
+        let (verb, node) = match *event {
+            Event::Kill { node, power_loss: true, .. } => (Verb::LostPower, node),
+            Event::Kill { node, .. } => (Verb::Killed, node),
+            Event::Terminate { node, .. } => (Verb::Stopped, node),
+            Event::Pause { node, .. } => (Verb::Paused, node),
+            Event::Crash { node, .. } => (Verb::Crashed, node),
+            _ => return costs.record_other(now_us, event),
+        };
+        let hit_leader = match *event {
             Event::Kill { role, .. }
             | Event::Terminate { role, .. }
-            | Event::Pause { role, .. } => {
-                costs.begin(now_us, role == Role::Leader);
-            }
-            Event::Crash { node, .. } => {
-                let hit_leader = costs.leader == Some(node);
-                costs.begin(now_us, hit_leader);
-            }
-            Event::Fault { .. } => costs.begin(now_us, false),
-            Event::Ready { node, .. } | Event::Leader { node, .. } => costs.leader = Some(node),
-            Event::Stop { .. } => costs.is_stopping = true,
-            _ => (),
+            | Event::Pause { role, .. } => role == Role::Leader,
+            _ => costs.leadership == Leadership::Leader(node),
+        };
+        if hit_leader {
+            costs.leadership = Leadership::Electing;
+        }
+        if let Some(fault) = costs.begin(now_us, hit_leader) {
+            fault.add_cause(Cause::Nodes(verb, vec![node]));
         }
     }
 
@@ -171,29 +205,106 @@ impl CostTracker {
         self.0.lock().begin(now_us, false);
     }
 
-    pub(crate) fn latest(&self) -> Option<TrackedFault> {
-        self.0.lock().faults.back().copied()
+    /// Describes the latest fault, unless an event has done so.
+    pub(crate) fn describe(&self, description: &str) {
+        let mut costs = self.0.lock();
+        if let Some(fault) = costs.faults.back_mut().filter(|fault| fault.causes.is_empty()) {
+            fault.add_cause(Cause::Other(description.to_owned()));
+        }
     }
 
-    /// The worst effect on writes among the faults that started in this window. The result is
-    /// provisional while any of them is still being measured.
-    pub(crate) fn effect(&self, during: Window) -> WriteEffect {
-        let costs = self.0.lock();
-        let faults = costs.faults.iter();
-        let faults = faults
-            .filter(|fault| during.from_us <= fault.last_us && fault.span.at_us <= during.to_us);
-        let effects = faults.map(|fault| fault.effect);
-        let has_stalled = effects.clone().any(|effect| matches!(effect, WriteEffect::Stalled(_)));
-        match effects.max_by_key(|effect| (!effect.is_final(), effect.outage_us())) {
-            Some(worst) if has_stalled && worst.is_final() => {
-                WriteEffect::Stalled(worst.outage_us())
-            }
-            worst => worst.unwrap_or(WriteEffect::Unknown),
+    /// Records which node leads, and whether any fault is still active.
+    pub(crate) fn set_cluster_state(&self, leadership: Leadership, has_faults: bool) {
+        let mut costs = self.0.lock();
+        if costs.is_stopping {
+            return;
         }
+        costs.leadership = leadership;
+        costs.has_faults = has_faults;
+        if let Some(fault) = costs.faults.back_mut() {
+            fault.lost_quorum |= leadership == Leadership::NoQuorum;
+        }
+    }
+
+    /// Whether any fault is still active.
+    pub(crate) fn has_faults(&self) -> bool {
+        self.0.lock().has_faults
+    }
+
+    /// The cost of the latest fault.
+    pub(crate) fn latest(&self) -> Option<Cost> {
+        let costs = self.0.lock();
+        let latest = costs.faults.iter().rfind(|fault| !fault.causes.is_empty())?;
+        Some(costs.cost(&[latest]))
+    }
+
+    /// The cost of the faults that started in this window.
+    pub(crate) fn cost(&self, during: Window) -> Cost {
+        let costs = self.0.lock();
+        costs.cost(&costs.started_in(during))
+    }
+
+    /// The effect on writes of the faults that started in this window.
+    pub(crate) fn effect(&self, during: Window) -> WriteEffect {
+        worst_effect(&self.0.lock().started_in(during))
+    }
+}
+
+/// The worst effect on writes. It is provisional while any fault is still being measured.
+fn worst_effect(faults: &[&TrackedFault]) -> WriteEffect {
+    let effects = faults.iter().map(|fault| fault.effect);
+    let has_stalled = effects.clone().any(|effect| matches!(effect, WriteEffect::Stalled(_)));
+    match effects.max_by_key(|effect| (!effect.is_final(), effect.outage_us())) {
+        Some(worst) if has_stalled && worst.is_final() => WriteEffect::Stalled(worst.outage_us()),
+        worst => worst.unwrap_or(WriteEffect::Unknown),
     }
 }
 
 impl Costs {
+    /// Processes an event that takes no node down.
+    fn record_other(&mut self, now_us: u64, event: &Event) {
+        match event {
+            Event::Fault { title, .. } => {
+                if let Some(fault) = self.begin(now_us, false) {
+                    fault.add_cause(Cause::Other(title.clone()));
+                }
+            }
+            Event::Start { node, .. } => {
+                if let Some(fault) = self.faults.back_mut() {
+                    fault.record_start(*node);
+                }
+            }
+            Event::Stop { .. } => self.is_stopping = true,
+            _ => (),
+        }
+    }
+
+    fn started_in(&self, during: Window) -> Vec<&TrackedFault> {
+        let overlaps = |fault: &&TrackedFault| {
+            during.from_us <= fault.last_us && fault.span.at_us <= during.to_us
+        };
+        self.faults.iter().filter(overlaps).collect()
+    }
+
+    fn cost(&self, faults: &[&TrackedFault]) -> Cost {
+        let effect = worst_effect(faults);
+        let has_writes =
+            matches!(effect, WriteEffect::None | WriteEffect::Stopped(_) | WriteEffect::Stalled(_));
+        // The supervisor's polls lag behind the workload.
+        let leadership = match self.leadership {
+            Leadership::Leader(_) if !effect.is_final() => Leadership::Unknown,
+            Leadership::Electing if has_writes => Leadership::Unknown,
+            leadership => leadership,
+        };
+        Cost {
+            causes: faults.iter().flat_map(|fault| fault.causes.clone()).collect(),
+            writes: Some(effect),
+            lost_quorum: faults.iter().any(|fault| fault.lost_quorum),
+            leadership,
+            ..Cost::default()
+        }
+    }
+
     /// The source that measures a fault at this time: the preferred benchmark, else the one with
     /// the most writes, else the commit index.
     fn best_source(&self, now_us: u64) -> Option<u64> {
@@ -209,27 +320,36 @@ impl Costs {
         ranks.max().map(|(_, id)| id)
     }
 
-    fn begin(&mut self, at_us: u64, hit_leader: bool) {
+    /// Records the start of a fault, and returns its entry. `None` during shutdown, because
+    /// stopping the nodes then is not a fault.
+    fn begin(&mut self, at_us: u64, hit_leader: bool) -> Option<&mut TrackedFault> {
         if self.is_stopping {
-            return;
+            return None;
         }
+        self.has_faults = true;
         let source = self.best_source(at_us);
-        let includes_new_fault = |fault: &&mut TrackedFault| match fault.effect {
+        let includes_new_fault = |fault: &TrackedFault| match fault.effect {
             WriteEffect::StillStopped(_) if source.is_some() => true,
             WriteEffect::Pending => at_us < fault.span.at_us + EFFECT_MAX_US,
             _ => at_us < fault.span.at_us + MERGE_WINDOW_US,
         };
-        if let Some(fault) = self.faults.back_mut().filter(includes_new_fault) {
-            fault.span.hit_leader |= hit_leader;
-            fault.last_us = at_us;
-            return;
+        if !self.faults.back().is_some_and(includes_new_fault) {
+            if self.faults.len() == FAULTS_MAX {
+                self.faults.pop_front();
+            }
+            self.faults.push_back(TrackedFault {
+                span: FaultSpan { at_us, until_us: None, hit_leader, took_effect: true },
+                causes: Vec::new(),
+                effect: if source.is_some() { WriteEffect::Pending } else { WriteEffect::Unknown },
+                lost_quorum: false,
+                last_us: at_us,
+                source,
+            });
         }
-        if self.faults.len() == FAULTS_MAX {
-            self.faults.pop_front();
-        }
-        let span = FaultSpan { at_us, until_us: None, hit_leader, took_effect: true };
-        let effect = if source.is_some() { WriteEffect::Pending } else { WriteEffect::Unknown };
-        self.faults.push_back(TrackedFault { span, effect, last_us: at_us, source });
+        let fault = self.faults.back_mut()?;
+        fault.span.hit_leader |= hit_leader;
+        fault.last_us = at_us;
+        Some(fault)
     }
 
     fn save(&mut self, id: u64, progress: &BenchProgress) {
@@ -261,81 +381,5 @@ impl Costs {
         for fault in open {
             fault.effect = pauses.effect(fault.span, progress.is_none());
         }
-    }
-}
-
-#[cfg(test)]
-pub(crate) mod tests {
-    use super::*;
-
-    pub(crate) fn kill(node: u64, role: Role) -> Event {
-        Event::Kill {
-            node,
-            role,
-            pid: 7,
-            signal: "SIGKILL".to_owned(),
-            running: 2,
-            nodes: 3,
-            power_loss: false,
-        }
-    }
-
-    /// The progress up to `end_ms`. `pause_ms` is the start and end of the longest gap.
-    pub(crate) fn progress(end_ms: u64, pause_ms: [u64; 2], waiting_ms: u64) -> BenchProgress {
-        BenchProgress {
-            mono_us: end_ms * 1000,
-            writes: 1,
-            gap_us: (pause_ms[1] - pause_ms[0]) * 1000,
-            gap_end_us: pause_ms[1] * 1000,
-            waiting_us: waiting_ms * 1000,
-            outage_min_us: Some(20_000),
-            ..BenchProgress::default()
-        }
-    }
-
-    #[test]
-    fn source_is_the_preferred_bench_then_the_busiest_then_the_commit_index() {
-        let benches = [1, 2].map(|pid| SourceKind::Bench { pid: Some(pid) });
-        let table =
-            [(Some(1), [5, 9], 50), (None, [5, 9], 60), (Some(1), [0, 9], 60), (None, [0, 0], 70)];
-        for (preferred, [first, second], expected_ms) in table {
-            let tracker = CostTracker::default();
-            tracker.prefer_bench(preferred);
-            let kinds = [benches[0], benches[1], SourceKind::CommitIndex];
-            let sources = kinds.map(|kind| tracker.add_source(kind));
-            for (source, writes) in sources.iter().zip([first, second, 0]) {
-                source.record(&BenchProgress { writes, ..progress(1000, [948, 950], 0) });
-            }
-            assert_eq!(tracker.has_bench(1_000_000), second > 0);
-            assert!(!tracker.has_bench(2_000_000), "the benchmarks have stopped reporting");
-            tracker.record(1_000_000, &kill(2, Role::Leader));
-            for (source, length_ms) in sources.iter().zip([50, 60, 70]) {
-                source.record(&progress(1400, [999, 999 + length_ms], 0));
-            }
-            assert_eq!(tracker.latest().unwrap().effect, WriteEffect::Stopped(expected_ms * 1000));
-        }
-    }
-
-    /// A rolling restart is one command with several faults.
-    #[test]
-    fn effect_of_several_faults_is_the_worst() {
-        let tracker = CostTracker::default();
-        let bench = tracker.add_source(SourceKind::Bench { pid: None });
-        bench.record(&progress(1000, [948, 950], 0));
-        tracker.record(1_000_000, &kill(2, Role::Leader));
-        bench.record(&progress(1400, [999, 1050], 0));
-        tracker.record(1_500_000, &kill(3, Role::Follower));
-        let effect = |from_us, to_us| tracker.effect(Window { from_us, to_us });
-        assert_eq!(effect(0, 1_500_000), WriteEffect::Pending);
-        bench.record(&progress(1900, [1600, 1602], 0));
-        assert_eq!(effect(0, 1_500_000), WriteEffect::Stopped(51_000));
-        assert_eq!(effect(1_400_000, 1_500_000), WriteEffect::None);
-        assert_eq!(effect(1_600_000, 1_700_000), WriteEffect::Unknown);
-
-        // The worst outage may have occurred during the stall.
-        tracker.record(2_000_000, &kill(1, Role::Follower));
-        bench.record(&BenchProgress { stalled_us: 900_000, ..progress(2900, [1910, 1912], 0) });
-        bench.record(&progress(3300, [3200, 3202], 0));
-        assert_eq!(effect(0, 2_000_000).to_string(), "writes stopped for 51 ms or longer");
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use chaos_files::cost::Leadership;
 use chaos_files::fault::{FaultKind, FaultOutcome};
 use raft_console::units::DurationRange;
 use tokio::task::JoinSet;
@@ -154,8 +155,11 @@ impl FaultInjector {
         mut record: FaultRecord,
         view: &View,
     ) -> Result<(), Failure> {
+        let had_quorum = self.supervisor.leadership() != Leadership::NoQuorum;
         match self.inject(draw, &mut record, view).await {
             Ok(Some(undo)) => {
+                record.lost_quorum =
+                    had_quorum && self.supervisor.leadership() == Leadership::NoQuorum;
                 let mut active = ActiveFault::new(draw, record, undo);
                 active.is_from_scenario = true;
                 active.effect = self.awaited_effect(draw, &active.record.nodes);

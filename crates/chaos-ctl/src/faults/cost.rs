@@ -1,12 +1,10 @@
 //! Measures and reports the cost of a manual or random fault: the length of the write outage. If no
 //! benchmark is reporting write pauses, the supervisor infers them from the commit index.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
-use chaos_files::fault::FaultKind;
 use chaos_files::outage::{EFFECT_MAX_US, Window, WriteEffect};
 use chaos_files::progress::BenchProgress;
 use parking_lot::Mutex;
@@ -14,14 +12,11 @@ use tokio::task::JoinSet;
 
 use super::FaultInjector;
 use super::bench_listener::BenchListener;
-use super::record::names;
-use crate::NodeId;
-use crate::control::{ControlCommand, ControlResponse, KillSignal, PendingCommand};
+use crate::control::{ControlCommand, ControlResponse, PendingCommand};
 use crate::events::cost::{PauseSource, SourceKind};
 use crate::events::{Event, monotonic_us};
 use crate::exit::Failure;
 use crate::observe::StatusPoller;
-use crate::plan::down_max;
 
 /// How long the commit index is observed before the fault.
 const OBSERVATION_PERIOD: Duration = Duration::from_millis(100);
@@ -88,7 +83,6 @@ impl CommitObserver {
 pub(super) struct StateBefore {
     /// `None` if a benchmark is reporting, or the workload is too light.
     _observer: Option<CommitObserver>,
-    absent: BTreeSet<NodeId>,
     at_us: u64,
 }
 
@@ -97,8 +91,6 @@ pub(super) struct StateBefore {
 pub(super) struct MeasuredFault {
     /// The pending command and its response so far. `None` if no user is waiting.
     command: Option<(PendingCommand, Vec<String>)>,
-    /// A description of the fault.
-    description: String,
     /// The window in which the fault was injected.
     injection: Window,
     _before: StateBefore,
@@ -138,11 +130,11 @@ impl FaultInjector {
         command: &ControlCommand,
         pending: PendingCommand,
     ) {
-        let Some(verb) = verb(command) else {
+        if !is_fault(command) {
             let lines = self.execute(command).await;
             self.respond(pending, ControlResponse::from_result(lines)).await;
             return;
-        };
+        }
         let before = match self.observe_writes().await {
             Ok(before) => before,
             Err(failure) => {
@@ -157,14 +149,7 @@ impl FaultInjector {
                 return;
             }
         };
-        let injected =
-            self.list.active().last().filter(|active| before.at_us <= active.record.at_us);
-        let description = injected.map(|active| active.record.title.clone());
-        match self.measure(
-            before,
-            verb,
-            description.unwrap_or_else(|| format!("`{command}` started")),
-        ) {
+        match self.measure(before) {
             Some(fault) => fault.command = Some((pending, lines)),
             None => self.respond(pending, ControlResponse::Done { lines }).await,
         }
@@ -186,49 +171,17 @@ impl FaultInjector {
                 observer = Some(started);
             }
         }
-        Ok(StateBefore {
-            _observer: observer,
-            absent: self.supervisor.absent(),
-            at_us: monotonic_us(),
-        })
+        Ok(StateBefore { _observer: observer, at_us: monotonic_us() })
     }
 
-    /// Starts measuring the cost of a random fault, if clients are writing.
-    pub(super) fn measure_random(&mut self, before: StateBefore, kind: FaultKind) {
-        let verb = match kind {
-            FaultKind::Kill => "killed",
-            FaultKind::Pause => "paused",
-            _ => "",
-        };
-        self.measure(before, verb, format!("random fault {kind}"));
-    }
-
-    /// Starts measuring the cost of a fault. `verb` says what happened to the nodes that went down.
-    /// If `verb` is empty or no node went down, `description` describes the fault instead. Returns
-    /// `None` if no workload was observed.
-    fn measure(
-        &mut self,
-        before: StateBefore,
-        verb: &str,
-        description: String,
-    ) -> Option<&mut MeasuredFault> {
+    /// Starts measuring the cost of a fault. Returns `None` if no workload was observed.
+    pub(super) fn measure(&mut self, before: StateBefore) -> Option<&mut MeasuredFault> {
         let injection = Window { from_us: before.at_us, to_us: monotonic_us() };
         if self.supervisor.journal().costs.effect(injection) == WriteEffect::Unknown {
             return None;
         }
-        let hit = &self.supervisor.absent() - &before.absent;
-        let description = if hit.is_empty() || verb.is_empty() {
-            description
-        } else {
-            format!("{} {verb}", names(&hit))
-        };
-        let fault = MeasuredFault {
-            command: None,
-            description,
-            injection,
-            _before: before,
-            is_announced: false,
-        };
+        let fault =
+            MeasuredFault { command: None, injection, _before: before, is_announced: false };
         self.manual.measured.push(fault);
         self.manual.measured.last_mut()
     }
@@ -240,14 +193,18 @@ impl FaultInjector {
 
     /// Responds to the commands whose cost is known, or to all of them if the run is about to end.
     pub(super) async fn report_costs(&mut self, is_stopping: bool) {
-        let can_elect = self.can_elect();
+        let can_elect = self.supervisor.has_quorum();
         let has_leader = !self.supervisor.is_leaderless();
         for mut fault in std::mem::take(&mut self.manual.measured) {
             let effect = self.supervisor.journal().costs.effect(fault.injection);
             let is_due = fault.is_due(effect, can_elect, has_leader);
             let would_stay_unreported = is_stopping && !fault.is_announced;
             if is_due || would_stay_unreported {
-                let text = format!("{}; {}", fault.description, self.describe(effect).await);
+                if effect.is_final() {
+                    // The leader may have changed since the last poll.
+                    self.supervisor.observe().await;
+                }
+                let text = self.supervisor.journal().costs.cost(fault.injection).to_string();
                 self.supervisor
                     .journal()
                     .record(&Event::Note { text: text.clone(), is_cost: true });
@@ -266,53 +223,11 @@ impl FaultInjector {
             }
         }
     }
-
-    /// Whether a quorum is running and not paused.
-    fn can_elect(&self) -> bool {
-        let members = self.supervisor.members().len();
-        members - down_max(members) <= self.supervisor.members_responsive().len()
-    }
-
-    /// Describes the effect and the resulting cluster state.
-    async fn describe(&self, effect: WriteEffect) -> String {
-        if !effect.is_final() {
-            let up = self.supervisor.members_responsive().len();
-            let all = self.supervisor.members().len();
-            return format!("{effect}, with {up} of {all} nodes up");
-        }
-        match self.current_leader().await.filter(|_| !self.supervisor.is_leaderless()) {
-            Some(leader) => format!("{effect}; {leader} leads"),
-            None => effect.to_string(),
-        }
-    }
-
-    /// The current leader. The supervisor may not have noticed a leader change yet, because a
-    /// partitioned leader still responds.
-    async fn current_leader(&self) -> Option<NodeId> {
-        let view = self.supervisor.poller().poll().await;
-        let now = view.leader().map(|(leader, status)| (leader, status.term));
-        let newest =
-            [now, self.supervisor.leader()].into_iter().flatten().max_by_key(|(_, term)| *term);
-        newest.map(|(leader, _term)| leader)
-    }
 }
 
-/// What a command does to its nodes. Empty if they keep running, and `None` if the command is not a
-/// fault.
-fn verb(command: &ControlCommand) -> Option<&'static str> {
-    match command {
-        ControlCommand::Kill { signal: KillSignal::Term, .. } | ControlCommand::Stop { .. } => {
-            Some("stopped")
-        }
-        ControlCommand::Kill { .. } => Some("killed"),
-        ControlCommand::Restart { .. } => Some("restarted"),
-        ControlCommand::Pause { .. } => Some("paused"),
-        ControlCommand::PowerLoss { .. } => Some("lost power"),
-        ControlCommand::Partition { .. }
-        | ControlCommand::Link { .. }
-        | ControlCommand::Disk { .. } => Some(""),
-        ControlCommand::Start { .. }
-        | ControlCommand::Resume { .. }
-        | ControlCommand::Heal { .. } => None,
-    }
+fn is_fault(command: &ControlCommand) -> bool {
+    !matches!(
+        command,
+        ControlCommand::Start { .. } | ControlCommand::Resume { .. } | ControlCommand::Heal { .. }
+    )
 }

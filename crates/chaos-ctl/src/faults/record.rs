@@ -31,6 +31,7 @@ pub(crate) enum RecoveryTime {
 
 /// The record of one fault.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts about a fault")]
 pub(crate) struct FaultRecord {
     /// The fault's number in the run. Unnumbered faults are reported only through node events.
     pub(crate) number: Option<u32>,
@@ -46,6 +47,8 @@ pub(crate) struct FaultRecord {
     pub(crate) until_us: Option<u64>,
     /// Whether the fault took down the leader.
     pub(crate) leader_hit: bool,
+    /// Whether the fault left a cluster of several nodes without a quorum.
+    pub(crate) lost_quorum: bool,
     /// The leader and its term, if known: before the fault, and on recovery or at the next fault.
     pub(crate) before: Option<(NodeId, u64)>,
     pub(crate) after: Option<(NodeId, u64)>,
@@ -86,6 +89,7 @@ impl FaultRecord {
             at_us: monotonic_us(),
             until_us: None,
             leader_hit: false,
+            lost_quorum: false,
             before: None,
             after: None,
             election: String::new(),

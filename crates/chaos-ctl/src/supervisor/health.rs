@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Instant;
 
+use chaos_files::cost::Leadership;
 use chaos_files::progress::{Health, HealthUpdate};
 use tokio::sync::watch;
 
@@ -55,6 +56,11 @@ impl Supervisor {
         self.health.published.subscribe()
     }
 
+    /// Whether the faults leave a quorum. It may not have elected a leader yet.
+    pub(crate) fn has_quorum(&self) -> bool {
+        self.health.current() != Health::NoQuorum
+    }
+
     /// Records whether any active fault leaves its nodes running.
     pub(crate) fn set_other_fault(&mut self, is_active: bool) {
         self.health.has_other_fault = is_active;
@@ -62,7 +68,26 @@ impl Supervisor {
     }
 
     pub(super) fn update_health(&mut self) {
-        self.health.publish(self.next_health());
+        let health = self.next_health();
+        self.health.publish(health);
+        let has_faults = !matches!(health, Health::Healthy | Health::CatchingUp);
+        self.journal.costs.set_cluster_state(self.leadership(), has_faults);
+    }
+
+    /// Which node leads, or why none does. A single node has no quorum to lose.
+    pub(crate) fn leadership(&self) -> Leadership {
+        if !self.has_quorum() && self.members().len() > 1 {
+            return Leadership::NoQuorum;
+        }
+        if !self.cluster.system().file.reports_leader() {
+            return Leadership::Unknown;
+        }
+        // A leader that is cut off claims leadership for a while.
+        let is_cut_off = |id| self.nodes.get(&id).is_some_and(|node| node.cut_off_since.is_some());
+        match self.leader {
+            Some((id, _)) if !self.is_leaderless() && !is_cut_off(id) => Leadership::Leader(id.0),
+            _ => Leadership::Electing,
+        }
     }
 
     /// After a fault, the cluster is healthy only once a later poll confirms it.

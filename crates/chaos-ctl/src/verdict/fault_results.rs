@@ -102,6 +102,7 @@ fn without_outages(record: &FaultRecord) -> FaultResult {
         at_mono_us: record.at_us,
         until_mono_us: record.until_us,
         leader_hit: record.leader_hit,
+        lost_quorum: record.lost_quorum,
         leader_before: record.before.map(|(leader, _)| leader.0),
         term_before: record.before.map(|(_, term)| term).filter(|_| record.has_terms),
         leader_after: record.after.map(|(leader, _)| leader.0),

@@ -129,7 +129,7 @@ fn suspects(results: &Results, width: TextWidth) -> String {
         let torn = fault.torn.iter().take(TORN_FILES_MAX);
         let torn = torn.map(|file| width.fold(&format!("{:16}torn on {file}", ""), 18));
         let time = fault_text::number_and_time(fault, results.begun_mono_us);
-        let line = width.fold(&format!("{time}  {}", fault_text::action(fault)), 16);
+        let line = width.fold(&format!("{time}  {}", fault.cause()), 16);
         [line].into_iter().chain(torn)
     });
     let lines = lines.collect::<Vec<_>>().join("\n");

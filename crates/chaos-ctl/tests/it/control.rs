@@ -336,13 +336,15 @@ fn event_log_reports_the_outage_duration_after_recovery() {
         cluster.succeed(&["heal"]);
         cluster.wait_until_healthy();
         let is_stopped = printed.contains("; writes have been stopped for ");
-        is_stopped && printed.contains(", with 1 of 3 nodes up")
+        is_stopped && printed.contains("; no quorum")
     });
     wait_for("the outage duration", || {
         let seen = cluster.events();
         let texts = of_kind(&seen, "note").into_iter().filter_map(|note| note["text"].as_str());
-        let mut after = texts.skip_while(|text| !text.contains(", with 1 of 3 nodes up"));
-        after.any(|text| text.contains("; writes stopped for "))
+        let mut after = texts.skip_while(|text| !text.contains("; no quorum"));
+        after.any(|text| {
+            text.contains("; writes stopped for ") && text.contains(" without a quorum")
+        })
     });
 }
 

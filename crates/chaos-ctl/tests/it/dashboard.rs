@@ -217,9 +217,7 @@ fn dashboard_shows_the_cost_of_a_fault() {
     for tab in &tabs {
         browser.text(tab, "#state b", |text| text.ends_with(": 1 of 3 nodes up, 2 needed"));
         browser.text(tab, "#cost", |text| {
-            text.contains(&format!(
-                " killed while {killed} was unavailable; writes have been stopped for "
-            ))
+            text.contains(" killed; writes have been stopped for ") && text.ends_with("; no quorum")
         });
         browser.text(tab, "#verdict", |text| text == "NO LEADER");
         let kill = browser.value(tab, "document.querySelector('[data-do=kill]').ariaDisabled");

@@ -60,6 +60,12 @@ impl WriteEffect {
             Self::Unknown | Self::Pending | Self::None => None,
         }
     }
+
+    /// The length of the outage, marked if it is only a lower bound: `48 ms or longer`.
+    pub fn length_text(self) -> Option<String> {
+        let bound = if matches!(self, Self::Stopped(_)) { "" } else { " or longer" };
+        Some(format!("{}{bound}", HumanMicros(self.outage_us()?)))
+    }
 }
 
 impl fmt::Display for WriteEffect {
