@@ -1,6 +1,7 @@
 //! Fault types and outcomes.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -70,6 +71,42 @@ pub struct OutcomeCounts {
     pub indeterminate: u64,
 }
 
+/// The number of elections that nodes started, by cause. Displays as
+/// `leader lost (2 elections), hand-over`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Elections {
+    /// The election timeout expired.
+    pub timeout: u64,
+    /// The node detected that the leader's process had exited.
+    pub leader_lost: u64,
+    /// The leader transferred its leadership.
+    pub transfer: u64,
+}
+
+impl Elections {
+    /// Whether no election is known.
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+impl fmt::Display for Elections {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let causes = [
+            ("timeout", self.timeout),
+            ("leader lost", self.leader_lost),
+            ("hand-over", self.transfer),
+        ];
+        let causes = causes.into_iter().filter_map(|(cause, count)| match count {
+            0 => None,
+            1 => Some(cause.to_owned()),
+            _ => Some(format!("{cause} ({count} elections)")),
+        });
+        f.write_str(&causes.collect::<Vec<_>>().join(", "))
+    }
+}
+
 /// A fault in `results.json`, and how the cluster reacted to it.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -102,6 +139,9 @@ pub struct FaultResult {
     pub term_after: Option<u64>,
     /// The human-readable causes of the elections that followed the fault.
     pub election: String,
+    /// The same causes as counts. Empty if the system does not report them.
+    #[serde(skip_serializing_if = "Elections::is_empty")]
+    pub elections: Elections,
     /// The longest write outage from the start of the fault to its end. `None` if there was none,
     /// or if it was not measured.
     pub gap_us: Option<u64>,
@@ -168,6 +208,12 @@ impl FaultResult {
     /// take effect, or if the outage is attributed to an earlier fault.
     pub fn outage_us(&self) -> Option<u64> {
         if self.has_evidence() && self.same_outage_as.is_none() { self.gap_us } else { None }
+    }
+
+    /// The time from the end of the fault until the cluster was healthy again.
+    pub fn recovery_us(&self) -> Option<u64> {
+        let healthy_us = self.at_mono_us.saturating_add(self.whole_us?);
+        Some(healthy_us.saturating_sub(self.until_mono_us?))
     }
 
     /// The suffix that marks the length of the outage as a lower bound. Empty if it is exact.

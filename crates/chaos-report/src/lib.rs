@@ -33,7 +33,7 @@ use chart::picture::{self, Scheme};
 pub use compare::{CALM_DIR, CALM_NAMES, calm_figures};
 pub use compare::{Comparison, Figure, RunSummary};
 #[doc(hidden)]
-pub use costs::costs;
+pub use costs::{CostTable, lost_writes_text};
 pub use dashboard::dashboard_page;
 pub use raft_console::numbers::{HumanMicros as Shown, grouped};
 use run::Run;

@@ -168,9 +168,6 @@ fn close_up_section(out: &mut String, run: &Run) {
     let Ok(history) = &run.history else { return };
     let Some(figures) = close_ups::draw(run) else { return };
     open_section(out, "near", "Each fault up close");
-    for cost in crate::costs(&run.results) {
-        put!(out, "<p class=\"cost\">{}</p>\n", Escaped(cost));
-    }
     replay::write(out, run);
     legend::paragraph(out, &[run]);
     put!(

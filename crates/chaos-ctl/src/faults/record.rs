@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use chaos_files::fault::{FaultKind, FaultOutcome};
+use chaos_files::fault::{Elections, FaultKind, FaultOutcome};
 
 use crate::NodeId;
 use crate::events::{Event, HumanMicros, grouped, micros, monotonic_us};
@@ -52,8 +52,8 @@ pub(crate) struct FaultRecord {
     /// The leader and its term, if known: before the fault, and on recovery or at the next fault.
     pub(crate) before: Option<(NodeId, u64)>,
     pub(crate) after: Option<(NodeId, u64)>,
-    /// The cause of the election after the fault. Empty if there was no election.
-    pub(crate) election: String,
+    /// The causes of the elections after the fault.
+    pub(crate) elections: Elections,
     pub(crate) recovery: RecoveryTime,
     pub(crate) outcome: FaultOutcome,
     /// Why the fault was skipped, or why its outcome is indeterminate.
@@ -92,7 +92,7 @@ impl FaultRecord {
             lost_quorum: false,
             before: None,
             after: None,
-            election: String::new(),
+            elections: Elections::default(),
             recovery: RecoveryTime::NotYet,
             outcome: FaultOutcome::Indeterminate,
             reason: String::new(),
@@ -171,18 +171,18 @@ impl FaultRecord {
 
     /// Records a leader after the fault, and the causes of all elections since its injection. If
     /// the leader changes several times before the cluster recovers, the last one wins.
-    pub(crate) fn record_leader(&mut self, leader: (NodeId, u64), causes: &str) {
+    pub(crate) fn record_leader(&mut self, leader: (NodeId, u64), causes: Elections) {
         // The node that reports the causes may not have responded when the leader was first
         // recorded.
         let lacks_causes = self.recovery == RecoveryTime::NotYet
             && self.after == Some(leader)
-            && self.election.is_empty();
+            && self.elections.is_empty();
         if !self.expects(leader) && !lacks_causes {
             return;
         }
         let (_, term) = leader;
         if self.is_later_term(term) {
-            causes.clone_into(&mut self.election);
+            self.elections = causes;
         }
         self.after = Some(leader);
     }
@@ -244,34 +244,35 @@ mod tests {
         }
     }
 
+    fn timeouts(timeout: u64) -> Elections {
+        Elections { timeout, ..Elections::default() }
+    }
+
     /// A fault that spares the leader may still cause elections while the cluster recovers.
     #[test]
     fn the_last_leader_before_the_recovery_is_recorded() {
         let mut spared = record(false, None);
-        spared.record_leader((NodeId(2), 6), "timeout");
+        spared.record_leader((NodeId(2), 6), timeouts(1));
         assert_eq!(spared.after, None, "the fault is still active");
         spared.until_us = Some(1);
-        spared.record_leader((NodeId(1), 5), "");
-        assert_eq!((spared.after, spared.election.as_str()), (Some((NodeId(1), 5)), ""));
-        spared.record_leader((NodeId(2), 6), "timeout");
-        spared.record_leader((NodeId(1), 7), "timeout (2 elections)");
-        assert_eq!(
-            (spared.after, spared.election.as_str()),
-            (Some((NodeId(1), 7)), "timeout (2 elections)")
-        );
+        spared.record_leader((NodeId(1), 5), timeouts(0));
+        assert_eq!((spared.after, spared.elections), (Some((NodeId(1), 5)), timeouts(0)));
+        spared.record_leader((NodeId(2), 6), timeouts(1));
+        spared.record_leader((NodeId(1), 7), timeouts(2));
+        assert_eq!((spared.after, spared.elections), (Some((NodeId(1), 7)), timeouts(2)));
         spared.recovery = RecoveryTime::At(2);
-        spared.record_leader((NodeId(3), 8), "timeout (3 elections)");
+        spared.record_leader((NodeId(3), 8), timeouts(3));
         assert_eq!(spared.after, Some((NodeId(1), 7)), "after the recovery");
     }
 
     #[test]
     fn a_leader_that_was_taken_down_is_not_its_own_successor() {
         let mut killed = record(true, None);
-        killed.record_leader((NodeId(1), 5), "");
+        killed.record_leader((NodeId(1), 5), timeouts(0));
         assert_eq!(killed.after, None);
         // The new leader's response is missing from the first view.
-        killed.record_leader((NodeId(3), 6), "");
-        killed.record_leader((NodeId(3), 6), "leader lost");
-        assert_eq!((killed.after, killed.election.as_str()), (Some((NodeId(3), 6)), "leader lost"));
+        killed.record_leader((NodeId(3), 6), timeouts(0));
+        killed.record_leader((NodeId(3), 6), timeouts(1));
+        assert_eq!((killed.after, killed.elections), (Some((NodeId(3), 6)), timeouts(1)));
     }
 }

@@ -232,7 +232,7 @@ impl Engine {
             let causes = ElectionCounts::from_view(&view).since(&self.elections);
             if let Some(leader) = leader(self) {
                 for record in self.faults.records() {
-                    record.record_leader(leader, &causes);
+                    record.record_leader(leader, causes);
                 }
             }
         }

@@ -12,7 +12,8 @@ use chaos_files::load_report::LoadReport;
 use chaos_files::outage::Spread;
 use chaos_files::results::{Results, StoreResult, Violation};
 use chaos_report::{
-    CALM_NAMES, LAG_US_MIN, calm_figures, client_findings, client_groups, costs, run_name,
+    CALM_NAMES, CostTable, LAG_US_MIN, calm_figures, client_findings, client_groups,
+    lost_writes_text, run_name,
 };
 
 use super::check_text::{CheckRow, NOT_EXERCISED, NOT_PROMISED, ResultDetail, check_lines};
@@ -60,7 +61,6 @@ pub(crate) fn results_text(
     }
     let is_full = detail == ResultDetail::Full;
     let table = baseline_table(results);
-    let costs = if table.is_empty() { Vec::new() } else { costs(results) };
     let blocks = [
         if is_full { fault_lines(results, width) } else { String::new() },
         if is_full || table.is_empty() { numbers(results, detail, width) } else { String::new() },
@@ -73,7 +73,7 @@ pub(crate) fn results_text(
         not_exercised(results, width),
         files(results, dir, width),
         table,
-        costs.iter().map(|line| width.fold(line, 2)).collect::<Vec<_>>().join("\n"),
+        cost_table(results, width),
         verdict_line(results, width),
     ];
     join_blocks(&blocks)
@@ -188,6 +188,25 @@ fn baseline_table(results: &Results) -> String {
         return String::new();
     }
     comparison_lines(CALM_NAMES, &calm_figures(&results.json())).join("\n")
+}
+
+/// The cost of each failure mode, and the number of lost writes. Empty unless the purpose of the run
+/// is to measure them: it has a baseline, or it passed and sets no limits for outages.
+fn cost_table(results: &Results, width: TextWidth) -> String {
+    let has_limits = results.checks.iter().any(|check| check.id == CheckId::ShortOutages);
+    let is_measurement =
+        results.calm.is_some() || (!has_limits && results.exit == ProgramExit::Done);
+    let table = CostTable::of(results).filter(|_| is_measurement);
+    let Some(CostTable { mut rows, legend }) = table else { return String::new() };
+    rows.insert(0, CostTable::HEADER.map(str::to_owned));
+    let widest = |column: usize| rows.iter().map(|row| row[column].chars().count()).max();
+    let [names, outages, recoveries] = [0, 1, 2].map(|column| widest(column).unwrap_or(0));
+    let lines = rows.iter().map(|[name, outage, recovery, why]| {
+        let cells = format!("{name:<names$}  {outage:>outages$}  {recovery:>recoveries$}  ");
+        width.fold(format!("{cells}{why}").trim_end(), cells.chars().count())
+    });
+    let notes = [legend].into_iter().chain(lost_writes_text(results));
+    lines.chain(notes.map(|note| width.fold(&note, 2))).collect::<Vec<_>>().join("\n")
 }
 
 fn fault_lines(results: &Results, width: TextWidth) -> String {

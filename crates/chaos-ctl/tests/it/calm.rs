@@ -55,9 +55,11 @@ fn same_workload_runs_with_and_without_faults() {
     let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
     let lines: Vec<&str> =
         printed.lines().skip_while(|line| words(line) != "baseline chaos change").collect();
-    let [_header, rows @ .., "", cost, lost, "", verdict] = &lines[..] else { panic!("{printed}") };
+    let [_header, rows @ .., "", _columns, cost, _legend, lost, "", verdict] = &lines[..] else {
+        panic!("{printed}")
+    };
     assert_eq!(rows.len(), 3, "{printed}");
-    assert!(cost.starts_with("1 leader kill: writes stopped for "), "{printed}");
+    assert!(cost.starts_with("leader process killed  "), "{printed}");
     assert!(lost.starts_with("0 of ") && lost.ends_with(" lost, 0 applied twice"), "{printed}");
     assert!(!printed.contains("linearizable"), "passed checks need -v: {printed}");
     assert!(rows.iter().all(|line| !line.contains(" - ")), "a measurement is missing: {printed}");

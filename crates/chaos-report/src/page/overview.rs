@@ -1,12 +1,15 @@
-//! The first section: the key metrics, and the timeline with its legend and its events.
+//! The first section: the cost of each failure mode, the key metrics, and the timeline with its
+//! legend and its events.
 
-use super::{close_section, explain_missing, key_numbers, open_section, write_note};
+use super::{cell, close_section, explain_missing, key_numbers, open_section, write_note};
+use crate::CostTable;
 use crate::chart::{legend, timeline};
 use crate::run::{Run, clients};
 use crate::text::{self, Escaped, put};
 
 pub(super) fn section(out: &mut String, run: &Run) {
     open_section(out, "over-time", "Overview");
+    cost_table(out, run);
     key_numbers::write(out, run);
     let results = &run.results;
     if results.busy.is_some()
@@ -58,6 +61,24 @@ pub(super) fn section(out: &mut String, run: &Run) {
     }
     events(out, run);
     close_section(out);
+}
+
+fn cost_table(out: &mut String, run: &Run) {
+    let Some(table) = CostTable::of(&run.results) else { return };
+    out.push_str("<table class=\"costs stack\">\n<thead><tr>");
+    for name in CostTable::HEADER {
+        put!(out, "<th>{name}</th>");
+    }
+    out.push_str("</tr></thead>\n<tbody>\n");
+    for row in &table.rows {
+        out.push_str("<tr>");
+        let columns = CostTable::HEADER.into_iter().zip(["", "number", "number", ""]);
+        for ((name, class), content) in columns.zip(row) {
+            cell(out, name, class, Escaped(content));
+        }
+        out.push_str("</tr>\n");
+    }
+    put!(out, "</tbody></table>\n<p class=\"hint\">{}</p>\n", Escaped(&table.legend));
 }
 
 /// Whether the latencies that the clients report are visibly higher than those in the chart.

@@ -64,8 +64,10 @@ fn the_costs_count_confirmed_faults() {
     assert_eq!(gaps, [30_000, 50_000, 240_000]);
     assert_eq!(results["gaps"]["median_us"], gaps[1], "matches the run's own median");
     let page = report(dir.path());
-    for cost in ["1 kill: writes stopped for 50 ms", "1 leader kill: writes stopped for 240 ms"] {
-        assert!(page.contains(cost), "{cost}");
+    for (failure, outage) in [("follower killed", "50 ms"), ("leader process killed", "240 ms")] {
+        let cells =
+            format!(">{failure}</td><td data-column=\"write outage\" class=\"number\">{outage}<");
+        assert!(page.contains(&cells), "{failure}");
     }
     assert!(page.contains("<b>3 of 4</b><span>faults confirmed</span>"));
     assert!(page.contains(">1 leader change<"));

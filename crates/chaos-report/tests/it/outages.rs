@@ -19,14 +19,14 @@ fn an_outage_of_two_faults_counts_once() {
     assert_eq!(dots(&page), 2);
     let row = between(&page, "<tr id=\"fault-4\"", "</tr>");
     assert!(row.contains(">same outage as #2</td>"), "{row}");
-    assert!(page.contains("1 kill: no additional outage"));
+    assert!(!page.contains(">follower killed<"), "the outage counts for one failure mode");
 }
 
 #[test]
 fn cost_is_not_exact_if_the_workload_stalled() {
     let table = [
-        (Some(50_000), ">50.0 ms or longer<", "writes stopped for 50 ms or longer"),
-        (None, ">unknown<", "the workload itself stalled, so the cost is unknown"),
+        (Some(50_000), ">50.0 ms or longer<", ">50 ms or longer<"),
+        (None, ">unknown<", ">unknown<"),
     ];
     for (gap_us, cell, summary) in table {
         let dir = copy();
@@ -40,7 +40,7 @@ fn cost_is_not_exact_if_the_workload_stalled() {
         let page = report(dir.path());
         let row = between(&page, "<tr id=\"fault-4\"", "</tr>");
         assert!(row.contains(cell), "{row}");
-        assert!(page.contains(&format!("1 kill: {summary}")), "{summary}");
+        assert!(between(&page, ">follower killed<", "</tr>").contains(summary), "{summary}");
         let close_up = if gap_us.is_some() { "50.0 ms or longer" } else { "an unknown time" };
         assert!(page.contains(&format!("{close_up} without an acknowledged write")), "{close_up}");
         assert!(page.contains("the workload itself stalled during 1 fault"));

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use chaos_files::check::{BusyMachine, passed_text};
-use chaos_files::fault::{FaultKind, OutcomeCounts};
+use chaos_files::fault::{Elections, FaultKind, OutcomeCounts};
 use chaos_files::load_report::{Latency, Verification, VerifyResult};
 use chaos_files::outage::Window;
 use chaos_files::results::{Coverage, HistoryResult, SystemKind, VerdictWord};
@@ -145,6 +145,37 @@ fn the_results_fit_the_terminal() {
     expect_view("run-details.txt", text(ResultDetail::Full));
 }
 
+/// The faults of the demo. n1 is the leader before each.
+fn failure_modes() -> Vec<FaultResult> {
+    let timed = |number, kind, node, outage_ms| {
+        let fault = fault(number, kind, node, outage_ms);
+        let until_mono_us = Some(fault.at_mono_us + 700_000);
+        FaultResult { leader_before: Some(1), until_mono_us, ..fault }
+    };
+    let timeout = Elections { timeout: 1, ..Elections::default() };
+    let exit = Elections { leader_lost: 1, ..Elections::default() };
+    let follower = FaultResult {
+        leader_hit: false,
+        leader_after: Some(1),
+        gap_us: None,
+        ..timed(0, FaultKind::Kill, 3, 2)
+    };
+    let kills = [(1, 37), (2, 17), (3, 43)].map(|(number, ms)| FaultResult {
+        elections: exit,
+        ..timed(number, FaultKind::Kill, 1, ms)
+    });
+    let silent = [
+        FaultResult {
+            leader_hit: true,
+            elections: timeout,
+            ..timed(4, FaultKind::PowerLoss, 1, 338)
+        },
+        FaultResult { elections: timeout, ..timed(5, FaultKind::Partition, 1, 329) },
+        FaultResult { nodes: vec![1, 2], lost_quorum: true, ..timed(6, FaultKind::Kill, 1, 1050) },
+    ];
+    [follower].into_iter().chain(kills).chain(silent).collect()
+}
+
 #[test]
 fn baseline_comparison_fits_the_screen() {
     let mut baseline = Results { faults: Vec::new(), ..results() };
@@ -152,10 +183,7 @@ fn baseline_comparison_fits_the_screen() {
     let mut both = Results { busy: BusyMachine::of(87, 2, 3), ..results() };
     let found = VerifyResult { checked: 4525, ..VerifyResult::default() };
     both.lists.as_mut().unwrap().verify = Some(Verification::Done(found));
-    let kills =
-        [(1, 37), (2, 17), (3, 43)].map(|(number, ms)| fault(number, FaultKind::Kill, 1, ms));
-    let pause = FaultResult { leader_hit: true, ..fault(0, FaultKind::Pause, 2, 450) };
-    both.faults = [pause].into_iter().chain(kills).collect();
+    both.faults = failure_modes();
     let slow = "the median is 151 ms, above the limit of 100 ms; but other processes used 87 % of \
          the CPU time";
     both.checks[3] = check(CheckId::ShortOutages, CheckResult::Unknown, slow);
@@ -164,7 +192,8 @@ fn baseline_comparison_fits_the_screen() {
     add_baseline(&mut both, Ok(baseline));
     expect_view("run-against-calm.txt", |width| {
         let text = results_text(&both, Path::new("run"), ResultDetail::Minimal, width);
-        assert!(text.lines().count() < 24, "{text}");
+        let ending = text.lines().skip_while(|line| !line.starts_with("again "));
+        assert!(ending.count() < 24, "{text}");
         text
     });
 }
