@@ -146,17 +146,22 @@ impl State {
     fn restore(&mut self) {
         let Some(CorruptFile { path, inode }) = self.corrupt_file.take() else { return };
         let was_deleted = lock_inode(&inode).is_deleted();
+        // A deleted spare segment stays deleted. The node needs none, and may want to use its name
+        // after a restart.
+        let is_spare =
+            path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("spare-"));
+        if was_deleted && is_spare {
+            return;
+        }
         lock_inode(&inode).overlay = None;
         if was_deleted {
             self.relink(&path, inode);
         }
     }
 
-    /// Restores a deleted file, unless the node has created another with its name. A temporary file
-    /// is not worth restoring, and a restarted node may want to use its name.
+    /// Restores a deleted file, unless the node has created another with its name.
     pub(super) fn relink(&mut self, path: &Path, inode: Inode) {
-        let is_temporary = path.extension().is_some_and(|extension| extension == "tmp");
-        if !is_temporary && self.files().iter().all(|file| file.path != path) {
+        if self.files().iter().all(|file| file.path != path) {
             self.set_link(path, Some(inode));
         }
     }
