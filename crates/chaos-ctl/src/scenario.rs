@@ -10,6 +10,7 @@ mod engine;
 pub(crate) mod search;
 mod sequence;
 mod start;
+mod timing;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -26,6 +27,7 @@ use self::banner::Banner;
 use self::clients::{ClientSetup, Clients};
 use self::engine::Engine;
 use self::start::{StartError, StartedRun};
+pub(crate) use self::timing::Timing;
 use crate::dashboard::Feed;
 use crate::events::{Format, HumanMicros, micros, monotonic_us};
 use crate::exit::{Failure, ProgramExit};
@@ -53,6 +55,10 @@ pub(crate) struct Run {
     pub(crate) dir: PathBuf,
     /// An existing cluster, and whether its data is removed first. `None` for a temporary cluster.
     pub(crate) config: Option<(ClusterSpec, bool)>,
+    /// The timing of a temporary cluster.
+    pub(crate) timing: Timing,
+    /// A cluster file that other commands would use, and whose timing this run ignores.
+    pub(crate) ignored_config: Option<PathBuf>,
     /// The system under test.
     pub(crate) system: SystemFile,
     /// The faults that this machine cannot inject into the system.
@@ -124,6 +130,8 @@ impl Run {
             scenario,
             dir,
             config: None,
+            timing: Timing::default(),
+            ignored_config: None,
             system,
             machine,
             tls: false,
@@ -254,6 +262,7 @@ impl Run {
             debug_build,
             others_percent,
             system: engine.faults.capabilities.system.clone(),
+            timing: timing_in_use(&engine.faults.supervisor),
             has_terms: observer.has_terms(),
             version: observer.version(),
             config: engine.faults.supervisor.cluster().config().clone(),
@@ -320,6 +329,8 @@ impl Run {
                 .leader()
                 .map(|(leader, term)| (leader, supervisor.reported_term(term))),
             load: system.adapter().benches(&system.file, &self.scenario.load, nodes).text,
+            timing: timing_in_use(supervisor),
+            ignored_config: self.ignored_config.as_deref(),
         };
         let text = banner.text(TextWidth::of_stdout());
         if self.scenario.steps().any(|step| self.machine.step_skip_reason(step).is_some()) {
@@ -329,6 +340,12 @@ impl Run {
         }
         supervisor.journal().print_text(&text);
     }
+}
+
+/// The timing of a cluster. `None` for a third-party system, which has its own settings.
+fn timing_in_use(supervisor: &Supervisor) -> Option<Timing> {
+    let cluster = supervisor.cluster();
+    cluster.system().file.custom_timeout().is_none().then(|| Timing::of(cluster.config()))
 }
 
 /// Computes the results and prints the faults whose cost was not known during the run.

@@ -18,7 +18,7 @@ use crate::exit::{Failure, ProgramExit};
 use crate::faults::machine::MachineLimits;
 use crate::output::{Output, TextWidth, invoked_name};
 use crate::plan::{BUILTINS, Scenario, builtin};
-use crate::scenario;
+use crate::scenario::{self, Timing};
 use crate::system::{self, SystemFile, quoted};
 use crate::verdict::check_text::ResultDetail;
 
@@ -45,14 +45,10 @@ pub(super) struct RunArgs {
           hide_short_help = true, help_heading = "Cluster")]
     set: Vec<(String, String)>,
     /// Use the cluster in this file with its existing data, instead of a new one
-    #[arg(
-        short = 'f',
-        long,
-        value_name = "FILE",
-        conflicts_with = "nodes",
-        hide_short_help = true,
-        help_heading = "Cluster"
-    )]
+    ///
+    /// With --against-calm, both runs use new clusters with this file's timeouts, fast failover
+    /// setting and number of nodes.
+    #[arg(short = 'f', long, value_name = "FILE", help_heading = "Cluster")]
     config: Option<PathBuf>,
     /// With --config: wipe the data directories before starting
     #[arg(long, requires = "config", hide_short_help = true, help_heading = "Cluster")]
@@ -322,18 +318,13 @@ impl RunArgs {
             return Ok(list());
         }
         let system = self.system()?;
-        if self.against_calm && self.config.is_some() {
-            let message = "--against-calm needs a new cluster for each run, so it cannot be used \
-                 with --config";
-            let hint = "run your cluster with and without faults, and use `chaos-ctl compare`";
-            return Err(Failure::usage(message).hint(hint));
-        }
-        let config = self.config()?;
-        let mut selection = self.selection.clone();
-        if let Some((config, _)) = &config {
-            selection.nodes = u16::try_from(config.nodes.len()).ok();
-        }
-        let (scenario, seed) = selection.scenario_for(&system)?;
+        let file = self.cluster_file()?;
+        let timing = file.as_ref().map(Timing::of).unwrap_or_default();
+        let (scenario, seed) = self.scenario(&system, file.as_ref())?;
+        let ignored_config =
+            if file.is_none() && system.is_default() { ignored_config() } else { None };
+        // A comparison needs two equal clusters, so neither may have earlier data.
+        let config = file.filter(|_| !self.against_calm).map(|file| (file, self.fresh));
         if let Some((config, false)) = &config {
             check_data_can_be_kept(&scenario, config)?;
         }
@@ -362,6 +353,8 @@ impl RunArgs {
             machine: MachineLimits::probe(&system, &dir)?,
             dir,
             config,
+            timing,
+            ignored_config,
             bin: self.bin.or_else(|| system.custom_server()),
             system,
             tls: self.tls,
@@ -419,12 +412,39 @@ pub(super) fn default_run_dir(
 }
 
 impl RunArgs {
-    fn config(&self) -> Result<Option<(ClusterSpec, bool)>, Failure> {
+    /// Loads the file that `--config` specifies.
+    fn cluster_file(&self) -> Result<Option<ClusterSpec>, Failure> {
         let Some(path) = self.config.clone() else { return Ok(None) };
-        let config =
-            ClusterArgs { config: Some(path), ..ClusterArgs::default() }.load_to_start()?;
-        Ok(Some((config, self.fresh)))
+        if self.selection.nodes.is_some() && !self.against_calm {
+            let message = "--nodes cannot be used with --config, which lists the nodes";
+            return Err(Failure::usage(message));
+        }
+        ClusterArgs { config: Some(path), ..ClusterArgs::default() }.load_to_start().map(Some)
     }
+
+    /// The scenario and its seed, adapted to the system and the cluster file.
+    fn scenario(
+        &self,
+        system: &SystemFile,
+        file: Option<&ClusterSpec>,
+    ) -> Result<(Scenario, u64), Failure> {
+        let mut selection = self.selection.clone();
+        let Some(file) = file else { return selection.scenario_for(system) };
+        selection.nodes = selection.nodes.or(u16::try_from(file.nodes.len()).ok());
+        let is_builtin = selection.scenario.as_deref().and_then(builtin).is_some();
+        let (mut scenario, seed) = selection.scenario_for(system)?;
+        // The limits in a user's scenario are meant for the user's cluster.
+        if is_builtin {
+            scenario.expect = Timing::of(file).adapt(scenario.expect);
+        }
+        Ok((scenario, seed))
+    }
+}
+
+/// The cluster file that other commands would use here, if its timing is not the default.
+fn ignored_config() -> Option<PathBuf> {
+    let path = ClusterSpec::locate(None).ok()??;
+    (Timing::of(&ClusterSpec::load(&path).ok()?) != Timing::default()).then_some(path)
 }
 
 impl PlanArgs {
@@ -474,15 +494,18 @@ impl ReplayArgs {
         let set: Vec<(String, String)> = results.settings.clone().into_iter().collect();
         let system = SystemFile::load(&name, &set)?;
         let against_calm = results.checks.iter().any(|check| check.id == CheckId::Calm);
+        let cluster = ClusterSpec::load(&self.run.join("cluster.yaml")).ok();
         let mut run = scenario::Run {
             scenario,
             seed,
             machine: MachineLimits::probe(&system, &dir)?,
             dir,
             config: None,
+            timing: cluster.as_ref().map(Timing::of).unwrap_or_default(),
+            ignored_config: None,
             bin: self.bin.or_else(|| system.custom_server()),
             system,
-            tls: uses_tls(&self.run),
+            tls: cluster.is_some_and(|cluster| matches!(cluster.tls, TlsMode::On(_))),
             env: Vec::new(),
             against_calm,
             excuses_busy_machine: true,
@@ -496,12 +519,6 @@ impl ReplayArgs {
         run.repro = repro(&run, &file.display().to_string(), &options);
         Box::pin(run.run()).await
     }
-}
-
-/// Whether the cluster of an earlier run used TLS.
-fn uses_tls(run: &Path) -> bool {
-    let mode = ClusterSpec::load(&run.join("cluster.yaml")).map(|config| config.tls);
-    matches!(mode, Ok(TlsMode::On(_)))
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! Extends a fault until the unaffected nodes have made progress.
 //!
-//! Scenario durations are tuned for `raft-server`. Another system may take much longer to fail
-//! over, and a fault that is healed before then proves nothing.
+//! Scenario durations are tuned for `raft-server` with its default timing. Another cluster may take
+//! much longer to fail over, and a fault that is healed before then proves nothing.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use super::Timing;
 use crate::NodeId;
 use crate::events::{HumanMicros, counted};
 use crate::output::TextWidth;
@@ -22,11 +23,16 @@ pub(super) struct Banner<'a> {
     pub(super) leader: Option<(NodeId, u64)>,
     /// A description of the workload.
     pub(super) load: String,
+    /// `None` for a third-party system.
+    pub(super) timing: Option<Timing>,
+    /// A cluster file whose timing differs.
+    pub(super) ignored_config: Option<&'a Path>,
 }
 
 impl Banner<'_> {
     pub(super) fn text(&self, width: TextWidth) -> String {
-        let Self { scenario, seed, nodes, program, took_us, leader, load } = self;
+        let Self { scenario, seed, nodes, program, took_us, leader, load, timing, ignored_config } =
+            self;
         let Scenario { name, shows, .. } = scenario;
         let nodes = counted(*nodes, "node");
         let program = program.display();
@@ -38,12 +44,19 @@ impl Banner<'_> {
         };
         let shows = width.fold(&format!("{name}  {shows}"), name.len() + 2);
         let rests = if scenario.load.rests { RESTS } else { "" };
+        let ignored = ignored_config.map(|path| {
+            let path = path.display();
+            format!("note: this run ignores the timing in {path}; to use that file, add -f {path}")
+        });
         let lines = [
-            format!("{leader}{nodes} ready in {took}; seed {seed}"),
-            format!("{load}{rests}"),
-            format!("testing {program}\n"),
+            Some(format!("{leader}{nodes} ready in {took}; seed {seed}")),
+            timing.map(|timing| timing.to_string()),
+            ignored,
+            Some(format!("{load}{rests}")),
+            Some(format!("testing {program}\n")),
         ];
-        format!("{shows}\n\n{}", lines.map(|line| width.fold(&line, 2)).join("\n"))
+        let lines: Vec<_> = lines.iter().flatten().map(|line| width.fold(line, 2)).collect();
+        format!("{shows}\n\n{}", lines.join("\n"))
     }
 }
 
@@ -66,6 +79,8 @@ mod tests {
             took_us: 563_000,
             leader: Some((NodeId(1), 1)),
             load: system.adapter().benches(&system, &scenario.load, 3).text,
+            timing: Some(Timing::default()),
+            ignored_config: Some(Path::new("configs/cluster.yaml")),
         };
         expect_view("run-opening.txt", |width| banner.text(width));
     }

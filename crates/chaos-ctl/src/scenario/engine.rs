@@ -15,6 +15,7 @@ use tokio::time::{sleep, sleep_until};
 use super::clients::Clients;
 use super::elections::ElectionCounts;
 use super::sequence::{NextStep, Sequence};
+use super::{Timing, timing_in_use};
 use crate::events::monotonic_us;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
@@ -91,8 +92,8 @@ impl Engine {
     ) -> Self {
         let mut plan = Plan::new(scenario.clone(), seed);
         let scheduled = plan.schedule().into();
-        let has_own_times = faults.capabilities.system.file.custom_timeout().is_some();
-        faults.awaits_effects = has_own_times && scenario.guards.healthy_first;
+        let may_be_slow = timing_in_use(&faults.supervisor).is_none_or(Timing::is_slow);
+        faults.awaits_effects = may_be_slow && scenario.guards.healthy_first;
         let costs = faults.supervisor.journal().costs.clone();
         Self {
             faults,

@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use chaos_files::cpu_time::CpuTime;
 use raft_api::cluster::ClusterSpec;
+use raft_api::cluster::settings::READY_TIMEOUT;
 use raft_console::units::HumanDuration;
 
 use super::{DIR_HINT, MARKER, Run, baseline};
@@ -178,19 +179,23 @@ impl Run {
         let trailing = entries / 10;
         let bytes = if entries < NO_SNAPSHOTS { "8MiB" } else { "1GiB" };
         // The snapshot thresholds are reached within seconds, so nodes recover both from snapshots
-        // and from the log, and the log is compacted during the run. All other settings keep their
-        // defaults. Other systems use the timeout in their system file for startup and shutdown.
-        let stop =
-            self.system.custom_timeout().map(HumanDuration).map_or_else(String::new, |time| {
-                format!("  stop: {{grace: {time}}}\n  ready_timeout: {time}\n")
-            });
+        // and from the log, and the log is compacted during the run. Other systems use the
+        // timeout in their system file for startup and shutdown.
+        let timeouts = match self.system.custom_timeout().map(HumanDuration) {
+            Some(time) => format!("  stop: {{grace: {time}}}\n  ready_timeout: {time}\n"),
+            None => format!(
+                "  ready_timeout: {}\n",
+                HumanDuration(self.timing.stretch(READY_TIMEOUT.default.0))
+            ),
+        };
+        let timing = self.timing.yaml();
         // Older servers reject this key, so it is set only if a fault depends on it.
         let needs_scrubs = prepared_for.faults().any(Fault::needs_repair);
         let scrubs = if needs_scrubs { ", scrub_interval: 200ms" } else { "" };
         let yaml = format!(
             "version: 1\ncluster: {{name: NAME, host: 127.0.0.1, base_port: BASE_PORT}}\nnodes: \
-             [{nodes}]\nraft:\n  snapshot: {{entries: {entries}, bytes: {bytes}, trailing: {trailing}}}\nstorage: \
-             {{dir: 'n{{id}}', segment: 2MiB{scrubs}}}\nrunner:\n  logs: {{dir: logs}}\n{stop}"
+             [{nodes}]\nraft:\n{timing}  snapshot: {{entries: {entries}, bytes: {bytes}, trailing: {trailing}}}\nstorage: \
+             {{dir: 'n{{id}}', segment: 2MiB{scrubs}}}\nrunner:\n  logs: {{dir: logs}}\n{timeouts}"
         );
         let name = &self.scenario.name;
         ScratchCluster { dir: &self.dir, mark: MARKER, hint: DIR_HINT, yaml: &yaml, name, ids }

@@ -243,6 +243,9 @@ impl Findings {
         if let Some(version) = &self.run.version {
             environment.insert(&self.run.system.file.name, version.clone());
         }
+        if let Some(timing) = self.run.timing {
+            environment.insert("timing", timing.to_string());
+        }
         if let Some(others) = self.run.others_percent {
             environment.insert("other_programs", format!("{others} % of the CPU time"));
         }

@@ -14,6 +14,7 @@ use crate::events::Summary;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::record::FaultRecord;
 use crate::plan::Scenario;
+use crate::scenario::Timing;
 use crate::store_load::StoreHistory;
 use crate::store_load::deadline_clients::RequestLog;
 use crate::supervisor::HashComparison;
@@ -71,6 +72,8 @@ pub(crate) struct RunDescription {
     pub(crate) others_percent: Option<u32>,
     /// The system under test.
     pub(crate) system: System,
+    /// `None` for a third-party system.
+    pub(crate) timing: Option<Timing>,
     /// Whether the nodes have reported their terms.
     pub(crate) has_terms: bool,
     /// The version that the nodes reported, if it differs from this binary's.

@@ -148,14 +148,36 @@ fn a_scenario_without_faults_passes() {
     expect(0, start(&cluster, &["plan", "run/executed.yaml"]));
 }
 
+/// The file's own cluster is never started, so its data is safe.
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn both_runs_use_the_timing_of_the_cluster_file() {
+    let _permit = Permit::load();
+    let cluster = Cluster::supervised();
+    let file = "nodes: [{id: 1}, {id: 2}, {id: 3}]\nstorage: {dir: 'mine/n{id}'}\n\
+                raft: {election_timeout: 1500ms-2s, fast_failover: false}\n";
+    std::fs::write(cluster.path("slow.yaml"), file).unwrap();
+    let kill = KILL.replace("100ms", "500ms");
+    let printed = expect(0, start_run(&cluster, &kill, &["--against-calm", "-f", "slow.yaml"]));
+    let timing = "election timeout 1500ms-2s, heartbeat 50ms, fast failover off";
+    assert!(printed.contains(timing), "{printed}");
+    assert!(printed.contains("  followers wait for the election timeout\n"), "{printed}");
+    assert!(!cluster.path("mine").exists());
+
+    let chaos = results(&cluster, "run");
+    assert_eq!([&chaos, &chaos["calm"]].map(|run| &run["environment"]["timing"]), [timing; 2]);
+    let fault = &chaos["faults"][0];
+    assert_ne!(fault["leader_after"], fault["leader_before"], "the kill lasts until a failover");
+    let lasted_us =
+        fault["until_mono_us"].as_u64().unwrap() - fault["at_mono_us"].as_u64().unwrap();
+    assert!(lasted_us > 1_000_000, "{fault:#}");
+}
+
 #[test]
 fn a_comparison_needs_faults_and_new_clusters() {
     let cluster = Cluster::supervised();
     let printed = expect(2, start_run(&cluster, "duration: 1s\n", &["--against-calm"]));
     assert!(printed.contains("--against-calm needs faults"), "{printed}");
-    let printed =
-        expect(2, start_run(&cluster, KILL, &["--against-calm", "--config", "cluster.yaml"]));
-    assert!(printed.contains("--against-calm needs a new cluster"), "{printed}");
     assert!(!cluster.path("run").exists());
     std::fs::create_dir_all(cluster.path("run/calm/mine")).unwrap();
     let printed = expect(2, start_run(&cluster, KILL, &["--against-calm"]));
