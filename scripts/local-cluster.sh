@@ -9,7 +9,7 @@ Usage: scripts/local-cluster.sh [COMMAND] [-f FILE]
 Runs a cluster on this machine. `start` and `demo` build the binaries first,
 unless RAFT_BIN=DIR points to prebuilt ones.
 
-  demo [OPTIONS]  run a separate cluster under load, pause and kill its leader,
+  demo [OPTIONS]  run a separate cluster under load, break it in five ways,
                   check the result, and compare it with a fault-free baseline;
                   accepts `chaos-ctl run` options (see `demo --help`)
   start           start the nodes in the background, and wait until they are
@@ -22,8 +22,8 @@ unless RAFT_BIN=DIR points to prebuilt ones.
   logs [N]        show the logs of all nodes, or of node N
   clean [--yes]   list a stopped cluster's files; with --yes, remove them
 
-  -f FILE         cluster file, except for `demo` (default: $CLUSTER, or
-                  configs/cluster.yaml)
+  -f FILE         cluster file (default: $CLUSTER, or configs/cluster.yaml);
+                  `demo` uses only its timing and its number of nodes
 
 NODE: an ID, a list such as 1,3, leader, follower, any, minority, majority, all
 TEXT
@@ -166,7 +166,8 @@ demo() {
     build
     local option
     local place=()
-    local scenario=$here/scripts/demo.yaml
+    local scenario=failure-modes
+    local config=$cluster
     local home=$here
     local link=$here/.raft/demo-run
     if [[ -n "${RAFT_DEMO_DIR:-}" ]]; then place=(--dir "$RAFT_DEMO_DIR") home=$PWD link=; fi
@@ -174,24 +175,26 @@ demo() {
         case $option in
             --dir | --dir=*) place=() home=$PWD link= ;;
             --bin | --bin=*) home=$PWD ;; # The path may be relative.
+            --system | --system=*) if [[ -z $file ]]; then config=; fi ;; # It has its own settings.
             --rounds | --rounds=* | --duration | --duration=*) scenario=kill-leader ;; # These count only kills.
         esac
     done
     if [[ $bin != /* ]]; then bin=$PWD/$bin; fi
-    # Without --dir, the run uses .raft/run-kill-leader, and keeps any earlier failed run. Other tools may read the
+    # Without --dir, the run uses .raft/run-SCENARIO, and keeps any earlier failed run. Other tools may read the
     # results at .raft/demo-run.
     if [[ -n $link ]]; then
         mkdir -p "$here/.raft"
         if [[ -d $link && ! -L $link ]]; then mv "$link" "$link-$(date +%Y%m%d%H%M%S)"; fi
         # The demo works without the link, which a shared folder may not support.
-        ln -sfn "$home/.raft/run-kill-leader" "$link" || true
+        ln -sfn "$home/.raft/run-$scenario" "$link" || true
     fi
     # chaos-ctl prints its own path in the command to rerun the demo.
     if [[ $home == "$PWD" ]]; then bin=${bin#"$PWD"/}; fi
-    scenario=${scenario#"$home"/}
+    if [[ $config != /* && -e $config ]]; then config=$PWD/$config; fi
+    config=${config#"$home"/}
     cd -- "$home"
     # With `exec`, only chaos-ctl receives Ctrl-C, and the caller sees its exit code.
-    exec "$bin/chaos-ctl" run "$scenario" ${place[@]+"${place[@]}"} --against-calm "$@"
+    exec "$bin/chaos-ctl" run "$scenario" ${place[@]+"${place[@]}"} ${config:+-f "$config"} --against-calm "$@"
 }
 
 help() {
@@ -253,11 +256,7 @@ case $command in
         "$command"
         ;;
     logs) logs ${rest[@]+"${rest[@]}"} ;;
-    demo)
-        [[ -z $file ]] || fail '`demo` starts a separate cluster and does not accept a cluster file' \
-            '`chaos-ctl up -f FILE --kill-interval 15-30s` kills nodes in your own cluster'
-        demo ${rest[@]+"${rest[@]}"}
-        ;;
+    demo) demo ${rest[@]+"${rest[@]}"} ;;
     --chaos) fail 'unknown option `--chaos`' '`chaos-ctl up --kill-interval 15-30s` runs a cluster, and kills random nodes' ;;
     *) fail "unknown command \`$command\`" 'scripts/local-cluster.sh --help lists the commands' ;;
 esac

@@ -9,7 +9,8 @@ macro_rules! builtins {
 }
 
 /// The name and YAML source of each scenario, in listing order.
-pub(crate) const BUILTINS: [(&str, &str); 39] = builtins![
+pub(crate) const BUILTINS: [(&str, &str); 40] = builtins![
+    "failure-modes",
     "kill-leader",
     "kill-random",
     "kill-all",

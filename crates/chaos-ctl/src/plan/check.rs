@@ -12,7 +12,7 @@ use raft_console::yaml::Step::{Item, Key};
 use super::fault::Fault;
 use super::scenario::{LoadPlan, MaxDown, Scenario};
 use super::step::Condition;
-use super::target::TargetSelector;
+use super::target::{Target, TargetSelector};
 
 /// A validation error and its location in the file.
 #[derive(Debug)]
@@ -95,6 +95,9 @@ impl Scenario {
             );
             return error("nodes", &message);
         }
+        if self.nodes == 1 && self.needs_follower() {
+            return error("nodes", "a fault targets a follower, but a single node has none");
+        }
         if self.expect.answers_within.is_some_and(|limit| limit.0.is_zero() || WAIT_MAX < limit.0) {
             let at = [Key("expect"), Key("answers_within")];
             return Err(ScenarioError::new(at, "the deadline must be above 0, and at most a year"));
@@ -158,6 +161,13 @@ impl Scenario {
             }
         }
         Ok(())
+    }
+
+    /// A random step without a target is merely skipped, but steps in order must all run.
+    fn needs_follower(&self) -> bool {
+        let is_follower = |target: &TargetSelector| *target == Target::Follower.into();
+        self.random.as_ref().is_some_and(|random| random.in_order)
+            && self.faults().filter_map(Fault::target).any(is_follower)
     }
 
     fn takes_nodes_down(&self) -> bool {

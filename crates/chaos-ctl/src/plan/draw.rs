@@ -74,7 +74,12 @@ impl Plan {
         let is_allowed = |step: &Step| is_free || self.undrawn.contains(&step.fault.kind());
         let weight = |step: &Step| if is_allowed(step) { step.weight } else { 0 };
         let weights: Vec<u32> = random.faults.iter().map(weight).collect();
-        let index = weighted(&weights, self.rng.next_u64())?;
+        let mut index = weighted(&weights, self.rng.next_u64())?;
+        if random.in_order {
+            let eligible: Vec<usize> =
+                (0..weights.len()).filter(|index| weights[*index] > 0).collect();
+            index = eligible[self.drawn as usize % eligible.len()];
+        }
         let step = random.faults.into_iter().nth(index)?;
         let draw = self.draw_parameters(delay, step);
         self.drawn += 1;
@@ -256,6 +261,14 @@ schedule:
         let mut all = plan.schedule();
         all.extend(std::iter::from_fn(|| plan.draw()));
         all
+    }
+
+    #[test]
+    fn steps_in_order_take_turns() {
+        let mut plan = Plan::new(crate::plan::builtin("failure-modes").unwrap(), 7);
+        let kinds: Vec<_> =
+            std::iter::from_fn(|| plan.draw()).map(|draw| draw.fault.kind().name()).collect();
+        assert_eq!(kinds, ["kill", "kill", "power_loss", "partition", "kill"].repeat(3));
     }
 
     #[test]

@@ -133,7 +133,7 @@ pub(crate) enum MaxDown {
 /// Random faults.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields, expecting = "a mapping: every, faults, second_crash")]
+#[serde(deny_unknown_fields, expecting = "a mapping: every, faults, in_order, second_crash")]
 pub(crate) struct Random {
     /// The delay before each fault. It starts when the cluster is healthy again or, if faults may
     /// overlap, with the previous fault.
@@ -141,6 +141,9 @@ pub(crate) struct Random {
     /// The steps to choose from at random. Each step has exactly one fault.
     #[cfg_attr(test, schemars(transform = super::schema::without_time))]
     pub(crate) faults: Vec<Step>,
+    /// Whether the steps take turns in the listed order, regardless of their weights.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) in_order: bool,
     /// The probability that the targets of a fault crash just after they have recovered from it.
     /// They lose power if the scenario has power losses, and are killed otherwise.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -6,7 +6,7 @@ use std::process::{Command, Output};
 use test_support::{Cluster, built, finish, output, root, text, wait_for};
 
 use super::readme::shell;
-use super::support::{CHAOS_CTL, write_script};
+use super::support::write_script;
 
 /// Runs a command of the script.
 fn run_script(cluster: &Cluster, bin: &Path, command: &str) -> Output {
@@ -37,14 +37,18 @@ fn demo_uses_the_default_directory() {
     let here = |dir: &Path| dir.canonicalize().unwrap().display().to_string();
     let root = here(&root());
     let other = here(&cluster.path(""));
-    assert_eq!(demo(&[]), format!("{root}: run scripts/demo.yaml --against-calm\n"));
+    let expected = format!("{root}: run failure-modes -f configs/cluster.yaml --against-calm\n");
+    assert_eq!(demo(&[]), expected);
     let link = std::fs::read_link(format!("{root}/.raft/demo-run")).unwrap();
-    assert_eq!(link, Path::new(&root).join(".raft/run-kill-leader"));
-    let printed = demo(&["--dir", "mine", "--rounds", "2"]);
-    assert_eq!(printed, format!("{other}: run kill-leader --against-calm --dir mine --rounds 2\n"));
-    let mut plan = Command::new(CHAOS_CTL);
-    let plan = output(plan.args(["plan", "scripts/demo.yaml"]).current_dir(&root));
-    assert!(plan.status.success(), "{}", text(&plan.stderr));
+    assert_eq!(link, Path::new(&root).join(".raft/run-failure-modes"));
+    let expected = format!("{root}: run failure-modes --against-calm --system etcd\n");
+    assert_eq!(demo(&["--system", "etcd"]), expected);
+    std::fs::write(cluster.path("mine.yaml"), "").unwrap();
+    let expected = format!("{root}: run failure-modes -f {other}/mine.yaml --against-calm\n");
+    assert_eq!(demo(&["-f", "mine.yaml"]), expected);
+    let printed = demo(&["--dir", "mine", "--rounds", "2", "-f", "mine.yaml"]);
+    let expected = "run kill-leader -f mine.yaml --against-calm --dir mine --rounds 2";
+    assert_eq!(printed, format!("{other}: {expected}\n"));
 }
 
 #[test]

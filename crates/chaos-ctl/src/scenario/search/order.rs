@@ -46,6 +46,12 @@ const SIZES: [u16; 4] = [3, 3, 4, 5];
 
 const SKIPPED: &str = "excluded by --skip";
 
+/// The scenarios that a search can choose. `failure-modes` only measures faults that the others
+/// test.
+pub(super) fn candidates() -> impl Iterator<Item = &'static str> {
+    BUILTINS.into_iter().map(|(name, _)| name).filter(|name| *name != "failure-modes")
+}
+
 /// Returns the scenarios that apply to a system and this machine, most promising first, and a table
 /// that lists the others. `skipped` contains scenario and fault names.
 pub(super) fn applicable(
@@ -57,9 +63,8 @@ pub(super) fn applicable(
     let mut random = ChaCha8Rng::seed_from_u64(seed);
     let mut next = NEXT;
     next.shuffle(&mut random);
-    let all = BUILTINS.iter().map(|(name, _)| *name);
     let mut others: Vec<&str> =
-        all.filter(|name| !FIRST.contains(name) && !NEXT.contains(name)).collect();
+        candidates().filter(|name| !FIRST.contains(name) && !NEXT.contains(name)).collect();
     others.shuffle(&mut random);
 
     let mut scenarios = Vec::new();
@@ -230,7 +235,7 @@ mod tests {
     fn every_scenario_suits_our_server() {
         assert_eq!(
             applicable(&SystemFile::default(), &MachineLimits::default(), &[], 1).0.len(),
-            BUILTINS.len()
+            candidates().count()
         );
     }
 

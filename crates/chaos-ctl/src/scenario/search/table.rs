@@ -9,10 +9,10 @@ use chaos_files::results::Results;
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use super::order::candidates;
 use crate::events::{counted, grouped};
 use crate::exit::{ProgramExit, headline};
 use crate::output::TextWidth;
-use crate::plan::BUILTINS;
 use crate::system::{Promise, SystemFile};
 
 /// What the runs of a search have tested, and what they have proved.
@@ -49,7 +49,7 @@ impl Table {
             .blind_spots(system)
             .into_iter()
             .map(|(subject, reason)| (subject, reason.to_owned()));
-        let waiting = BUILTINS.map(|(name, _)| name).into();
+        let waiting = candidates().collect();
         Self {
             untested: untested.collect(),
             waiting,
@@ -177,11 +177,11 @@ impl Table {
             parts.push(format!("{inconclusive} inconclusive"));
         }
         parts.extend(self.unproven.iter().map(|promise| missing_proof(*promise).to_owned()));
-        if self.rows.len() < BUILTINS.len() {
+        if self.rows.len() < candidates().count() {
             parts.push(format!(
                 "{} of {} scenarios did not run",
-                BUILTINS.len() - self.rows.len(),
-                BUILTINS.len()
+                candidates().count() - self.rows.len(),
+                candidates().count()
             ));
         }
         parts.join("; ")
@@ -291,7 +291,11 @@ mod tests {
             table.add(&run(kind, exit));
             assert_eq!(table.exit(), verdict, "{}", table.summary());
         }
-        let not_run = format!("{} of {} scenarios did not run", BUILTINS.len() - 3, BUILTINS.len());
+        let not_run = format!(
+            "{} of {} scenarios did not run",
+            candidates().count() - 3,
+            candidates().count()
+        );
         assert_eq!(table.summary(), format!("4 runs; 1 inconclusive; {not_run}"));
     }
 }

@@ -206,7 +206,8 @@ fn search_without_a_violation_says_what_it_has_not_tested() {
         "not reached before the search ended",
     ];
     assert_output(&printed, &untested, &[]);
-    let all = test_support::root().join("configs/scenarios").read_dir().unwrap().count();
+    // A search never runs `failure-modes`.
+    let all = test_support::root().join("configs/scenarios").read_dir().unwrap().count() - 1;
     let others = all - 1;
     let verdict =
         format!("PASS star no violation in 1 run; {others} of {all} scenarios did not run");
