@@ -109,10 +109,8 @@ fn benchmark_reports_that_it_missed_the_faults() {
     };
     let report = bench(&["--kill-interval", "10m"], &|| true);
     assert!(report.contains("\nno fault occurred during this run"), "{report}");
-    assert!(report.contains("until chaos-ctl has killed a leader:\n"), "{report}");
-    assert!(report.contains(" bench --wait 1m --until-faults 1\n"), "{report}");
-    let report = bench(&["--kill-interval", "10m", "--kill-target", "follower"], &|| true);
-    assert!(report.contains("then run `chaos-ctl kill leader`"), "{report}");
+    assert!(report.contains("/chaos-ctl kill leader --restart-after 2s"), "{report}");
+    assert!(report.contains(" bench --wait 1m -z 12s\n"), "{report}");
 
     let is_over = || random_faults_are_over(&cluster);
     let report =

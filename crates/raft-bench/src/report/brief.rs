@@ -10,11 +10,18 @@ use super::{COLUMNS, chart, heading, phases, write_footer, write_problems, write
 /// rows of warnings and the next prompt.
 const ROWS_MAX: usize = 20;
 
+const DETAILS_HINT: &str = "--details adds a latency histogram, charts and CPU times\n";
+
 /// Internal to `raft-client`. Formats the report without details. `notes` are lines to show
 /// before the headline results.
 #[doc(hidden)]
 pub fn brief(summary: &Summary, notes: &str) -> String {
-    let mut out = report(summary, notes).expect("writing to a String cannot fail");
+    let render = |notes: &str| report(summary, notes).expect("writing to a String cannot fail");
+    let mut out = render(notes);
+    let has_spare_rows = rows(&out) + 2 <= ROWS_MAX;
+    if has_spare_rows && summary.phases.phases.is_empty() {
+        out = render(&format!("{notes}{DETAILS_HINT}"));
+    }
     phases::write(&mut out, &summary.phases, summary.true_failovers().len())
         .expect("writing to a String cannot fail");
     out
@@ -79,8 +86,7 @@ mod tests {
 cluster `demo` has 3 nodes; at the start, node n2 was the leader
 
 writes over time, 500 ms per character: # normal, . stopped briefly, - none sent
-     0s ######.#######.#########-                 at 0.02 s KILL n2 leader
-                                                    and 11 more
+     0s ######.#######.#########-                 faults: 12
 
 verify the last acknowledged write to each of 9 644 keys: 0 lost
   1 200 of these writes are from the warm-up
@@ -89,8 +95,9 @@ saved run
 
 successful requests  11 644 of 11 644
 requests per second  970 (the run took 12.0 s)
-average latency      10.3 ms (median 8.47 ms, maximum 1 362 ms)
+average latency      10.3 ms
 p99 latency          34.4 ms (99 % of requests completed within this time)
+percentiles, ms      p50 8.47  p90 15.7  p99 34.4  p99.9 361  max 1 362
 outages              2 outages, longest 361 ms, total 511 ms
 failovers            1 leader change, which took 361 ms
 retries              61 (requests that were sent again)

@@ -467,6 +467,13 @@ fn load_differences(
     for key in keys.into_iter().filter(is_relevant) {
         let [old, new] = [before, after].map(|load| load.get(key).cloned().unwrap_or_default());
         if old != new {
+            let [old, new] = [old, new].map(|value| match value {
+                Value::Null => "none".to_owned(),
+                Value::String(text) => text,
+                Value::Number(number) => number.as_f64().unwrap_or_default().to_string(),
+                other => other.to_string(),
+            });
+            let key = key.replace("_per_s", " per second").replace('_', " ");
             mismatches.push(format!("{key} {old} and {new}"));
         }
     }

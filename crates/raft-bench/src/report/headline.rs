@@ -23,6 +23,9 @@ pub(super) fn write(out: &mut String, summary: &Summary) -> fmt::Result {
     row("requests per second", format!("{rate} (the run took {})", span(summary.elapsed)))?;
     row("average latency", average(summary))?;
     row("p99 latency", p99(summary))?;
+    if summary.latency_us.count > 0 {
+        row("percentiles, ms", percentiles(summary))?;
+    }
     match (summary.class_without_success(), &summary.writes, &summary.reads) {
         (Some(class), ..) => row("outages", format!("unknown: no {class} succeeded"))?,
         (None, Some(writes), reads) => {
@@ -77,13 +80,24 @@ fn has_p99(summary: &Summary) -> bool {
 }
 
 fn average(summary: &Summary) -> String {
-    let Latency { count, mean, p50, max, .. } = summary.latency_us;
+    let Latency { count, mean, .. } = summary.latency_us;
     if count == 0 {
         return "-".to_owned();
     }
-    let [mean, median, max] = [mean, p50, max].map(three_digits);
     let qualifier = if has_p99(summary) { "" } else { " for the successful requests" };
-    format!("{mean} ms{qualifier} (median {median} ms, maximum {max} ms)")
+    format!("{} ms{qualifier}", three_digits(mean))
+}
+
+/// A percentile that falls on an unsuccessful request is unknown.
+fn percentiles(summary: &Summary) -> String {
+    let Latency { count, p50, p90, p99, p99_9, max, .. } = summary.latency_us;
+    let levels =
+        [("p50", 0.5, p50), ("p90", 0.1, p90), ("p99", 0.01, p99), ("p99.9", 0.001, p99_9)];
+    let levels = levels.map(|(name, tail_fraction, latency)| {
+        let is_known = has_percentile(count, summary.unsuccessful(), tail_fraction);
+        format!("{name} {}", if is_known { three_digits(latency) } else { "?".to_owned() })
+    });
+    format!("{}  max {}", levels.join("  "), three_digits(max))
 }
 
 fn p99(summary: &Summary) -> String {
@@ -126,7 +140,7 @@ mod tests {
     #[test]
     fn uncertain_results_are_marked() {
         type SummaryChange = fn(&mut Summary);
-        let table: [(SummaryChange, &str); 8] = [
+        let table: [(SummaryChange, &str); 9] = [
             (
                 |run| {
                     run.ops[PUT].ok = 0;
@@ -139,6 +153,7 @@ mod tests {
                 "11 644 of 11 845 (1 with unknown outcome, 200 never sent)\n",
             ),
             (|run| run.dropped = 200, "p99 latency          unknown: more than 1 % of"),
+            (|run| run.dropped = 200, "  p99 ?  p99.9 ?  max 1 362\n"),
             (|run| run.latency_us.count = 999, "34.4 ms (uncertain with so few requests)\n"),
             (|run| run.latency_us.count = 0, "average latency      -\np99 latency          -\n"),
             (|run| run.writes = None, "  none of 100 ms or more (longest pause: 20.0 ms)\n"),

@@ -83,7 +83,7 @@ fn write_impact(out: &mut String, phases: &[PhaseSummary], failovers: usize) -> 
     {
         writeln!(
             out,
-            "latency with a node down is not comparable, because writes go to fewer replicas"
+            "latency can fall with a node down: the others have less work and more CPU time"
         )?;
     }
     Ok(())
@@ -193,7 +193,7 @@ the cluster had fully recovered at 13.0 s, 3.00 s after the fault
             (|run| run.recoveries.push(run.recoveries[0]), "longest of 2 recoveries: 3.00 s"),
             (|run| run.recoveries.clear(), "healthy when the run ended"),
             (|run| run.phases[1].errors = 2, "10 requests; 2 did not succeed"),
-            (|run| run.phases[2].mean_us = Some(700), "not comparable"),
+            (|run| run.phases[2].mean_us = Some(700), "latency can fall"),
         ];
         for (change, expected) in table {
             let mut report = leader_kill();

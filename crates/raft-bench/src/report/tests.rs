@@ -66,8 +66,9 @@ verify 2 000 reads: 0 stale or wrong
 
 successful requests  11 644 of 11 645 (1 with unknown outcome)
 requests per second  970 (the run took 12.0 s)
-average latency      10.3 ms (median 8.47 ms, maximum 1 362 ms)
+average latency      10.3 ms
 p99 latency          34.4 ms (99 % of requests completed within this time)
+percentiles, ms      p50 8.47  p90 15.7  p99 34.4  p99.9 361  max 1 362
 outages              2 outages, longest 361 ms, total 511 ms
 failovers            1 leader change, which took 361 ms
 retries              61 (requests that were sent again)

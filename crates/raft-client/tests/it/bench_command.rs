@@ -75,6 +75,7 @@ fn details_are_opt_in() {
             "requests per second",
             "average latency",
             "p99 latency",
+            "percentiles, ms",
             "outages",
         ];
         assert!(names.starts_with(&expected), "{report}");

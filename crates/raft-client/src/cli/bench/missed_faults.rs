@@ -1,6 +1,8 @@
 //! Warns if `chaos-ctl` is injecting random faults, but the run saw no failover. The results would
 //! wrongly suggest that faults have no impact.
 
+use std::path::Path;
+
 use raft_bench::{Plan, Summary};
 
 /// Returns a note if the run saw no failover although `chaos-ctl` is injecting faults.
@@ -9,23 +11,35 @@ pub(super) fn note(plan: &Plan, summary: &Summary) -> Option<String> {
         return None;
     }
     let home = plan.events.as_ref()?.parent()?;
-    let will_kill_leader = raft_api::discovery::will_kill_leader(home)?;
+    // The value is missing unless random faults are enabled. Even if one of them will kill the
+    // leader, that may take minutes.
+    raft_api::discovery::will_kill_leader(home)?;
     let message = if summary.events.is_empty() {
         "no fault occurred during this run, although chaos-ctl is injecting random faults"
     } else {
         "the faults during this run caused no failover"
     };
-    let hint = if will_kill_leader {
-        "this command runs until chaos-ctl has killed a leader"
-    } else {
-        "start this command, then run `chaos-ctl kill leader` in another terminal"
-    };
     let args = std::env::args_os().map(|arg| arg.to_string_lossy().into_owned());
-    Some(format!("{message}\nhint: {hint}:\n  {}\n", until_failover(args)))
+    let bench = with_duration(args);
+    let kill = kill_leader(&bench);
+    let [kill, bench] = [kill, bench].map(shell_words::join);
+    Some(format!(
+        "{message}\nhint: to see a failover, paste these commands together:\n  (sleep 5; {kill}) &\n  \
+         {bench}\n"
+    ))
 }
 
-/// The user's command line, with a failover as the only stop condition, and any password removed.
-fn until_failover(args: impl Iterator<Item = String>) -> String {
+/// The command that briefly kills the leader of the cluster that `bench` uses.
+fn kill_leader(bench: &[String]) -> Vec<String> {
+    let client = Path::new(bench.first().map_or("", String::as_str));
+    let chaos_ctl = client.with_file_name("chaos-ctl").display().to_string();
+    let config = bench.windows(2).find(|pair| ["-f", "--config"].contains(&&*pair[0]));
+    let kill = ["kill", "leader", "--restart-after", "2s"].map(str::to_owned);
+    [&[chaos_ctl][..], &kill, config.unwrap_or_default()].concat()
+}
+
+/// The user's command line, with a duration as the only stop condition, and any password removed.
+fn with_duration(args: impl Iterator<Item = String>) -> Vec<String> {
     let mut args = args.flat_map(split_option).peekable();
     let mut kept: Vec<String> = Vec::new();
     while let Some(arg) = args.next() {
@@ -43,13 +57,14 @@ fn until_failover(args: impl Iterator<Item = String>) -> String {
             _ => kept.push(arg),
         }
     }
-    shell_words::join(kept) + " --until-faults 1"
+    kept.extend(["-z", "12s"].map(str::to_owned));
+    kept
 }
 
-/// Splits an argument such as `-z5s` into option and value, for the options that [`until_failover`]
-/// rewrites.
+/// Splits an argument such as `-z5s` into option and value, for the options that the hint
+/// rewrites or copies.
 fn split_option(arg: String) -> Vec<String> {
-    let prefixes = ["--requests=", "--duration=", "--user=", "-n", "-z"];
+    let prefixes = ["--requests=", "--duration=", "--user=", "--config=", "-n", "-z"];
     let split = |prefix: &&str| {
         Some((prefix.trim_end_matches('=').to_owned(), arg.strip_prefix(*prefix)?.to_owned()))
     };
@@ -72,8 +87,23 @@ mod tests {
             ("--user=me:secret bench --user you:secret", "--user me bench --user you"),
         ];
         for (typed, expected) in table {
-            let command = until_failover(typed.split(' ').map(str::to_owned));
-            assert_eq!(command, format!("{expected} --until-faults 1"));
+            let command = with_duration(typed.split(' ').map(str::to_owned));
+            assert_eq!(command.join(" "), format!("{expected} -z 12s"));
+        }
+    }
+
+    #[test]
+    fn kill_uses_the_same_directory_and_cluster_file() {
+        let table = [
+            ("raft-client bench", "chaos-ctl kill leader --restart-after 2s"),
+            (
+                "bin/raft-client --config=a bench",
+                "bin/chaos-ctl kill leader --restart-after 2s --config a",
+            ),
+        ];
+        for (typed, expected) in table {
+            let bench = with_duration(typed.split(' ').map(str::to_owned));
+            assert_eq!(kill_leader(&bench).join(" "), expected);
         }
     }
 }
