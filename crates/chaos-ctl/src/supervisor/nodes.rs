@@ -1,6 +1,7 @@
 //! Takes nodes down, detects exits, and restarts crashed nodes with exponential backoff.
 
 use std::collections::{BTreeSet, VecDeque};
+use std::os::unix::process::ExitStatusExt as _;
 use std::time::{Duration, Instant};
 
 use chaos_files::events::LeaderLoss;
@@ -19,6 +20,9 @@ use crate::system::adapter::Change;
 
 /// A node that crashes more often than this in a minute is not restarted.
 const CRASHES_MAX: usize = 5;
+
+const KILLED_EXTERNALLY: &str = "a SIGKILL from elsewhere may be the OOM killer's, so it counts as a crash \
+     (exit code 9); to inject one, use `chaos-ctl kill`";
 
 /// How to terminate nodes.
 #[derive(Clone, Copy, Debug)]
@@ -347,14 +351,19 @@ impl Supervisor {
         let delay = backoff(&mut node.crashes, now);
         node.phase = Phase::Down { since: now, restart: delay.map(|delay| now + delay) };
         self.has_crash_loop |= delay.is_none();
+        // A process cannot log a SIGKILL, so its last lines are unrelated.
+        let was_killed = exit.status.signal() == Some(Signal::SIGKILL as i32);
         self.journal.record(&Event::Crash {
             node: exit.id.0,
             pid: exit.identity.pid,
             uptime_us: micros(exit.uptime),
             cause: exit.cause(),
-            tail: exit.tail,
+            tail: if was_killed { Vec::new() } else { exit.tail },
             restart_us: delay.map(micros),
         });
+        if was_killed {
+            self.journal.record(&Event::note(KILLED_EXTERNALLY));
+        }
         // The fault timer restarts once the cluster is healthy.
         self.fault_timer.discard();
         self.expect_election(exit.id, now, LeaderLoss::Crash);
