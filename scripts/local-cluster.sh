@@ -194,7 +194,7 @@ demo() {
     config=${config#"$home"/}
     cd -- "$home"
     # With `exec`, only chaos-ctl receives Ctrl-C, and the caller sees its exit code.
-    exec "$bin/chaos-ctl" run "$scenario" ${place[@]+"${place[@]}"} ${config:+-f "$config"} --against-calm "$@"
+    exec "$bin/chaos-ctl" run "$scenario" ${place[@]+"${place[@]}"} ${config:+-f "$config"} --baseline "$@"
 }
 
 help() {

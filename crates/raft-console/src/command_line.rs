@@ -94,7 +94,7 @@ const COMMON_GUESSES: [(&str, &str); 6] = [
     ("--chaos", "'chaos-ctl up --kill-interval 15-30s' runs a cluster, and kills random nodes"),
     ("bench", "'raft-client bench -c 10 -n 10000' measures a running cluster"),
     ("dashboard", "'chaos-ctl up --dashboard' runs a cluster, and shows it in a browser"),
-    ("demo", "'chaos-ctl run kill-leader --against-calm' shows the cost of killing the leader"),
+    ("demo", "'chaos-ctl run failure-modes --baseline' shows what each kind of failure costs"),
     ("set", "'raft-client put KEY VALUE' writes a key"),
 ];
 

@@ -145,7 +145,7 @@ struct Serve {
     /// Join a running cluster instead of bootstrapping a new one
     ///
     /// With a new data directory, the node waits for `raft-client set-config` to add it, or to
-    /// bootstrap a cluster with `set-config --found`.
+    /// bootstrap a cluster with `set-config --bootstrap`.
     #[arg(long)]
     join: bool,
 

@@ -33,7 +33,7 @@ pub(super) struct RunArgs {
     ///
     /// The baseline runs afterwards, with the same workload and duration. Each run uses a new
     /// cluster. The verdict covers both runs.
-    #[arg(long)]
+    #[arg(long = "baseline", alias = "against-calm")]
     against_calm: bool,
     #[command(flatten)]
     selection: ScenarioArgs,
@@ -46,7 +46,7 @@ pub(super) struct RunArgs {
     set: Vec<(String, String)>,
     /// Use the cluster in this file with its existing data, instead of a new one
     ///
-    /// With --against-calm, both runs use new clusters with this file's timeouts, fast failover
+    /// With --baseline, both runs use new clusters with this file's timeouts, fast failover
     /// setting and number of nodes.
     #[arg(short = 'f', long, value_name = "FILE", help_heading = "Cluster")]
     config: Option<PathBuf>,
@@ -270,7 +270,7 @@ fn repro(run: &scenario::Run, scenario: &str, options: &[(&str, Option<String>)]
         argv.extend(value.into_iter().flat_map(|value| [option.to_owned(), value]));
     }
     let is_fresh = run.config.as_ref().is_some_and(|(_, fresh)| *fresh);
-    let flags = [("--tls", run.tls), ("--fresh", is_fresh), ("--against-calm", run.against_calm)];
+    let flags = [("--tls", run.tls), ("--fresh", is_fresh), ("--baseline", run.against_calm)];
     argv.extend(flags.iter().filter(|(_, is_set)| *is_set).map(|(flag, _)| (*flag).to_owned()));
     argv.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")
 }
@@ -329,7 +329,7 @@ impl RunArgs {
             check_data_can_be_kept(&scenario, config)?;
         }
         if self.against_calm && scenario.is_fault_free() {
-            let message = format!("--against-calm needs faults, but {} has none", scenario.name);
+            let message = format!("--baseline needs faults, but {} has none", scenario.name);
             return Err(Failure::usage(message));
         }
 

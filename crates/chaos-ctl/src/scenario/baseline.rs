@@ -1,4 +1,4 @@
-//! The baseline for `--against-calm`: the same workload on a second new cluster, without faults.
+//! The baseline for `--baseline`: the same workload on a second new cluster, without faults.
 //!
 //! It runs after the main run, whose duration is not known in advance because each fault waits for
 //! the cluster. Its files are in a subdirectory of the main run.

@@ -48,10 +48,10 @@ fn results(cluster: &Cluster, dir: &str) -> Value {
 fn same_workload_runs_with_and_without_faults() {
     let _permit = Permit::load();
     let cluster = Cluster::supervised();
-    let printed = expect(0, start_run(&cluster, KILL, &["--against-calm"]));
+    let printed = expect(0, start_run(&cluster, KILL, &["--baseline"]));
     assert_eq!(printed.matches(" killed; writes ").count(), 1, "{printed}");
     assert!(printed.contains("\n   1 ") && !printed.contains("SIGKILL"), "no events: {printed}");
-    assert!(printed.contains(" --seed 7 --bin ./my-server --against-calm\n"), "{printed}");
+    assert!(printed.contains(" --seed 7 --bin ./my-server --baseline\n"), "{printed}");
     let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
     let lines: Vec<&str> =
         printed.lines().skip_while(|line| words(line) != "baseline chaos change").collect();
@@ -110,7 +110,7 @@ fn same_workload_runs_with_and_without_faults() {
 fn interrupted_baseline_run_does_not_pass() {
     let _permit = Permit::load();
     let cluster = Cluster::supervised();
-    let child = start_run(&cluster, &KILL.replace("at: 0s", "at: 2s"), &["--against-calm", "-v"]);
+    let child = start_run(&cluster, &KILL.replace("at: 0s", "at: 2s"), &["--baseline", "-v"]);
     wait_for("the baseline run", || cluster.path("run/calm/load/lists.log").exists());
     assert_eq!(results(&cluster, "run")["verdict"], "INCONCLUSIVE", "the verdict is provisional");
     signal(&child, Signal::SIGINT);
@@ -121,7 +121,7 @@ fn interrupted_baseline_run_does_not_pass() {
 
     // The next run prints its fault long before it finishes. Interrupting it at that point skips
     // the baseline run, and the previous baseline is already deleted.
-    let mut child = start_run(&cluster, &format!("{KILL}duration: 1m\n"), &["--against-calm"]);
+    let mut child = start_run(&cluster, &format!("{KILL}duration: 1m\n"), &["--baseline"]);
     let mut lines = BufReader::new(child.stdout.as_mut().unwrap()).lines();
     assert!(lines.any(|line| line.unwrap().contains(" killed; writes ")));
     signal(&child, Signal::SIGINT);
@@ -158,7 +158,7 @@ fn both_runs_use_the_timing_of_the_cluster_file() {
                 raft: {election_timeout: 1500ms-2s, fast_failover: false}\n";
     std::fs::write(cluster.path("slow.yaml"), file).unwrap();
     let kill = KILL.replace("100ms", "500ms");
-    let printed = expect(0, start_run(&cluster, &kill, &["--against-calm", "-f", "slow.yaml"]));
+    let printed = expect(0, start_run(&cluster, &kill, &["--baseline", "-f", "slow.yaml"]));
     let timing = "election timeout 1500ms-2s, heartbeat 50ms, fast failover off";
     assert!(printed.contains(timing), "{printed}");
     assert!(printed.contains("  followers wait for the election timeout\n"), "{printed}");
@@ -176,10 +176,10 @@ fn both_runs_use_the_timing_of_the_cluster_file() {
 #[test]
 fn a_comparison_needs_faults_and_new_clusters() {
     let cluster = Cluster::supervised();
-    let printed = expect(2, start_run(&cluster, "duration: 1s\n", &["--against-calm"]));
-    assert!(printed.contains("--against-calm needs faults"), "{printed}");
+    let printed = expect(2, start_run(&cluster, "duration: 1s\n", &["--baseline"]));
+    assert!(printed.contains("--baseline needs faults"), "{printed}");
     assert!(!cluster.path("run").exists());
     std::fs::create_dir_all(cluster.path("run/calm/mine")).unwrap();
-    let printed = expect(2, start_run(&cluster, KILL, &["--against-calm"]));
+    let printed = expect(2, start_run(&cluster, KILL, &["--baseline"]));
     assert!(printed.contains("run/calm is not empty"), "{printed}");
 }

@@ -307,7 +307,7 @@ fn kubernetes_guide_certificates_match_the_manifest() {
     script.extend_from_slice(&commands("docs/guides/helm.md")[1..6]);
     script.push("sed '/^-/d' secret/n1.crt | base64 -d | tr -c 'a-z.*-' ' '".to_owned());
     script.push("for id in 1 2 3; do systemctl enable --now raft-server@$id; done".to_owned());
-    script.push("raft-client set-config --file cluster.yaml --found".to_owned());
+    script.push("raft-client set-config --file cluster.yaml --bootstrap".to_owned());
     script
         .push("raft-client --timeout 50s put greeting hello; raft-client get greeting".to_owned());
     let out = bash(&cluster, bin.parent().unwrap(), &script);

@@ -37,17 +37,17 @@ fn demo_uses_the_default_directory() {
     let here = |dir: &Path| dir.canonicalize().unwrap().display().to_string();
     let root = here(&root());
     let other = here(&cluster.path(""));
-    let expected = format!("{root}: run failure-modes -f configs/cluster.yaml --against-calm\n");
+    let expected = format!("{root}: run failure-modes -f configs/cluster.yaml --baseline\n");
     assert_eq!(demo(&[]), expected);
     let link = std::fs::read_link(format!("{root}/.raft/demo-run")).unwrap();
     assert_eq!(link, Path::new(&root).join(".raft/run-failure-modes"));
-    let expected = format!("{root}: run failure-modes --against-calm --system etcd\n");
+    let expected = format!("{root}: run failure-modes --baseline --system etcd\n");
     assert_eq!(demo(&["--system", "etcd"]), expected);
     std::fs::write(cluster.path("mine.yaml"), "").unwrap();
-    let expected = format!("{root}: run failure-modes -f {other}/mine.yaml --against-calm\n");
+    let expected = format!("{root}: run failure-modes -f {other}/mine.yaml --baseline\n");
     assert_eq!(demo(&["-f", "mine.yaml"]), expected);
     let printed = demo(&["--dir", "mine", "--rounds", "2", "-f", "mine.yaml"]);
-    let expected = "run kill-leader -f mine.yaml --against-calm --dir mine --rounds 2";
+    let expected = "run kill-leader -f mine.yaml --baseline --dir mine --rounds 2";
     assert_eq!(printed, format!("{other}: {expected}\n"));
 }
 

@@ -210,7 +210,7 @@ fn no_leader_reason(view: &ClusterView, goal: &[Member]) -> String {
     let responses: Vec<_> = goal.iter().map(|node| view.response_from(node)).collect();
     if responses.iter().all(|response| response.as_ref().is_ok_and(|node| is_unused(node))) {
         return "all nodes are empty, so there is no cluster. Restore a backup, or bootstrap an empty \
-             cluster with --found"
+             cluster with --bootstrap"
             .to_owned();
     }
     let reason = |response: Result<&NodeResponse, String>| match response {

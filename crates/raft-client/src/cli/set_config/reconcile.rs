@@ -40,7 +40,7 @@ pub(crate) struct ReconcileOptions {
 
     /// Like --reconcile, but first bootstrap a cluster if all nodes in the file respond and are
     /// empty.
-    #[arg(long, hide_short_help = true)]
+    #[arg(long = "bootstrap", alias = "found", hide_short_help = true)]
     found: bool,
 
     /// Like --reconcile, but only if there are members to remove.
