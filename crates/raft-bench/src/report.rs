@@ -228,14 +228,13 @@ fn write_availability(out: &mut String, summary: &Summary) -> fmt::Result {
         }
     }
     let gap = milliseconds(summary.longest_gap);
-    let failovers = summary.true_failovers();
-    let changes = failovers.iter().filter(|one| one.leader_before != one.leader_after).count();
+    let failovers = summary.true_failovers().len();
     let label = if summary.writes.is_some() { "write" } else { "read" };
     write!(out, "  longest time without a {label} {gap}")?;
     if summary.load.has_clients() {
         writeln!(out)
     } else {
-        writeln!(out, "   leader changes {changes}")
+        writeln!(out, "   failovers {failovers}")
     }
 }
 

@@ -236,7 +236,6 @@ impl PhaseTracker {
     /// Records a success that ends any wait.
     pub(crate) fn record_progress(&mut self, now: Duration) {
         self.advance(now);
-        // The response may have been sent before the quorum was lost.
         self.has_lost_quorum = self.current == Phase::NoQuorum;
     }
 
@@ -248,13 +247,19 @@ impl PhaseTracker {
 
     /// Assigns the pending results to a quorum loss, a failover or a possible outage that ends now.
     pub(crate) fn end_wait(&mut self, now: Duration, length: Duration, is_failover: bool) {
-        let wait = if self.has_lost_quorum {
+        // A response that arrives while there is no quorum was committed before it was lost.
+        let is_late_response = self.current == Phase::NoQuorum && !is_failover;
+        let wait = if self.has_lost_quorum && !is_late_response {
             Wait::NoQuorum
         } else if is_failover {
             Wait::Failover
         } else {
             Wait::Long { millis: length.as_millis() }
         };
+        self.assign_wait(wait, now, length);
+    }
+
+    fn assign_wait(&mut self, wait: Wait, now: Duration, length: Duration) {
         if wait == Wait::NoQuorum && self.quorum_losses.len() < RECOVERIES_MAX {
             self.quorum_losses.push(QuorumLoss { at: now.saturating_sub(length), length });
         }
@@ -305,7 +310,7 @@ impl PhaseTracker {
     pub(crate) fn finish(&mut self, end: Duration, outage: Option<Duration>) {
         match outage {
             Some(length) if self.has_lost_quorum => {
-                self.end_wait(end, length, false);
+                self.assign_wait(Wait::NoQuorum, end, length);
                 self.current = Phase::NoQuorum;
             }
             Some(_) => self.current = Phase::Outage,

@@ -371,7 +371,7 @@ fn counts(runs: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     rows
 }
 
-/// Shows the failovers, if a run has any. These rows have no verdict, because the outage rows
+/// Shows the failovers and quorum losses, if a run has any. These rows have no verdict, because the outage rows
 /// already cover their impact.
 fn failovers(runs: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     let outages = runs.map(|run| {
@@ -383,15 +383,21 @@ fn failovers(runs: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
         failovers.map(|failover| failover.outage_us).collect::<Vec<_>>()
     });
     let counts = outages.each_ref().map(|outages| outages.len() as u64);
-    if counts == [0, 0] {
-        return Vec::new();
-    }
     let longest = outages.map(|outages| outages.into_iter().max().unwrap_or(0));
     let row = |name, unit, values: [u64; 2]| {
         let row = ComparisonRow::new(name, unit, values.map(as_float).map(Estimate::single), noise);
         ComparisonRow { trend: Trend::NotCompared, may_be_worse: false, ..row }
     };
-    vec![row("failovers", Unit::Count, counts), row("longest failover", Unit::Micros, longest)]
+    let mut rows = Vec::new();
+    if counts != [0, 0] {
+        rows.push(row("failovers", Unit::Count, counts));
+        rows.push(row("longest failover", Unit::Micros, longest));
+    }
+    let losses = runs.map(|run| run.quorum_losses.len() as u64);
+    if losses != [0, 0] {
+        rows.push(row("quorum losses", Unit::Count, losses));
+    }
+    rows
 }
 
 /// Compares the latencies of each operation type.

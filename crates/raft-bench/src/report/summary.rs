@@ -254,9 +254,8 @@ impl Summary {
         self.wrong_client.as_ref().map(scripts::usage)
     }
 
-    /// Internal. The leader and term changes that did not follow a quorum loss.
-    #[doc(hidden)]
-    pub fn true_failovers(&self) -> Vec<&Failover> {
+    /// The leader and term changes that did not follow a quorum loss.
+    pub(crate) fn true_failovers(&self) -> Vec<&Failover> {
         let losses = &self.phases.quorum_losses;
         let is_quorum_loss = |failover: &Failover| {
             losses.iter().any(|loss| loss.is_same_wait(failover.at, failover.outage))

@@ -19,7 +19,7 @@ cluster `demo` has 3 nodes; at the start, node n2 was the leader
   3 retried writes were deduplicated by the session
   writes available 96.97%   2 outages, longest 361 ms, total 511 ms
   reads  available 100.00%   no outage
-  longest time without a write 361 ms   leader changes 1
+  longest time without a write 361 ms   failovers 1
 
 writes over time, 100 ms per character: # normal, . stopped briefly, X stopped
      0s ##############################.XXX######  at 3.02 s KILL n2 leader

@@ -10,7 +10,7 @@ use super::RunState;
 use crate::target::Target;
 
 /// The nodes are queried at this interval, once requests have waited for this long.
-const INTERVAL: Duration = Duration::from_millis(500);
+const INTERVAL: Duration = Duration::from_millis(100);
 
 /// Queries the nodes during each long wait, for as long as this future is polled.
 pub(super) async fn watch(run: &RunState) -> Infallible {

@@ -240,3 +240,21 @@ fn run_can_end_without_a_quorum() {
     assert_eq!(rows(&report), [(Phase::Before, 10, 10, 1), (Phase::NoQuorum, 900, 0, 0)]);
     assert_eq!(report.last_phase, Some(Phase::NoQuorum));
 }
+
+/// On a slow machine, a write that was committed just in time is acknowledged afterwards.
+#[test]
+fn late_response_does_not_end_a_quorum_loss() {
+    let mut run = Script::new();
+    run.health(Health::Healthy);
+    run.write(10, 1);
+    let committed = run.send(Kind::Put);
+    run.wait(150);
+    run.health(Health::NoQuorum);
+    run.wait(50);
+    run.succeed(Kind::Put, committed);
+    let blocked = run.send(Kind::Put);
+    run.wait(900);
+    run.health(Health::CatchingUp);
+    run.succeed(Kind::Put, blocked);
+    assert_eq!(run.finish().quorum_losses, [QuorumLoss { at: MS(210), length: MS(900) }]);
+}

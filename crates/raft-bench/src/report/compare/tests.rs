@@ -239,6 +239,17 @@ fn a_higher_rate_with_faults_is_noise_and_gets_no_cause() {
     assert!(text(960.0).contains("\nlongest failover                   0      361 ms       new\n"));
 }
 
+#[test]
+fn an_election_after_a_lost_quorum_is_not_compared_as_a_failover() {
+    let lost = whole(|json| {
+        let failover = json["failovers"][0].clone();
+        json["quorum_losses"] =
+            json!([{"at_us": failover["at_us"], "length_us": failover["outage_us"]}]);
+    });
+    let text = Comparison::of(&lost, &lost, NOISE).unwrap().text();
+    assert!(text.contains("\nquorum losses ") && !text.contains("failover"), "{text}");
+}
+
 /// The second run is twenty times as long, and has twenty times as much trouble.
 #[test]
 fn a_longer_run_is_not_worse_for_its_length() {

@@ -7,7 +7,7 @@ use raft_bench::{Plan, Summary};
 
 /// Returns a note if the run saw no failover although `chaos-ctl` is injecting faults.
 pub(super) fn note(plan: &Plan, summary: &Summary) -> Option<String> {
-    if !summary.true_failovers().is_empty() || plan.faults.is_some() {
+    if !summary.failovers.is_empty() || plan.faults.is_some() {
         return None;
     }
     let home = plan.events.as_ref()?.parent()?;
@@ -15,7 +15,7 @@ pub(super) fn note(plan: &Plan, summary: &Summary) -> Option<String> {
     // leader, that may take minutes.
     raft_api::discovery::will_kill_leader(home)?;
     let message = if summary.events.is_empty() {
-        "no fault occurred during this run, although chaos-ctl is injecting random faults"
+        "no fault occurred during this run: it ended before the next random fault"
     } else {
         "the faults during this run caused no failover"
     };

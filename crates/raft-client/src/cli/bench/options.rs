@@ -143,7 +143,7 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = LOAD, hide_short_help = true)]
     arrivals: Arrivals,
 
-    /// Stop one second after the Nth failover (a leader or term change).
+    /// Stop one second after the Nth leader or term change.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     until_faults: Option<u64>,
