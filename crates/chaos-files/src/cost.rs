@@ -138,7 +138,7 @@ impl fmt::Display for Cost {
             write!(f, "; {outage}")?;
         }
         if let Some(outage_us) = self.outage_after_us {
-            write!(f, "; after the fault, {}", WriteEffect::Stopped(outage_us))?;
+            write!(f, "; after the fault ended, {}", WriteEffect::Stopped(outage_us))?;
         }
         match self.leadership {
             Leadership::Unknown => Ok(()),

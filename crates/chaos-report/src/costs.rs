@@ -43,7 +43,7 @@ impl CostTable {
         };
         Some(Self {
             rows: modes.into_iter().map(|(name, faults)| row(name, faults)).collect(),
-            legend: format!("{medians}recovery is the time to catch up after a fault"),
+            legend: format!("{medians}recovery: from a fault's end until all nodes catch up"),
         })
     }
 }
@@ -100,7 +100,7 @@ fn explanation(fault: &FaultResult) -> String {
         let length_us = fault.until_mono_us.map(|until| until.saturating_sub(fault.at_mono_us));
         return match length_us.filter(|_| fault.gap_us.is_some()).map(HumanMicros) {
             Some(length) => {
-                format!("no write commits until the quorum returns, here after {length}")
+                format!("no write commits until the quorum is restored {length} later")
             }
             None => String::new(),
         };
@@ -108,7 +108,10 @@ fn explanation(fault: &FaultResult) -> String {
     let elections = fault.elections;
     let text = match fault.cause() {
         Cause::Nodes(..) if !fault.leader_hit && fault.leader_before.is_some() => {
-            "the others still form a quorum"
+            match fault.gap_us {
+                None => "the others still form a quorum",
+                Some(_) => "the others stall briefly, but still form a quorum",
+            }
         }
         Cause::Nodes(..) if fault.leader_hit && fault.leader_after == fault.leader_before => {
             "the same node leads again"

@@ -48,7 +48,13 @@ pub(super) struct RunArgs {
     ///
     /// With --baseline, both runs use new clusters with this file's timeouts, fast failover
     /// setting and number of nodes.
-    #[arg(short = 'f', long, value_name = "FILE", help_heading = "Cluster")]
+    #[arg(
+        short = 'f',
+        long,
+        value_name = "FILE",
+        hide_short_help = true,
+        help_heading = "Cluster"
+    )]
     config: Option<PathBuf>,
     /// With --config: wipe the data directories before starting
     #[arg(long, requires = "config", hide_short_help = true, help_heading = "Cluster")]

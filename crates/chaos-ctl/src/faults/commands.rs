@@ -274,6 +274,7 @@ impl FaultInjector {
         restart_after: Option<Duration>,
     ) -> String {
         self.manual.stopped.extend(stopped);
+        self.list.forget_pauses_of(stopped);
         let responsive = self.supervisor.members_responsive().len();
         let nodes = self.supervisor.members().len();
         let restart_hint = match restart_after {

@@ -58,7 +58,7 @@ impl FaultList {
         self.active.pop()
     }
 
-    /// Removes resumed nodes from the active manual and random pause faults, so that the expiry of
+    /// Removes resumed or stopped nodes from the active manual and random pause faults, so that the expiry of
     /// those faults no longer affects them. A fault with no nodes left is dropped.
     pub(super) fn forget_pauses_of(&mut self, resumed: &BTreeSet<NodeId>) {
         self.active.retain_mut(|active| {

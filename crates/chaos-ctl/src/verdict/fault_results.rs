@@ -186,8 +186,12 @@ mod tests {
             (1600, &[(1000, 1050)], "writes stopped for 50 ms or longer"),
             (2100, &[(1000, 1050)], "writes stopped for 50 ms"),
             // The stall moved the start of this outage from 1.8 s to after the fault.
-            (2100, &[(2100, 2500)], "is unknown; after the fault, writes stopped for 400 ms"),
-            (2100, &[(2450, 2500)], "no write outage; after the fault, writes stopped for 50 ms"),
+            (2100, &[(2100, 2500)], "is unknown; after the fault ended, writes stopped for 400 ms"),
+            (
+                2100,
+                &[(2450, 2500)],
+                "no write outage; after the fault ended, writes stopped for 50 ms",
+            ),
             (2100, &[(1300, 2500)], "writes stopped for 1.20 s or longer"),
             (1500, &[(1800, 1850)], "for 50 ms or longer starting 800 ms into the fault"),
         ];

@@ -106,7 +106,7 @@ fn commands_stop_start_and_pause_nodes() {
     let printed = cluster.succeed(&["kill", "leader", "--restart-after", "200ms"]);
     assert!(printed.starts_with(&format!("n{leader} leader, pid ")), "{printed}");
     assert!(printed.contains("SIGKILL; exited after"), "{printed}");
-    assert!(printed.contains("restarting 200 ms after the signal"), "{printed}");
+    assert!(printed.contains("restarting 200 ms after the fault"), "{printed}");
     cluster.wait_until_healthy();
     let printed = cluster.succeed(&["kill", "n1", "--signal", "abrt", "--restart-after", "0s"]);
     assert!(printed.contains("SIGABRT"), "{printed}");

@@ -319,8 +319,16 @@ fn command_dashboard_and_benchmark_agree_on_failover_time() {
     let bench = bench.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
     next(&mut stream, |event| event["ok"].as_u64() > Some(0));
 
-    let response = text(&cluster.run_chaos_ctl(&["kill", "leader"]).stdout);
+    let mut response = text(&cluster.run_chaos_ctl(&["kill", "leader"]).stdout);
     let on_page = cost_on_page(&mut stream);
+    // The command does not wait for a very slow failover. Its cost then follows in the event log.
+    if response.contains("; writes have been stopped for ") {
+        response = wait_for("the final cost", || {
+            let seen = events(&cluster.path(".raft/test/events.jsonl"));
+            let mut notes = seen.iter().filter_map(|event| event["text"].as_str());
+            notes.find(|note| cost_in(note).is_some()).map(str::to_owned)
+        });
+    }
     signal(&bench, Signal::SIGINT);
     let report = finish(bench).stdout;
     signal(&supervisor, Signal::SIGINT);
