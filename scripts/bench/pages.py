@@ -35,7 +35,7 @@ Parts = dict[str, Callable[[Run], str]]
 
 # The generated parts of each page, by their names.
 PAGES: dict[str, Parts] = {
-    "README.md": {"headline": tables.headline},
+    "README.md": {"headline": lambda run: tables.headline(run, with_outages=False)},
     PERFORMANCE: {
         "headline": tables.headline,
         "setup": tables.setup,

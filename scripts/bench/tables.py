@@ -260,7 +260,7 @@ def machine(run: Run) -> str:
     return table(["idle machine", "median, µs", "p99, µs"], rows)
 
 
-def headline(run: Run) -> str:
+def headline(run: Run, with_outages: bool = True) -> str:
     if not ("sustained" in run.steady_state and run.kills and run.large_kills and run.freezes):
         return ""
 
@@ -274,13 +274,15 @@ def headline(run: Run) -> str:
         [f"sustained write throughput, {HEADLINE.clients} clients on separate connections, etcd API", *sustained("per_s", "/s")],
         ["p99 latency under this load", *sustained("p99_ms", " ms")],
         ["peak memory of a node under this load", *sustained("peak_memory_mib", " MiB")],
+    ]
+    outage_rows: list[list[object]] = [
         ["write outage after the leader is killed", *outages(run.kills)],
         [f"… with {common.bytes_in_words(run.about['large_bytes'])} of data", *outages(run.large_kills)],
         ["write outage after the leader is paused", *outages(run.freezes)],
         ["… with etcd tuned to our 300 ms election timeout and a 100 ms client timeout", *outages(run.freezes, TUNED_WITH_CLIENT)],
     ]
     where = f"three nodes and their clients on one {run.about['machine']['cores']}-core machine"
-    return table([where, "this project", f"etcd {run.about['etcd']}"], rows)
+    return table([where, "this project", f"etcd {run.about['etcd']}"], rows + outage_rows if with_outages else rows)
 
 
 def report(run: Run) -> str:
