@@ -93,8 +93,8 @@ fn has_new_leader(fault: &FaultResult) -> bool {
     fault.leader_before.zip(fault.leader_after).is_some_and(|(before, after)| before != after)
 }
 
-/// Why the fault cost what it did. How the followers noticed the loss of the leader comes from their
-/// own counters, so it is not claimed for a system that has none.
+/// Why the fault cost what it did. How the followers noticed the loss of the leader comes from
+/// their own counters, so it is not claimed for a system that has none.
 fn explanation(fault: &FaultResult) -> String {
     if fault.lost_quorum {
         let length_us = fault.until_mono_us.map(|until| until.saturating_sub(fault.at_mono_us));

@@ -315,7 +315,7 @@ fn log_waiting(node: &NodeConfig) {
     tracing::info!(
         node = %id,
         "waiting to join a cluster: `raft-client set-config --add {}={address}` adds a new node. With \
-         --file, --reconcile also replaces a lost data directory, and --bootstrap bootstraps a cluster",
+         --file, --reconcile also replaces a lost data directory, and --bootstrap creates a cluster",
         id.0
     );
 }

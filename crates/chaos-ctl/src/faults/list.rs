@@ -58,8 +58,8 @@ impl FaultList {
         self.active.pop()
     }
 
-    /// Removes resumed or stopped nodes from the active manual and random pause faults, so that the expiry of
-    /// those faults no longer affects them. A fault with no nodes left is dropped.
+    /// Removes resumed or stopped nodes from the active manual and random pause faults, so that the
+    /// expiry of those faults no longer affects them. A fault with no nodes left is dropped.
     pub(super) fn forget_pauses_of(&mut self, resumed: &BTreeSet<NodeId>) {
         self.active.retain_mut(|active| {
             if active.is_from_scenario || !matches!(active.undo, Undo::Pause) {

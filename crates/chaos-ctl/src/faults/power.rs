@@ -79,7 +79,8 @@ impl FaultInjector {
         }
 
         self.supervisor.cut_power(&record.nodes, Some(downtime), view)?;
-        // Another fault may have made a node exit meanwhile. That node restarts on its own schedule.
+        // Another fault may have made a node exit meanwhile. That node restarts on its own
+        // schedule.
         let exited = record.nodes.extract_if(.., |id| !self.supervisor.is_frozen(*id)).collect();
         self.resume_syncs(&exited)?;
         // Do not tear the files of a node that rarely fsyncs: that would mask its lost writes.

@@ -17,7 +17,7 @@ use super::target::{Target, TargetSelector};
 pub(crate) enum Fault {
     /// Kills the node with SIGKILL and restarts it after the downtime.
     Kill(Kill),
-    /// The node goes silent without closing its connections, and restarts without its unsynced data.
+    /// The node goes silent without closing its connections, and loses its unsynced data.
     PowerLoss(Kill),
     /// Stops the node with SIGTERM and restarts it immediately.
     Restart(Restart),

@@ -194,8 +194,8 @@ impl Run {
         let scrubs = if needs_scrubs { ", scrub_interval: 200ms" } else { "" };
         let yaml = format!(
             "version: 1\ncluster: {{name: NAME, host: 127.0.0.1, base_port: BASE_PORT}}\nnodes: \
-             [{nodes}]\nraft:\n{timing}  snapshot: {{entries: {entries}, bytes: {bytes}, trailing: {trailing}}}\nstorage: \
-             {{dir: 'n{{id}}', segment: 2MiB{scrubs}}}\nrunner:\n  logs: {{dir: logs}}\n{timeouts}"
+             [{nodes}]\nraft:\n{timing}  snapshot: {{entries: {entries}, bytes: {bytes}, \
+             trailing: {trailing}}}\nstorage: {{dir: 'n{{id}}', segment: 2MiB{scrubs}}}\nrunner:\n  logs: {{dir: logs}}\n{timeouts}"
         );
         let name = &self.scenario.name;
         ScratchCluster { dir: &self.dir, mark: MARKER, hint: DIR_HINT, yaml: &yaml, name, ids }

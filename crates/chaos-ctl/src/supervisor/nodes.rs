@@ -21,8 +21,9 @@ use crate::system::adapter::Change;
 /// A node that crashes more often than this in a minute is not restarted.
 const CRASHES_MAX: usize = 5;
 
-const KILLED_EXTERNALLY: &str = "a SIGKILL from elsewhere may be the OOM killer's, so it counts as a crash \
-     (exit code 9); to inject one, use `chaos-ctl kill`";
+/// Explains why a `kill -9` fails the run.
+const KILLED_EXTERNALLY: &str = "a SIGKILL from elsewhere may be the OOM killer's, so it counts as \
+     a crash (exit code 9); to inject one, use `chaos-ctl kill`";
 
 /// How to terminate nodes.
 #[derive(Clone, Copy, Debug)]

@@ -190,8 +190,8 @@ fn baseline_table(results: &Results) -> String {
     comparison_lines(CALM_NAMES, &calm_figures(&results.json())).join("\n")
 }
 
-/// The cost of each failure mode, and the number of lost writes. Empty unless the purpose of the run
-/// is to measure them: it has a baseline, or it passed and sets no limits for outages.
+/// The cost of each failure mode, and the number of lost writes. Empty unless the purpose of the
+/// run is to measure them: it has a baseline, or it passed and sets no limits for outages.
 fn cost_table(results: &Results, width: TextWidth) -> String {
     let has_limits = results.checks.iter().any(|check| check.id == CheckId::ShortOutages);
     let is_measurement =

@@ -371,8 +371,8 @@ fn counts(runs: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     rows
 }
 
-/// Shows the failovers and quorum losses, if a run has any. These rows have no verdict, because the outage rows
-/// already cover their impact.
+/// Shows the failovers and quorum losses, if a run has any. These rows have no verdict, because the
+/// outage rows already cover their impact.
 fn failovers(runs: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     let outages = runs.map(|run| {
         let is_quorum_loss = |failover: &FailoverSummary| {

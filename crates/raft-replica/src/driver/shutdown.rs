@@ -21,8 +21,8 @@ pub(super) enum Shutdown {
 /// How long to drain pending requests after the leadership transfer.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How long a shutdown waits for a repair, which writes a snapshot of the whole state. It is shorter
-/// than Kubernetes' default grace period of 30 s.
+/// How long a shutdown waits for a repair, which writes a snapshot of the whole state. It is
+/// shorter than Kubernetes' default grace period of 30 s.
 const REPAIR_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// How long a leader tries to transfer leadership.

@@ -78,8 +78,8 @@ fn applications_let_a_slow_cluster_recover() {
 }
 
 /// In the first seed, a node recycles a truncated snapshot, and restoring the file must not
-/// lengthen it. In the second, a leader resets a match index and raises it again within one turn. In
-/// the third, a deleted spare must not reappear after its node has restarted. In the fourth, a
+/// lengthen it. In the second, a leader resets a match index and raises it again within one turn.
+/// In the third, a deleted spare must not reappear after its node has restarted. In the fourth, a
 /// deleted `IDENTITY.tmp` must. In the fifth, a running node must still see that its spare is gone.
 #[test]
 #[ignore = "long: scripts/check runs it"]

@@ -24,8 +24,8 @@ pub(super) fn note(plan: &Plan, summary: &Summary) -> Option<String> {
     let kill = kill_leader(&bench);
     let [kill, bench] = [kill, bench].map(shell_words::join);
     Some(format!(
-        "{message}\nhint: to see a failover, paste these commands together:\n  (sleep 5; {kill}) &\n  \
-         {bench}\n"
+        "{message}\nhint: to see a failover, paste these commands together:\n  \
+         (sleep 5; {kill}) &\n  {bench}\n"
     ))
 }
 
