@@ -1,14 +1,15 @@
-//! `chaos-ctl run`, `plan`, `replay` and `list` run and show scenarios.
+//! `chaos-ctl run`, `plan` and `list` run and show scenarios.
+
+mod replay;
 
 use std::path::{Path, PathBuf};
 
-use chaos_files::check::CheckId;
 use chaos_files::fault::FaultKind;
-use chaos_files::results::Results;
 use clap::Args;
-use raft_api::cluster::{ClusterSpec, TlsMode};
+use raft_api::cluster::ClusterSpec;
 use raft_console::units::HumanDuration;
 
+pub(super) use self::replay::ReplayArgs;
 use super::archive::archive;
 use super::cluster_args::ClusterArgs;
 use super::system_args::{self, name_and_value};
@@ -134,25 +135,6 @@ pub(super) struct PlanArgs {
     /// Show the scenario file instead
     #[arg(long, help_heading = "Output")]
     yaml: bool,
-}
-
-/// Replay a run, from its seed or with exactly the same faults
-#[derive(Debug, Args)]
-pub(super) struct ReplayArgs {
-    /// The run directory
-    #[arg(value_name = "RUN_DIR")]
-    run: PathBuf,
-    /// Inject the recorded faults, into the same nodes at the same times, instead of using the seed
-    #[arg(long)]
-    executed: bool,
-    /// The server binary
-    #[arg(long, value_name = "PATH")]
-    bin: Option<PathBuf>,
-    #[command(flatten)]
-    output: RunOutputArgs,
-    /// The directory for the new run [default: RUN_DIR-again]
-    #[arg(long, value_name = "DIR", help_heading = "Output")]
-    dir: Option<PathBuf>,
 }
 
 /// A scenario and its overrides.
@@ -475,56 +457,6 @@ fn plan_text(scenario: &Scenario, seed: u64, limit: usize, width: TextWidth) -> 
     let shows = width.fold(&shows, scenario.name.len() + 2);
     let faults = scenario::plan_lines(scenario, seed, limit).join("\n");
     format!("{shows}\nseed {seed}\n\n{faults}")
-}
-
-impl ReplayArgs {
-    pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
-        let name = if self.executed { "executed.yaml" } else { "scenario.yaml" };
-        let file = self.run.join(name);
-        let scenario = Scenario::load(&file).map_err(|error| {
-            let is_not_found = error.is_not_found();
-            let failure = Failure::from(error);
-            if is_not_found { failure.hint("RUN_DIR is the directory of a run") } else { failure }
-        })?;
-        let Some(seed) = scenario.seed else {
-            return Err(Failure::usage(format!("{} contains no seed", file.display())));
-        };
-        let default_dir = || {
-            let mut name = self.run.file_name().unwrap_or_default().to_owned();
-            name.push("-again");
-            self.run.with_file_name(name)
-        };
-        let dir = self.dir.clone().unwrap_or_else(default_dir);
-        let results = Results::of_run(&self.run).unwrap_or_default();
-        let name = results.system_file.clone().unwrap_or_else(|| results.system.name().to_owned());
-        let set: Vec<(String, String)> = results.settings.clone().into_iter().collect();
-        let system = SystemFile::load(&name, &set)?;
-        let against_calm = results.checks.iter().any(|check| check.id == CheckId::Calm);
-        let cluster = ClusterSpec::load(&self.run.join("cluster.yaml")).ok();
-        let mut run = scenario::Run {
-            scenario,
-            seed,
-            machine: MachineLimits::probe(&system, &dir)?,
-            dir,
-            config: None,
-            timing: cluster.as_ref().map(Timing::of).unwrap_or_default(),
-            ignored_config: None,
-            bin: self.bin.or_else(|| system.custom_server()),
-            system,
-            tls: cluster.is_some_and(|cluster| matches!(cluster.tls, TlsMode::On(_))),
-            env: Vec::new(),
-            against_calm,
-            excuses_busy_machine: true,
-            output: self.output.format(),
-            detail: self.output.detail(against_calm),
-            repro: String::new(),
-            feed: None,
-        };
-        let options = system_args::options(&name, &set).into_iter();
-        let options: Vec<_> = options.map(|(option, value)| (option, Some(value))).collect();
-        run.repro = repro(&run, &file.display().to_string(), &options);
-        Box::pin(run.run()).await
-    }
 }
 
 #[cfg(test)]
