@@ -12,6 +12,7 @@ mod scenario;
 mod schema;
 mod step;
 mod target;
+mod timing;
 
 pub(crate) use builtin::{BUILTINS, builtin};
 pub(crate) use draw::{Draw, Plan, RandomFaults};
@@ -22,3 +23,4 @@ pub(crate) use fault::{
 pub(crate) use scenario::{Expect, LoadPlan, MaxDown, NO_SNAPSHOTS, Scenario, default_snapshot};
 pub(crate) use step::{Condition, Step, Trigger};
 pub(crate) use target::{Choice, Target, down_max};
+pub(crate) use timing::Timing;

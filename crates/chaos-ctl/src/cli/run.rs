@@ -18,8 +18,8 @@ use crate::events::Format;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::machine::MachineLimits;
 use crate::output::{Output, TextWidth, invoked_name};
-use crate::plan::{BUILTINS, Scenario, builtin};
-use crate::scenario::{self, Timing};
+use crate::plan::{BUILTINS, Scenario, Timing, builtin};
+use crate::scenario;
 use crate::system::{self, SystemFile, quoted};
 use crate::verdict::check_text::ResultDetail;
 

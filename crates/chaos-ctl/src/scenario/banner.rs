@@ -2,11 +2,10 @@
 
 use std::path::Path;
 
-use super::Timing;
 use crate::NodeId;
 use crate::events::{HumanMicros, counted};
 use crate::output::TextWidth;
-use crate::plan::Scenario;
+use crate::plan::{Scenario, Timing};
 
 const RESTS: &str = "; writes pause half of the time, and outages are not measured then";
 

@@ -11,8 +11,8 @@ use super::{RunOutputArgs, repro};
 use crate::cli::system_args;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::machine::MachineLimits;
-use crate::plan::Scenario;
-use crate::scenario::{self, Timing};
+use crate::plan::{Scenario, Timing};
+use crate::scenario;
 use crate::system::SystemFile;
 
 /// Replay a run, from its seed or with exactly the same faults

@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_api::cluster::{ClusterSpec, settings};
 use raft_console::units::{DurationRange, HumanDuration};
 
-use crate::plan::Expect;
+use super::Expect;
 
 /// The settings of a cluster file that decide how long a failover takes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,7 +36,7 @@ impl Timing {
     }
 
     /// The lines for the `raft` section of a cluster file.
-    pub(super) fn yaml(self) -> String {
+    pub(crate) fn yaml(self) -> String {
         let Self { heartbeat, election_timeout, fast_failover } = self;
         let heartbeat = HumanDuration(heartbeat);
         format!(
@@ -47,12 +47,12 @@ impl Timing {
 
     /// Whether a failover can take longer than with the default settings, for which the built-in
     /// scenarios are written.
-    pub(super) fn is_slow(self) -> bool {
+    pub(crate) fn is_slow(self) -> bool {
         !self.fast_failover || settings::ELECTION_TIMEOUT.max() < self.election_timeout.max()
     }
 
     /// Stretches a time limit by as much as the election timeout exceeds its default.
-    pub(super) fn stretch(self, limit: Duration) -> Duration {
+    pub(crate) fn stretch(self, limit: Duration) -> Duration {
         let [own, default] = [self.election_timeout, settings::ELECTION_TIMEOUT]
             .map(|range| range.max().as_millis());
         let millis = limit.as_millis() * own.max(default) / default;
