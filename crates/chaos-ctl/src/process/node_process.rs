@@ -183,7 +183,7 @@ impl Process {
         matches!(self.state, ProcessState::Frozen(_))
     }
 
-    /// Suspends a running process for good. From now on, the node does not count as running.
+    /// Suspends a running process permanently. From now on, the node does not count as running.
     pub(crate) fn freeze(&mut self) {
         self.signal(Signal::SIGSTOP);
         if let ProcessState::Running(running) =

@@ -9,23 +9,25 @@ use tokio::time::{Instant, sleep};
 use super::RunState;
 use crate::target::Target;
 
-/// The nodes are queried at this interval, once requests have waited for this long.
+/// The interval between queries.
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// Queries the nodes during each long wait, for as long as this future is polled.
+/// Queries the nodes during each outage, for as long as this future is polled. Over a WAN, an
+/// ordinary request outlasts the interval, and queries would add to the measured load.
 pub(super) async fn watch(run: &RunState) -> Infallible {
     let Target::Raft(raft) = &run.target else { return std::future::pending().await };
     // The number of successes identifies a wait.
-    let long_wait = || {
+    let current_outage = || {
         let recorder = run.recorder();
-        let is_long = INTERVAL <= recorder.primary().current_wait(Instant::now());
-        (is_long && !recorder.phases.is_supervised()).then(|| recorder.primary().ok)
+        let primary = recorder.primary();
+        let is_outage = primary.is_outage(primary.current_wait(Instant::now()));
+        (is_outage && !recorder.phases.is_supervised()).then_some(primary.ok)
     };
     loop {
         sleep(INTERVAL).await;
-        let Some(wait) = long_wait() else { continue };
+        let Some(wait) = current_outage() else { continue };
         let leadership = Leadership::query(raft.client().clone()).await;
-        if leadership.lacks_quorum() && long_wait() == Some(wait) {
+        if leadership.lacks_quorum() && current_outage() == Some(wait) {
             run.recorder().phases.record_quorum_loss();
         }
     }

@@ -140,7 +140,8 @@ fn faults_during_an_outage_share_it() {
     tracker.record(2_000_000, &kill(2, Role::Leader));
     tracker.set_cluster_state(Leadership::NoQuorum, true);
     bench.record(&progress(2900, [1997, 1999], 901));
-    let (fault, title) = (FaultKind::Partition, "n3 cut off".to_owned());
+    let fault = FaultKind::Partition;
+    let title = "n3 cut off".to_owned();
     tracker.record(3_000_000, &Event::Fault { number: 1, fault, what: String::new(), title });
     let stopped = "n2 killed, then n3 cut off; writes have been stopped for 901 ms; no quorum";
     assert_eq!(latest(&tracker), stopped);
