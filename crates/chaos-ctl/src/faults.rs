@@ -37,9 +37,9 @@ mod simulated_disks;
 
 use std::future::Future;
 use std::pin::pin;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use self::active::{ActiveFault, Undo};
 use self::capabilities::Capabilities;

@@ -4,7 +4,7 @@ mod requests;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use chaos_files::states::Role;
 use futures_util::future::join_all;
@@ -12,7 +12,7 @@ use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_api::pb::{GetMessageTraceResponse, StatusResponse};
 use raft_api::status_warnings;
 use raft_sdk::health;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use self::requests::Requests;
 pub(crate) use self::requests::{REQUEST_TIMEOUT, SILENT_NODE_TIMEOUT};

@@ -21,14 +21,14 @@ mod states;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::future::Future;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::Context as _;
 use chaos_files::events::LeaderLoss;
 use chaos_files::progress::Health;
 use raft_api::cluster::ClusterSpec;
 use raft_sdk::health::StateHashes;
-use tokio::time::{sleep, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use self::cluster::{Cluster, ClusterSetup};
 use self::expected_exit::ExpectedExits;
@@ -284,7 +284,7 @@ impl Supervisor {
                 Ok(Turn::Again)
             }
             event = event => Ok(Turn::Happened(event)),
-            () = sleep_until(wake.into()) => Ok(Turn::Again),
+            () = sleep_until(wake) => Ok(Turn::Again),
         }
     }
 

@@ -6,15 +6,16 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, Write as _};
 use std::path::Path;
 use std::sync::Arc;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, SystemTime};
 
-use chaos_files::clock::monotonic_ns;
 use chaos_files::events::{Event, EventLine};
 use chaos_files::messages::MessageLine;
 use chaos_files::progress::BenchProgress;
 use chaos_files::states::StateLine;
 use raft_api::pb::GetTraceResponse;
+use tokio::time::Instant;
 
+use super::clock::monotonic_ns;
 use super::cost::CostTracker;
 use super::micros;
 use super::summary::Summary;

@@ -1,12 +1,13 @@
 //! The fault lifecycle, from injection to healing.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use chaos_files::cost::Leadership;
 use chaos_files::fault::{FaultKind, FaultOutcome};
 use raft_console::units::DurationRange;
 use tokio::task::JoinSet;
+use tokio::time::Instant;
 
 use super::FaultInjector;
 use super::bit_flip::CorruptFiles;

@@ -5,11 +5,12 @@
 //! the command specifies a restart delay.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use chaos_files::events::LeaderLoss;
 use chaos_files::fault::FaultKind;
 use nix::sys::signal::Signal;
+use tokio::time::Instant;
 
 use super::FaultInjector;
 use super::active::{ActiveFault, Undo};

@@ -3,12 +3,13 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use chaos_files::outage::{EFFECT_MAX_US, Window, WriteEffect};
 use chaos_files::progress::BenchProgress;
 use parking_lot::Mutex;
 use tokio::task::JoinSet;
+use tokio::time::Instant;
 
 use super::FaultInjector;
 use super::bench_listener::BenchListener;

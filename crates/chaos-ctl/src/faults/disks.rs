@@ -2,10 +2,11 @@
 //! power loss.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use chaos_files::disk::{Control, Ledger};
 use chaos_files::fault::FaultKind;
+use tokio::time::Instant;
 
 use super::FaultInjector;
 use super::active::{ActiveFault, Undo};

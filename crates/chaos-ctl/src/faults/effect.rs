@@ -4,7 +4,9 @@
 //! much longer to fail over, and a fault that is healed before then proves nothing.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use tokio::time::Instant;
 
 use super::FaultInjector;
 use super::active::fault_duration;

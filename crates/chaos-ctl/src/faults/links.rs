@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::num::NonZeroU64;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use chaos_net::partition::{self, Place};
 use chaos_net::{Counters, Cut, Hold, Link, Shape, Side, Stall};
 use raft_console::units::DurationRange;
+use tokio::time::Instant;
 
 use super::FaultInjector;
 use super::active::Undo;

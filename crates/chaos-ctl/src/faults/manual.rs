@@ -1,11 +1,12 @@
 //! Translates manual commands into link and disk faults.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use chaos_files::fault::FaultKind;
 use chaos_net::{Cut, Link, Shape, partition};
 use raft_console::units::DurationRange;
+use tokio::time::Instant;
 
 use super::FaultInjector;
 use super::active::{ActiveFault, Undo};

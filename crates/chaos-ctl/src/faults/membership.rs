@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 use std::future::Future;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use raft_sdk::{ChangeError, Client, Member, MemberRole, Options, Refused};
 use tokio::task::JoinSet;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::FaultInjector;
 use super::active::Undo;

@@ -1,7 +1,9 @@
 //! Resource faults: file descriptor exhaustion, and blocked log output.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use tokio::time::Instant;
 
 use super::FaultInjector;
 use super::active::Undo;

@@ -2,10 +2,11 @@
 //! killed, and their unsynced data is dropped before they restart.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, SystemTime};
 
 use chaos_files::fault::FaultKind;
 use chaos_intercept::PowerLossError;
+use tokio::time::Instant;
 
 use super::FaultInjector;
 use super::active::{ActiveFault, Undo};

@@ -1,9 +1,10 @@
 //! Checks that removed nodes do not become disruptive servers: they must learn of their removal,
 //! and stop campaigning.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use raft_api::pb::{GetConfigurationRequest, StatusResponse};
+use tokio::time::Instant;
 
 use super::FaultInjector;
 use crate::NodeId;

@@ -8,12 +8,12 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use crate::NodeId;
 use crate::system::status::NodeReport;
@@ -128,20 +128,20 @@ mod tests {
         requests.send(NODE, pending(), Duration::MAX).await.unwrap_err()
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_poll_waits_for_a_slow_node() {
         let requests = Requests::default();
         requests.send(NODE, slow_response(), Duration::MAX).await.unwrap();
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_node_that_hangs_delays_only_one_poll() {
         let requests = Requests::default();
         assert_eq!(poll_without_response(&requests).await, "no response within 2000 ms");
         assert_eq!(poll_without_response(&requests).await, "no response within 100 ms");
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_late_response_ends_the_silence() {
         let requests = Requests::default();
         requests.expect_silence(NODE);
@@ -151,7 +151,7 @@ mod tests {
         .await;
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_response_from_before_a_pause_does_not_end_the_silence() {
         let requests = Requests::default();
         let response = requests.spawn(NODE, slow_response());

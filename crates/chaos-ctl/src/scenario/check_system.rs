@@ -2,11 +2,11 @@
 //! cluster, tries each operation, runs the workload, restarts a node and cuts its links. It does
 //! not test the system's correctness.
 
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use chaos_files::fault::FaultOutcome;
 use raft_console::units::HumanDuration;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use super::start::StartedRun;
 use super::{Run, finish_clients};

@@ -43,9 +43,9 @@ impl ElectionCounts {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Instant;
 
     use raft_api::pb::StatusResponse;
+    use tokio::time::Instant;
 
     use super::*;
 

@@ -5,12 +5,12 @@ mod progress;
 
 use std::collections::VecDeque;
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use chaos_files::fault::FaultKind;
 use chaos_files::progress::is_rest;
 use raft_console::units::DurationRange;
-use tokio::time::{sleep, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use super::clients::Clients;
 use super::elections::ElectionCounts;
@@ -152,7 +152,7 @@ impl Engine {
                 return Ok(());
             }
             let wake = self.next_wake();
-            let end_reason = self.faults.drive(sleep_until(wake.into())).await?;
+            let end_reason = self.faults.drive(sleep_until(wake)).await?;
             self.check_can_continue(end_reason)?;
         }
     }

@@ -17,13 +17,13 @@ mod worker;
 
 use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::Context as _;
 use chaos_files::progress::PROGRESS_FILE;
 use chaos_files::results::Results;
 use raft_console::units::HumanDuration;
-use tokio::time::{MissedTickBehavior, interval};
+use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use self::dirs::{SearchDirs, has_node_data};
 use self::findings::Findings;

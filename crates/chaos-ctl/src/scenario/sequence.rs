@@ -2,7 +2,9 @@
 //! timing adapts to the system's timeouts.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use tokio::time::Instant;
 
 use crate::NodeId;
 use crate::faults::FaultInjector;

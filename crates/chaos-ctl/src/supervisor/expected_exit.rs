@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use chaos_files::fault::FaultKind;
+use tokio::time::Instant;
 
 use crate::process::node_process::Exit;
 

@@ -1,6 +1,8 @@
 //! Schedules the random faults of `chaos-ctl up`.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use tokio::time::Instant;
 
 use crate::events::micros;
 use crate::plan::{Draw, RandomFaults};

@@ -2,9 +2,9 @@
 //! revision) only after the workload has stopped.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::shutdown::ComparisonResult;
 use super::{HashComparison, Supervisor};

@@ -1,11 +1,11 @@
 //! Publishes cluster health, which benchmarks use to divide a run into phases.
 
 use std::collections::BTreeSet;
-use std::time::Instant;
 
 use chaos_files::cost::Leadership;
 use chaos_files::progress::{Health, HealthUpdate};
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 use super::{Phase, Supervisor};
 use crate::NodeId;

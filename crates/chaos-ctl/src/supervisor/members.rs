@@ -1,9 +1,10 @@
 //! Adds and removes nodes in a running cluster.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use nix::sys::signal::Signal;
+use tokio::time::Instant;
 
 use super::{MemberStatus, Node, Phase, Supervisor};
 use crate::NodeId;

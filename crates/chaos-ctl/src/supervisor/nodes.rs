@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeSet, VecDeque};
 use std::os::unix::process::ExitStatusExt as _;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use chaos_files::events::LeaderLoss;
 use chaos_files::states::Role;
 use nix::sys::signal::Signal;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use super::{Election, ExpectedExits, MemberStatus, Node, Phase, Supervisor};
 use crate::NodeId;

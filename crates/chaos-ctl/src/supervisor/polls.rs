@@ -1,8 +1,9 @@
 //! Polls the nodes to detect leader changes, completed catch-ups and state divergence.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use chaos_files::events::LeaderLoss;
+use tokio::time::Instant;
 
 use super::{Election, MemberStatus, Phase, Supervisor};
 use crate::NodeId;

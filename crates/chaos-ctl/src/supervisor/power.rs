@@ -5,10 +5,11 @@
 //! kills it only when the machine would start again.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use chaos_files::events::LeaderLoss;
 use nix::sys::signal::Signal;
+use tokio::time::Instant;
 
 use super::{ExitCause, Shutdown, Supervisor};
 use crate::NodeId;

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use raft_sdk::health::StateHashes;
-use tokio::time::sleep_until;
+use tokio::time::{Instant, sleep_until};
 
 use super::{Phase, Supervisor};
 use crate::NodeId;
@@ -232,7 +232,7 @@ impl Supervisor {
                         self.on_shutdown_exit(exit?);
                         false
                     }
-                    () = sleep_until(kill_deadline.into()), if !killed => true,
+                    () = sleep_until(kill_deadline), if !killed => true,
                 };
             if must_kill && !killed {
                 for id in self.cluster.ids() {

@@ -1,11 +1,11 @@
 //! Starts the nodes of a cluster and waits until it is ready.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use chaos_files::progress::Health;
 use raft_console::units::HumanDuration;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use super::{MemberStatus, Node, Phase, ReadyNodes, Supervisor};
 use crate::NodeId;

@@ -6,7 +6,7 @@ use std::ffi::OsString;
 use std::fmt::Debug;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use chaos_files::check::CheckId;
 use chaos_files::results::SystemKind;
@@ -15,6 +15,7 @@ use futures_util::future::BoxFuture;
 use nix::sys::signal::Signal;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_api::pb::GetMessageTraceResponse;
+use tokio::time::Instant;
 
 use super::benches::{Benches, WRITE_ONCE};
 use super::raft::contents::Contents;

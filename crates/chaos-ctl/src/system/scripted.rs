@@ -7,12 +7,12 @@ pub(crate) mod template_client;
 
 use std::ffi::OsString;
 use std::sync::Arc;
-use std::time::Instant;
 
 use chaos_files::check::CheckId;
 use futures_util::future::BoxFuture;
 use raft_api::cluster::ClusterSpec;
 use raft_console::numbers::counted;
+use tokio::time::Instant;
 
 use self::probes::{ProbePhase, Probes};
 use super::adapter::{Adapter, Change, Hashes, Observer, WarmUp, needs_raft_server};

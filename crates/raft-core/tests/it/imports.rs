@@ -17,7 +17,7 @@ const LAYERS: [(&str, &str); 3] = [
     ("raft-bench", "load < measure < target < check < report < run"),
     (
         "chaos-ctl",
-        "exit < output < process, plan < system, events, control < observe, store_load < supervisor < faults \
+        "exit < output < process, plan, events < system, control < observe, store_load < supervisor < faults \
          < verdict, dashboard < scenario < cli",
     ),
 ];

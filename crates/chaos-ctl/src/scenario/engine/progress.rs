@@ -1,9 +1,10 @@
 //! Waits for the operations that a verdict needs before the first fault and after the last one.
 
 use std::iter::repeat;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use chaos_files::outage::Window;
+use tokio::time::Instant;
 
 use super::{Engine, POLL_INTERVAL};
 use crate::events::{counted, micros, monotonic_us};

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use chaos_files::states::Role;
 use chaos_protocol::{Answer, Reply, Status};
+use tokio::time::Instant;
 
 use crate::NodeId;
 use crate::system::status::NodeReport;

@@ -5,19 +5,19 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use chaos_files::clock::monotonic_us;
 use chaos_files::progress::is_rest;
 use chaos_protocol::{Client, ClientError, Request};
 use parking_lot::{Mutex, MutexGuard};
 use raft_api::cluster::ClusterSpec;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
-use tokio::time::sleep_until;
+use tokio::time::{Instant, sleep_until};
 
 use super::probe_state::ProbeState;
 use crate::NodeId;
+use crate::events::monotonic_us;
 use crate::exit::Failure;
 use crate::system::{Operation, System, client_log};
 
@@ -165,7 +165,7 @@ impl NodeProbe {
                 let response = self.client.ask(&write).await?;
                 self.shared.state.lock().record_write(self.id, started, response);
             }
-            sleep_until((started + interval).into()).await;
+            sleep_until(started + interval).await;
         }
         Ok(())
     }

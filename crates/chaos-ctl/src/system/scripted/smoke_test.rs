@@ -1,11 +1,11 @@
 //! Smoke-tests a system's client before and after the nodes start. A broken client must be caught
 //! here, or its responses would be blamed on the nodes.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use chaos_protocol::{ANSWER_TIMEOUT, Answer, Client, Reply, Request};
 use raft_api::cluster::ClusterSpec;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::probes::{self, Probes, client_failure};
 use crate::exit::Failure;
