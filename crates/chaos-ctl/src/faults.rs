@@ -31,6 +31,7 @@ mod membership;
 mod node_limits;
 mod power;
 mod processes;
+pub(crate) mod proxies;
 pub(crate) mod record;
 mod removed_nodes;
 mod simulated_disks;

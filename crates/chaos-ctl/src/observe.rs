@@ -33,9 +33,13 @@ pub(crate) struct StatusPoller {
 impl StatusPoller {
     /// Creates a poller for a cluster. It connects and reconnects lazily.
     pub(crate) fn new(config: &ClusterSpec, system: &System) -> Result<Self, Failure> {
+        Ok(Self::with_observer(config, system.file.adapter().observer(system, config)?))
+    }
+
+    /// Creates a poller that queries the nodes through `observer`.
+    pub(crate) fn with_observer(config: &ClusterSpec, observer: Arc<dyn Observer>) -> Self {
         let nodes = config.nodes.iter().map(|node| node.id).collect();
-        let observer = system.file.adapter().observer(system, config)?;
-        Ok(Self { nodes, observer, requests: Arc::default() })
+        Self { nodes, observer, requests: Arc::default() }
     }
 
     /// Adds a node.

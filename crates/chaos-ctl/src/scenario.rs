@@ -10,6 +10,7 @@ mod engine;
 pub(crate) mod search;
 mod sequence;
 mod start;
+mod workload;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -23,9 +24,10 @@ use chaos_files::results::Results;
 use raft_api::cluster::ClusterSpec;
 
 use self::banner::Banner;
-use self::clients::{ClientSetup, Clients};
+use self::clients::ClientSetup;
 use self::engine::Engine;
 use self::start::{StartError, StartedRun};
+use self::workload::Workload;
 use crate::dashboard::Feed;
 use crate::events::{Format, HumanMicros, micros, monotonic_us};
 use crate::exit::{Failure, ProgramExit};
@@ -183,6 +185,18 @@ impl Run {
                 return Err(failure);
             }
         };
+        let finished = Box::pin(self.run_under_load(faults, Box::new(clients), cpu, &dir)).await?;
+        Ok(FinishedRun { _lock: lock, ..finished })
+    }
+
+    /// Injects the faults into a cluster whose clients have started, and evaluates the evidence.
+    async fn run_under_load(
+        &self,
+        mut faults: FaultInjector,
+        clients: Box<dyn Workload>,
+        cpu: Option<CpuTime>,
+        dir: &Path,
+    ) -> Result<FinishedRun, Failure> {
         let costs = &faults.supervisor.journal().costs;
         costs.prefer_bench(clients.list_pid());
         match std::fs::File::create(dir.join(PROGRESS_FILE)) {
@@ -191,10 +205,9 @@ impl Run {
         }
         faults.supervisor.journal().restart_clock(Duration::ZERO);
         let mut engine =
-            Engine::new(faults, clients, dir.clone(), self.scenario.clone(), self.seed);
+            Engine::new(faults, clients, dir.to_owned(), self.scenario.clone(), self.seed);
         let plan_result = engine.run_plan().await;
-        let finished = Box::pin(self.end(engine, plan_result, cpu, &dir)).await?;
-        Ok(FinishedRun { _lock: lock, ..finished })
+        Box::pin(self.end(engine, plan_result, cpu, dir)).await
     }
 
     fn client_setup(&self, program: PathBuf, dir: &Path) -> ClientSetup {
@@ -223,7 +236,7 @@ impl Run {
         let debug_build = engine.faults.supervisor.has_debug_build;
         engine.faults.supervisor.observe().await;
         let (clients, client_error) =
-            finish_clients(&mut engine.faults, &mut engine.clients, recovery, dir).await;
+            finish_clients(&mut engine.faults, engine.clients.as_mut(), recovery, dir).await;
         engine.faults.capabilities.record_writes_outside_disks(since);
 
         let hashes = engine.faults.supervisor.compare(COMPARE_TIMEOUT).await;
@@ -385,7 +398,7 @@ async fn recover(
 /// killed, but completed reports are still used.
 async fn finish_clients(
     faults: &mut FaultInjector,
-    clients: &mut Clients,
+    clients: &mut dyn Workload,
     recovery: Recovery,
     dir: &Path,
 ) -> (ClientResults, Option<Failure>) {

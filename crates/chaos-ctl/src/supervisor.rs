@@ -17,6 +17,7 @@ mod power;
 mod shutdown;
 mod start;
 mod states;
+mod supervised;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::future::Future;
@@ -43,6 +44,7 @@ pub(crate) use expected_exit::ExpectedExit;
 pub(crate) use fault_timer::FaultTimer;
 pub(crate) use nodes::{ExitCause, ExitedNode, Shutdown};
 pub(crate) use shutdown::{COMPARE_TIMEOUT, HashComparison, Recovery, describe_leftovers};
+pub(crate) use supervised::Supervised;
 
 /// A cluster's nodes and their last known state.
 #[derive(Debug)]
@@ -189,7 +191,16 @@ impl Supervisor {
     ) -> Result<Self, Failure> {
         let signals = Signals::listen().context("could not listen for signals")?;
         let poller = StatusPoller::new(&config, &setup.system)?;
-        let cluster = Cluster::prepare(config, setup).await?;
+        Self::new(Cluster::prepare(config, setup).await?, poller, signals, format)
+    }
+
+    /// Creates the supervisor of a cluster whose nodes have not been started.
+    pub(crate) fn new(
+        cluster: Cluster,
+        poller: StatusPoller,
+        signals: Signals,
+        format: Format,
+    ) -> Result<Self, Failure> {
         let events = cluster.run_dir().events();
         let journal = Journal::open(&events, format, Output::live()).map_err(|error| {
             Failure::usage(format!("could not open {}: {error}", events.display()))

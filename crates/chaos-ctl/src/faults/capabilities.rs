@@ -12,6 +12,7 @@ use chaos_net::Net;
 use raft_api::cluster::ClusterSpec;
 
 use super::machine::MachineLimits;
+use super::proxies::Proxies;
 use super::simulated_disks::SimulatedDisks;
 use crate::NodeId;
 use crate::exit::Failure;
@@ -27,7 +28,7 @@ pub(super) const NO_FAKETIME: &str =
 #[derive(Debug, Default)]
 pub(crate) struct Capabilities {
     /// The link proxies, one set per peer port.
-    pub(crate) nets: Vec<Net>,
+    pub(crate) nets: Vec<Box<dyn Proxies>>,
     /// Whether each node runs under a launcher, a wrapper process that intercepts its connections
     /// and fsyncs. Such a node may send in either direction over a connection, and may leave some
     /// links unused.
@@ -131,7 +132,7 @@ impl Capabilities {
             let dial = format!("{}={address}", link.to);
             self.extra(link.from).args.extend([OsString::from("--dial"), dial.into()]);
         }
-        self.nets.push(net);
+        self.nets.push(Box::new(net));
         Ok(())
     }
 
@@ -158,7 +159,7 @@ impl Capabilities {
                     .map_err(|error| Failure::usage(format!("could not start a proxy: {error}")))?;
                 self.extra(link.from).launcher.redirects.insert(target.port(), proxy);
             }
-            self.nets.push(net);
+            self.nets.push(Box::new(net));
         }
         if needs_disk {
             let mut disks = SimulatedDisks::prepare(&dir.join("disks"), ids, seed)?;

@@ -12,6 +12,7 @@ use tokio::time::Instant;
 use super::FaultInjector;
 use super::active::Undo;
 use super::processes::with_roles;
+use super::proxies::LinkState;
 use super::record::FaultRecord;
 use crate::NodeId;
 use crate::events::id_list;
@@ -182,14 +183,13 @@ impl FaultInjector {
         let shape = |link| {
             if is_one_way { desired(link) } else { two_way(desired(link), desired(reverse(link))) }
         };
+        let state_of = |link| LinkState {
+            shape: shape(link),
+            hold: faults.iter().find_map(|fault| fault.holds.get(&link)).copied(),
+            lag: faults.iter().find_map(|fault| fault.lags.get(&link)).copied(),
+        };
         for net in &self.capabilities.nets {
-            net.hold(|link| faults.iter().find_map(|fault| fault.holds.get(&link)).copied());
-            net.lag(|link| faults.iter().find_map(|fault| fault.lags.get(&link)).copied());
-            let current = |link| net.status(link).map(|status| status.shape);
-            let all = net.names().into_iter().map(|link| (link, shape(link)));
-            let changed: Vec<(Link, Shape)> =
-                all.filter(|(link, shape)| current(*link) != Some(*shape)).collect();
-            net.shape_each(&changed).await.map_err(anyhow::Error::from)?;
+            net.apply(&state_of).await.map_err(anyhow::Error::from)?;
         }
         Ok(())
     }

@@ -160,11 +160,6 @@ impl Process {
         &self.launch_spec.log
     }
 
-    /// The file in which the node reports why it exited.
-    pub(crate) fn exit_report(&self) -> ExitReport {
-        ExitReport::for_log(&self.launch_spec.log)
-    }
-
     /// The process identity, while the node is running.
     pub fn identity(&self) -> Option<&ProcessIdentity> {
         match &self.state {
@@ -207,7 +202,7 @@ impl Process {
     /// Starts the process. The node must be stopped.
     pub async fn start(&mut self, spawner: &Spawner) -> io::Result<()> {
         assert!(matches!(self.state, ProcessState::Stopped), "{} still has a process", self.id);
-        self.exit_report().remove();
+        ExitReport::for_log(self.log()).remove();
         let log = open_log(&self.launch_spec.log)?;
         let log_start = log.metadata()?.len();
         let program = self.launch_spec.program.clone();

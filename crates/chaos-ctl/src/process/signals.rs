@@ -1,31 +1,44 @@
 //! Handles the signals that stop a run.
 
-use std::io;
+use std::pin::Pin;
+use std::{fmt, io};
 
-use futures_util::FutureExt as _;
+use futures_util::{FutureExt as _, Stream, StreamExt as _, stream};
 use raft_console::signals::{StopRequests, ignores_hangup};
-use tokio::signal::unix::{Signal, SignalKind, signal};
+use tokio::signal::unix::{SignalKind, signal};
 
 /// Receives SIGINT (Ctrl-C), SIGTERM, and SIGHUP, which the kernel sends when the terminal is
 /// closed. Each signal may arrive more than once.
-#[derive(Debug)]
 pub(crate) struct Signals {
-    interrupt: Signal,
-    terminate: Signal,
-    /// `None` if the process was started with SIGHUP ignored, as under `nohup`.
-    hang_up: Option<Signal>,
+    received: Pin<Box<dyn Stream<Item = &'static str> + Send + Sync>>,
     requests: StopRequests<&'static str>,
     /// A signal that has been received but not yet handled.
     pending: Option<&'static str>,
 }
 
 impl Signals {
-    /// Installs the handlers, after which these signals no longer terminate the process.
+    /// Installs the handlers, after which these signals no longer terminate the process. If the
+    /// process was started with SIGHUP ignored, as under `nohup`, it keeps ignoring that signal.
     pub(crate) fn listen() -> io::Result<Self> {
-        let hang_up = if ignores_hangup() { None } else { Some(signal(SignalKind::hangup())?) };
-        let interrupt = signal(SignalKind::interrupt())?;
-        let terminate = signal(SignalKind::terminate())?;
-        Ok(Self { interrupt, terminate, hang_up, requests: StopRequests::default(), pending: None })
+        let named = |kind, name| {
+            let mut signal = signal(kind)?;
+            io::Result::Ok(stream::poll_fn(move |cx| signal.poll_recv(cx)).map(move |()| name))
+        };
+        let mut all = stream::SelectAll::new();
+        all.push(named(SignalKind::interrupt(), "SIGINT")?);
+        all.push(named(SignalKind::terminate(), "SIGTERM")?);
+        if !ignores_hangup() {
+            all.push(named(SignalKind::hangup(), "SIGHUP")?);
+        }
+        Ok(Self::from_stream(all))
+    }
+
+    /// Receives the names of signals from a stream.
+    pub(crate) fn from_stream(
+        names: impl Stream<Item = &'static str> + Send + Sync + 'static,
+    ) -> Self {
+        let received = Box::pin(names.chain(stream::pending()));
+        Self { received, requests: StopRequests::default(), pending: None }
     }
 
     /// Waits for the next signal and returns its name. This method is cancel safe.
@@ -34,7 +47,7 @@ impl Signals {
             return name;
         }
         loop {
-            let name = self.receive().await;
+            let name = self.received.next().await.expect("the stream never ends");
             if self.requests.is_new(name) {
                 return name;
             }
@@ -51,18 +64,10 @@ impl Signals {
     pub(crate) fn take(&mut self) -> Option<&'static str> {
         self.next().now_or_never()
     }
+}
 
-    async fn receive(&mut self) -> &'static str {
-        let hang_up = async {
-            match &mut self.hang_up {
-                Some(hang_up) => hang_up.recv().await,
-                None => std::future::pending().await,
-            }
-        };
-        tokio::select! {
-            _ = self.interrupt.recv() => "SIGINT",
-            _ = self.terminate.recv() => "SIGTERM",
-            _ = hang_up => "SIGHUP",
-        }
+impl fmt::Debug for Signals {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Signals").field("pending", &self.pending).finish_non_exhaustive()
     }
 }

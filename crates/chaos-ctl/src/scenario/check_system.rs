@@ -9,6 +9,7 @@ use raft_console::units::HumanDuration;
 use tokio::time::{Instant, sleep};
 
 use super::start::StartedRun;
+use super::workload::Workload as _;
 use super::{Run, finish_clients};
 use crate::NodeId;
 use crate::events::{HumanMicros, counted, micros, monotonic_us};

@@ -11,7 +11,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use chaos_files::outage::SHORT_PAUSE_US;
+use futures_util::future::LocalBoxFuture;
 
+use super::workload::Workload;
 use crate::NodeId;
 use crate::events::cost::CostTracker;
 use crate::exit::Failure;
@@ -155,38 +157,34 @@ impl Clients {
         self.registers.iter_mut().chain([&mut self.lists])
     }
 
-    /// The number of benchmarks.
-    pub(crate) fn benches(&self) -> usize {
-        1 + usize::from(self.registers.is_some())
-    }
-
     /// Whether a benchmark is still starting its clients, and has not sent any requests.
     pub(crate) fn are_starting(&mut self, costs: &CostTracker) -> bool {
         self.failure().is_none() && costs.responses().len() < self.benches()
     }
+}
 
-    /// The PID of the list client, whose write gaps determine the cost of a fault.
-    pub(crate) fn list_pid(&self) -> Option<i32> {
+impl Workload for Clients {
+    fn benches(&self) -> usize {
+        1 + usize::from(self.registers.is_some())
+    }
+
+    fn list_pid(&self) -> Option<i32> {
         self.lists.bench.pid()
     }
 
-    /// Signals the [`StoreLoad`] to start sending requests.
-    pub(crate) fn start_store_load(&self, zero_us: u64) {
+    fn start_store_load(&self, zero_us: u64) {
         self.store.iter().for_each(|store| store.begin(zero_us));
     }
 
-    /// Aborts the [`StoreLoad`].
-    pub(crate) fn abort_store_load(&self) {
+    fn abort_store_load(&self) {
         self.store.iter().for_each(StoreLoad::abort);
     }
 
-    /// Directs future [`StoreLoad`] requests to these nodes.
-    pub(crate) fn set_members(&self, members: &[NodeId]) {
+    fn set_members(&self, members: &[NodeId]) {
         self.store.iter().for_each(|store| store.set_members(members));
     }
 
-    /// The error if a benchmark has exited. They should run until stopped.
-    pub(crate) fn failure(&mut self) -> Option<Failure> {
+    fn failure(&mut self) -> Option<Failure> {
         for RunningBench { bench, files } in self.all_benches() {
             if bench.has_exited() {
                 return bench.failure(files);
@@ -195,38 +193,37 @@ impl Clients {
         None
     }
 
-    /// Asks all clients to stop issuing operations, and to report.
-    pub(crate) fn finish(&mut self) {
+    fn finish(&mut self) {
         self.all_benches().for_each(|running| running.bench.finish());
         self.store.iter().for_each(StoreLoad::finish);
     }
 
-    /// Waits until all clients have exited.
-    pub(crate) async fn wait(&mut self) {
-        for RunningBench { bench, .. } in self.all_benches() {
-            if !bench.has_exited() {
-                bench.wait().await;
+    fn wait(&mut self) -> LocalBoxFuture<'_, ()> {
+        Box::pin(async {
+            for RunningBench { bench, .. } in self.all_benches() {
+                if !bench.has_exited() {
+                    bench.wait().await;
+                }
             }
-        }
-        if let Some(store) = &mut self.store {
-            store.wait().await;
-        }
+            if let Some(store) = &mut self.store {
+                store.wait().await;
+            }
+        })
     }
 
-    /// Kills all clients. The processes write no report.
-    pub(crate) async fn kill(&mut self) {
-        for RunningBench { bench, .. } in self.all_benches() {
-            bench.kill().await;
-        }
-        if let Some(store) = &mut self.store {
-            store.abort();
-            store.wait().await;
-        }
+    fn kill(&mut self) -> LocalBoxFuture<'_, ()> {
+        Box::pin(async {
+            for RunningBench { bench, .. } in self.all_benches() {
+                bench.kill().await;
+            }
+            if let Some(store) = &mut self.store {
+                store.abort();
+                store.wait().await;
+            }
+        })
     }
 
-    /// Returns the client reports, and the reason if one is missing. Also saves the store
-    /// workload's history.
-    pub(crate) fn results(&self) -> (ClientResults, Option<Failure>) {
+    fn results(&self) -> (ClientResults, Option<Failure>) {
         let result = |running: &RunningBench| match running.bench.result(&running.files) {
             Ok(report) => (Some(report), None),
             Err(failure) => (None, Some(failure)),

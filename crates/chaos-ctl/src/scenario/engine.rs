@@ -12,10 +12,10 @@ use chaos_files::progress::is_rest;
 use raft_console::units::DurationRange;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::clients::Clients;
 use super::elections::ElectionCounts;
 use super::sequence::{NextStep, Sequence};
 use super::timing_in_use;
+use super::workload::Workload;
 use crate::events::monotonic_us;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
@@ -32,7 +32,7 @@ use crate::verdict::reporter::FaultReporter;
 #[derive(Debug)]
 pub(crate) struct Engine {
     pub(crate) faults: FaultInjector,
-    pub(crate) clients: Clients,
+    pub(crate) clients: Box<dyn Workload>,
     pub(crate) reporter: FaultReporter,
     /// When the workload started, on the monotonic clock. All reported times are relative to this.
     pub(crate) start_us: u64,
@@ -85,7 +85,7 @@ const SEQUENCE_POLL_INTERVAL: Duration = Duration::from_millis(4);
 impl Engine {
     pub(crate) fn new(
         mut faults: FaultInjector,
-        clients: Clients,
+        clients: Box<dyn Workload>,
         dir: PathBuf,
         scenario: Scenario,
         seed: u64,

@@ -168,7 +168,7 @@ impl Run {
         }
     }
 
-    fn write_cluster_file(
+    pub(super) fn write_cluster_file(
         &self,
         prepared_for: &Scenario,
         ids: u16,

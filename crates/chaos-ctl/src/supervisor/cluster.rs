@@ -14,11 +14,12 @@ use nix::sys::signal::Signal;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 use tokio::runtime::Handle;
 
+use super::Supervised;
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::process::binaries;
 use crate::process::exit_report::{self, ExitReport};
-use crate::process::node_process::{Exit, LaunchSpec, Process, end_groups};
+use crate::process::node_process::{Exit, LaunchSpec, end_groups};
 use crate::process::procfs::{self, ProcessIdentity};
 use crate::process::run_dir::{Lock, NodeProcess, RunDir, RunState};
 use crate::process::spawner::Spawner;
@@ -34,7 +35,7 @@ pub(crate) struct Cluster {
     program: PathBuf,
     system: System,
     extra: BTreeMap<NodeId, ExtraLaunchOptions>,
-    processes: BTreeMap<NodeId, Process>,
+    processes: BTreeMap<NodeId, Box<dyn Supervised>>,
     /// The latest process of each node. At the end, all their process groups must be empty.
     latest: BTreeMap<NodeId, ProcessIdentity>,
     ready: bool,
@@ -172,8 +173,8 @@ impl Cluster {
     }
 
     /// The node with this ID.
-    pub(crate) fn process(&self, id: NodeId) -> &Process {
-        self.processes.get(&id).expect("IDs come from the configuration")
+    pub(crate) fn process(&self, id: NodeId) -> &dyn Supervised {
+        self.processes.get(&id).expect("IDs come from the configuration").as_ref()
     }
 
     /// A node's PID. `None` if the node is stopped.
@@ -229,7 +230,7 @@ impl Cluster {
     /// Waits until any node exits. This method is cancel safe.
     pub(crate) async fn next_exit(&mut self) -> Result<Exit, Failure> {
         let running = self.processes.values_mut().filter(|process| process.is_running());
-        let exits: Vec<_> = running.map(|process| Box::pin(process.exit())).collect();
+        let exits: Vec<_> = running.map(|process| process.exit()).collect();
         if exits.is_empty() {
             return std::future::pending().await;
         }
@@ -312,7 +313,7 @@ fn process(
     config: &ClusterSpec,
     node: &NodeConfig,
     extra: Option<&ExtraLaunchOptions>,
-) -> Result<Process, Failure> {
+) -> Result<Box<dyn Supervised>, Failure> {
     let launcher = &extra.map(|extra| extra.launcher.clone()).unwrap_or_default();
     let start = NodeStart { program, config, node, launcher };
     let NodeCommand { program, mut args, process } =
@@ -330,7 +331,7 @@ fn process(
     }
     let piped = extra.is_some_and(|extra| extra.piped);
     let launch_spec = LaunchSpec { program, args, env, log, piped, ends_by_signal: false };
-    Ok(process(node.id, launch_spec))
+    Ok(Box::new(process(node.id, launch_spec)))
 }
 
 /// Kills a previous supervisor's nodes. Usually none are left, because the kernel kills them when

@@ -15,7 +15,6 @@ use crate::events::{Event, HumanMicros, micros};
 use crate::exit::Failure;
 use crate::observe::View;
 use crate::process::node_process::Exit;
-use crate::process::procfs::Stat;
 use crate::system::adapter::Change;
 
 /// A node that crashes more often than this in a minute is not restarted.
@@ -297,8 +296,7 @@ impl Supervisor {
 
     /// Whether the kernel reports the process of a node as stopped.
     pub(crate) fn is_pause_confirmed(&self, id: NodeId) -> bool {
-        let state = self.cluster.pid(id).and_then(Stat::of).map(|stat| stat.state);
-        state == Some('T')
+        self.cluster.process(id).is_suspended()
     }
 
     /// Records which nodes cannot reach a quorum. `is_cut` returns whether messages from one node

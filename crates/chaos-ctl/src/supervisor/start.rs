@@ -84,7 +84,7 @@ impl Supervisor {
         let observer = Arc::clone(&self.poller.observer);
         let system = self.cluster.system().clone();
         let config = self.cluster.config().clone();
-        self.while_starting(observer.test_client_offline(&system, &config)).await??;
+        self.while_starting(observer.test_client_offline(&system)).await??;
         for id in self.cluster.ids() {
             self.cluster.start(id).await?;
         }
@@ -108,7 +108,7 @@ impl Supervisor {
                 self.leader = leader;
                 self.catch_up.record(&view);
                 problems.extend(self.mark_removed_nodes(&view));
-                self.while_starting(observer.smoke_test_client(&system, &config)).await??;
+                self.while_starting(observer.smoke_test_client(&system)).await??;
                 return Ok(problems);
             }
             if deadline < Instant::now() && readiness != ReadyNodes::All && view.is_serving() {

@@ -307,7 +307,6 @@ pub(crate) trait Observer: Debug + Send + Sync {
     fn test_client_offline<'a>(
         &'a self,
         _system: &'a System,
-        _config: &'a ClusterSpec,
     ) -> BoxFuture<'a, Result<(), Failure>> {
         Box::pin(async { Ok(()) })
     }
@@ -318,11 +317,7 @@ pub(crate) trait Observer: Debug + Send + Sync {
     }
 
     /// Smoke-tests each client operation against a running cluster.
-    fn smoke_test_client<'a>(
-        &'a self,
-        _system: &'a System,
-        _config: &'a ClusterSpec,
-    ) -> BoxFuture<'a, Result<(), Failure>> {
+    fn smoke_test_client<'a>(&'a self, _system: &'a System) -> BoxFuture<'a, Result<(), Failure>> {
         Box::pin(async { Ok(()) })
     }
 

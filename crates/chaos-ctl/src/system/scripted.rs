@@ -1,7 +1,7 @@
 //! A system whose client is defined in its file: a script, or state machine templates.
 
 mod probe_state;
-mod probes;
+pub(crate) mod probes;
 mod smoke_test;
 pub(crate) mod template_client;
 
@@ -14,7 +14,7 @@ use raft_api::cluster::ClusterSpec;
 use raft_console::numbers::counted;
 use tokio::time::Instant;
 
-use self::probes::{ProbePhase, Probes};
+use self::probes::{ClientScripts, ProbePhase, Probes};
 use super::adapter::{Adapter, Change, Hashes, Observer, WarmUp, needs_raft_server};
 use super::benches::{Benches, WRITE_ONCE, WRITE_ONCE_AND_DELETE, shared_text};
 use super::limits::limit_rate;
@@ -112,7 +112,7 @@ impl Adapter for ScriptedSystem {
         system: &System,
         config: &ClusterSpec,
     ) -> Result<Arc<dyn Observer>, Failure> {
-        Ok(Arc::new(Probes::new(system, config)?))
+        Ok(Arc::new(Probes::new(system, ClientScripts::new(system, config)?)))
     }
 
     fn bench_args(&self, system: &System, config: &ClusterSpec) -> Result<Vec<OsString>, Failure> {
@@ -179,24 +179,16 @@ impl Observer for Probes {
         }
     }
 
-    fn test_client_offline<'a>(
-        &'a self,
-        system: &'a System,
-        config: &'a ClusterSpec,
-    ) -> BoxFuture<'a, Result<(), Failure>> {
-        Box::pin(smoke_test::check_no_other_server(system, config))
+    fn test_client_offline<'a>(&'a self, system: &'a System) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(smoke_test::check_no_other_server(system, self))
     }
 
     fn has_started(&self, now: Instant, _has_caught_up: bool) -> bool {
         self.state().is_ready(now)
     }
 
-    fn smoke_test_client<'a>(
-        &'a self,
-        system: &'a System,
-        config: &'a ClusterSpec,
-    ) -> BoxFuture<'a, Result<(), Failure>> {
-        Box::pin(smoke_test::try_operations(system, config, self))
+    fn smoke_test_client<'a>(&'a self, system: &'a System) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(smoke_test::try_operations(system, self))
     }
 
     fn client_text(&self, system: &System) -> String {

@@ -3,12 +3,15 @@
 //! for a leader therefore cannot hide the election.
 
 use std::collections::BTreeMap;
+use std::fmt::Debug;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use chaos_files::progress::is_rest;
-use chaos_protocol::{Client, ClientError, Request};
+use chaos_protocol::{Answer, Client, ClientError, Request};
+use futures_util::future::BoxFuture;
 use parking_lot::{Mutex, MutexGuard};
 use raft_api::cluster::ClusterSpec;
 use tokio::sync::watch;
@@ -27,11 +30,50 @@ const INTERVAL: Duration = Duration::from_millis(100);
 /// The status polling interval while a fault is waiting for an election.
 const FAST_INTERVAL: Duration = Duration::from_millis(5);
 
-/// The probes of all nodes. Dropping the last clone terminates the client processes.
-#[derive(Clone, Debug)]
-pub(super) struct Probes {
+/// Creates clients that speak the client protocol. Tests substitute clients without a process.
+pub(crate) trait Connector: Debug + Send + Sync {
+    /// A new client for each node.
+    fn clients(&self) -> BTreeMap<NodeId, Box<dyn NodeClient>>;
+}
+
+/// The client of one node.
+pub(crate) trait NodeClient: Send {
+    /// See [`Client::ask`].
+    fn ask<'a>(&'a mut self, request: &'a Request) -> BoxFuture<'a, Result<Answer, ClientError>>;
+}
+
+impl NodeClient for Client {
+    fn ask<'a>(&'a mut self, request: &'a Request) -> BoxFuture<'a, Result<Answer, ClientError>> {
+        Box::pin(self.ask(request))
+    }
+}
+
+/// Runs the client script of a system file.
+#[derive(Debug)]
+pub(super) struct ClientScripts {
+    commands: BTreeMap<u64, String>,
+    log: PathBuf,
+}
+
+impl ClientScripts {
+    pub(super) fn new(system: &System, config: &ClusterSpec) -> Result<Self, Failure> {
+        Ok(Self { commands: system.client_commands()?, log: client_log(config) })
+    }
+}
+
+impl Connector for ClientScripts {
+    fn clients(&self) -> BTreeMap<NodeId, Box<dyn NodeClient>> {
+        let client = |command| Box::new(Client::new(command, Some(&self.log))) as _;
+        self.commands.iter().map(|(id, command)| (NodeId(*id), client(command))).collect()
+    }
+}
+
+/// The probes of all nodes. Dropping them terminates the client processes.
+#[derive(Debug)]
+pub(crate) struct Probes {
+    pub(super) connector: Box<dyn Connector>,
     shared: Arc<SharedProbes>,
-    _tasks: Arc<JoinSet<()>>,
+    _tasks: JoinSet<()>,
 }
 
 #[derive(Debug)]
@@ -69,8 +111,8 @@ impl ProbePhase {
 
 impl Probes {
     /// Prepares the probes.
-    pub(super) fn new(system: &System, config: &ClusterSpec) -> Result<Self, Failure> {
-        let writers = clients(system, config)?;
+    pub(crate) fn new(system: &System, connector: impl Connector + 'static) -> Self {
+        let writers = connector.clients();
         let has_status = system.supports(Operation::Status);
         let shared = Arc::new(SharedProbes {
             state: Mutex::new(ProbeState::new(writers.keys().copied(), has_status, Instant::now())),
@@ -80,7 +122,7 @@ impl Probes {
         });
         let write =
             if system.supports(Operation::Append) { Operation::Append } else { Operation::Put };
-        let pollers = clients(system, config)?.into_iter().filter(|_| has_status);
+        let pollers = connector.clients().into_iter().filter(|_| has_status);
         let pollers = pollers.map(|client| (client, Operation::Status));
         let mut tasks = JoinSet::new();
         for ((id, client), operation) in
@@ -88,7 +130,7 @@ impl Probes {
         {
             tasks.spawn(NodeProbe { id, client, operation, shared: Arc::clone(&shared) }.run());
         }
-        Ok(Self { shared, _tasks: Arc::new(tasks) })
+        Self { connector: Box::new(connector), shared, _tasks: tasks }
     }
 
     pub(super) fn enter(&self, phase: ProbePhase) {
@@ -110,16 +152,6 @@ impl Probes {
     }
 }
 
-/// A new client for each node of a system with a client script.
-pub(super) fn clients(
-    system: &System,
-    config: &ClusterSpec,
-) -> Result<BTreeMap<NodeId, Client>, Failure> {
-    let commands = system.client_commands()?.into_iter();
-    let log = client_log(config);
-    Ok(commands.map(|(id, command)| (NodeId(id), Client::new(&command, Some(&log)))).collect())
-}
-
 pub(super) fn client_failure(error: ClientError) -> Failure {
     Failure::usage(error.error).maybe_hint(error.hint)
 }
@@ -127,7 +159,7 @@ pub(super) fn client_failure(error: ClientError) -> Failure {
 /// The task that probes one node.
 struct NodeProbe {
     id: NodeId,
-    client: Client,
+    client: Box<dyn NodeClient>,
     /// `status`, `put` or `append`.
     operation: Operation,
     shared: Arc<SharedProbes>,

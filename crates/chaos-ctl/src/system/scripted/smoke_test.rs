@@ -3,11 +3,10 @@
 
 use std::time::Duration;
 
-use chaos_protocol::{ANSWER_TIMEOUT, Answer, Client, Reply, Request};
-use raft_api::cluster::ClusterSpec;
+use chaos_protocol::{ANSWER_TIMEOUT, Answer, Reply, Request};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::probes::{self, Probes, client_failure};
+use super::probes::{NodeClient, Probes, client_failure};
 use crate::exit::Failure;
 use crate::plan::LoadPlan;
 use crate::system::{Operation, SMOKE_TEST_PREFIX, System};
@@ -21,14 +20,10 @@ const OTHER_SERVER_TIMEOUT: Duration = ANSWER_TIMEOUT.saturating_sub(Duration::f
 
 /// Checks that the client cannot reach anything while no node is running. Otherwise the run would
 /// write to another server, which its faults would never affect.
-pub(super) async fn check_no_other_server(
-    system: &System,
-    config: &ClusterSpec,
-) -> Result<(), Failure> {
+pub(super) async fn check_no_other_server(system: &System, probes: &Probes) -> Result<(), Failure> {
     let has_list = system.supports(Operation::Append);
     let read = if has_list { Request::List } else { Request::Get { key: "probe".to_owned() } };
-    let (_, mut client) =
-        probes::clients(system, config)?.pop_first().expect("a cluster has a node");
+    let (_, mut client) = probes.connector.clients().pop_first().expect("a cluster has a node");
     match timeout(OTHER_SERVER_TIMEOUT, client.ask(&read)).await {
         Ok(Ok(Answer::Ok(_))) => {
             let message = format!("the client responded to {} with `ok`", describe_request(&read));
@@ -44,16 +39,12 @@ pub(super) async fn check_no_other_server(
 
 /// Checks that each operation has the effect and response that the protocol specifies. The leader
 /// may change meanwhile.
-pub(super) async fn try_operations(
-    system: &System,
-    config: &ClusterSpec,
-    probes: &Probes,
-) -> Result<(), Failure> {
-    let mut clients = probes::clients(system, config)?;
+pub(super) async fn try_operations(system: &System, probes: &Probes) -> Result<(), Failure> {
+    let mut clients = probes.connector.clients();
     let deadline = Instant::now() + RETRY_TIMEOUT;
     for attempt in 1.. {
         let id = probes.state().latest_writer().expect("a ready cluster has acknowledged a write");
-        let client = clients.get_mut(&id).expect("each node has a client");
+        let client = clients.get_mut(&id).expect("each node has a client").as_mut();
         match try_once(system, client, &format!("{SMOKE_TEST_PREFIX}{attempt}")).await? {
             None => break,
             Some(WrongResponse { message, hint }) if deadline < Instant::now() => {
@@ -76,7 +67,7 @@ struct WrongResponse {
 /// and as a value.
 async fn try_once(
     system: &System,
-    client: &mut Client,
+    client: &mut dyn NodeClient,
     name: &str,
 ) -> Result<Option<WrongResponse>, Failure> {
     // The values are not in alphabetical order, to catch a client that sorts its list.
@@ -155,7 +146,11 @@ async fn try_once(
 }
 
 /// Sends a request. A returned list is filtered to the values that start with `name`.
-async fn send(client: &mut Client, request: &Request, name: &str) -> Result<Answer, Failure> {
+async fn send(
+    client: &mut dyn NodeClient,
+    request: &Request,
+    name: &str,
+) -> Result<Answer, Failure> {
     let mut response = client.ask(request).await.map_err(client_failure)?;
     if let Answer::Ok(Reply::Values(values)) = &mut response {
         values.retain(|value| value.starts_with(&format!("{name}-")));
