@@ -10,6 +10,8 @@ mod engine;
 pub(crate) mod search;
 mod sequence;
 mod start;
+#[cfg(test)]
+mod tests;
 mod workload;
 
 use std::path::{Path, PathBuf};

@@ -177,6 +177,12 @@ impl Cluster {
         self.processes.get(&id).expect("IDs come from the configuration").as_ref()
     }
 
+    /// Replaces a node that has not been started.
+    #[cfg(test)]
+    pub(crate) fn substitute(&mut self, id: NodeId, node: impl Supervised + 'static) {
+        self.processes.insert(id, Box::new(node));
+    }
+
     /// A node's PID. `None` if the node is stopped.
     pub(crate) fn pid(&self, id: NodeId) -> Option<i32> {
         self.process(id).identity().map(|identity| identity.pid)

@@ -1,9 +1,7 @@
 """A tiny system for tests: node 1 has the data, and the other nodes forward requests to it.
 
     star.py server   runs a node; with SYNC=no, it never syncs, and with SYNC=ignore, it ignores failed syncs;
-                     with BUG=diverge, it reports another state after a restart;
-                     with BUG=late, it rejects the workload's writes for two seconds after a restart;
-                     with BUG=readonly, it rejects them forever once any node has restarted
+                     with BUG=diverge, it reports another state after a restart
     star.py client   the client of a node; BUG selects an error
 """
 
@@ -12,7 +10,6 @@ import os
 import socket
 import sys
 import threading
-import time
 from pathlib import Path
 from typing import Any, TextIO
 
@@ -48,11 +45,6 @@ class Store:
         self.values: list[str] = []
         path = Path(os.environ["DATA"], "log")
         self.has_restarted = path.exists()
-        is_late = self.has_restarted and os.environ["BUG"] == "late"
-        self.writable_at = time.monotonic() + (2 if is_late else 0)
-        self.read_only_marker = Path(__file__).with_name("read-only")
-        if self.has_restarted and os.environ["BUG"] == "readonly":
-            self.read_only_marker.touch()
         self.log = path.open("a")
         self.has_failed = False
         # A power loss can leave zeros in place of records.
@@ -75,9 +67,6 @@ class Store:
                 return {"result": "ok", "values": list(self.values)}
             if self.has_failed:
                 return {"result": "fail", "error": "a sync has failed"}
-            is_read_only = time.monotonic() < self.writable_at or self.read_only_marker.exists()
-            if is_read_only and request["key"].startswith("bench"):
-                return {"result": "fail", "error": "not ready"}
             print(json.dumps(request), file=self.log, flush=True)
             try:
                 if os.environ["SYNC"] != "no":

@@ -3,8 +3,6 @@
 use std::fs;
 use std::process::Command;
 
-use chaos_files::progress::is_rest;
-use chaos_files::results::Results;
 use chaos_intercept::Launcher;
 use test_support::works;
 
@@ -16,20 +14,6 @@ const PARTITION: &str = "partition: {shape: isolate, target: n3, for: 450ms}";
 const LOST: &str = "no acknowledged write lost";
 const LISTS: (&str, &str) = ("put, get", "append, list");
 const NO_STATUS: (&str, &str) = (", status", "");
-
-#[test]
-#[ignore = "long: scripts/check runs it"]
-fn each_target_crashes_once_more_and_the_second_fault_hits_an_idle_cluster() {
-    let Some(lab) = Lab::new(&[]) else { return };
-    let scenario = "version: 1\nname: short\nshows: Little.\nrounds: 2\nload: {rests: true}\n\
-        random: {every: 1ms, second_crash: 100%, faults: [{pause: {target: next, for: 100ms}}]}";
-    fs::write(lab.cluster.path("short.yaml"), scenario).unwrap();
-    assert_output(&lab.run(0, &[]), &["outages are not measured then"], &[]);
-    let faults = Results::of_run(&lab.cluster.path("run")).unwrap().faults;
-    let hits: Vec<_> = faults.iter().map(|fault| (fault.kind.name(), fault.nodes[0])).collect();
-    assert_eq!(hits, [("pause", 1), ("kill", 1), ("pause", 2), ("kill", 2)]);
-    assert!(is_rest(faults[2].at_mono_us));
-}
 
 #[test]
 fn power_loss_without_syncs_is_unsafe() {
@@ -97,80 +81,11 @@ fn server_may_reject_writes_after_a_failed_sync_but_not_ignore_it() {
 }
 
 #[test]
-#[ignore = "long: scripts/check runs it"]
-fn run_waits_for_writes_after_the_last_fault() {
-    let Some(lab) = Lab::new(&[]) else { return };
-    lab.scenario(1, "kill: {target: all, downtime: 100ms}");
-    lab.run(0, &["--set", "BUG=late"]);
-}
-
-/// Writes continue while the follower is down, and stop when it restarts.
-#[test]
-#[ignore = "long: scripts/check runs it"]
-fn run_fails_if_writes_do_not_resume() {
-    let Some(lab) = Lab::new(&[("operations:", "timeout: 15s\noperations:")]) else { return };
-    lab.scenario(2, "kill: {target: follower, downtime: 500ms}");
-    let printed = lab.run(6, &["--set", "BUG=readonly"]);
-    assert_output(&printed, &["writes did not resume within 15s"], &[]);
-}
-
-#[test]
 fn node_with_missing_keys_is_reported() {
     let Some(lab) = Lab::new(&[]) else { return };
     lab.scenario(2, "kill: {target: 2, downtime: 100ms}");
     assert_output(&lab.run(5, &["--set", "BUG=forget"]), &[" is missing on n2"], &[]);
     assert_eq!([lab.check(LOST), lab.check("linearizable")], ["pass", "fail"]);
-}
-
-#[test]
-#[ignore = "long: scripts/check runs it"]
-fn run_without_a_needed_fault_or_check_is_inconclusive() {
-    let Some(lab) = Lab::new(&[]) else { return };
-    lab.scenario(1, "kill: {target: all, downtime: 100ms}}, {at: 0s, membership: {change: grow}");
-    let needs = "needs: {checks: [one leader per term]}\n";
-    fs::write(lab.cluster.path("short.yaml"), lab.read("short.yaml") + needs).unwrap();
-    let reasons = ["no membership fault was injected", "needs this check, but the client"];
-    assert_output(&lab.run(10, &[]), &reasons, &[]);
-}
-
-#[test]
-#[ignore = "long: scripts/check runs it"]
-fn run_without_a_complete_sequence_is_inconclusive() {
-    let Some(lab) = Lab::new(&[(", status", "")]) else { return };
-    let then = "then: [{after: new_leader, kill: {target: all}}]";
-    lab.scenario(1, &format!("kill: {{target: all, downtime: 100ms}}, {then}"));
-    assert_output(&lab.run(10, &[]), &["no sequence reached its last step: "], &[]);
-}
-
-/// The nodes of this system never elect another leader.
-#[test]
-#[ignore = "long: scripts/check runs it"]
-fn sequence_ends_with_the_fault_that_should_cause_its_event() {
-    let Some(lab) = Lab::with_link_faults(&[]) else { return };
-    let then = "then: [{after: new_leader, kill: {target: all}}]";
-    lab.scenario(3, &format!("until: next_step, {PARTITION}, {then}"));
-    assert_output(&lab.run(10, &[]), &["the earlier faults ended while waiting for"], &[]);
-}
-
-#[test]
-#[ignore = "long: scripts/check runs it"]
-fn run_ends_at_the_first_divergence() {
-    let Some(lab) = Lab::new(&[]) else { return };
-    let later = "{at: 50s, pause: {target: 1, for: 100ms}";
-    lab.scenario(2, &format!("kill: {{target: 2, downtime: 100ms}}}}, {later}"));
-    let printed = lab.run(5, &["--set", "BUG=diverge"]);
-    assert_output(&printed, &["have different states at index 1"], &["n1 paused"]);
-}
-
-#[test]
-#[ignore = "long: scripts/check runs it"]
-fn random_fault_without_a_target_is_eventually_skipped() {
-    let Some(lab) = Lab::with_disk_faults(&[]) else { return };
-    let random =
-        "random: {every: 100ms, faults: [{slow_disk: {target: follower, sync: 1ms, for: 1s}}]}";
-    let scenario = format!("version: 1\nname: short\nshows: x\nnodes: 1\nrounds: 1\n{random}\n");
-    fs::write(lab.cluster.path("short.yaml"), scenario).unwrap();
-    assert_output(&lab.run(10, &[]), &["the guards did not allow it"], &[]);
 }
 
 #[test]
@@ -345,14 +260,4 @@ fn forbidden_filter_allows_kills_and_never_passes_other_faults() {
     let results = lab.results("run");
     let outcomes = [0, 1, 2].map(|position| &results["faults"][position]["outcome"]);
     assert_eq!(outcomes, ["installed", "skipped", "skipped"]);
-}
-
-#[test]
-#[ignore = "long: scripts/check runs it"]
-fn a_failed_recovery_blames_only_the_unhealthy_node() {
-    let hang = "timeout: 5s\nstart: test -e started && sleep 300; touch started;";
-    let Some(lab) = Lab::new(&[("start:", hang)]) else { return };
-    lab.scenario(3, "kill: {target: n3, downtime: 100ms}");
-    let printed = lab.run(6, &[]);
-    assert_output(&printed, &["NOTE n3 is not accepting writes"], &["n1 is not", "n2 is not"]);
 }
