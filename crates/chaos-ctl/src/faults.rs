@@ -20,7 +20,7 @@ mod clocks;
 mod commands;
 mod cost;
 mod disks;
-mod effect;
+pub(crate) mod effect;
 mod guards;
 mod links;
 mod list;
@@ -45,6 +45,7 @@ use tokio::time::{Instant, sleep};
 use self::active::{ActiveFault, Undo};
 use self::capabilities::Capabilities;
 use self::commands::ManualState;
+use self::effect::Extension;
 use self::list::FaultList;
 use self::record::FaultRecord;
 use self::removed_nodes::RemovedNode;
@@ -53,9 +54,6 @@ use crate::events::{Event, monotonic_us};
 use crate::exit::{Failure, ProgramExit};
 use crate::plan::{Draw, MaxDown};
 use crate::supervisor::{EndReason, FaultTimer, Recovery, Supervisor, Turn};
-
-/// How long the cluster may take to become healthy after the last fault.
-const RECOVERY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A running cluster and its faults.
 #[derive(Debug)]
@@ -70,8 +68,7 @@ pub(crate) struct FaultInjector {
     /// Whether a power loss in this scenario has dropped unsynced data, or found all new data
     /// durable.
     has_dropped_data: bool,
-    /// Whether faults are extended until the unaffected nodes have made progress.
-    pub(crate) awaits_effects: bool,
+    pub(crate) extension: Extension,
     /// Whether a fault sequence has started, but not yet reached its last step.
     pub(crate) is_in_sequence: bool,
     manual: ManualState,
@@ -87,7 +84,7 @@ impl FaultInjector {
             list: FaultList::default(),
             removed: Vec::new(),
             has_dropped_data: false,
-            awaits_effects: false,
+            extension: Extension::default(),
             is_in_sequence: false,
             manual: ManualState::default(),
         }
@@ -186,12 +183,9 @@ impl FaultInjector {
         }
     }
 
-    /// Runs the cluster until it is healthy or the timeout expires. Returns whether it is healthy.
-    pub(crate) async fn drive_until_healthy(
-        &mut self,
-        timeout: Duration,
-    ) -> Result<Result<bool, EndReason>, Failure> {
-        let deadline = Instant::now() + timeout;
+    /// Runs the cluster until it is healthy or its timeout expires. Returns whether it is healthy.
+    pub(crate) async fn drive_until_healthy(&mut self) -> Result<Result<bool, EndReason>, Failure> {
+        let deadline = Instant::now() + self.supervisor.timeout();
         loop {
             self.supervisor.observe().await;
             let is_healthy = self.supervisor.is_healthy();
@@ -207,13 +201,8 @@ impl FaultInjector {
 
     /// Heals all faults, starts all nodes that are down, and waits until the cluster is healthy.
     pub(crate) async fn recover(&mut self) -> Result<Recovery, Failure> {
-        self.recover_within(RECOVERY_TIMEOUT).await
-    }
-
-    /// Like [`Self::recover`], with a custom timeout.
-    pub(crate) async fn recover_within(&mut self, timeout: Duration) -> Result<Recovery, Failure> {
         self.start_recovery().await?;
-        Ok(match self.drive_until_healthy(timeout).await? {
+        Ok(match self.drive_until_healthy().await? {
             Ok(true) => Recovery::Healthy,
             Ok(false) => {
                 let view = self.supervisor.observe().await;

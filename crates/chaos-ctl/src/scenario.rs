@@ -40,7 +40,7 @@ use crate::plan::{Plan, Scenario, Timing};
 use crate::process::run_dir::{Lock, check_space};
 use crate::process::scratch_cluster::check_dir;
 use crate::process::signals::Signals;
-use crate::supervisor::{COMPARE_TIMEOUT, EndReason, Recovery, Supervisor};
+use crate::supervisor::{COMPARE_TIMEOUT, EndReason, HashComparison, Recovery, Supervisor};
 use crate::system::{SystemFile, node_config};
 use crate::verdict::check_text::ResultDetail;
 use crate::verdict::findings::{ClientResults, Findings, RunDescription};
@@ -241,7 +241,7 @@ impl Run {
             finish_clients(&mut engine.faults, engine.clients.as_mut(), recovery, dir).await;
         engine.faults.capabilities.record_writes_outside_disks(since);
 
-        let hashes = engine.faults.supervisor.compare(COMPARE_TIMEOUT).await;
+        let hashes = compare_hashes(&mut engine.faults.supervisor).await;
         let observer = Arc::clone(&engine.faults.supervisor.poller().observer);
         let contents = observer.contents(&engine.faults.supervisor.members()).await;
         // If the disk is full, some evidence cannot be written. The run still has a verdict, which
@@ -381,19 +381,24 @@ async fn recover(
     faults: &mut FaultInjector,
     error: Option<&Failure>,
 ) -> (Recovery, Option<Failure>) {
-    let file = &faults.capabilities.system.file;
+    let is_foreign = faults.capabilities.system.file.custom_timeout().is_some();
     let recovery = match error.map(|error| error.code) {
         Some(ProgramExit::Interrupted) => Ok(Recovery::Unknown),
-        _ if file.custom_timeout().is_none() => faults.recover().await,
-        // With a faulty client or corrupt files, the cluster cannot recover, and is not to blame.
-        Some(ProgramExit::Usage | ProgramExit::Internal) => Ok(Recovery::Unknown),
         Some(ProgramExit::NotRecovered) => faults.heal_after_timeout().await,
-        _ => faults.recover_within(file.timeout).await,
+        // With a faulty client or corrupt files, the cluster cannot recover, and is not to blame.
+        Some(ProgramExit::Usage | ProgramExit::Internal) if is_foreign => Ok(Recovery::Unknown),
+        _ => faults.recover().await,
     };
     match recovery {
         Ok(recovery) => (recovery, None),
         Err(failure) => (Recovery::Unknown, Some(failure)),
     }
+}
+
+/// Compares the states of the nodes. Those of a healthy cluster get its full time to converge.
+async fn compare_hashes(supervisor: &mut Supervisor) -> HashComparison {
+    let timeout = if supervisor.is_healthy() { supervisor.wait_limit() } else { COMPARE_TIMEOUT };
+    supervisor.compare(timeout).await
 }
 
 /// Tells the clients to read all keys back, and collects their reports. On timeout, the clients are

@@ -46,6 +46,9 @@ pub(crate) use nodes::{ExitCause, ExitedNode, Shutdown};
 pub(crate) use shutdown::{COMPARE_TIMEOUT, HashComparison, Recovery, describe_leftovers};
 pub(crate) use supervised::Supervised;
 
+/// The minimum of [`Supervisor::wait_limit`].
+const WAIT_LIMIT_MIN: Duration = Duration::from_secs(30);
+
 /// A cluster's nodes and their last known state.
 #[derive(Debug)]
 pub(crate) struct Supervisor {
@@ -232,6 +235,20 @@ impl Supervisor {
     /// The processes of the cluster.
     pub(crate) fn cluster(&self) -> &Cluster {
         &self.cluster
+    }
+
+    /// How long the cluster may take to become healthy. For `raft-server`, that is at least 25 of
+    /// its election timeouts.
+    pub(crate) fn timeout(&self) -> Duration {
+        let file = &self.cluster.system().file;
+        let elections = 25 * self.cluster.config().raft.election_timeout.max();
+        file.custom_timeout().unwrap_or(file.timeout.max(elections))
+    }
+
+    /// The limit of every other wait for the cluster, such as for a failover or a final read. These
+    /// waits include the time that the clients need, so a short timeout does not shorten them.
+    pub(crate) fn wait_limit(&self) -> Duration {
+        self.timeout().max(WAIT_LIMIT_MIN)
     }
 
     /// Counts an injected random fault and reports if it was the last one.

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use super::FaultInjector;
 use super::bit_flip::CorruptFiles;
 use super::disks::DiskFaults;
-use super::effect::{AwaitedEffect, EXTENSION_MAX};
+use super::effect::AwaitedEffect;
 use super::links::LinkFaults;
 use super::membership::{ClusterRequest, TRANSFER_TIMEOUT};
 use super::power::PowerLoss;
@@ -163,7 +163,7 @@ impl FaultInjector {
                     had_quorum && self.supervisor.leadership() == Leadership::NoQuorum;
                 let mut active = ActiveFault::new(draw, record, undo);
                 active.is_from_scenario = true;
-                active.effect = self.awaited_effect(draw, &active.record.nodes);
+                self.await_effect(draw, &mut active);
                 if let Fault::Partition(partition) = &draw.fault {
                     active.missing_members =
                         self.cut_off(partition, &active.record.nodes, draw.random_bits);
@@ -197,15 +197,9 @@ impl FaultInjector {
             return Ok(None);
         }
         let time = fault_duration(&draw.fault);
-        // If a node must stay down until the others have made progress, schedule the latest
-        // possible restart. `is_awaiting_effect` brings it forward once they have.
-        let downtime = match self.awaited_effect(draw, &record.nodes) {
-            Some(_) => time.saturating_add(EXTENSION_MAX),
-            None => time,
-        };
         let undo = match &draw.fault {
-            Fault::Kill(_) => self.kill(record, downtime, view).await?,
-            Fault::PowerLoss(_) => self.lose_power(record, draw, downtime, view).await?,
+            Fault::Kill(_) => self.kill(record, time, view).await?,
+            Fault::PowerLoss(_) => self.lose_power(record, draw, time, view).await?,
             Fault::Restart(_) => return self.restart(record, view).await,
             Fault::Pause(_) => self.pause(record, time, view).await?,
             Fault::Partition(partition) => {

@@ -1,21 +1,20 @@
-//! Extends a fault until the unaffected nodes have made progress.
+//! Extends a fault until the remaining nodes have taken over.
 //!
 //! Scenario durations are tuned for `raft-server` with its default timing. Another cluster may take
 //! much longer to fail over, and a fault that is healed before then proves nothing.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
+use chaos_files::cost::Leadership;
+use chaos_files::states::Role;
 use tokio::time::Instant;
 
 use super::FaultInjector;
-use super::active::fault_duration;
-use crate::NodeId;
+use super::active::{ActiveFault, Undo, fault_duration};
+use super::record::FaultRecord;
 use crate::events::counted;
-use crate::plan::{Draw, Fault, Shape, down_max};
-
-/// How much longer than planned a fault may last.
-pub(super) const EXTENSION_MAX: Duration = Duration::from_secs(25);
+use crate::plan::{Condition, Draw, Fault, Shape};
+use crate::supervisor::Supervisor;
 
 /// Faults shorter than this are never extended: they are meant to end before the other nodes notice
 /// them.
@@ -25,104 +24,169 @@ const PLANNED_DURATION_MIN: Duration = Duration::from_millis(500);
 /// it is never extended either.
 const BRIEF_POWER_LOSS_MAX: Duration = Duration::from_secs(1);
 
-/// The number of writes that the other nodes must acknowledge under their own leader.
+/// The number of writes that the other nodes must acknowledge, so that the state of an absent node
+/// is stale.
 const WRITES_MIN: u64 = 40;
 
 /// The polling interval.
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// The effect that a fault waits for.
+/// What the faults of a run wait for, beyond their planned end.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Extension {
+    #[default]
+    Nothing,
+    /// A fault that makes the leader unavailable waits for a new one.
+    Failover,
+    /// Each fault also waits for writes, unless it belongs to a sequence.
+    FailoverAndWrites,
+}
+
+/// The effect that a fault waits for: an available node leads, and acknowledges writes.
 #[derive(Debug)]
 pub(super) struct AwaitedEffect {
-    /// The nodes that the fault makes unavailable.
-    absent: BTreeSet<NodeId>,
-    /// The number of writes when one of the other nodes was first seen as leader.
+    writes_min: u64,
+    /// The number of writes when an available node was first seen as leader.
     writes_before: Option<u64>,
     writes_since: u64,
     next_poll: Instant,
 }
 
-impl FaultInjector {
-    /// The effect that a fault on these nodes must have. `None` if the fault is never extended.
-    pub(super) fn awaited_effect(
-        &self,
-        draw: &Draw,
-        nodes: &BTreeSet<NodeId>,
-    ) -> Option<AwaitedEffect> {
-        let absent = match &draw.fault {
-            Fault::Kill(_) | Fault::Pause(_) => nodes.clone(),
-            Fault::PowerLoss(loss) if BRIEF_POWER_LOSS_MAX < loss.downtime.max() => nodes.clone(),
-            Fault::Partition(cut) if matches!(cut.shape[..], [Shape::Isolate | Shape::Halves]) => {
-                self.cut_off(cut, nodes, draw.random_bits)
+impl AwaitedEffect {
+    fn is_reached(&self) -> bool {
+        self.writes_before.is_some() && self.writes_min <= self.writes_since
+    }
+
+    async fn update(&mut self, supervisor: &mut Supervisor, is_overdue: bool) {
+        // A poll waits for paused nodes, so avoid it while the supervisor's own polls suffice.
+        if self.writes_min == 0 && matches!(supervisor.leadership(), Leadership::Leader(_)) {
+            self.writes_before = Some(0);
+        }
+        let needs_poll = !self.is_reached() && (self.writes_min > 0 || is_overdue);
+        if !needs_poll || Instant::now() < self.next_poll {
+            return;
+        }
+        self.next_poll = Instant::now() + INTERVAL;
+        let view = supervisor.observe().await;
+        let absent = supervisor.unavailable();
+        let mut available = view.responses().filter(|(id, _)| !absent.contains(id));
+        if available.any(|(_, status)| status.role == Role::Leader)
+            || !supervisor.cluster().system().file.reports_leader()
+        {
+            let writes = supervisor.writes_without(&absent, &view);
+            self.writes_since = writes.saturating_sub(*self.writes_before.get_or_insert(writes));
+        }
+    }
+
+    /// Records that the fault proves nothing, because it never had its effect.
+    fn record_miss(&self, record: &mut FaultRecord) {
+        let description = match self.writes_before {
+            None => "no other node became leader".to_owned(),
+            Some(_) => {
+                format!("the other nodes acknowledged {}", counted(self.writes_since, "write"))
             }
-            Fault::PowerLoss(_)
-            | Fault::Restart(_)
-            | Fault::Partition(_)
-            | Fault::Link(_)
-            | Fault::Swizzle(_)
-            | Fault::SlowDisk(_)
-            | Fault::DiskError(_)
-            | Fault::DiskFull(_)
-            | Fault::BitFlip(_)
-            | Fault::Clock(_)
-            | Fault::FileDescriptors(_)
-            | Fault::BlockLog(_)
-            | Fault::Transfer(_)
-            | Fault::Membership(_) => return None,
         };
-        let is_minority = absent.len() <= down_max(self.supervisor.members().len());
-        let is_long = PLANNED_DURATION_MIN <= fault_duration(&draw.fault)
+        record.inconclusive_reason = Some(format!("{description} in time"));
+        // Only a quorum that the fault leaves entirely alone is required to keep serving.
+        record.too_few_writes = (self.writes_min == WRITES_MIN).then_some(self.writes_since);
+    }
+}
+
+/// The number of writes that prove the effect of a fault. `None` if it is never extended.
+fn writes_needed(fault: &Fault) -> Option<u64> {
+    let writes = match fault {
+        Fault::Kill(_) | Fault::Pause(_) => WRITES_MIN,
+        Fault::PowerLoss(loss) if BRIEF_POWER_LOSS_MAX < loss.downtime.max() => WRITES_MIN,
+        Fault::Partition(cut) if matches!(cut.shape[..], [Shape::Isolate | Shape::Halves]) => {
+            WRITES_MIN
+        }
+        // The question is only whether a partial partition blocks the cluster.
+        Fault::Partition(_) => 1,
+        Fault::PowerLoss(_)
+        | Fault::Restart(_)
+        | Fault::Link(_)
+        | Fault::Swizzle(_)
+        | Fault::SlowDisk(_)
+        | Fault::DiskError(_)
+        | Fault::DiskFull(_)
+        | Fault::BitFlip(_)
+        | Fault::Clock(_)
+        | Fault::FileDescriptors(_)
+        | Fault::BlockLog(_)
+        | Fault::Transfer(_)
+        | Fault::Membership(_) => return None,
+    };
+    (PLANNED_DURATION_MIN <= fault_duration(fault)).then_some(writes)
+}
+
+impl FaultInjector {
+    /// Lets a fault that lasts until a later step of its sequence outlast a slow failover.
+    pub(crate) fn stretch(&self, mut draw: Draw) -> Draw {
+        let planned = fault_duration(&draw.fault);
+        let awaits_step = matches!(draw.until, Some(Condition::NextStep | Condition::LastStep));
+        if awaits_step && PLANNED_DURATION_MIN <= planned {
+            draw.fault = draw.fault.with_duration(planned.max(self.supervisor.wait_limit()));
+        }
+        draw
+    }
+
+    /// Decides what a fault that has just been injected must wait for.
+    pub(super) fn await_effect(&mut self, draw: &Draw, active: &mut ActiveFault) {
+        let Some(writes) = writes_needed(&draw.fault) else { return };
+        let awaits_writes = self.extension == Extension::FailoverAndWrites
             && draw.until.is_none()
             && !self.is_in_sequence;
-        if !(self.awaits_effects && is_minority && is_long) {
-            return None;
+        let absent = self.supervisor.unavailable();
+        let awaits_failover = self.extension != Extension::Nothing
+            && active.record.before.is_some_and(|(leader, _)| absent.contains(&leader));
+        if !awaits_writes && !awaits_failover {
+            return;
         }
-        Some(AwaitedEffect {
-            absent,
+        active.effect = Some(AwaitedEffect {
+            writes_min: if awaits_writes { writes } else { 0 },
             writes_before: None,
             writes_since: 0,
             next_poll: Instant::now(),
-        })
+        });
+        // The restart is brought forward once the fault has had its effect. A node without power
+        // waits for the end of its fault anyway.
+        if matches!(active.undo, Undo::Kill) {
+            self.supervisor.extend_downtime(&active.record.nodes, self.supervisor.wait_limit());
+        }
     }
 
-    /// Whether an active fault must continue because it has not had its effect yet. If it never
-    /// does, the fault proves nothing, and its record says why.
+    /// Whether a fault has passed its planned end, and is still waiting for its effect.
+    pub(crate) fn is_extending(&self) -> bool {
+        let is_overdue = |ends_at| ends_at <= Instant::now();
+        let mut faults = self.list.active().iter();
+        faults.any(|active| active.effect.is_some() && active.ends_at.is_some_and(is_overdue))
+    }
+
+    /// Whether an active fault must continue because it has not had its effect yet.
     pub(super) async fn is_awaiting_effect(&mut self, index: usize, now: Instant) -> bool {
         let active = &mut self.list.active_mut()[index];
-        let Some(effect) = &mut active.effect else { return false };
-        let Some(ends_at) = active.ends_at else { return false };
-        if effect.next_poll <= now {
-            effect.next_poll = now + INTERVAL;
-            let view = self.supervisor.observe().await;
-            let has_leader = !self.capabilities.system.file.reports_leader()
-                || view.leader().is_some_and(|(leader, _)| !effect.absent.contains(&leader));
-            if has_leader {
-                let writes = self.supervisor.writes_without(&effect.absent, &view);
-                let before = *effect.writes_before.get_or_insert(writes);
-                effect.writes_since = writes.saturating_sub(before);
-            }
+        let Some((effect, ends_at)) = active.effect.as_mut().zip(active.ends_at) else {
+            return false;
+        };
+        // Without a quorum, nothing can be expected of the cluster.
+        let has_quorum = self.supervisor.has_quorum();
+        if has_quorum {
+            effect.update(&mut self.supervisor, ends_at <= now).await;
         }
-        let is_reached = WRITES_MIN <= effect.writes_since;
         if now < ends_at {
             return true;
         }
-        if !is_reached && now < ends_at + EXTENSION_MAX {
-            return true;
-        }
-        if !is_reached {
-            let description = match effect.writes_before {
-                None => "no other node became leader".to_owned(),
-                Some(_) => {
-                    let writes = counted(effect.writes_since, "write");
-                    format!("the other nodes acknowledged {writes}")
-                }
-            };
-            active.record.inconclusive_reason = Some(format!("{description} in time"));
-            active.record.too_few_writes = Some(effect.writes_since);
+        if has_quorum && !effect.is_reached() {
+            if now < ends_at + self.supervisor.wait_limit() {
+                return true;
+            }
+            effect.record_miss(&mut active.record);
         }
         active.record_duration();
         active.effect = None;
-        self.supervisor.end_downtime(&active.record.nodes);
+        if matches!(active.undo, Undo::Kill) {
+            self.supervisor.end_downtime(&active.record.nodes);
+        }
         false
     }
 }

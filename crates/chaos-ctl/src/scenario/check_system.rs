@@ -187,9 +187,9 @@ async fn inject(faults: &mut FaultInjector, draw: &Draw) -> Result<FaultRecord, 
 async fn await_health(faults: &mut FaultInjector) -> Result<Option<String>, Failure> {
     let has_crashed =
         |faults: &mut FaultInjector| faults.supervisor.journal().summary().crashes > 0;
-    let timeout = faults.capabilities.system.file.timeout;
+    let timeout = faults.supervisor.timeout();
     let healthy =
-        if has_crashed(faults) { Ok(false) } else { faults.drive_until_healthy(timeout).await? };
+        if has_crashed(faults) { Ok(false) } else { faults.drive_until_healthy().await? };
     Ok(match healthy {
         Err(EndReason::Stopped(_)) => {
             return Err(faults.supervisor.early_stop_error("interrupted"));

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use chaos_files::fault::FaultKind;
 use chaos_files::progress::is_rest;
-use raft_console::units::DurationRange;
+use raft_console::units::{DurationRange, HumanDuration};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::elections::ElectionCounts;
@@ -19,6 +19,7 @@ use super::workload::Workload;
 use crate::events::monotonic_us;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
+use crate::faults::effect::Extension;
 use crate::faults::record::{FaultRecord, RecoveryTime, record_next_fault, record_recovery};
 use crate::output::TextWidth;
 use crate::plan::{Condition, Draw, Plan, Scenario, Step, Target, Timing, Trigger};
@@ -44,6 +45,8 @@ pub(crate) struct Engine {
     /// The run directory.
     dir: PathBuf,
     scenario: Scenario,
+    /// Whether the cluster may fail over more slowly than the scenarios assume.
+    may_be_slow: bool,
     plan: Plan,
     scheduled: VecDeque<Draw>,
     /// The next random fault, and when it is due.
@@ -63,10 +66,10 @@ pub(crate) struct Engine {
     warm_up_end: Instant,
     /// When the cluster became unhealthy without an active fault.
     unhealthy_since: Option<Instant>,
+    /// When a fault was last seen waiting for its effect.
+    extended_at: Instant,
 }
 
-/// If the cluster does not recover within this time after a fault, the run fails.
-const RECOVERY_TIMEOUT: Duration = Duration::from_mins(1);
 /// How long the workload continues after the last recovery.
 const SETTLE_TIME: Duration = Duration::from_millis(500);
 /// The retry interval for a fault that is waiting for a healthy cluster.
@@ -75,8 +78,6 @@ const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// after its start.
 const IDLE_BEFORE_US: u64 = 150_000;
 const IDLE_AFTER_US: u64 = 1_000_000;
-/// A fault is skipped if the safety checks in `faults/guards.rs` hold it back for this long.
-const GUARD_TIMEOUT: Duration = Duration::from_secs(30);
 /// The interval at which the active faults are checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// The polling interval while a step waits for its trigger, which it must follow closely.
@@ -93,7 +94,9 @@ impl Engine {
         let mut plan = Plan::new(scenario.clone(), seed);
         let scheduled = plan.schedule().into();
         let may_be_slow = timing_in_use(&faults.supervisor).is_none_or(Timing::is_slow);
-        faults.awaits_effects = may_be_slow && scenario.guards.healthy_first;
+        let awaits_writes = may_be_slow && scenario.guards.healthy_first;
+        faults.extension =
+            if awaits_writes { Extension::FailoverAndWrites } else { Extension::Failover };
         let costs = faults.supervisor.journal().costs.clone();
         Self {
             faults,
@@ -105,6 +108,7 @@ impl Engine {
             elections: ElectionCounts::default(),
             dir,
             scenario,
+            may_be_slow,
             plan,
             scheduled,
             next: None,
@@ -115,6 +119,7 @@ impl Engine {
             executed: Vec::new(),
             warm_up_end: Instant::now(),
             unhealthy_since: None,
+            extended_at: Instant::now(),
         }
     }
 
@@ -157,14 +162,9 @@ impl Engine {
         }
     }
 
-    /// How long the cluster may take to recover from a fault.
-    fn recovery_timeout(&self) -> Duration {
-        self.faults.capabilities.system.file.custom_timeout().unwrap_or(RECOVERY_TIMEOUT)
-    }
-
     fn not_recovered(&self) -> Failure {
-        let message =
-            format!("the cluster did not become healthy within {:?}", self.recovery_timeout());
+        let timeout = HumanDuration(self.faults.supervisor.timeout());
+        let message = format!("the cluster did not become healthy within {timeout}");
         let problems = self.faults.supervisor.client_problems();
         Failure::new(ProgramExit::NotRecovered, [vec![message], problems].concat().join("; "))
     }
@@ -191,7 +191,7 @@ impl Engine {
 
     /// Waits until the cluster is healthy after the last fault.
     async fn settle(&mut self) -> Result<(), Failure> {
-        match self.faults.drive_until_healthy(self.recovery_timeout()).await? {
+        match self.faults.drive_until_healthy().await? {
             Ok(true) => {
                 self.track_recovery().await;
                 record_recovery(self.faults.records());
@@ -308,7 +308,7 @@ impl Engine {
         }
         if !overlap && !healthy && idle {
             let since = *self.unhealthy_since.get_or_insert(now);
-            if since.elapsed() > self.recovery_timeout() {
+            if since.elapsed() > self.faults.supervisor.timeout() {
                 return Err(self.not_recovered());
             }
         }
@@ -320,7 +320,7 @@ impl Engine {
         if !overlap && (!healthy || self.awaits_rest(&draw)) {
             self.next = Some((now + RETRY_DELAY, draw));
         } else if !self.attempt(&draw, due).await? {
-            // The fault keeps its due time, because `GUARD_TIMEOUT` counts from there.
+            // The fault keeps its due time, because the wait for the guards counts from there.
             self.next = Some((due, draw));
         }
         Ok(())
@@ -412,10 +412,15 @@ impl Engine {
         let view = self.faults.supervisor.observe().await;
         let leader = view.leader().map(|(leader, claim)| (leader, claim.term));
         let wants_snapshot = draw.until == Some(Condition::SnapshotNeeded);
-        let draw = &self.faults.capabilities.system.adapt_fault(draw.clone());
+        let draw = self.faults.capabilities.system.adapt_fault(draw.clone());
+        let draw = &if self.may_be_slow { self.faults.stretch(draw) } else { draw };
         let nodes = self.faults.victims(draw, leader.map(|(leader, _)| leader));
         let allowed = self.faults.is_allowed(&draw.fault, &nodes, self.scenario.guards.max_down);
-        if !allowed && Instant::now() <= due + GUARD_TIMEOUT {
+        if self.faults.is_extending() {
+            self.extended_at = Instant::now();
+        }
+        let blocked_for = due.max(self.extended_at).elapsed();
+        if !allowed && blocked_for <= self.faults.supervisor.wait_limit() {
             return Ok(false);
         }
 

@@ -10,8 +10,6 @@ use crate::NodeId;
 use crate::faults::FaultInjector;
 use crate::plan::{Draw, Trigger};
 
-/// How long a step waits for its trigger, unless the system defines a timeout.
-const TRIGGER_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long the first polls for a trigger wait for a node's status.
 const POLL_TIMEOUT_MIN: Duration = Duration::from_millis(20);
 
@@ -76,8 +74,7 @@ impl Sequence {
                 return NextStep::Skipped(draw, reason);
             }
             if !self.has_happened(trigger, &draw, faults).await {
-                let limit =
-                    faults.capabilities.system.file.custom_timeout().unwrap_or(TRIGGER_TIMEOUT);
+                let limit = faults.supervisor.wait_limit();
                 let reason =
                     format!("timed out waiting for {} after {limit:?}", trigger.description());
                 let is_late = self.since.elapsed() > limit;

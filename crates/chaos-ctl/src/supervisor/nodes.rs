@@ -235,6 +235,15 @@ impl Supervisor {
         }
     }
 
+    /// Postpones the scheduled restarts of these nodes.
+    pub(crate) fn extend_downtime(&mut self, nodes: &BTreeSet<NodeId>, extension: Duration) {
+        for id in nodes {
+            if let Phase::Down { restart: Some(due), .. } = &mut self.node(*id).phase {
+                *due += extension;
+            }
+        }
+    }
+
     /// Continues without the crash-looping nodes. Returns false if no node is running or due to
     /// restart.
     pub(crate) fn continue_without_crashed_nodes(&mut self) -> bool {
@@ -281,6 +290,12 @@ impl Supervisor {
                 && (matches!(node.phase, Phase::Down { .. }) || node.paused_since.is_some())
         });
         absent.map(|(id, _)| *id).collect()
+    }
+
+    /// Nodes that are down, paused or cut off from a quorum.
+    pub(crate) fn unavailable(&self) -> BTreeSet<NodeId> {
+        let cut_off = self.nodes.iter().filter(|(_, node)| node.cut_off_since.is_some());
+        cut_off.map(|(id, _)| *id).chain(self.absent()).collect()
     }
 
     /// A node's last reported applied index.

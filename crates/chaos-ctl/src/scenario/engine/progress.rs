@@ -18,8 +18,6 @@ const WARM_ENTRIES: u64 = 400;
 /// responses.
 const WARM_RESPONSES: u64 = 150;
 
-/// How long a run waits for the workload to make progress, unless the system has a longer timeout.
-const PROGRESS_TIMEOUT: Duration = Duration::from_secs(15);
 /// The interval at which an extended warm-up prints its progress.
 const NOTICE_INTERVAL: Duration = Duration::from_secs(15);
 
@@ -32,7 +30,7 @@ impl Engine {
         let mut remaining = self.remaining_warm_up(before).await;
         let mut last_progress = ends_at;
         let mut notice_at = ends_at + NOTICE_INTERVAL;
-        while remaining > 0 && last_progress.elapsed() < self.progress_timeout() {
+        while remaining > 0 && last_progress.elapsed() < self.faults.supervisor.wait_limit() {
             if notice_at <= Instant::now() {
                 notice_at = Instant::now() + NOTICE_INTERVAL;
                 self.print_warm_up_progress(remaining);
@@ -78,7 +76,7 @@ impl Engine {
     pub(super) async fn wait_for_writes(&mut self) -> Result<(), Failure> {
         let costs = self.faults.supervisor.journal().costs.clone();
         let since_us = monotonic_us();
-        let timeout = self.recovery_timeout().max(PROGRESS_TIMEOUT);
+        let timeout = self.faults.supervisor.wait_limit();
         let deadline = Instant::now() + timeout;
         while costs.writers_since(since_us) < self.clients.benches() {
             if deadline <= Instant::now() {
@@ -88,11 +86,6 @@ impl Engine {
             self.run_for(POLL_INTERVAL).await?;
         }
         Ok(())
-    }
-
-    fn progress_timeout(&self) -> Duration {
-        let custom_timeout = self.faults.capabilities.system.file.custom_timeout();
-        custom_timeout.unwrap_or_default().max(PROGRESS_TIMEOUT)
     }
 
     /// The highest commit index that a node reports.

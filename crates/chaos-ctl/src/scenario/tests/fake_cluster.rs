@@ -66,6 +66,7 @@ pub(super) struct Model {
     leader: u64,
     term: u64,
     leaderless_since: Option<Instant>,
+    updated_at: Instant,
     index: u64,
     data: BTreeMap<String, String>,
     /// When a node first restarted.
@@ -92,6 +93,7 @@ impl FakeCluster {
             leader: 1,
             term: 1,
             leaderless_since: None,
+            updated_at: Instant::now(),
             index: 0,
             data: BTreeMap::new(),
             restarted_at: None,
@@ -101,7 +103,8 @@ impl FakeCluster {
     /// The model at the current time.
     pub(super) fn model(&self) -> MutexGuard<'_, Model> {
         let mut model = self.0.lock();
-        if model.index > 0 {
+        if model.index > 0 && model.updated_at < Instant::now() {
+            model.updated_at = Instant::now();
             model.elect();
             model.replicate();
         }
@@ -146,10 +149,12 @@ impl Model {
             self.leaderless_since = None;
             return;
         }
+        let Some(candidate) = self.nodes.keys().copied().find(|id| self.has_quorum(*id)) else {
+            return;
+        };
         let since = *self.leaderless_since.get_or_insert_with(Instant::now);
-        let candidate = self.nodes.keys().copied().find(|id| self.has_quorum(*id));
-        if let Some(id) = candidate.filter(|_| self.behavior.failover <= since.elapsed()) {
-            self.leader = id;
+        if self.behavior.failover <= since.elapsed() {
+            self.leader = candidate;
             self.term += 1;
             self.leaderless_since = None;
         }
