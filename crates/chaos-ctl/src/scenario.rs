@@ -277,6 +277,7 @@ impl Run {
             system: engine.faults.capabilities.system.clone(),
             timing: timing_in_use(&engine.faults.supervisor),
             has_terms: observer.has_terms(),
+            has_applied: observer.has_applied(),
             version: observer.version(),
             config: engine.faults.supervisor.cluster().config().clone(),
         };

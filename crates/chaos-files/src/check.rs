@@ -16,6 +16,8 @@ named_enum! {
         LogsAgree = "the logs agree",
         NoCrash = "no node ended by itself",
         Recovered = "recovered",
+        /// A part of `Recovered`. It is listed only if the system gives no evidence for it.
+        CaughtUp = "every node caught up",
         FaultsTookEffect = "the faults bit",
         EnoughLoad = "there was load before the faults",
         ShortOutages = "gaps as short as expected",

@@ -362,10 +362,7 @@ impl FaultInjector {
             record.until_us.get_or_insert(monotonic_us());
             record.conclude("its counters stayed at 0");
             self.report_end(&record);
-            // The affected nodes must prove again that they are keeping up.
-            for &id in &record.nodes {
-                self.supervisor.forget_progress(id);
-            }
+            self.supervisor.forget_progress();
         }
         let lines = undo_result.map(|lines| {
             if lines.is_empty() {

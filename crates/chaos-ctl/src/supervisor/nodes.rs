@@ -205,7 +205,7 @@ impl Supervisor {
             self.cluster.signal(id, Signal::SIGCONT);
             self.journal.record(&Event::Resume { node: id.0, paused_us: micros(paused) });
         }
-        self.forget_progress(id);
+        self.forget_progress();
         Some(paused)
     }
 
@@ -303,9 +303,10 @@ impl Supervisor {
         self.nodes.get(&id).map_or(0, |node| node.applied)
     }
 
-    /// Resets a node's progress, so that it must catch up again before it is considered healthy.
-    pub(crate) fn forget_progress(&mut self, id: NodeId) {
-        self.catch_up.forget(id);
+    /// Requires every node to catch up again before the cluster is considered healthy. A fault may
+    /// have held back other nodes than its targets.
+    pub(crate) fn forget_progress(&mut self) {
+        self.catch_up.restart();
         self.poller.observer.notify(Change::RecheckHealth);
     }
 

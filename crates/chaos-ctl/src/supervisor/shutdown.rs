@@ -122,8 +122,7 @@ impl Supervisor {
     pub(crate) fn start_recovery(&mut self) {
         let all = self.nodes.keys().copied().collect();
         self.end_downtime(&all);
-        self.catch_up.restart();
-        self.poller.observer.notify(Change::RecheckHealth);
+        self.forget_progress();
     }
 
     /// Reports the nodes that keep the cluster from being healthy.

@@ -217,6 +217,11 @@ pub(crate) trait Observer: Debug + Send + Sync {
         true
     }
 
+    /// Whether the status includes applied indexes.
+    fn has_applied(&self) -> bool {
+        true
+    }
+
     /// Whether a leader of `term` can still be the current leader once the cluster has reached
     /// `term_min`. A third-party system may lose its term along with its data, and then reuse
     /// terms.

@@ -133,11 +133,16 @@ impl Observer for Probes {
         self.state().has_terms()
     }
 
+    fn has_applied(&self) -> bool {
+        self.state().has_applied()
+    }
+
     fn hashes(&self) -> Hashes {
         let reported = Hashes::WhenIdle { unit: "index", is_in_status: true };
         if self.state().has_hashes() { reported } else { Hashes::Never }
     }
 
+    /// The probes track catch-up themselves, because a script reports no commit index.
     fn is_serving(&self, id: NodeId, now: Instant, _has_caught_up: bool) -> bool {
         self.state().is_serving(id, now)
     }
@@ -169,8 +174,6 @@ impl Observer for Probes {
         match change {
             Change::NodesStarted => self.enter(ProbePhase::StatusAndWrites),
             Change::ResponsesStale(id, since) => self.state().forget(id, since),
-            // An earlier successful probe says nothing about the current state: the fault may have
-            // cut off nodes other than its targets.
             Change::RecheckHealth => self.state().forget_writes(Instant::now()),
             Change::AwaitsElection(is_awaited) => self.set_fast_polling(is_awaited),
             Change::LoadIdles => self.enter(ProbePhase::WithIdlePeriods),

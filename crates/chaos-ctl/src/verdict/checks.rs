@@ -33,6 +33,7 @@ pub(super) fn all(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Vec<Check> {
         coverage::faults_took_effect(evidence),
         load::enough_load(evidence),
     ];
+    checks.extend(unchecked_catch_up(evidence));
     checks.extend(served::every_request_served(evidence));
     checks.extend(load::short_outages(evidence, pauses));
     checks
@@ -386,11 +387,19 @@ fn recovered(evidence: &Evidence<'_>) -> Check {
     check
 }
 
+/// Says so if "recovered" does not include that the nodes have caught up.
+fn unchecked_catch_up(evidence: &Evidence<'_>) -> Option<Check> {
+    let findings = evidence.findings;
+    let is_unchecked = !findings.run.has_applied && findings.nodes.len() > 1;
+    is_unchecked.then(|| not_exercised(CheckId::CaughtUp, "the client does not report `applied`"))
+}
+
 /// Checks that the cluster recovered in time. `late` is true if it was unhealthy at the end.
 /// `times` has the time from each fault until it was healthy again.
 fn check_recovery_times(late: bool, times: &[u64], bound: Option<HumanDuration>) -> Check {
     let id = CheckId::Recovered;
-    let method = "after each fault, or after the last one, all nodes must be up and serving again";
+    let method = "after each fault, or after the last one, all nodes must serve again, and apply the \
+         entries that the leader had when the fault ended";
     let (verdict, evidence, code) = match (late, times.iter().copied().max()) {
         (true, _) => (
             CheckResult::Fail,

@@ -75,6 +75,8 @@ pub(crate) struct RunDescription {
     pub(crate) timing: Option<Timing>,
     /// Whether the nodes have reported their terms.
     pub(crate) has_terms: bool,
+    /// Whether the nodes have reported their applied indexes.
+    pub(crate) has_applied: bool,
     /// The version that the nodes reported, if it differs from this binary's.
     pub(crate) version: Option<String>,
     pub(crate) config: ClusterSpec,

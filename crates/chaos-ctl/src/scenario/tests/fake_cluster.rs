@@ -165,7 +165,7 @@ impl Model {
             let is_linked = self.are_linked(id, self.leader);
             let is_absent = !self.is_up(id) || (!is_linked && self.has_quorum(self.leader));
             let node = self.nodes.get_mut(&id).unwrap();
-            if is_absent {
+            if is_absent && node.applied > 0 {
                 node.absent_at = Some(Instant::now());
             }
             let is_behind = node.absent_at.is_some_and(|at| at.elapsed() < self.behavior.catch_up);

@@ -38,3 +38,37 @@ async fn run_ends_at_the_first_divergence() {
     outcome.assert_verdict(ProgramExit::Unsafe, "different states at index 1");
     assert_eq!(outcome.results.faults.len(), 1);
 }
+
+fn catching_up_in(seconds: u64) -> Behavior {
+    Behavior { catch_up: Duration::from_secs(seconds), ..Behavior::default() }
+}
+
+/// The nodes that a split cuts off are not the target of the fault.
+#[tokio::test(start_paused = true)]
+async fn cluster_has_recovered_only_when_every_node_has_caught_up() {
+    for fault in [
+        "kill: {target: 3, downtime: 400ms}",
+        "pause: {target: 3, for: 400ms}",
+        "partition: {target: 3, shape: isolate, for: 400ms}",
+        "partition: {target: 1, shape: halves, for: 400ms}",
+    ] {
+        let outcome = Lab::with(catching_up_in(20)).run_fault(fault).await;
+        outcome.assert_pass();
+        assert_eq!(outcome.results.faults[0].whole_us.unwrap() / 1_000_000, 20, "{fault}");
+        assert_eq!(outcome.check(CheckId::CaughtUp), None);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn follower_that_never_catches_up_is_a_failure() {
+    let outcome = Lab::with(catching_up_in(u64::MAX)).run_builtin("isolate-follower", 1).await;
+    outcome.assert_verdict(ProgramExit::NotRecovered, "has not caught up");
+}
+
+#[tokio::test(start_paused = true)]
+async fn catch_up_is_not_checked_without_applied() {
+    let behavior = Behavior { reports_applied: false, ..catching_up_in(u64::MAX) };
+    let outcome = Lab::with(behavior).run_builtin("isolate-follower", 1).await;
+    outcome.assert_pass();
+    assert_eq!(outcome.check(CheckId::CaughtUp), Some(CheckResult::NotExercised));
+}

@@ -32,6 +32,16 @@ enum Writers {
     All,
 }
 
+/// A node's progress since the start or the last fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum CatchUp {
+    /// No leader has reported its applied index since then.
+    Unknown,
+    /// The node must still apply this index.
+    Behind(u64),
+    Done,
+}
+
 /// The probe responses of all nodes.
 #[derive(Debug)]
 pub(super) struct ProbeState {
@@ -39,6 +49,8 @@ pub(super) struct ProbeState {
     has_status: bool,
     /// The first status, which shows which optional fields the client reports.
     first_status: Option<Status>,
+    /// Whether any status has included `applied`.
+    has_applied: bool,
     /// The first acknowledged write through any node, since the start or the last fault.
     first_write: Option<Instant>,
     /// The sequence number of the latest leadership claim. It stands in for the term if the client
@@ -62,6 +74,7 @@ struct NodeResponses {
     accepting_since: Option<Instant>,
     /// The first and last in the current streak of rejected writes.
     rejected: Option<(Instant, Instant)>,
+    catch_up: CatchUp,
     writes: u64,
     error: String,
     /// The error of the last status request, if it failed.
@@ -78,6 +91,7 @@ impl ProbeState {
             acknowledged: None,
             accepting_since: None,
             rejected: None,
+            catch_up: CatchUp::Unknown,
             writes: 0,
             status_error: None,
             error: "the client has not responded".to_owned(),
@@ -87,6 +101,7 @@ impl ProbeState {
             nodes,
             has_status,
             first_status: None,
+            has_applied: false,
             first_write: None,
             claims: 0,
             writers: Writers::Unknown,
@@ -111,6 +126,7 @@ impl ProbeState {
             }
         };
         self.first_status.get_or_insert_with(|| status.clone());
+        self.has_applied |= status.applied.is_some();
         // A new leadership claim takes the highest number, so it outranks a partitioned leader's
         // claim. If the old leader later becomes the only claimant, its claim is renumbered.
         let others_claim = self.claimants(sent_at).any(|other| other != id);
@@ -130,6 +146,27 @@ impl ProbeState {
         node.claim = claim;
         node.status = Some((sent_at, status));
         node.status_error = None;
+        self.track_catch_up(sent_at);
+    }
+
+    /// Compares each node's applied index with the one that the leader had after the last fault.
+    fn track_catch_up(&mut self, now: Instant) {
+        // A deposed leader may still claim leadership, and its index is stale.
+        let [leader] = self.claimants(now).collect::<Vec<_>>()[..] else { return };
+        let Some((reported_at, Status { applied: Some(latest), .. })) = self.nodes[&leader].status
+        else {
+            return;
+        };
+        for node in self.nodes.values_mut().filter(|node| node.writes_since <= reported_at) {
+            let target = match node.catch_up {
+                CatchUp::Unknown => latest,
+                // A later leader may have lost entries. Other checks judge that.
+                CatchUp::Behind(target) => target.min(latest),
+                CatchUp::Done => continue,
+            };
+            let is_done = node.applied().is_some_and(|applied| target <= applied);
+            node.catch_up = if is_done { CatchUp::Done } else { CatchUp::Behind(target) };
+        }
     }
 
     /// Records the response to a write sent at `sent_at`.
@@ -213,10 +250,25 @@ impl ProbeState {
         self.nodes.iter().filter(move |(_, node)| claims(node)).map(|(id, _)| *id)
     }
 
-    /// Whether a node is participating in the cluster: a write through it has succeeded. If only
-    /// the leader accepts writes, it is enough that the node responds, and that another node
-    /// accepts writes.
+    /// Whether a node is participating in the cluster.
     pub(super) fn is_serving(&self, id: NodeId, now: Instant) -> bool {
+        self.handles_writes(id, now) && self.has_caught_up(id)
+    }
+
+    /// Whether a node has caught up since the last fault, as far as its status shows. A witness,
+    /// for example, applies nothing.
+    fn has_caught_up(&self, id: NodeId) -> bool {
+        let node = &self.nodes[&id];
+        let is_silent = |node: &NodeResponses| {
+            node.status.as_ref().is_some_and(|(_, status)| status.applied.is_none())
+        };
+        let leader_is_silent = self.nodes.values().any(|node| node.claim != 0 && is_silent(node));
+        !self.has_applied || node.catch_up == CatchUp::Done || is_silent(node) || leader_is_silent
+    }
+
+    /// Whether a write through a node has succeeded. If only the leader accepts writes, it is
+    /// enough that the node responds, and that another node accepts writes.
+    fn handles_writes(&self, id: NodeId, now: Instant) -> bool {
         let node = &self.nodes[&id];
         if node.accepts_writes(now) {
             return true;
@@ -248,10 +300,8 @@ impl ProbeState {
     /// Describes the members that are not serving, and why the cluster does not have exactly one
     /// leader.
     pub(super) fn problems(&self, members: &[NodeId], now: Instant) -> Vec<String> {
-        let idle = members.iter().filter(|id| !self.is_serving(**id, now));
-        let mut lines: Vec<String> = idle
-            .map(|id| format!("{id} is not accepting writes: {}", self.nodes[id].error))
-            .collect();
+        let mut lines: Vec<String> =
+            members.iter().filter_map(|id| self.problem(*id, now)).collect();
         let leaders: Vec<String> = self.claimants(now).map(|id| id.to_string()).collect();
         if self.has_status && leaders.len() != 1 {
             let names =
@@ -263,6 +313,25 @@ impl ProbeState {
             lines.extend(members.iter().find_map(failed));
         }
         lines
+    }
+
+    fn problem(&self, id: NodeId, now: Instant) -> Option<String> {
+        let node = &self.nodes[&id];
+        if !self.handles_writes(id, now) {
+            return Some(format!("{id} is not accepting writes: {}", node.error));
+        }
+        let CatchUp::Behind(target) = node.catch_up else { return None };
+        let progress = match (node.applied(), &node.status_error) {
+            (Some(applied), _) => format!("`applied` is {applied}, but the leader had {target}"),
+            (None, Some(error)) => format!("`status` failed: {error}"),
+            (None, None) => "`status` has not responded".to_owned(),
+        };
+        (!self.has_caught_up(id)).then(|| format!("{id} has not caught up: {progress}"))
+    }
+
+    /// Whether the client reports applied indexes.
+    pub(super) fn has_applied(&self) -> bool {
+        self.has_applied
     }
 
     /// Whether the client reports terms.
@@ -277,8 +346,8 @@ impl ProbeState {
             .is_some_and(|status| status.applied.is_some() && status.hash.is_some())
     }
 
-    /// A node's latest status. It includes both the hash and its position or neither, because one
-    /// without the other would cause a false comparison.
+    /// A node's latest status. If the client reports hashes, an index without its hash is left
+    /// out, because it would cause a false comparison.
     pub(super) fn report(&self, id: NodeId, now: Instant) -> Result<NodeReport, String> {
         let node = &self.nodes[&id];
         if !self.has_status && self.is_serving(id, now) {
@@ -287,8 +356,8 @@ impl ProbeState {
         let status = node
             .status(now)
             .ok_or_else(|| node.status_error.as_ref().unwrap_or(&node.error).clone())?;
-        let (applied_index, state_hash) =
-            status.applied.zip(status.hash.as_deref().map(number)).unwrap_or_default();
+        let hash = if self.has_hashes() { status.hash.as_deref().map(number) } else { Some(0) };
+        let (applied_index, state_hash) = status.applied.zip(hash).unwrap_or_default();
         let role = if status.leader { Role::Leader } else { Role::Follower };
         Ok(NodeReport {
             term: if self.has_terms() { status.term.unwrap_or(0) } else { node.claim },
@@ -305,6 +374,10 @@ impl NodeResponses {
         (now.duration_since(*sent_at) < RESPONSE_TTL).then_some(status)
     }
 
+    fn applied(&self) -> Option<u64> {
+        self.status.as_ref().and_then(|(_, status)| status.applied)
+    }
+
     fn accepts_writes(&self, now: Instant) -> bool {
         self.acknowledged.is_some_and(|sent_at| now.duration_since(sent_at) < RESPONSE_TTL)
     }
@@ -314,6 +387,7 @@ impl NodeResponses {
         self.accepting_since = None;
         self.rejected = None;
         self.writes_since = now;
+        self.catch_up = CatchUp::Unknown;
     }
 }
 
@@ -325,114 +399,4 @@ fn number(hash: &str) -> u64 {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    const IDS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
-    const DONE: Answer = Answer::Ok(Reply::Done);
-
-    fn status(leader: bool) -> Answer {
-        Answer::Ok(Reply::Status(Status { leader, term: None, applied: None, hash: None }))
-    }
-
-    #[test]
-    fn latest_leadership_claim_has_the_highest_term() {
-        let now = Instant::now();
-        let mut state = ProbeState::new(IDS.into_iter(), true, now);
-        let mut terms = |id: usize, leader| {
-            state.record_status(IDS[id], now, status(leader));
-            [0, 1].map(|id| state.report(IDS[id], now).map_or(0, |report| report.term))
-        };
-        assert_eq!(terms(0, true), [1, 0]);
-        assert_eq!(terms(1, true), [1, 2]);
-        assert_eq!(terms(0, true), [1, 2], "the partitioned leader keeps its claim");
-        assert_eq!(terms(1, false), [1, 0]);
-        assert_eq!(terms(0, true), [3, 0]);
-    }
-
-    #[test]
-    fn response_to_a_request_sent_before_the_exit_is_ignored() {
-        let sent_at = Instant::now();
-        let exited = sent_at + Duration::from_millis(1);
-        let mut state = ProbeState::new(IDS.into_iter(), true, sent_at);
-        state.forget(IDS[0], exited);
-        state.record_status(IDS[0], sent_at, status(true));
-        state.record_write(IDS[0], sent_at, DONE);
-        assert!(state.report(IDS[0], exited).is_err());
-        assert!(!state.is_serving(IDS[0], exited));
-        state.record_write(IDS[0], exited, DONE);
-        assert!(state.is_serving(IDS[0], exited));
-        assert!(!state.is_serving(IDS[0], exited + RESPONSE_TTL));
-    }
-
-    /// n1 is the leader for a second, and then n2. The other nodes reject writes.
-    #[test]
-    fn cluster_is_ready_after_an_early_leader_change() {
-        for rejection in [Answer::Fail(String::new()), Answer::Unknown(String::new())] {
-            let started = Instant::now();
-            let mut state = ProbeState::new(IDS.into_iter(), true, started);
-            let response = |leads| if leads { DONE } else { rejection.clone() };
-            let ready = (0..100).find(|tenths| {
-                let now = started + Duration::from_millis(100) * *tenths;
-                let leader = IDS[usize::from(*tenths >= 10)];
-                for id in IDS {
-                    state.record_status(id, now, status(id == leader));
-                    state.record_write(id, now, response(id == leader));
-                }
-                state.is_ready(now)
-            });
-            assert_eq!((ready, state.latest_writer()), (Some(60), Some(IDS[1])), "{rejection:?}");
-        }
-    }
-
-    /// Runs through phases, each with its length in tenths of a second and the nodes that accept
-    /// writes. Returns whether all nodes are serving at the end.
-    fn is_healthy_after(phases: &[(usize, &[u64])]) -> bool {
-        let mut now = Instant::now();
-        let mut state = ProbeState::new(IDS.into_iter(), false, now);
-        let response = |accepts| if accepts { DONE } else { Answer::Fail(String::new()) };
-        for writers in phases.iter().flat_map(|(tenths, writers)| vec![writers; *tenths]) {
-            now += Duration::from_millis(100);
-            for id in IDS {
-                state.record_write(id, now, response(writers.contains(&id.0)));
-            }
-        }
-        IDS.iter().all(|id| state.is_serving(*id, now))
-    }
-
-    #[test]
-    fn followers_may_reject_writes_although_each_node_was_the_leader_at_startup() {
-        assert!(is_healthy_after(&[(2, &[1]), (2, &[2]), (60, &[3])]));
-    }
-
-    #[test]
-    fn followers_that_have_forwarded_writes_must_keep_doing_so() {
-        assert!(!is_healthy_after(&[(20, &[1, 2, 3]), (100, &[1])]));
-        assert!(!is_healthy_after(&[(60, &[1]), (20, &[1, 2, 3]), (100, &[1])]), "a slow start");
-    }
-
-    #[test]
-    fn cluster_is_ready_if_all_nodes_accept_writes_or_all_but_one_reject_them() {
-        let rejection = Answer::Fail(String::new());
-        let doubt = Answer::Unknown(String::new());
-        let table = [
-            ([DONE, DONE, DONE], Some(0)),
-            ([DONE, rejection.clone(), rejection.clone()], Some(50)),
-            ([DONE, DONE, rejection.clone()], None),
-            ([DONE, rejection.clone(), doubt], None),
-            ([rejection.clone(), rejection.clone(), rejection], None),
-        ];
-        for (responses, expected) in table {
-            let started = Instant::now();
-            let mut state = ProbeState::new(IDS.into_iter(), false, started);
-            let ready = (0..100).find(|tenths| {
-                let now = started + Duration::from_millis(100) * *tenths;
-                for (id, response) in IDS.into_iter().zip(&responses) {
-                    state.record_write(id, now, response.clone());
-                }
-                state.is_ready(now)
-            });
-            assert_eq!(ready, expected, "{responses:?}");
-        }
-    }
-}
+mod tests;
