@@ -180,7 +180,8 @@ impl Run {
         self.announce(supervisor, took);
         let states = supervisor.record_states(&dir);
         states.context("could not write the node states")?;
-        let clients = match self.client_setup(bench, &dir).start(supervisor, &dir).await {
+        let setup = self.client_setup(bench, supervisor, &dir);
+        let clients = match setup.start(supervisor, &dir).await {
             Ok(clients) => clients,
             Err(failure) => {
                 supervisor.stop("the workload could not be started").await?;
@@ -212,11 +213,12 @@ impl Run {
         Box::pin(self.end(engine, plan_result, cpu, dir)).await
     }
 
-    fn client_setup(&self, program: PathBuf, dir: &Path) -> ClientSetup {
+    fn client_setup(&self, program: PathBuf, supervisor: &Supervisor, dir: &Path) -> ClientSetup {
         ClientSetup {
             program,
             plan: self.scenario.load.clone(),
             answers_within: self.scenario.expect.answers_within.map(|limit| limit.0),
+            read_timeout: supervisor.wait_limit(),
             seed: self.seed,
             dir: dir.join("load"),
         }
@@ -235,10 +237,10 @@ impl Run {
         let since = SystemTime::now();
         let (recovery, recovery_error) =
             recover(&mut engine.faults, plan_result.as_ref().err()).await;
-        let debug_build = engine.faults.supervisor.has_debug_build;
         engine.faults.supervisor.observe().await;
         let (clients, client_error) =
             finish_clients(&mut engine.faults, engine.clients.as_mut(), recovery, dir).await;
+        let is_responsive = engine.faults.supervisor.is_healthy();
         engine.faults.capabilities.record_writes_outside_disks(since);
 
         let hashes = compare_hashes(&mut engine.faults.supervisor).await;
@@ -264,26 +266,10 @@ impl Run {
             .flatten()
             .collect();
 
-        let run = RunDescription {
-            scenario: self.scenario.clone(),
-            seed: self.seed,
-            repro: self.repro.clone(),
-            wall: humantime::format_rfc3339_seconds(SystemTime::now()).to_string(),
-            start_us: engine.start_us,
-            ended_us,
-            program: engine.faults.supervisor.cluster().program().to_owned(),
-            debug_build,
-            others_percent,
-            system: engine.faults.capabilities.system.clone(),
-            timing: timing_in_use(&engine.faults.supervisor),
-            has_terms: observer.has_terms(),
-            has_applied: observer.has_applied(),
-            version: observer.version(),
-            config: engine.faults.supervisor.cluster().config().clone(),
-        };
         let findings = Findings {
-            run,
+            run: self.describe(&engine, ended_us, others_percent),
             cluster,
+            is_responsive,
             errors,
             full_disk,
             hashes,
@@ -297,6 +283,33 @@ impl Run {
             until: engine.faults.supervisor.compared_at().filter(|_| self.config.is_none()),
         };
         Ok(conclude(findings, engine, dir))
+    }
+
+    fn describe(
+        &self,
+        engine: &Engine,
+        ended_us: u64,
+        others_percent: Option<u32>,
+    ) -> RunDescription {
+        let supervisor = &engine.faults.supervisor;
+        let observer = supervisor.poller().observer;
+        RunDescription {
+            scenario: self.scenario.clone(),
+            seed: self.seed,
+            repro: self.repro.clone(),
+            wall: humantime::format_rfc3339_seconds(SystemTime::now()).to_string(),
+            start_us: engine.start_us,
+            ended_us,
+            program: supervisor.cluster().program().to_owned(),
+            debug_build: supervisor.has_debug_build,
+            others_percent,
+            system: engine.faults.capabilities.system.clone(),
+            timing: timing_in_use(supervisor),
+            has_terms: observer.has_terms(),
+            has_applied: observer.has_applied(),
+            version: observer.version(),
+            config: supervisor.cluster().config().clone(),
+        }
     }
 
     /// Writes and prints the results. If they cannot be written, they are still printed.

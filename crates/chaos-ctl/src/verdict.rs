@@ -13,6 +13,7 @@ mod coverage;
 mod fault_results;
 pub(crate) mod fault_text;
 pub(crate) mod file_lengths;
+mod final_reads;
 pub(crate) mod findings;
 pub(crate) mod history;
 mod lists;

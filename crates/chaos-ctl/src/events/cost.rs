@@ -167,6 +167,14 @@ impl CostTracker {
         benches.filter(|(_, pauses)| since_us <= pauses.acknowledged_us()).count()
     }
 
+    /// The longest time since `since_us` for which a benchmark's writes have been pending without
+    /// an acknowledgement.
+    pub(crate) fn longest_wait_us(&self, since_us: u64) -> u64 {
+        let costs = self.0.lock();
+        let waits = costs.sources.values().map(|(_, pauses)| pauses.current());
+        waits.map(|wait| wait.to_us.saturating_sub(wait.from_us.max(since_us))).max().unwrap_or(0)
+    }
+
     /// Whether a benchmark would measure a fault at this time.
     pub(crate) fn has_bench(&self, now_us: u64) -> bool {
         let costs = self.0.lock();

@@ -106,8 +106,8 @@ impl Run {
     /// Runs the scenario's workload without faults.
     async fn check_load(&self, started: &mut StartedRun) -> Result<(), Failure> {
         let StartedRun { faults, dir, bench, .. } = started;
-        let mut clients =
-            self.client_setup(bench.clone(), dir).start(&faults.supervisor, dir).await?;
+        let setup = self.client_setup(bench.clone(), &faults.supervisor, dir);
+        let mut clients = setup.start(&faults.supervisor, dir).await?;
         clients.start_store_load(monotonic_us());
         let deadline = Instant::now() + faults.capabilities.system.file.timeout;
         let costs = faults.supervisor.journal().costs.clone();

@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use chaos_files::outage::SHORT_PAUSE_US;
 use futures_util::future::LocalBoxFuture;
+use raft_console::units::HumanDuration;
 
 use super::workload::Workload;
 use crate::NodeId;
@@ -50,6 +51,8 @@ pub(crate) struct ClientSetup {
     pub(crate) plan: LoadPlan,
     /// The deadline of the clients whose requests must all succeed. `None` without such clients.
     pub(crate) answers_within: Option<Duration>,
+    /// How long the cluster may take to serve each final read.
+    pub(crate) read_timeout: Duration,
     pub(crate) seed: u64,
     /// The directory for the clients' files.
     pub(crate) dir: PathBuf,
@@ -85,7 +88,8 @@ impl ClientSetup {
             None => None,
         };
 
-        let target = system.file.adapter().bench_args(system, config)?;
+        let mut target = system.file.adapter().bench_args(system, config)?;
+        target.extend(["--wait".into(), HumanDuration(self.read_timeout).to_string().into()]);
         let start = async |name: &str, concurrency: usize, args: Vec<OsString>| {
             let load = Load {
                 client: self.program.clone(),

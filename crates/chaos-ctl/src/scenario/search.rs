@@ -54,7 +54,7 @@ pub(crate) struct Search {
     /// The values of `--set`.
     pub(crate) settings: Vec<(String, String)>,
     pub(crate) bin: Option<PathBuf>,
-    /// The run directory, which each run overwrites. After a finding, later runs use a new one.
+    /// The run directory, which each run overwrites. After a failure, later runs use a new one.
     pub(crate) dir: PathBuf,
     /// The seed of the first run. Each later run increments it.
     pub(crate) seed: u64,
@@ -297,8 +297,10 @@ impl RunningSearch<'_> {
         if may_conflict {
             self.run_serially(CONFLICT).await?;
         }
-        if !job.is_alone && (may_conflict || self.needs_repeat(&results)) {
-            let reason = format!("will be repeated alone: {}", results.why);
+        if (may_conflict && !job.is_alone) || self.needs_repeat(&job, &results) {
+            // The repeat may pass, and this run is then the only evidence.
+            self.dirs.keep_latest();
+            let reason = format!("will be repeated alone: {}; see {}", results.why, dir.display());
             results.set_verdict(ProgramExit::Inconclusive, reason);
             self.repeats.push_back(job.scenario.clone());
         }
@@ -306,14 +308,18 @@ impl RunningSearch<'_> {
         Ok(())
     }
 
-    /// Whether the other runs may have caused a run's failure.
-    fn needs_repeat(&self, results: &Results) -> bool {
+    /// Whether the other runs, or other processes on the machine, may have caused a run's failure.
+    fn needs_repeat(&self, job: &Job, results: &Results) -> bool {
         match results.exit {
             // These can be too rare to repeat. Overload does not excuse them, but a conflict does.
             ProgramExit::Unsafe | ProgramExit::Crashed => {
-                self.isolation == Isolation::Assumed && self.pool.count() > 0
+                !job.is_alone && self.isolation == Isolation::Assumed && self.pool.count() > 0
             }
-            _ => has_failed(results) && !self.findings.contains(results),
+            _ => {
+                let had_competition = !job.is_alone || results.busy.is_some();
+                let is_new_failure = has_failed(results) && !self.findings.contains(results);
+                had_competition && is_new_failure && !job.is_repeat
+            }
         }
     }
 
@@ -337,6 +343,8 @@ impl RunningSearch<'_> {
         if !have_nodes_run || !self.queue.exclude_disk_faults(&job.scenario, &mut self.table) {
             return Err(failure);
         }
+        // The error points to this run's logs.
+        self.dirs.keep_latest();
         self.repeats.retain(|scenario| !self.search.system.filters_disks(scenario));
         self.print_text(&format!("continuing the search without disk faults: {}", failure.error));
         Ok(())

@@ -91,8 +91,8 @@ impl Lab {
         let started = Instant::now();
         let cluster = FakeCluster::new(self.behavior.clone(), run.scenario.nodes);
         let mut faults = self.start(&run, &cluster).await;
+        let setup = run.client_setup("raft-client".into(), &faults.supervisor, dir.path());
         let costs = &faults.supervisor.journal().costs;
-        let setup = run.client_setup("raft-client".into(), dir.path());
         let workload = Box::new(FakeWorkload::start(cluster.clone(), costs, setup));
         let finished = Box::pin(run.run_under_load(faults, workload, None, dir.path())).await;
 

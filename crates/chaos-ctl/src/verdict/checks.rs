@@ -373,6 +373,10 @@ fn recovered(evidence: &Evidence<'_>) -> Check {
     let bound =
         run.scenario.expect.recovered_within.filter(|_| run.system.file.custom_timeout().is_none());
     let check = check_recovery_times(late, &times, bound);
+    let mut errors = evidence.findings.errors.iter();
+    if let Some(error) = errors.find(|error| error.code == ProgramExit::NotRecovered) {
+        return Check { evidence: error.error.clone(), ..check };
+    }
     if halted(ProgramExit::Crashed) && check.verdict == CheckResult::Pass {
         let evidence = "the run ended early, because a node exited unexpectedly".to_owned();
         return Check { verdict: CheckResult::Unknown, evidence, ..check };

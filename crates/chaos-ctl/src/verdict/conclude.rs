@@ -12,8 +12,9 @@ use serde_json::Value;
 use super::fault_results::PauseSpreads;
 use super::findings::{Evidence, Findings, RunDescription};
 use super::history::{self, CheckedHistory};
+use super::lists::ListVerdict;
 use super::store::StoreVerdict;
-use super::{checks, coverage, fault_results, lists, promises, suspects};
+use super::{checks, coverage, fault_results, final_reads, lists, promises, suspects};
 use crate::events::counted;
 use crate::exit::{Failure, ProgramExit};
 use crate::system::Operation;
@@ -23,6 +24,9 @@ impl Findings {
     pub(crate) fn conclude(mut self, dir: &Path) -> Results {
         let (checked, list_checks) = self.check_history(dir);
         self.errors.extend(checked.client_failure());
+        let busy = self.busy();
+        let unread_list = list_checks.as_ref().and_then(|checks| checks.unread.as_deref());
+        self.errors.extend(final_reads::refusal(&self, &checked, unread_list, busy.is_some()));
         if let CheckedHistory::Checked(_, history) = &checked
             && let Ok((logs, entries)) = &mut self.logs
         {
@@ -41,7 +45,6 @@ impl Findings {
         let pauses = PauseSpreads::of(&effective);
 
         let mut checks = checks::all(&evidence, pauses);
-        let busy = self.busy();
         let store = StoreVerdict::from_run(self.clients.store.as_ref(), dir);
         checks.extend(store.checks);
         let writes_lost = match list_checks {
@@ -131,8 +134,9 @@ impl Findings {
                 None,
             );
         }
-        let found = lists::evaluate(dir, missing);
-        (found.checked, Some(ListChecks { checks: found.checks, writes_lost: found.writes_lost }))
+        let ListVerdict { checked, checks, writes_lost, unread, .. } =
+            lists::evaluate(dir, missing);
+        (checked, Some(ListChecks { checks, writes_lost, unread }))
     }
 
     /// Adjusts the checks to what the system promises. If the user's client is faulty, failed
@@ -257,6 +261,7 @@ impl Findings {
 struct ListChecks {
     checks: Vec<Check>,
     writes_lost: Option<u64>,
+    unread: Option<String>,
 }
 
 impl ListChecks {

@@ -88,6 +88,8 @@ pub(crate) struct Findings {
     pub(crate) run: RunDescription,
     /// The verdict based on the nodes alone.
     pub(crate) cluster: ProgramExit,
+    /// Whether the cluster was healthy when the final reads ended.
+    pub(crate) is_responsive: bool,
     /// Errors that ended the run early or made its evidence incomplete.
     pub(crate) errors: Vec<Failure>,
     /// The error if the real disk that holds the run directory is full.

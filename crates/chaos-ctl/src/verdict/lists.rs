@@ -24,6 +24,8 @@ pub(super) struct ListVerdict {
     pub(super) checks: Vec<Check>,
     /// `None` if the count cannot be determined from the lists.
     pub(super) writes_lost: Option<u64>,
+    /// Why a node did not return its list, if one did not.
+    pub(super) unread: Option<String>,
     certificate: Option<Certificate>,
 }
 
@@ -96,6 +98,7 @@ impl ListVerdict {
             checked: CheckedHistory::Missing(reason),
             checks,
             writes_lost: None,
+            unread: None,
             certificate: None,
         }
     }
@@ -130,7 +133,8 @@ impl ListVerdict {
         let failed = count(Outcome::Fail) as u64;
         let unknown_writes = count(Outcome::Unknown) as u64;
         let result = Box::new(HistoryResult { failed, unknown_writes, ..result });
-        Self { checked: CheckedHistory::Checked(result, puts), checks, writes_lost, certificate }
+        let checked = CheckedHistory::Checked(result, puts);
+        Self { checked, checks, writes_lost, unread: why_unread(&history, &found), certificate }
     }
 
     fn rechecked(self) -> RecheckedHistory {
@@ -149,16 +153,17 @@ fn load(path: &Path, is_partial: bool) -> Result<ListHistory, String> {
     ListHistory::read(&bytes[..])
 }
 
+fn why_unread(history: &ListHistory, found: &ListFindings) -> Option<String> {
+    let operation = &history.operations()[found.unread.first()?.0];
+    let node = operation.node.map_or_else(|| "a node".to_owned(), |id| format!("n{id}"));
+    let error = operation.error.as_deref().filter(|error| !error.is_empty());
+    Some(format!("could not read the list from {node}: {}", error.unwrap_or("no response")))
+}
+
 /// Why the lists are inconclusive, if they are.
 fn why_inconclusive(history: &ListHistory, found: &ListFindings) -> Option<String> {
-    if let Some(op) = found.unread.first() {
-        let operation = &history.operations()[op.0];
-        let node = operation.node.map_or_else(|| "a node".to_owned(), |id| format!("n{id}"));
-        let error = operation.error.as_deref().filter(|error| !error.is_empty());
-        return Some(format!(
-            "could not read the list from {node}: {}",
-            error.unwrap_or("no response")
-        ));
+    if let Some(reason) = why_unread(history, found) {
+        return Some(reason);
     }
     let reason = if found.lengths.is_empty() {
         "the lists were not read".to_owned()

@@ -100,8 +100,10 @@ impl RunState {
         let tasks = owned_keys.map(|(owner, key)| Task::read(&self.workload, owner, key));
         let readers = Mutex::new((workers..workers + FINAL_READERS).collect::<Vec<_>>());
         let target = self.target.with_reads(Reads::default());
-        let timeout =
-            if target.scripts().is_some() { self.wait } else { self.plan.operation_timeout };
+        let timeout = match target.scripts() {
+            Some(_) => self.wait,
+            None => self.wait.max(self.plan.operation_timeout),
+        };
         // Stopping or aborting the workload does not cancel these reads.
         let final_reads = FinalReads::new(&target, timeout, &self.stop_read_back);
         let reads = tasks.enumerate().map(async |(turn, task)| {

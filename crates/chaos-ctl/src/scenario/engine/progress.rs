@@ -3,7 +3,7 @@
 use std::iter::repeat;
 use std::time::Duration;
 
-use chaos_files::outage::Window;
+use raft_console::units::HumanDuration;
 use tokio::time::Instant;
 
 use super::{Engine, POLL_INTERVAL};
@@ -80,8 +80,7 @@ impl Engine {
         let deadline = Instant::now() + timeout;
         while costs.writers_since(since_us) < self.clients.benches() {
             if deadline <= Instant::now() {
-                let gap = costs.with_preferred(|pauses| pauses.current());
-                return Err(missing_writes(gap, since_us, timeout));
+                return Err(missing_writes(costs.longest_wait_us(since_us), timeout));
             }
             self.run_for(POLL_INTERVAL).await?;
         }
@@ -95,32 +94,40 @@ impl Engine {
     }
 }
 
-/// The error if a benchmark has had no acknowledged write within `timeout` of `since_us`. `gap` is
-/// the current write gap of the list client, which writes continuously. The cluster is at fault
-/// only if that client waited for most of this time: a benchmark can also stall, or write rarely.
-fn missing_writes(gap: Option<Window>, since_us: u64, timeout: Duration) -> Failure {
-    let waited_us = gap.map_or(0, |gap| gap.to_us.saturating_sub(gap.from_us.max(since_us)));
+/// The error if a benchmark has had no acknowledged write within `timeout`. The cluster is at fault
+/// only if writes were pending for most of this time: a benchmark can also stall, or only read.
+fn missing_writes(waited_us: u64, timeout: Duration) -> Failure {
+    let time = HumanDuration(timeout);
     if waited_us > micros(timeout) / 2 {
-        let message =
-            format!("the nodes look healthy, but writes did not resume within {timeout:?}");
+        let message = format!("the nodes look healthy, but writes did not resume within {time}");
         Failure::new(ProgramExit::NotRecovered, message)
     } else {
-        let message = format!("a workload reported no successful write in the last {timeout:?}");
+        let message = format!("a workload reported no successful write in the last {time}");
         Failure::new(ProgramExit::Inconclusive, message)
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use chaos_files::progress::BenchProgress;
+
     use super::*;
+    use crate::events::cost::{CostTracker, SourceKind};
 
     #[test]
-    fn missing_writes_are_a_failure_only_if_the_client_was_waiting() {
-        let verdict = |gap| missing_writes(gap, 500, Duration::from_micros(100)).code;
-        let gap = |from_us, to_us| Some(Window { from_us, to_us });
-        assert_eq!(verdict(gap(400, 599)), ProgramExit::NotRecovered);
-        assert_eq!(verdict(gap(598, 599)), ProgramExit::Inconclusive, "its writes succeed");
-        assert_eq!(verdict(gap(100, 501)), ProgramExit::Inconclusive, "it stopped reporting");
-        assert_eq!(verdict(None), ProgramExit::Inconclusive, "it is not connected");
+    fn missing_writes_are_a_failure_only_if_a_client_was_waiting() {
+        let costs = CostTracker::default();
+        let verdict =
+            || missing_writes(costs.longest_wait_us(500), Duration::from_micros(100)).code;
+        assert_eq!(verdict(), ProgramExit::Inconclusive, "it is not connected");
+        let bench = costs.add_source(SourceKind::Bench { pid: None });
+        for (mono_us, waiting_us, expected, reason) in [
+            (599, 199, ProgramExit::NotRecovered, "it is waiting"),
+            (599, 1, ProgramExit::Inconclusive, "its writes succeed"),
+            (501, 401, ProgramExit::Inconclusive, "it stopped reporting"),
+        ] {
+            bench.record(&BenchProgress { mono_us, waiting_us, ..BenchProgress::default() });
+            assert_eq!(verdict(), expected, "{reason}");
+        }
     }
 }

@@ -1,7 +1,7 @@
 //! The directories of a search.
 //!
 //! Each run works in `DIR/.jobs/NUMBER`. When it has finished, its files replace those of the
-//! previous run in `DIR`. A finding stays there, and later runs move to `DIR-SEED-2`, and so on.
+//! previous run in `DIR`. A failed run stays there, and later runs move to `DIR-SEED-2`, and so on.
 
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;

@@ -49,6 +49,10 @@ pub(super) enum Defect {
     IgnoresSigterm,
     /// The cluster rejects the workload's writes for this long.
     RejectsWrites(Duration),
+    /// The cluster rejects the workload's writes to existing keys.
+    RejectsOverwrites,
+    /// The cluster rejects reads of this key for this long.
+    RejectsReads(&'static str, Duration),
 }
 
 /// A handle to the model. Clones share their state.
@@ -206,6 +210,12 @@ impl Model {
             (_, Request::Put { key, .. }) if key == "probe" => false,
             (Some(Defect::RejectsWrites(time)), Request::Put { .. }) => {
                 restarted_at.elapsed() < time
+            }
+            (Some(Defect::RejectsOverwrites), Request::Put { key, .. }) => {
+                self.data.contains_key(key)
+            }
+            (Some(Defect::RejectsReads(rejected, time)), Request::Get { key }) => {
+                key == rejected && restarted_at.elapsed() < time
             }
             _ => false,
         }

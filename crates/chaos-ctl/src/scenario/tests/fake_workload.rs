@@ -10,7 +10,7 @@ use futures_util::future::LocalBoxFuture;
 use lin_check::{History, Input, Output, Process};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use super::fake_cluster::FakeCluster;
 use crate::events::cost::{CostTracker, PauseSource, SourceKind};
@@ -135,6 +135,7 @@ impl FakeClients {
         }
 
         let verify = self.read_back().await;
+        sleep(INTERVAL).await;
         self.record(Input::Get);
         std::fs::create_dir_all(&self.setup.dir).unwrap();
         self.history.save(self.setup.dir.join("history.jsonl")).unwrap();
@@ -144,9 +145,9 @@ impl FakeClients {
     }
 
     async fn read_back(&self) -> Option<Verification> {
-        let deadline = tokio::time::Instant::now() + Duration::from_secs(10);
+        let deadline = Instant::now() + self.setup.read_timeout;
         while self.send(&Request::Get { key: "0".to_owned() }).is_none() {
-            if deadline <= tokio::time::Instant::now() {
+            if deadline <= Instant::now() {
                 return Some(Verification::Undone("a key could not be read".to_owned()));
             }
             sleep(INTERVAL).await;

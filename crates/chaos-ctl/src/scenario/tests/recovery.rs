@@ -72,3 +72,24 @@ async fn catch_up_is_not_checked_without_applied() {
     outcome.assert_pass();
     assert_eq!(outcome.check(CheckId::CaughtUp), Some(CheckResult::NotExercised));
 }
+
+#[tokio::test(start_paused = true)]
+async fn healed_cluster_that_refuses_requests_is_a_failure() {
+    let forever = Duration::MAX;
+    for (defect, reason) in [
+        (Defect::RejectsOverwrites, "writes did not resume"),
+        (Defect::RejectsReads("0", forever), "the final reads failed: a key could not be read"),
+        (Defect::RejectsReads("shared", forever), "the final reads failed: shared"),
+    ] {
+        let outcome = Lab::with_defect(defect).run_fault(KILL_FOLLOWER).await;
+        outcome.assert_verdict(ProgramExit::NotRecovered, reason);
+        assert_eq!(outcome.check(CheckId::Recovered), Some(CheckResult::Fail));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn final_reads_wait_as_long_as_the_system_file_allows() {
+    let lab = Lab::with_defect(Defect::RejectsReads("0", Duration::from_secs(80)));
+    let lab = Lab { system: "operations: [put, get, status]\ntimeout: 90s", ..lab };
+    lab.run_fault(KILL_FOLLOWER).await.assert_pass();
+}
