@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::net::SocketAddr;
+use std::path::PathBuf;
 
 use crate::Disk;
 
@@ -15,6 +16,9 @@ pub(crate) const LAUNCH: &str = "__launch";
 pub struct Launcher {
     /// Maps each real port of the other nodes to its proxy address.
     pub redirects: BTreeMap<u16, SocketAddr>,
+    /// The directory in which the launcher counts the connections that a proxy refused. See
+    /// [`count_refusals`](crate::count_refusals).
+    pub refusals: Option<PathBuf>,
     /// The simulated disk.
     pub disk: Option<Disk>,
 }
@@ -25,6 +29,9 @@ impl Launcher {
         let mut args = vec![OsString::from(LAUNCH)];
         for (port, proxy) in &self.redirects {
             args.extend(["--redirect".into(), format!("{port}={proxy}").into()]);
+        }
+        if let Some(dir) = &self.refusals {
+            args.extend(["--refusals".into(), dir.into()]);
         }
         if let Some(Disk { data, dir, strict_names, .. }) = &self.disk {
             args.extend(["--disk".into(), data.into(), dir.into()]);
@@ -52,6 +59,7 @@ impl Launcher {
                     let (port, proxy) = redirect.to_str()?.split_once('=')?;
                     launcher.redirects.insert(port.parse().ok()?, proxy.parse().ok()?);
                 }
+                "--refusals" => launcher.refusals = Some(args.next()?.into()),
                 "--disk" => {
                     let data = args.next()?.into();
                     let dir = args.next()?.into();
@@ -78,6 +86,7 @@ mod tests {
     fn arguments_keep_all_settings() {
         let data = OsString::from_vec(b"/not utf-8 \xff".to_vec()).into();
         let launcher = Launcher {
+            refusals: Some("refusals".into()),
             redirects: [(1, "127.0.0.1:2".parse().unwrap()), (3, "[::1]:4".parse().unwrap())]
                 .into(),
             disk: Some(Disk { data, dir: "--".into(), strict_names: true, keeps_new_files: false }),

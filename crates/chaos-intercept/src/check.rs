@@ -34,7 +34,7 @@ pub fn check_links(chaos_ctl: &Path) -> Result<(), String> {
     let to_error = |error: io::Error| format!("could not listen on loopback: {error}");
     let (target, _real) = listen().map_err(to_error)?;
     let (address, proxy) = listen().map_err(to_error)?;
-    let launcher = Launcher { redirects: [(target.port(), address)].into(), disk: None };
+    let launcher = Launcher { redirects: [(target.port(), address)].into(), ..Launcher::default() };
     run(chaos_ctl, &launcher, CONNECT, target.to_string().into())?;
     proxy.accept().map(drop).map_err(|error| format!("a connection was not redirected: {error}"))
 }

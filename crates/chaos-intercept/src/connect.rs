@@ -4,10 +4,12 @@
 //! mode.
 
 use std::collections::BTreeMap;
-use std::io;
+use std::fs::File;
+use std::io::{self, Write as _};
 use std::mem::offset_of;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::os::fd::OwnedFd;
+use std::path::{Path, PathBuf};
 use std::sync::Once;
 
 use rustix::fs::fstat;
@@ -19,11 +21,24 @@ use rustix::net::{
 use crate::caller::{Caller, Reply};
 use crate::print_error;
 
-/// Maps each real port to its proxy address.
+/// The fields of the same names in [`Launcher`](crate::Launcher).
 #[derive(Debug)]
-pub(crate) struct Redirects(pub(crate) BTreeMap<u16, SocketAddr>);
+pub(crate) struct Connections {
+    pub(crate) redirects: BTreeMap<u16, SocketAddr>,
+    pub(crate) refusals: Option<PathBuf>,
+}
 
-impl Redirects {
+/// The number of connections that this proxy has refused, according to a launcher's directory.
+pub fn count_refusals(dir: &Path, proxy: SocketAddr) -> u64 {
+    refusals_file(dir, proxy).metadata().map_or(0, |file| file.len())
+}
+
+/// The file has one byte for each refusal.
+fn refusals_file(dir: &Path, proxy: SocketAddr) -> PathBuf {
+    dir.join(proxy.port().to_string())
+}
+
+impl Connections {
     /// Fails closed: a connection that the launcher cannot inspect might bypass a proxy.
     pub(crate) fn on_connect(&self, caller: &Caller<'_>) -> Reply {
         static PRINTED: Once = Once::new();
@@ -51,7 +66,7 @@ impl Redirects {
         }
         let Some(target) = parse_address(&address) else { return Ok(Reply::Continue) };
         let Some(real) = local_address(target) else { return Ok(Reply::Continue) };
-        let Some(&proxy) = self.0.get(&target.port()) else { return Ok(Reply::Continue) };
+        let Some(&proxy) = self.redirects.get(&target.port()) else { return Ok(Reply::Continue) };
 
         let socket = match caller.duplicate(fd) {
             Ok(socket) => socket,
@@ -81,12 +96,26 @@ impl Redirects {
         // A proxy accepts connections even while its target is down, so the launcher refuses them
         // instead. A kernel without socket diagnostics reports no listeners, not even the proxy. In
         // that case, the connection goes to the proxy.
-        if matches!(has_listener(real), Ok(false)) && matches!(has_listener(proxy), Ok(true)) {
+        let listeners = [real, proxy].map(|address| has_listener(address).ok());
+        if listeners == [Some(false), Some(true)] {
             return Ok(Reply::Fail(Errno::CONNREFUSED));
         }
-        let reply = connect(&socket, target, proxy).map_or_else(Reply::Fail, |()| Reply::Return(0));
+        let result = connect(&socket, target, proxy);
+        // A non-blocking socket learns of the refusal only later.
+        if result == Err(Errno::CONNREFUSED) || listeners == [Some(true), Some(false)] {
+            self.record_refusal(proxy);
+        }
+        let reply = result.map_or_else(Reply::Fail, |()| Reply::Return(0));
         caller.progress.borrow_mut().connected = Some((inode, reply));
         Ok(reply)
+    }
+
+    /// The kernel refuses connections to a closed port, so the proxy cannot count them itself.
+    fn record_refusal(&self, proxy: SocketAddr) {
+        let Some(dir) = &self.refusals else { return };
+        let file = File::options().append(true).create(true).open(refusals_file(dir, proxy));
+        // Without the record, the fault only lacks evidence.
+        file.and_then(|mut file| file.write_all(b".")).ok();
     }
 }
 

@@ -13,7 +13,7 @@ use rustix::io::Errno;
 
 use crate::attempts::{INTERRUPTION_WINDOW, PendingCalls};
 use crate::caller::{Caller, Reply};
-use crate::connect::Redirects;
+use crate::connect::Connections;
 use crate::disk::RunningDisk;
 use crate::filter::Call;
 use crate::print_error;
@@ -33,7 +33,7 @@ const IDLE_THREADS_MAX: usize = 4;
 #[derive(Debug)]
 pub(crate) struct Interceptor {
     listener: Listener,
-    redirects: Redirects,
+    connections: Connections,
     disk: Option<Arc<RunningDisk>>,
     threads: Mutex<ThreadCounts>,
     pending: PendingCalls,
@@ -52,12 +52,12 @@ impl Interceptor {
     /// Starts the first thread. The pool runs until the process exits.
     pub(crate) fn start(
         listener: Listener,
-        redirects: Redirects,
+        connections: Connections,
         disk: Option<Arc<RunningDisk>>,
     ) -> io::Result<Arc<Self>> {
         let interceptor = Arc::new(Self {
             listener,
-            redirects,
+            connections,
             disk,
             threads: Mutex::default(),
             pending: PendingCalls::default(),
@@ -127,7 +127,7 @@ impl Interceptor {
                 Reply::Fail(Errno::NOSYS)
             }
             (Some(Call::FastOpen), _) => Reply::Fail(Errno::OPNOTSUPP),
-            (Some(Call::Connect), _) => self.redirects.on_connect(caller),
+            (Some(Call::Connect), _) => self.connections.on_connect(caller),
             (Some(Call::Disk(call)), Some(disk)) => disk.on_call(call, caller),
             (Some(Call::Disk(_)) | None, _) => {
                 unreachable!("the filter does not intercept {call:?}")

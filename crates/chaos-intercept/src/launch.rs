@@ -13,7 +13,7 @@ use nix::unistd::{Pid, getpid, getppid, setpgid};
 use rustix::io::Errno;
 use rustix::process::{WaitOptions, wait};
 
-use crate::connect::Redirects;
+use crate::connect::Connections;
 use crate::disk::RunningDisk;
 use crate::interceptor::Interceptor;
 use crate::processes::{self, KILL_REQUEST};
@@ -88,7 +88,8 @@ fn start(
     if let Some(disk) = disk {
         disk.start().map_err(|error| spawn_error(&error))?;
     }
-    let interceptor = Interceptor::start(listener, Redirects(launcher.redirects), disk.cloned())
+    let connections = Connections { redirects: launcher.redirects, refusals: launcher.refusals };
+    let interceptor = Interceptor::start(listener, connections, disk.cloned())
         .map_err(|error| spawn_error(&error))?;
     Ok((child, Some(interceptor)))
 }

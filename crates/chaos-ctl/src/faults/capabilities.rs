@@ -12,7 +12,7 @@ use chaos_net::Net;
 use raft_api::cluster::ClusterSpec;
 
 use super::machine::MachineLimits;
-use super::proxies::Proxies;
+use super::proxies::{Proxies, RedirectedNet};
 use super::simulated_disks::SimulatedDisks;
 use crate::NodeId;
 use crate::exit::Failure;
@@ -150,16 +150,7 @@ impl Capabilities {
         let needs_disk = scenario.requires(Requirement::Disk) && self.machine.syncs.is_none();
         let proxied_ports = if needs_net { self.system.file.ports.names.len() } else { 0 };
         for port in 0..proxied_ports {
-            let net = Net::without_idle_connections(seed.wrapping_add(port as u64));
-            let targets = self.system.addresses(port);
-            for link in chaos_net::partition::all(ids) {
-                let target = targets[&link.to];
-                let added = net.add(link, Some(SocketAddr::new(target.ip(), 0)), target).await;
-                let proxy = added
-                    .map_err(|error| Failure::usage(format!("could not start a proxy: {error}")))?;
-                self.extra(link.from).launcher.redirects.insert(target.port(), proxy);
-            }
-            self.nets.push(Box::new(net));
+            self.add_redirects(port, ids, seed, dir.join("refusals")).await?;
         }
         if needs_disk {
             let mut disks = SimulatedDisks::prepare(&dir.join("disks"), ids, seed)?;
@@ -176,6 +167,34 @@ impl Capabilities {
             }
             self.disks = Some(disks);
         }
+        Ok(())
+    }
+
+    /// Starts proxies for the port at this index in the system file.
+    async fn add_redirects(
+        &mut self,
+        port: usize,
+        ids: &BTreeSet<u64>,
+        seed: u64,
+        refusals: PathBuf,
+    ) -> Result<(), Failure> {
+        std::fs::create_dir_all(&refusals).map_err(|error| {
+            Failure::usage(format!("could not create {}: {error}", refusals.display()))
+        })?;
+        let net = Net::without_idle_connections(seed.wrapping_add(port as u64));
+        let targets = self.system.addresses(port);
+        let mut addresses = BTreeMap::new();
+        for link in chaos_net::partition::all(ids) {
+            let target = targets[&link.to];
+            let added = net.add(link, Some(SocketAddr::new(target.ip(), 0)), target).await;
+            let proxy = added
+                .map_err(|error| Failure::usage(format!("could not start a proxy: {error}")))?;
+            addresses.insert(link, proxy);
+            let launcher = &mut self.extra(link.from).launcher;
+            launcher.redirects.insert(target.port(), proxy);
+            launcher.refusals = Some(refusals.clone());
+        }
+        self.nets.push(Box::new(RedirectedNet { net, addresses, refusals }));
         Ok(())
     }
 

@@ -212,11 +212,7 @@ impl FaultInjector {
         for ((index, link), before) in &links.before {
             let Some(now) = self.capabilities.nets[*index].counters(*link) else { continue };
             for ((counter, then), (_, now)) in before.rows().iter().zip(now.rows()) {
-                // `refusals_seen` counts the proxy's own test connections to its port. Under a
-                // launcher, these do not prove that the fault took effect, because the nodes may
-                // never use the link.
-                let counts = *counter != "refusals_seen" || !self.capabilities.is_intercepted;
-                if counts && let Some(description) = evidence(counter) {
+                if let Some(description) = evidence(counter) {
                     record.count(description, now.saturating_sub(*then));
                 }
             }

@@ -1,6 +1,9 @@
 //! The interface between link faults and the proxies that implement them.
 
+use std::collections::BTreeMap;
 use std::fmt::Debug;
+use std::net::SocketAddr;
+use std::path::PathBuf;
 
 use chaos_net::{Counters, Hold, Link, Net, NetError, Shape};
 use futures_util::future::BoxFuture;
@@ -43,5 +46,34 @@ impl Proxies for Net {
 
     fn shutdown(&self) -> BoxFuture<'_, ()> {
         Box::pin(self.shutdown())
+    }
+}
+
+/// Proxies to which launchers redirect the nodes' connections.
+#[derive(Debug)]
+pub(super) struct RedirectedNet {
+    pub(super) net: Net,
+    pub(super) addresses: BTreeMap<Link, SocketAddr>,
+    /// The directory in which the launchers count refused connections.
+    pub(super) refusals: PathBuf,
+}
+
+impl Proxies for RedirectedNet {
+    fn apply(&self, state_of: &dyn Fn(Link) -> LinkState) -> BoxFuture<'_, Result<(), NetError>> {
+        self.net.apply(state_of)
+    }
+
+    /// A proxy counts only its own test connection as refused. That proves nothing here, because
+    /// the nodes may never use the link.
+    fn counters(&self, link: Link) -> Option<Counters> {
+        let proxy = *self.addresses.get(&link)?;
+        let refusals_seen = chaos_intercept::count_refusals(&self.refusals, proxy);
+        Some(Counters { refusals_seen, ..self.net.counters(link)? })
+    }
+
+    fn shutdown(&self) -> BoxFuture<'_, ()> {
+        // The proxies of all ports share the directory, so it may be gone already.
+        std::fs::remove_dir_all(&self.refusals).ok();
+        Box::pin(self.net.shutdown())
     }
 }

@@ -22,7 +22,8 @@ fn search_warns_about_missing_host_features_and_does_not_pass() {
     }
     let system = "version: 1\nname: mine\nports: [CLIENT]\nstart: exit 1\nclient: exit 1\n";
     fs::write(dir.path().join("mine.yaml"), system).unwrap();
-    let launcher = Launcher { redirects: [(1, "127.0.0.1:1".parse().unwrap())].into(), disk: None };
+    let launcher =
+        Launcher { redirects: [(1, "127.0.0.1:1".parse().unwrap())].into(), ..Launcher::default() };
     let search = [CHAOS_CTL, "search", "--system", "mine.yaml", "--skip", "kill,pause,restart"];
     let args = launcher.args(&search.map(Into::into));
     let output = output(Command::new(CHAOS_CTL).args(args).current_dir(&dir));

@@ -206,7 +206,8 @@ fn doctor_says_whether_the_machine_forbids_the_filter() {
     };
     assert_eq!(seccomp(chaos_intercept::Launcher::default())["verdict"], "good");
     let redirects = [(1, "127.0.0.1:1".parse().unwrap())].into();
-    let forbidden = seccomp(chaos_intercept::Launcher { redirects, disk: None });
+    let forbidden =
+        seccomp(chaos_intercept::Launcher { redirects, ..chaos_intercept::Launcher::default() });
     assert_eq!(forbidden["verdict"], "less");
     let text = forbidden["text"].as_str().unwrap();
     assert!(text.contains("WSL 2") && text.contains("no partition"), "{text}");

@@ -13,7 +13,7 @@ use crate::node::Node;
 /// reached.
 #[track_caller]
 fn run(real: u16, proxy: SocketAddr, script: &str) {
-    let launcher = Launcher { redirects: [(real, proxy)].into(), disk: None };
+    let launcher = Launcher { redirects: [(real, proxy)].into(), ..Launcher::default() };
     let script = format!(
         "
 REAL, PROXY = {real}, {}
@@ -134,7 +134,8 @@ fn x86_32_bit_syscall_kills_the_process() {
     if !has_python_and_links() {
         return;
     }
-    let launcher = Launcher { redirects: [(1, "127.0.0.1:1".parse().unwrap())].into(), disk: None };
+    let launcher =
+        Launcher { redirects: [(1, "127.0.0.1:1".parse().unwrap())].into(), ..Launcher::default() };
     let script = "
 import resource
 resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
@@ -143,4 +144,27 @@ code.write(bytes.fromhex('b814000000cd80c3'))
 ctypes.CFUNCTYPE(None)(ctypes.addressof(ctypes.c_char.from_buffer(code)))()";
     let status = Node::python(&launcher, Path::new("/"), script).wait();
     assert!(matches!(status.signal(), Some(libc::SIGSYS | libc::SIGSEGV)), "{status}");
+}
+
+#[test]
+fn connections_that_the_proxy_refuses_are_counted() {
+    if !has_python_and_links() {
+        return;
+    }
+    let (_real, real) = listen("127.0.0.1:0");
+    let (ports, _reservations) = test_support::free_ports(1);
+    let proxy = SocketAddr::new(real.ip(), ports[0]);
+    let dir = tempfile::tempdir().unwrap();
+    let redirects = [(real.port(), proxy)].into();
+    let launcher = Launcher { redirects, refusals: Some(dir.path().into()), disk: None };
+    let script = format!(
+        "
+for timeout in None, 30:
+    try: socket.create_connection(('127.0.0.1', {}), timeout)
+    except ConnectionRefusedError: continue
+    assert False",
+        real.port()
+    );
+    Node::python(&launcher, Path::new("/"), &script).succeeds();
+    assert_eq!(chaos_intercept::count_refusals(dir.path(), proxy), 2);
 }

@@ -143,7 +143,7 @@ fn restarted_connect_gets_the_result_of_its_first_attempt() {
     let (_real, real) = listen("127.0.0.1:0");
     let (listener, proxy) = listen("127.0.0.1:0");
     rustix::net::listen(&listener, 0).unwrap();
-    let launcher = Launcher { redirects: [(real.port(), proxy)].into(), disk: None };
+    let launcher = Launcher { redirects: [(real.port(), proxy)].into(), ..Launcher::default() };
     let script = format!(
         "
 import time

@@ -82,7 +82,8 @@ fn kill_during_startup_leaks_no_process() {
     if !has_disks() {
         return;
     }
-    let filtered = Launcher { redirects: [(1, "127.0.0.1:1".parse().unwrap())].into(), disk: None };
+    let filtered =
+        Launcher { redirects: [(1, "127.0.0.1:1".parse().unwrap())].into(), ..Launcher::default() };
     let script = "for i in 1 2 3 4 5 6; do setsid sh -c 'sleep 20; echo alive' & done; wait";
     for step in 0..40 {
         let mut node = Node::start(&filtered, Path::new("/"), &["sh", "-c", script]);

@@ -248,7 +248,7 @@ fn forbidden_filter_allows_kills_and_never_passes_other_faults() {
     // makes the launcher install its filter: no process dials this port.
     let redirects = [(1, "127.0.0.1:1".parse().unwrap())].into();
     let run: Vec<_> = [CHAOS_CTL].iter().chain(&RUN).map(Into::into).collect();
-    let args = Launcher { redirects, disk: None }.args(&run);
+    let args = Launcher { redirects, ..Launcher::default() }.args(&run);
     let args: Vec<&str> = args.iter().map(|arg| arg.to_str().unwrap()).collect();
     lab.scenario(1, "kill: {target: all, downtime: 100ms}");
     lab.expect(0, &args);
