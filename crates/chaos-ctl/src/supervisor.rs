@@ -12,6 +12,7 @@ mod final_hashes;
 mod health;
 mod members;
 mod nodes;
+mod panics;
 mod polls;
 mod power;
 mod shutdown;
@@ -96,6 +97,7 @@ struct Node {
     /// When link faults cut the node off from a quorum.
     cut_off_since: Option<Instant>,
     steps: states::RecordedSteps,
+    log_search: panics::LogSearch,
 }
 
 impl Node {
@@ -109,6 +111,7 @@ impl Node {
             expected_exits: ExpectedExits::default(),
             cut_off_since: None,
             steps: states::RecordedSteps::default(),
+            log_search: panics::LogSearch::default(),
         }
     }
 }

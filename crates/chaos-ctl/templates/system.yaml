@@ -39,5 +39,8 @@ operations: [put, get]
 # The system's guarantees. Violations of unlisted guarantees are reported, but do not fail the run.
 promises: [durable, linearizable]
 
-# How long the cluster may take to become healthy, at startup and after a fault.
+# How long the cluster may take to start, to fail over, and to recover from a fault.
 timeout: 1m
+
+# A regular expression for log lines that fail a run, even if the node keeps running. This one covers Rust, Go, Python and Java.
+panic: ' panicked at |^panic: |^Traceback |^Exception in thread '

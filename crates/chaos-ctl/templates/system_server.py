@@ -1,5 +1,6 @@
 """A small key-value server with one node. Delete this file when the system file starts your own server."""
 
+import contextlib
 import itertools
 import json
 import os
@@ -38,6 +39,11 @@ class Server(socketserver.ThreadingTCPServer):
 
 class Handler(socketserver.StreamRequestHandler):
     def handle(self) -> None:
+        # A client may disconnect at any time. A traceback in the log would count as a panic.
+        with contextlib.suppress(ConnectionError):
+            self.respond()
+
+    def respond(self) -> None:
         line = self.rfile.readline()
         if not line.endswith(b"\n"):
             return

@@ -15,6 +15,7 @@ named_enum! {
         EqualStates = "equal states",
         LogsAgree = "the logs agree",
         NoCrash = "no node ended by itself",
+        NoPanic = "no node panicked",
         Recovered = "recovered",
         /// A part of `Recovered`. It is listed only if the system gives no evidence for it.
         CaughtUp = "every node caught up",
@@ -95,7 +96,7 @@ impl Check {
     /// Creates a check. `id` determines the run's verdict if the check fails.
     pub fn new(id: CheckId, verdict: CheckResult, how: &str, evidence: String) -> Self {
         let code = match id {
-            CheckId::NoCrash => ProgramExit::Crashed,
+            CheckId::NoCrash | CheckId::NoPanic => ProgramExit::Crashed,
             CheckId::Recovered | CheckId::Served => ProgramExit::NotRecovered,
             CheckId::FaultsTookEffect | CheckId::EnoughLoad => ProgramExit::Inconclusive,
             CheckId::ShortOutages => ProgramExit::TooSlow,

@@ -262,6 +262,14 @@ events! {
             /// The time from SIGTERM to the kill.
             after_us: u64,
         },
+        /// A line in a node's log matched the `panic` pattern of the system file. Only a node's
+        /// first such line is recorded.
+        Panic {
+            /// The node ID.
+            node: u64,
+            /// The line, shortened if it is long.
+            line: String,
+        },
         /// Two nodes have applied the same entries, but have different states.
         Diverged {
             /// The first node's ID.

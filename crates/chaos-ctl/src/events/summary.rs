@@ -32,6 +32,8 @@ pub(crate) struct Summary {
     /// description.
     pub(crate) first_divergence: Option<(u64, String)>,
     pub(crate) first_crash: Option<(u64, String)>,
+    /// The first panic in a log, in the same form.
+    pub(crate) first_panic: Option<(u64, String)>,
     /// The number of user commands.
     pub(crate) commands: u64,
 }
@@ -80,6 +82,9 @@ impl Summary {
                 let is_excused =
                     tail.last().is_some_and(|line| line.ends_with(chaos_intercept::INTERRUPTED));
                 self.interrupted += u64::from(is_excused);
+            }
+            Event::Panic { node, line } => {
+                self.first_panic.get_or_insert((monotonic_us(), format!("n{node} logged: {line}")));
             }
             Event::Hung { .. } => self.hung += 1,
             Event::Diverged { node, other, index, .. } => {

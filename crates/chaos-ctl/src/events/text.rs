@@ -37,8 +37,8 @@ pub(super) fn text_line(at: Duration, event: &Event, width: TextWidth) -> Option
 
 /// Whether the event adds anything to a scenario's per-fault summaries.
 pub(super) fn is_notable(event: &Event) -> bool {
-    use Event::{Crash, Diverged, Hung, Note, Order, Refused};
-    let is_problem = matches!(event, Crash { .. } | Diverged { .. } | Hung { .. });
+    use Event::{Crash, Diverged, Hung, Note, Order, Panic, Refused};
+    let is_problem = matches!(event, Crash { .. } | Diverged { .. } | Hung { .. } | Panic { .. });
     is_problem || matches!(event, Note { .. } | Order { .. } | Refused { .. })
 }
 
@@ -121,7 +121,7 @@ fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> 
     })
 }
 
-/// Describes faults, divergence, commands, and nodes that ignore SIGTERM. The remaining
+/// Describes faults, divergence, panics, commands, and nodes that ignore SIGTERM. The remaining
 /// events are shown differently, or not at all.
 fn describe_other(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> {
     match event {
@@ -147,6 +147,9 @@ fn describe_other(event: &Event) -> Option<(&'static str, AnsiColor, String, Str
         }
         Event::Refused { what: description, why: reason } => {
             Some(("REJECTED", AnsiColor::Red, description.clone(), reason.clone()))
+        }
+        Event::Panic { node, line } => {
+            Some(("PANIC", AnsiColor::Red, format!("n{node} logged: {line}"), String::new()))
         }
         Event::Hung { node, pid, after_us } => {
             let description = format!("n{node}, pid {pid}, did not exit after SIGTERM");

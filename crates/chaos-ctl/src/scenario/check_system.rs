@@ -183,7 +183,8 @@ async fn inject(faults: &mut FaultInjector, draw: &Draw) -> Result<FaultRecord, 
     Err(Failure::usage(format!("after the fault `{}`, {problem}", draw.fault.kind())).hint(hint))
 }
 
-/// Waits until the cluster is healthy. Returns the problem on timeout, or if a node has exited.
+/// Waits until the cluster is healthy. Returns the problem on timeout, or if a node has exited
+/// or panicked.
 async fn await_health(faults: &mut FaultInjector) -> Result<Option<String>, Failure> {
     let has_crashed =
         |faults: &mut FaultInjector| faults.supervisor.journal().summary().crashes > 0;
@@ -195,7 +196,7 @@ async fn await_health(faults: &mut FaultInjector) -> Result<Option<String>, Fail
             return Err(faults.supervisor.early_stop_error("interrupted"));
         }
         _ if has_crashed(faults) => Some("a node exited unexpectedly".to_owned()),
-        Ok(true) => None,
+        Ok(true) => faults.supervisor.journal().summary().first_panic.clone().map(|(_, line)| line),
         _ => {
             let problems = faults.supervisor.client_problems().join("; ");
             Some(format!(

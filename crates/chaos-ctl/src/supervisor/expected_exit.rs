@@ -34,11 +34,13 @@ impl ExpectedExit {
         Self { downtime, caused: Box::new(caused), ended: None, has_occurred: false }
     }
 
+    fn is_open(&self, now: Instant) -> bool {
+        self.ended.is_none_or(|ended| now.duration_since(ended) <= ATTRIBUTION_WINDOW)
+    }
+
     /// The downtime after this exit, if the fault caused the exit.
     fn attribute(&mut self, exit: &Exit, now: Instant) -> Option<Duration> {
-        let in_time =
-            self.ended.is_none_or(|ended| now.duration_since(ended) <= ATTRIBUTION_WINDOW);
-        let is_cause = in_time && (self.caused)(exit);
+        let is_cause = self.is_open(now) && (self.caused)(exit);
         self.has_occurred |= is_cause;
         is_cause.then_some(self.downtime)
     }
@@ -59,6 +61,11 @@ impl ExpectedExits {
         let Some(exit) = self.0.get_mut(&fault) else { return false };
         exit.ended.get_or_insert(now);
         exit.has_occurred
+    }
+
+    /// Whether any fault may still make the node exit.
+    pub(super) fn is_any_expected(&self, now: Instant) -> bool {
+        self.0.values().any(|expected| expected.is_open(now))
     }
 
     /// Stops attributing exits to a fault immediately.

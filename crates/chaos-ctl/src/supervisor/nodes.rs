@@ -407,6 +407,8 @@ impl Supervisor {
                 continue;
             }
             let missed_from = node.applied;
+            // Starting the node may rotate its log.
+            self.search_logs();
             let pid = self.cluster.start(id).await?;
             self.journal.record(&Event::Start {
                 node: id.0,

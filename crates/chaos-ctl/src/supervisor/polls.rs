@@ -23,6 +23,7 @@ impl Supervisor {
     /// Like [`Self::observe`], for a caller that cannot wait longer than `wait_max` for slow nodes.
     pub(crate) async fn observe_within(&mut self, wait_max: Duration) -> View {
         self.detect_frozen_nodes();
+        self.search_logs();
         let running = |id| {
             self.nodes[&id].membership != MemberStatus::Former
                 && self.cluster.process(id).is_running()

@@ -247,6 +247,7 @@ impl Supervisor {
             }
         }
 
+        self.search_logs();
         let leftovers = self.cluster.kill_leftovers().await.len();
         self.cluster.run_dir().clear_state().map_err(anyhow::Error::from)?;
         let took_us = micros(started.elapsed());

@@ -85,8 +85,9 @@ impl Supervisor {
         let system = self.cluster.system().clone();
         let config = self.cluster.config().clone();
         self.while_starting(observer.test_client_offline(&system)).await??;
-        for id in self.cluster.ids() {
-            self.cluster.start(id).await?;
+        for (id, node) in &mut self.nodes {
+            node.log_search.skip(self.cluster.process(*id).log());
+            self.cluster.start(*id).await?;
         }
         observer.notify(Change::NodesStarted);
         let deadline =

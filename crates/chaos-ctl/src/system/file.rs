@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use raft_console::exit::Failure;
 use raft_console::yaml::{ConfigError, Source};
+use regex_lite::Regex;
 
 pub(crate) use self::document::{
     Builtin, ClientKind, NODES_MAX, Operation, Promise, Templates, check_name,
@@ -35,7 +36,7 @@ pub(crate) struct SystemFile {
     pub(crate) nodes: Option<u16>,
     /// The loopback address that the nodes listen on.
     pub(crate) host: IpAddr,
-    /// How long the cluster may take to become healthy, at startup and after a fault.
+    /// How long the cluster may take to start, to fail over and to recover.
     pub(crate) timeout: Duration,
     pub(crate) ports: Ports,
     /// The settings, including command-line overrides.
@@ -50,6 +51,8 @@ pub(crate) struct SystemFile {
     pub(crate) promises: BTreeSet<Promise>,
     /// Whether a power loss also undoes unsynced directory changes.
     pub(crate) strict_names: bool,
+    /// Matches the log lines that fail a run.
+    pub(crate) panic: Option<Regex>,
     pub(crate) load: LoadLimits,
     pub(crate) lists: BTreeMap<String, List>,
 }
@@ -120,6 +123,7 @@ impl SystemFile {
             operations,
             promises,
             strict_names: document.strict_names,
+            panic: document.panic,
             load: document.load,
             lists,
         }

@@ -33,6 +33,7 @@ pub(super) fn all(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Vec<Check> {
         coverage::faults_took_effect(evidence),
         load::enough_load(evidence),
     ];
+    checks.extend(no_panic(evidence));
     checks.extend(unchecked_catch_up(evidence));
     checks.extend(served::every_request_served(evidence));
     checks.extend(load::short_outages(evidence, pauses));
@@ -362,6 +363,17 @@ pub(super) fn no_crash(summary: &Summary) -> Check {
         .unwrap_or_default();
     let evidence = format!("{}{killed}{first}", counted(crashes, "unexpected exit"));
     Check::new(id, verdict, method, evidence)
+}
+
+/// `None` if the system file has no pattern for panics.
+fn no_panic(evidence: &Evidence<'_>) -> Option<Check> {
+    let pattern = evidence.findings.run.system.file.panic.as_ref()?;
+    let method = "searches the nodes' logs for the `panic` pattern of the system file";
+    let (verdict, evidence) = match &evidence.findings.summary.first_panic {
+        Some((_, description)) => (CheckResult::Fail, description.clone()),
+        None => (CheckResult::Pass, format!("no log line matches `{pattern}`")),
+    };
+    Some(Check::new(CheckId::NoPanic, verdict, method, evidence))
 }
 
 fn recovered(evidence: &Evidence<'_>) -> Check {

@@ -26,7 +26,7 @@ pub(crate) fn rank(id: CheckId) -> u8 {
         CheckId::NoWriteLost => 0,
         CheckId::OneLeader => 1,
         CheckId::Linearizable => 3,
-        CheckId::NoCrash => 4,
+        CheckId::NoCrash | CheckId::NoPanic => 4,
         CheckId::Recovered => 5,
         CheckId::Served => 6,
         _ => 2,
@@ -55,6 +55,7 @@ fn failure_time(check: CheckId, results: &Results, summary: &Summary, dir: &Path
         CheckId::OneLeader => SeenLeaders::read(dir).ok()?.second_us,
         CheckId::EqualStates => summary.first_divergence.as_ref().map(|(at_us, _)| *at_us),
         CheckId::NoCrash => summary.first_crash.as_ref().map(|(at_us, _)| *at_us),
+        CheckId::NoPanic => summary.first_panic.as_ref().map(|(at_us, _)| *at_us),
         CheckId::Recovered => Some(results.ended_mono_us),
         CheckId::Linearizable => {
             Some(results.begun_mono_us + results.judgement.as_ref()?.violation_us?)

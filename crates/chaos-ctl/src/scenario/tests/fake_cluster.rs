@@ -43,6 +43,8 @@ pub(super) enum Defect {
     Hangs,
     /// The node exits at once.
     Crashes,
+    /// The node logs a panic, and keeps running.
+    Panics,
     /// The node reports another state than its peers.
     Diverges,
     /// The node ignores SIGTERM from the start.

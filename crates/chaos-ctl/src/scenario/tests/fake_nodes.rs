@@ -65,6 +65,9 @@ impl Supervised for FakeNode {
         if model.nodes[&self.id.0].starts > 1 {
             model.restarted_at.get_or_insert_with(Instant::now);
         }
+        if model.shows(self.id.0, Defect::Panics) {
+            std::fs::write(&self.log, "starting\npanic: no such entry\n").unwrap();
+        }
         let crashes = model.shows(self.id.0, Defect::Crashes);
         drop(model);
         if crashes {

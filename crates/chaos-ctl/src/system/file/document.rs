@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use chaos_files::check::CheckId;
 use raft_console::units::{ByteSize, Count, HumanDuration};
+use regex_lite::Regex;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{Error as _, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
@@ -42,8 +43,9 @@ pub(crate) struct Document {
     #[serde(default = "localhost")]
     #[cfg_attr(test, schemars(with = "String"))]
     pub(crate) host: IpAddr,
-    /// How long the cluster may take to become healthy, at startup and after a fault. A node must
-    /// also exit within this time when a restart sends it SIGTERM. Default: `1m`.
+    /// How long the cluster may take to start, to fail over, to recover from a fault, and to serve
+    /// a final read. A node must also exit within this time when a restart sends it SIGTERM.
+    /// Default: `1m`.
     #[serde(default = "minute")]
     pub(crate) timeout: HumanDuration,
     /// The names of a node's TCP ports, at most six. With a list, chaos-ctl chooses the numbers. A
@@ -81,6 +83,11 @@ pub(crate) struct Document {
     /// was not synced. Default: `false`.
     #[serde(default)]
     pub(crate) strict_names: bool,
+    /// A regular expression. A run fails if a line in a node's log matches it, unless the node was
+    /// made to fail by a disk error or a lack of file descriptors. Default: logs are not searched.
+    #[serde(default, deserialize_with = "pattern")]
+    #[cfg_attr(test, schemars(with = "Option<String>"))]
+    pub(crate) panic: Option<Regex>,
     /// Workload limits for all scenarios.
     #[serde(default)]
     pub(crate) load: LoadLimits,
@@ -100,6 +107,30 @@ pub(crate) struct LoadLimits {
 
 fn localhost() -> IpAddr {
     Ipv4Addr::LOCALHOST.into()
+}
+
+fn pattern<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Regex>, D::Error> {
+    struct PatternVisitor;
+
+    impl Visitor<'_> for PatternVisitor {
+        type Value = Regex;
+
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            f.write_str("a regular expression")
+        }
+
+        fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<Regex, E> {
+            match Regex::new(text) {
+                Ok(pattern) if pattern.is_match("") => {
+                    Err(E::custom("the pattern matches even an empty line"))
+                }
+                Ok(pattern) => Ok(pattern),
+                Err(error) => Err(E::custom(format!("invalid regular expression: {error}"))),
+            }
+        }
+    }
+
+    deserializer.deserialize_str(PatternVisitor).map(Some)
 }
 
 fn minute() -> HumanDuration {

@@ -269,3 +269,11 @@ fn unknown_name_is_rejected_with_the_alternatives() {
     let hint = SystemFile::load(&name, &[]).unwrap_err().hint;
     assert_eq!(hint.unwrap(), format!("did you mean `{name}.yaml`?"));
 }
+
+#[test]
+fn panic_pattern_must_be_valid_and_selective() {
+    for (pattern, reason) in [("'('", "invalid regular expression"), ("'a|'", "an empty line")] {
+        let error = parse(&format!("{FILE}panic: {pattern}\n")).unwrap_err();
+        assert!(error.reason().contains(reason), "{error}");
+    }
+}
