@@ -7,6 +7,7 @@ pub(crate) mod check_system;
 mod clients;
 mod elections;
 mod engine;
+mod final_reads;
 pub(crate) mod search;
 mod sequence;
 mod start;
@@ -28,6 +29,7 @@ use raft_api::cluster::ClusterSpec;
 use self::banner::Banner;
 use self::clients::ClientSetup;
 use self::engine::Engine;
+use self::final_reads::finish_clients;
 use self::start::{StartError, StartedRun};
 use self::workload::Workload;
 use crate::dashboard::Feed;
@@ -40,10 +42,10 @@ use crate::plan::{Plan, Scenario, Timing};
 use crate::process::run_dir::{Lock, check_space};
 use crate::process::scratch_cluster::check_dir;
 use crate::process::signals::Signals;
-use crate::supervisor::{COMPARE_TIMEOUT, EndReason, HashComparison, Recovery, Supervisor};
+use crate::supervisor::{COMPARE_TIMEOUT, HashComparison, Recovery, Supervisor};
 use crate::system::{SystemFile, node_config};
 use crate::verdict::check_text::ResultDetail;
-use crate::verdict::findings::{ClientResults, Findings, RunDescription};
+use crate::verdict::findings::{Findings, RunDescription};
 use crate::verdict::results::{write, write_results};
 use crate::verdict::text::results_text;
 use crate::verdict::{fault_text, logs};
@@ -114,9 +116,6 @@ const MARKER: &str = "# Written by `chaos-ctl run`";
 
 /// The hint if the directory contains the user's own files.
 const DIR_HINT: &str = "choose a new or empty directory with --dir";
-
-/// How long the clients may take to read all keys back.
-const FINAL_READS_TIMEOUT: Duration = Duration::from_mins(10);
 
 impl Run {
     /// A run in a temporary cluster that prints nothing before its results.
@@ -413,54 +412,6 @@ async fn recover(
 async fn compare_hashes(supervisor: &mut Supervisor) -> HashComparison {
     let timeout = if supervisor.is_healthy() { supervisor.wait_limit() } else { COMPARE_TIMEOUT };
     supervisor.compare(timeout).await
-}
-
-/// Tells the clients to read all keys back, and collects their reports. On timeout, the clients are
-/// killed, but completed reports are still used.
-async fn finish_clients(
-    faults: &mut FaultInjector,
-    clients: &mut dyn Workload,
-    recovery: Recovery,
-    dir: &Path,
-) -> (ClientResults, Option<Failure>) {
-    clients.set_members(&faults.supervisor.members());
-    if recovery != Recovery::Healthy {
-        clients.abort_store_load();
-    }
-    clients.finish();
-    let has_no_logs =
-        faults.capabilities.system.adapter().check_skip_reason(CheckId::LogsAgree).is_some();
-    let reading = async {
-        // On a full disk, the clients would wait for their pending writes, and then fail to report.
-        check_space(dir)?;
-        loop {
-            match faults.drive(clients.wait()).await {
-                // If the Raft logs cannot be inspected, the final reads are the only way to detect
-                // lost writes, so continue them on the surviving nodes.
-                Ok(EndReason::CrashLoop)
-                    if has_no_logs && faults.supervisor.continue_without_crashed_nodes() => {}
-                finished => return finished,
-            }
-        }
-    };
-    let finished = tokio::time::timeout(FINAL_READS_TIMEOUT, reading).await;
-    let failure = match finished {
-        Ok(Ok(EndReason::Done)) => return clients.results(),
-        Ok(Ok(EndReason::CrashLoop)) => {
-            Failure::new(ProgramExit::Crashed, "a node exits repeatedly")
-        }
-        Ok(Ok(EndReason::Stopped(_))) => {
-            faults.supervisor.early_stop_error("interrupted during the final reads")
-        }
-        Ok(Err(failure)) => failure,
-        Err(_elapsed) => {
-            let message = format!("the final reads took longer than {FINAL_READS_TIMEOUT:?}");
-            Failure::new(ProgramExit::Inconclusive, message)
-        }
-    };
-    clients.kill().await;
-    let (results, _) = clients.results();
-    (results, Some(failure))
 }
 
 /// Renders the fault schedule for a seed.

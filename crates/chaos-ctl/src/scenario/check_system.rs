@@ -8,9 +8,10 @@ use chaos_files::fault::FaultOutcome;
 use raft_console::units::HumanDuration;
 use tokio::time::{Instant, sleep};
 
+use super::Run;
+use super::final_reads::finish_clients;
 use super::start::StartedRun;
 use super::workload::Workload as _;
-use super::{Run, finish_clients};
 use crate::NodeId;
 use crate::events::{HumanMicros, counted, micros, monotonic_us};
 use crate::exit::{Failure, ProgramExit};
