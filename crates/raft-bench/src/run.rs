@@ -36,6 +36,7 @@ use tokio_util::sync::CancellationToken;
 use self::progress::Progress;
 use self::stage::Stage;
 use self::stop::StopHandle;
+use crate::check::final_reads::ReadCounts;
 use crate::check::history::{CallSpan, HistoryRecord, HistoryWriter};
 use crate::check::verify::UnackedOutcome;
 use crate::check::worker::Worker;
@@ -100,6 +101,7 @@ pub(crate) struct RunState {
     abort: CancellationToken,
     /// Whether the run is reading its writes back.
     pub(crate) reading_back: Arc<AtomicBool>,
+    read_counts: ReadCounts,
     /// Cancelled when the run must stop reading back.
     stop_read_back: CancellationToken,
     /// Whether the run ended because it had seen all expected faults.
@@ -194,6 +196,14 @@ impl Bench {
     pub fn watch(&self) -> impl Fn() -> Progress + Send + use<> {
         let shared = Arc::clone(&self.shared);
         move || shared.progress()
+    }
+
+    /// Internal. Returns a function that reports the completed and the planned reads of write-once
+    /// keys, once the run reads them back.
+    #[doc(hidden)]
+    pub fn watch_final_reads(&self) -> impl Fn() -> Option<[u64; 2]> + Send + use<> {
+        let shared = Arc::clone(&self.shared);
+        move || shared.read_counts.get()
     }
 
     /// Runs all operations, reads the acknowledged writes back if the plan requires it, and returns

@@ -124,7 +124,7 @@ impl Bench {
     /// last message. `None` if it has not exited.
     pub(crate) fn failure(&self, files: &Path) -> Option<Failure> {
         let status = self.status?;
-        let LogLine { message, hint } = last_message(files);
+        let LogLine { message, hint, .. } = last_message(files);
         let message = message.unwrap_or_default();
         // This exit code means that the benchmark rejected its client script.
         let is_rejection = status.code() == Some(ProgramExit::Usage.exit_code().into());
@@ -182,17 +182,34 @@ fn exit_text(status: ExitStatus, last_message: &str) -> String {
 struct LogLine {
     message: Option<String>,
     hint: Option<String>,
+    final_reads: Option<ReadCounts>,
 }
 
-/// The last message in a benchmark's logs. A non-JSON line is treated as a plain message.
-fn last_message(files: &Path) -> LogLine {
+/// The progress of a benchmark's final reads.
+#[derive(Clone, Copy, Debug, Deserialize)]
+pub(crate) struct ReadCounts {
+    pub(crate) done: u64,
+    pub(crate) planned: u64,
+}
+
+/// The last line in a benchmark's logs that `is_wanted`. A non-JSON line is a plain message.
+fn last_line(files: &Path, is_wanted: impl FnMut(&LogLine) -> bool) -> LogLine {
     let log = fs::read_to_string(files.with_extension("log")).unwrap_or_default();
     let lines = log.lines().rev().filter(|line| !line.trim().is_empty());
     let mut lines = lines.map(|line| {
-        let text = |_error| LogLine { message: Some(line.to_owned()), hint: None };
+        let text = |_error| LogLine { message: Some(line.to_owned()), ..LogLine::default() };
         serde_json::from_str(line).unwrap_or_else(text)
     });
-    lines.find(|line| line.message.is_some()).unwrap_or_default()
+    lines.find(is_wanted).unwrap_or_default()
+}
+
+fn last_message(files: &Path) -> LogLine {
+    last_line(files, |line| line.message.is_some())
+}
+
+/// The latest progress of a benchmark's final reads, if it counts them.
+pub(crate) fn read_counts(files: &Path) -> Option<ReadCounts> {
+    last_line(files, |line| line.message.is_none()).final_reads
 }
 
 #[cfg(test)]

@@ -19,7 +19,7 @@ use crate::NodeId;
 use crate::events::cost::CostTracker;
 use crate::exit::Failure;
 use crate::plan::LoadPlan;
-use crate::process::bench::{Bench, Load};
+use crate::process::bench::{Bench, Load, ReadCounts, read_counts};
 use crate::store_load::StoreLoad;
 use crate::supervisor::Supervisor;
 use crate::system::Operation;
@@ -200,6 +200,10 @@ impl Workload for Clients {
     fn finish(&mut self) {
         self.all_benches().for_each(|running| running.bench.finish());
         self.store.iter().for_each(StoreLoad::finish);
+    }
+
+    fn read_counts(&self) -> Option<ReadCounts> {
+        read_counts(&self.lists.files)
     }
 
     fn wait(&mut self) -> LocalBoxFuture<'_, ()> {

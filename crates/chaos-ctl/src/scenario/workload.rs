@@ -6,6 +6,7 @@ use futures_util::future::LocalBoxFuture;
 
 use crate::NodeId;
 use crate::exit::Failure;
+use crate::process::bench::ReadCounts;
 use crate::verdict::findings::ClientResults;
 
 /// The running clients of a run. Tests substitute clients that run on a paused clock.
@@ -30,6 +31,11 @@ pub(crate) trait Workload: Debug {
 
     /// Asks all clients to stop issuing operations, to read their keys back, and to report.
     fn finish(&mut self);
+
+    /// The progress of the final reads, if the clients count them.
+    fn read_counts(&self) -> Option<ReadCounts> {
+        None
+    }
 
     /// Waits until all clients have exited. This method is cancel safe.
     fn wait(&mut self) -> LocalBoxFuture<'_, ()>;

@@ -1,6 +1,6 @@
 //! Reads keys back after the workload, failing over to any responsive node.
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
@@ -13,6 +13,29 @@ use crate::target::{OpResponse, Target};
 /// The per-attempt timeout is the overall timeout divided by this number, so that an unresponsive
 /// node leaves time to try others.
 pub(crate) const ATTEMPTS_MIN: u32 = 3;
+
+/// The progress of the reads after the workload. Each round adds to the planned reads.
+#[derive(Debug, Default)]
+pub(crate) struct ReadCounts {
+    done: AtomicU64,
+    planned: AtomicU64,
+}
+
+impl ReadCounts {
+    pub(crate) fn plan(&self, reads: u64) {
+        self.planned.fetch_add(reads, Ordering::Relaxed);
+    }
+
+    pub(crate) fn record(&self, reads: u64) {
+        self.done.fetch_add(reads, Ordering::Relaxed);
+    }
+
+    /// The completed and the planned reads. `None` if none are planned yet.
+    pub(crate) fn get(&self) -> Option<[u64; 2]> {
+        let counts = [&self.done, &self.planned].map(|count| count.load(Ordering::Relaxed));
+        Some(counts).filter(|[_, planned]| *planned > 0)
+    }
+}
 
 /// The state of a round of reads.
 #[derive(Debug)]

@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 use super::LostWriteTimes;
-use super::final_reads::{ATTEMPTS_MIN, FinalReads};
+use super::final_reads::{ATTEMPTS_MIN, FinalReads, ReadCounts};
 use super::worker::Worker;
 use crate::load::operation::{OpResult, Operation};
 use crate::load::workload::Workload;
@@ -76,6 +76,7 @@ pub(crate) struct KeyCheck<'a> {
     pub(crate) stop_read_back: &'a CancellationToken,
     /// Whether every key must be visible on every node.
     pub(crate) has_final_reads: bool,
+    pub(crate) counts: &'a ReadCounts,
 }
 
 /// The results of the rounds so far.
@@ -94,9 +95,11 @@ impl KeyCheck<'_> {
         let writes = workers.iter().flat_map(AcknowledgedWrite::from_worker);
         let concurrency = self.target.scripts().map_or(READ_CONCURRENCY, Scripts::running);
         let mut findings = Findings::default();
+        self.counts.plan(total);
         let mut missing = self.read_round(writes, concurrency, &mut findings).await;
         for _ in 1..ROUNDS {
             if !missing.is_empty() {
+                self.counts.plan(missing.len() as u64);
                 sleep(ROUND_INTERVAL).await;
                 missing = self.read_round(missing.into_iter(), concurrency, &mut findings).await;
             }
@@ -148,6 +151,7 @@ impl KeyCheck<'_> {
             .buffer_unordered(concurrency.max(1));
         let mut missing = Vec::new();
         while let Some((response, mut write)) = responses.next().await {
+            self.counts.record(response.is_ok().into());
             match response {
                 Ok(OpResponse { outcome: OpResult::Value(value), .. })
                     if value == write.content(self.workload) =>
@@ -189,7 +193,10 @@ impl KeyCheck<'_> {
         let nodes = (0..scripts.nodes).map(async |position| {
             let mut missed = Vec::new();
             let node = scripts.node_of(position);
-            for (index, key) in sample.clone().filter(|(_, key)| !key.missed_by.contains(&node)) {
+            let unread = sample.clone().filter(|(_, key)| !key.missed_by.contains(&node));
+            let mut remaining = unread.clone().count() as u64;
+            self.counts.plan(remaining);
+            for (index, key) in unread {
                 let get = Operation::Get { key: self.workload.key(key.worker, key.number) };
                 let client = scripts.client_of(position);
                 let timeout = self.read_timeout / ATTEMPTS_MIN;
@@ -198,8 +205,11 @@ impl KeyCheck<'_> {
                     .execute(client, &get, timeout, self.stop_read_back.cancelled())
                     .await
                 else {
+                    self.counts.record(remaining);
                     break;
                 };
+                self.counts.record(1);
+                remaining -= 1;
                 if response.outcome != OpResult::Value(key.content(self.workload)) {
                     missed.push((index, node));
                 }

@@ -16,6 +16,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::stage::Stage;
 use super::{Bench, RunState};
+use crate::check::final_reads::ReadCounts;
 use crate::check::worker::Worker;
 use crate::load::operation::Kind;
 use crate::load::workload::{Sharing, Workload};
@@ -153,6 +154,7 @@ impl Setup {
             stop: CancellationToken::new(),
             abort: CancellationToken::new(),
             reading_back: Arc::default(),
+            read_counts: ReadCounts::default(),
             stop_read_back: CancellationToken::new(),
             saw_faults: AtomicBool::new(false),
             plan,

@@ -71,6 +71,7 @@ impl RunState {
                 read_timeout: self.wait,
                 stop_read_back: &self.stop_read_back,
                 has_final_reads: self.plan.final_reads,
+                counts: &self.read_counts,
             };
             return check.verify(&workers).await;
         }

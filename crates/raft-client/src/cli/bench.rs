@@ -117,6 +117,7 @@ impl BenchArguments {
 
         let stop_handle = bench.stop_handle();
         let watch = bench.watch();
+        let final_reads = bench.watch_final_reads();
         let screen = if self.tui() { Some(self.open_screen(&bench, signals)?) } else { None };
         let leader_poller = LeaderPoller::new(bench.client().cloned());
         let running = bench.run();
@@ -125,7 +126,7 @@ impl BenchArguments {
         let progress = async {
             match screen {
                 Some(screen) => screen.show(watch, limit, leader_poller).await,
-                None => live::show(watch, limit, leader_poller, &region, format).await,
+                None => live::show(watch, final_reads, limit, leader_poller, &region, format).await,
             }
         };
         let mut summary = tokio::select! {

@@ -49,6 +49,7 @@ pub(super) struct Region {
 /// Shows the progress on standard error until this future is dropped.
 pub(super) async fn show(
     watch: impl Fn() -> Progress,
+    final_reads: impl Fn() -> Option<[u64; 2]>,
     limit: RunLimit,
     mut leader_poller: LeaderPoller,
     region: &Region,
@@ -72,7 +73,7 @@ pub(super) async fn show(
             let drawn = region.draw(&render(&now, &before, limit, &headline), terminal, &headline);
             drop(io::Write::write_all(&mut Stderr, drawn.as_bytes()));
         } else if format == Format::Json {
-            print_stderr(&progress_json(&now, &before, &headline));
+            print_stderr(&progress_json(&now, &before, &headline, final_reads()));
         } else {
             print_stderr(&line(&now, &before, &headline));
         }
@@ -124,7 +125,12 @@ fn line(now: &Progress, before: &Progress, headline: &Headline) -> String {
 }
 
 /// The progress as JSON.
-fn progress_json(now: &Progress, before: &Progress, headline: &Headline) -> String {
+fn progress_json(
+    now: &Progress,
+    before: &Progress,
+    headline: &Headline,
+    final_reads: Option<[u64; 2]>,
+) -> String {
     let [p50, p99, max] = match now.recent {
         Some(recent) => recent.map(|nanos| Some(nanos / 1000)),
         None => [None; 3],
@@ -146,6 +152,7 @@ fn progress_json(now: &Progress, before: &Progress, headline: &Headline) -> Stri
         "term": headline.leader.map(|(_, term)| term),
         "silence_us": micros(now.silence),
         "reading_back": now.reading_back,
+        "final_reads": final_reads.map(|[done, planned]| json!({"done": done, "planned": planned})),
     })
     .to_string()
 }
@@ -355,7 +362,7 @@ mod tests {
         let with_other_leader = Progress { leader: Some((1, 1)), ..before.clone() };
         assert!(line(&now, &with_other_leader, &headline).ends_with("; node n3 is the leader"));
         let json: serde_json::Value =
-            serde_json::from_str(&progress_json(&now, &before, &headline)).unwrap();
+            serde_json::from_str(&progress_json(&now, &before, &headline, None)).unwrap();
         assert_eq!((&json["level"], &json["ok"]), (&json!("progress"), &json!(237_110)));
         assert_eq!((&json["ops_per_s"], &json["p99_us"]), (&json!(6201), &json!(3200)));
         let now = outage();
