@@ -57,6 +57,30 @@ impl CheckId {
             other => other.name(),
         }
     }
+
+    /// Describes a check that did not pass, for a verdict. The text does not start with the title,
+    /// which would read as if the property had held.
+    pub fn finding(self, has_failed: bool, evidence: &str) -> String {
+        let violation = match self {
+            Self::FaultsTookEffect => return evidence.to_owned(),
+            Self::Calm => "baseline run",
+            _ if !has_failed => {
+                return format!("could not confirm \"{}\": {evidence}", self.title());
+            }
+            Self::Linearizable => "not linearizable",
+            Self::LogsAgree => "the logs are inconsistent",
+            Self::NoPanic => "a node panicked",
+            Self::ShortOutages => "write outages too long",
+            Self::Transactions => "a transaction was wrong",
+            Self::Watches => "a watch was wrong",
+            Self::Leases => "a lease was wrong",
+            Self::Locks => "a lock was wrong",
+            Self::Recovered => "recovery failed or was too slow",
+            // The evidence of the other checks states the violation.
+            _ => return evidence.to_owned(),
+        };
+        format!("{violation}: {evidence}")
+    }
 }
 
 named_enum! {

@@ -261,8 +261,12 @@ fn most_severe_finding(results: &Results, parts: &[CheckOutcome]) -> Option<(Pro
     let (recorded, current): (Vec<&CheckOutcome>, Vec<&CheckOutcome>) =
         parts.iter().partition(|part| part.is_recorded);
     let text = |part: &CheckOutcome| {
-        let subject = if part.id == Some(CheckId::Calm) { "baseline run" } else { part.title };
-        (part.code, format!("{subject}: {}", part.words))
+        let has_failed = ![ProgramExit::Inconclusive, ProgramExit::Damaged].contains(&part.code);
+        let reason = match part.id {
+            Some(id) => id.finding(has_failed, &part.words),
+            None => format!("the check \"{}\" did not pass: {}", part.title, part.words),
+        };
+        (part.code, reason)
     };
     // Among equally severe results, prefer those of the recheck, and then the original verdict,
     // which already summarises the recorded checks.

@@ -299,21 +299,7 @@ fn verdict(
     cluster: ProgramExit,
 ) -> Option<(ProgramExit, String)> {
     let errors = errors.iter().map(|error| (error.code, format!("{:#}", error.error)));
-    let described = |check: &Check| match check.id {
-        // Report only the evidence. These checks' titles state the guarantee, and would read as if
-        // it had held.
-        CheckId::NoWriteLost
-        | CheckId::OneLeader
-        | CheckId::EqualStates
-        | CheckId::NoCrash
-        | CheckId::Served
-            if check.has_failed() =>
-        {
-            check.evidence.clone()
-        }
-        CheckId::FaultsTookEffect => check.evidence.clone(),
-        _ => format!("{}: {}", check.id.title(), check.evidence),
-    };
+    let described = |check: &Check| check.id.finding(check.has_failed(), &check.evidence);
     let mut checks: Vec<&Check> = checks.iter().collect();
     checks.sort_by_key(|check| if check.has_failed() { suspects::rank(check.id) } else { u8::MAX });
     // The check for crashes comes first, because it quotes the node's log. The error that ended the
@@ -360,11 +346,11 @@ mod tests {
     }
 
     #[test]
-    fn a_failed_check_is_named_once() {
+    fn reason_states_the_violation_rather_than_the_property() {
         let evidence = "9 operations, but an index is wrong".to_owned();
         let check = Check::new(CheckId::Linearizable, CheckResult::Fail, "", evidence);
         let (_, reason) = verdict(&[], &[check], ProgramExit::Done).unwrap();
-        assert_eq!(reason, "linearizable: 9 operations, but an index is wrong");
+        assert_eq!(reason, "not linearizable: 9 operations, but an index is wrong");
     }
 
     /// Each row has a description, the findings, and the exit code of `run`.

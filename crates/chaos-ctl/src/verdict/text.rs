@@ -91,7 +91,7 @@ pub(crate) fn finding_text(results: &Results, dir: &Path, width: TextWidth) -> S
         Some(CheckId::Linearizable) => violation(results, width),
         _ => store_violations(results.store.as_ref(), width),
     };
-    let describe = |check: &&Check| format!("{}: {}", check.id.title(), check.evidence);
+    let describe = |check: &&Check| check.id.finding(true, &check.evidence);
     let others: Vec<String> = failed.iter().skip(1).map(describe).collect();
     let command = &results.command;
     let report = dir.join(chaos_report::FILE_NAME);

@@ -213,7 +213,7 @@ fn violation_lists_its_operations() {
         checks: vec![check(CheckId::Linearizable, CheckResult::Fail, &evidence)],
         faults: vec![fault(0, FaultKind::Kill, 1, 37)],
         judgement: Some(judgement),
-        why: format!("linearizable: {evidence}"),
+        why: format!("not linearizable: {evidence}"),
         exit: ProgramExit::Unsafe,
         ..results()
     };
