@@ -150,6 +150,7 @@ impl Run {
     /// Runs the scenario. Leaves no processes behind, however the run ends, and no new files if it
     /// cannot start.
     pub(crate) async fn run(self) -> Result<ProgramExit, Failure> {
+        self.check_faults_are_possible()?;
         if self.against_calm {
             check_dir(&self.dir.join(chaos_report::CALM_DIR), MARKER, DIR_HINT)?;
         }
@@ -164,6 +165,18 @@ impl Run {
             Box::pin(self.compare_with_baseline(&mut finished, signals)).await;
         }
         Ok(self.publish(finished))
+    }
+
+    /// Rejects a scenario whose faults would all be skipped. The exit code is that of such a run.
+    fn check_faults_are_possible(&self) -> Result<(), Failure> {
+        let skip_reason = |fault| {
+            let unsupported = self.system.adapter().unsupported_reason(fault);
+            unsupported.or(self.machine.unsupported_reason(fault))
+        };
+        let reasons: Option<Vec<&str>> = self.scenario.faults().map(skip_reason).collect();
+        let Some(&[reason, ..]) = reasons.as_deref() else { return Ok(()) };
+        let message = format!("no fault of {} can be injected: {reason}", self.scenario.name);
+        Err(Failure::new(ProgramExit::Inconclusive, message))
     }
 
     /// Runs the cluster, the workload and the faults. The cluster is set up with the proxies, disks
