@@ -181,6 +181,10 @@ pub struct FaultResult {
     pub outcome: FaultOutcome,
     /// Why it was skipped, or why its outcome is uncertain.
     pub reason: String,
+    /// The files that lost unsynced data in a power loss, each with its node and the number of
+    /// bytes. `raft-server`'s simulated disk reports only the total.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lost_files: Vec<String>,
     /// Torn writes: what survived in each file that lost only some of its unsynced changes in a
     /// power loss.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

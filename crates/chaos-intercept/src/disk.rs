@@ -60,6 +60,8 @@ pub struct Disk {
 pub struct Lost {
     /// Bytes that were overwritten, appended or truncated. Preallocated space does not count.
     pub bytes: u64,
+    /// These bytes per file, with paths relative to the data directory.
+    pub files: Vec<(PathBuf, u64)>,
     /// The number of file names that were removed or restored.
     pub names: u64,
     /// Their paths relative to the data directory, if known.
@@ -130,7 +132,8 @@ impl Disk {
         let mut lost = Lost::default();
         let mut rng = seed.map(ChaCha8Rng::seed_from_u64);
         for (path, file) in tree.paths() {
-            let name = path.strip_prefix(&self.data).unwrap_or(&path).display();
+            let relative = path.strip_prefix(&self.data).unwrap_or(&path);
+            let name = relative.display();
             if self.has_mark(Mark::Mixed, file.id) {
                 lost.doubt = Some(format!(
                     "$DATA/{name} lost nothing: it is open both with and without O_SYNC or O_DSYNC, so \
@@ -142,6 +145,7 @@ impl Disk {
             } else if !self.is_exempt(file.id) && !is_old(file.id) {
                 let (bytes, kept) = self.restore(&path, file, rng.as_mut())?;
                 lost.bytes += bytes;
+                lost.files.extend((bytes > 0).then(|| (relative.to_owned(), bytes)));
                 if bytes > 0 && !kept.is_empty() {
                     lost.torn.push(format!("$DATA/{name} kept {}", kept.join(" and ")));
                 }

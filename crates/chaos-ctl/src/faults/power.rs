@@ -171,6 +171,9 @@ impl FaultInjector {
                     self.has_dropped_data |= lost.bytes > 0 || is_durable;
                     record.count(ALL_DURABLE, is_durable.into());
                     record.count(BYTES_DROPPED, lost.bytes);
+                    record.lost_files.extend(lost.files.iter().map(|(path, bytes)| {
+                        format!("{id}: $DATA/{} lost {}", path.display(), counted(*bytes, "byte"))
+                    }));
                     record.count("unsynced names dropped", lost.names);
                     let names =
                         lost.paths.iter().map(|name| format!("{id}: $DATA/{}", name.display()));

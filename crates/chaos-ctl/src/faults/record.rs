@@ -65,6 +65,8 @@ pub(crate) struct FaultRecord {
     /// The number of writes that the remaining quorum acknowledged during the fault. Set only if
     /// there were too few to show its effect.
     pub(crate) too_few_writes: Option<u64>,
+    /// The files that lost unsynced data.
+    pub(crate) lost_files: Vec<String>,
     /// What survived in each torn file, which lost only part of its unsynced changes.
     pub(crate) torn: Vec<String>,
     /// The files whose creation, rename or removal was undone by a power loss.
@@ -99,6 +101,7 @@ impl FaultRecord {
             is_blocked: false,
             inconclusive_reason: None,
             too_few_writes: None,
+            lost_files: Vec::new(),
             torn: Vec::new(),
             undone_names: Vec::new(),
             has_terms: true,

@@ -126,6 +126,7 @@ fn without_outages(record: &FaultRecord) -> FaultResult {
         overtaken: record.recovery == RecoveryTime::Preempted,
         outcome: record.outcome,
         reason: record.reason.clone(),
+        lost_files: record.lost_files.clone(),
         torn: record.torn.clone(),
         undone_names: record.undone_names.clone(),
         evidence: record

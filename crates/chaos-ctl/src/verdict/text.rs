@@ -26,8 +26,8 @@ use crate::output::TextWidth;
 /// The maximum number of faults that are listed. The report has all of them.
 const LINES_MAX: usize = 40;
 
-/// The maximum number of torn files listed per fault. results.json has all of them.
-const TORN_FILES_MAX: usize = 3;
+/// The maximum number of damaged files listed per fault. results.json has all of them.
+const FILES_MAX: usize = 3;
 
 /// The maximum number of files that [`undone_names`] lists. results.json has all of them.
 const NAMES_MAX: usize = 6;
@@ -122,15 +122,16 @@ fn verdict_line(results: &Results, width: TextWidth) -> String {
     width.fold(&format!("{word}  {}  {reason}", run_name(results)), 2)
 }
 
-/// The time of the first symptom, and the suspected faults, each with its first few torn files.
+/// The time of the first symptom, and the suspected faults, each with its first few damaged files.
 fn suspects(results: &Results, width: TextWidth) -> String {
     let faults = results.faults.iter().filter(|fault| results.suspects.contains(&fault.number));
     let lines = faults.flat_map(|fault| {
-        let torn = fault.torn.iter().take(TORN_FILES_MAX);
-        let torn = torn.map(|file| width.fold(&format!("{:16}torn on {file}", ""), 18));
+        let torn = fault.torn.iter().take(FILES_MAX).map(|file| format!("torn on {file}"));
+        let files = lost_files(fault).chain(torn);
+        let files = files.map(|file| width.fold(&format!("{:16}{file}", ""), 18));
         let time = fault_text::number_and_time(fault, results.begun_mono_us);
         let line = width.fold(&format!("{time}  {}", fault.cause()), 16);
-        [line].into_iter().chain(torn)
+        [line].into_iter().chain(files)
     });
     let lines = lines.collect::<Vec<_>>().join("\n");
     let faults = (!lines.is_empty()).then(|| format!("suspected faults\n{lines}"));
@@ -143,6 +144,13 @@ fn suspects(results: &Results, width: TextWidth) -> String {
         width.fold(&format!("at {:.2} s ({}), {description}", at.as_secs_f64(), symptom.wall), 2)
     });
     symptom.into_iter().chain(faults).collect::<Vec<_>>().join("\n")
+}
+
+/// The first few files that lost data in a power loss.
+fn lost_files(fault: &FaultResult) -> impl Iterator<Item = String> {
+    let more = fault.lost_files.len().saturating_sub(FILES_MAX);
+    let more = (more > 0).then(|| format!("and {}, in results.json", counted(more, "more file")));
+    fault.lost_files.iter().take(FILES_MAX).cloned().chain(more)
 }
 
 /// Lists the files in a failed run that a power loss removed or restored by reverting unsynced
@@ -214,8 +222,10 @@ fn fault_lines(results: &Results, width: TextWidth) -> String {
         return String::new();
     }
     let mut lines = vec!["   #        at   healthy  fault".to_owned()];
-    let shown = results.faults.iter().take(LINES_MAX);
-    lines.extend(shown.map(|fault| width.fold(&fault_line(results, fault), 25)));
+    for fault in results.faults.iter().take(LINES_MAX) {
+        lines.push(width.fold(&fault_line(results, fault), 25));
+        lines.extend(lost_files(fault).map(|file| width.fold(&format!("{:26}{file}", ""), 28)));
+    }
     let more = results.faults.len().saturating_sub(LINES_MAX);
     if more > 0 {
         lines.push(format!("      and {more} more, in results.json"));

@@ -27,7 +27,9 @@ file('unsynced', b'LOST')
 synced('replaced', b'old'); synced('new', b'new'); os.rename('new', 'replaced')
 synced('removed', b'old'); os.unlink('removed')",
     );
-    assert_eq!(test.disk.lose_power(None).unwrap(), Lost { bytes: 16, ..Lost::default() });
+    let files = ["appended", "overwritten", "truncated", "unsynced"].map(|name| (name.into(), 4));
+    let lost = Lost { bytes: 16, files: files.into(), ..Lost::default() };
+    assert_eq!(test.disk.lose_power(None).unwrap(), lost);
     let expected =
         "appended=kept overwritten=kept preallocated=kept replaced=new truncated=kept unsynced=";
     assert_eq!(test.files(), expected);
@@ -198,7 +200,8 @@ fn data_from_before_a_start_or_before_keep_all_is_durable() {
     test.disk.keep_all().unwrap();
     node.resume();
     node.succeeds();
-    assert_eq!(test.disk.lose_power(None).unwrap(), Lost { bytes: 4, ..Lost::default() });
+    let lost = Lost { bytes: 4, files: vec![("setup".into(), 4)], ..Lost::default() };
+    assert_eq!(test.disk.lose_power(None).unwrap(), lost);
     assert_eq!(test.files(), "log=kept myid=1 setup=kept");
 }
 

@@ -21,7 +21,11 @@ fn power_loss_without_syncs_is_unsafe() {
     lab.scenario(1, POWER_LOSS);
     let printed = lab.run(5, &["--set", "SYNC=no"]);
     let present = ["UNSAFE short on star", "star (SYNC=no)", "lost writes, for example"];
-    assert_output(&printed, &["suspected faults 1 ", " s n1 lost power"], &[]);
+    assert_output(
+        &printed,
+        &["suspected faults 1 ", " s n1 lost power", "n1: $DATA/log lost "],
+        &[],
+    );
     assert_output(&printed, &present, &["term 0", "lists", "raft-server"]);
     let results = lab.results("run");
     let first = results["lists"]["verify"]["findings"][0].as_str().unwrap();
