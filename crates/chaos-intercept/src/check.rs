@@ -83,7 +83,7 @@ fn run(chaos_ctl: &Path, launcher: &Launcher, name: &str, arg: OsString) -> Resu
         return Ok(());
     }
     Err(match String::from_utf8_lossy(&output.stderr).lines().next() {
-        Some(line) => line.strip_prefix("error: ").unwrap_or(line).to_owned(),
+        Some(line) => line.strip_prefix(crate::ERROR_PREFIX).unwrap_or(line).to_owned(),
         None => format!("a launcher failed ({})", output.status),
     })
 }

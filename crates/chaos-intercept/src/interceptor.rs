@@ -22,8 +22,8 @@ use crate::sys::Listener;
 
 /// A message for the node's logs. An application that needs these calls exits with an error that
 /// does not mention the filter.
-const NO_ASYNCHRONOUS_IO: &str =
-    "the chaos-ctl seccomp filter rejects AIO and io_uring, because it cannot see their operations";
+const NO_ASYNCHRONOUS_IO: &str = "the seccomp filter for disk faults rejects AIO and io_uring, because \
+     it cannot see their operations";
 
 /// The maximum number of concurrent calls. Additional calls queue in the kernel.
 const THREADS_MAX: usize = 1024;

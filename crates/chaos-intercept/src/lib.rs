@@ -33,6 +33,9 @@ pub use connect::count_refusals;
 pub use disk::{Disk, Lost, PowerLossError};
 pub use processes::signal;
 
+/// Marks the launcher's own messages in a node's log.
+pub const ERROR_PREFIX: &str = "chaos-ctl launcher: ";
+
 /// The last log line of a node that may have exited because of the filter.
 pub const INTERRUPTED: &str =
     "a signal interrupted a call in the filter, so the call may have failed with EINTR";
@@ -63,5 +66,5 @@ pub fn run_if_launcher() -> Option<ExitCode> {
 fn print_error(error: &str) {
     use std::io::Write as _;
     // The launcher must keep running even if the log file is on a full disk.
-    writeln!(std::io::stderr(), "error: {error}").ok();
+    writeln!(std::io::stderr(), "{ERROR_PREFIX}{error}").ok();
 }

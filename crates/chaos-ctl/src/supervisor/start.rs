@@ -1,5 +1,8 @@
 //! Starts the nodes of a cluster and waits until it is ready.
 
+use std::fs::File;
+use std::io::{BufRead as _, BufReader};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -249,14 +252,19 @@ impl Supervisor {
 
     /// The error for a node that exits during startup.
     fn startup_exit_error(&self, exit: &Exit) -> Failure {
+        let log = self.cluster.process(exit.id).log();
         let mut lines = vec![format!("{} exited before it was ready: {}", exit.id, exit.cause())];
+        let explanation = launcher_error(log);
+        if let Some(explanation) = &explanation {
+            lines.insert(0, explanation.clone());
+        }
         lines.extend(exit.tail.iter().map(|line| format!("  | {line}")));
         // A stack trace can push the cause out of the tail.
         if exit.tail.len() == TAIL_LINES {
-            let log = self.cluster.process(exit.id).log();
             lines.push(format!("the full log is in {}", log.display()));
         }
         let hint = self.cluster.system().start_hint(exit.id.0, exit.status.success());
+        let hint = hint.filter(|_| explanation.is_none());
         Failure::new(self.startup_exit_code(), lines.join("\n")).maybe_hint(hint)
     }
 
@@ -268,4 +276,13 @@ impl Supervisor {
             ProgramExit::NotReady
         }
     }
+}
+
+/// The launcher's first message in a node's log. The node's own error rarely mentions that cause.
+fn launcher_error(log: &Path) -> Option<String> {
+    let mut lines = BufReader::new(File::open(log).ok()?).split(b'\n').map_while(Result::ok);
+    lines.find_map(|line| {
+        let line = String::from_utf8_lossy(&line);
+        Some(line.split_once(chaos_intercept::ERROR_PREFIX)?.1.to_owned())
+    })
 }

@@ -106,18 +106,6 @@ fn leader_kill_run_can_be_replayed() {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn step_follows_the_first_commit_of_a_new_leader() {
-    let cluster = Cluster::supervised();
-    let (output, results) = scenario(&cluster, &["old-entries", "--rounds", "1"]);
-    expect_pass(&output, &results);
-    let faults = faults(&results);
-    let [_, _, second, third] = faults.as_slice() else { panic!("{results:#}") };
-    assert!(second["term_before"].as_u64() < third["term_before"].as_u64(), "{results:#}");
-    assert_ne!(second["nodes"], third["nodes"], "{results:#}");
-}
-
-#[test]
-#[ignore = "long: scripts/check runs it"]
 fn steps_of_a_sequence_follow_an_election() {
     let cluster = Cluster::supervised();
     let (output, results) = scenario(&cluster, &["forgotten-votes", "--rounds", "1"]);

@@ -149,3 +149,13 @@ fn scenario_without_a_possible_fault_does_not_start() {
     assert_output(&printed, &["no fault of bit-flip can be injected", "file format"], &[]);
     assert!(!lab.cluster.path("run").exists());
 }
+
+#[test]
+fn explanation_of_the_launcher_precedes_the_output_of_the_node() {
+    // `io_uring_setup` has the same number on all architectures.
+    let start =
+        "start: python3 -c 'import ctypes; ctypes.CDLL(None).syscall(425, 1, 0)'; seq 50; exit 1;";
+    let Some(lab) = Lab::with_disk_faults(&[("start:", start)]) else { return };
+    let printed = lab.expect(2, &CHECK);
+    assert_output(&printed, &["error: the seccomp filter for disk faults", "| 50"], &["hint"]);
+}

@@ -1,7 +1,8 @@
 """A tiny system for tests: node 1 has the data, and the other nodes forward requests to it.
 
     star.py server   runs a node; with SYNC=no, it never syncs, and with SYNC=ignore, it ignores failed syncs;
-                     with BUG=diverge, it reports another state after a restart
+                     with BUG=diverge, it reports another state after a restart;
+                     with BUG=unreadable, it cannot read its keys after a restart
     star.py client   the client of a node; BUG selects an error
 """
 
@@ -61,6 +62,8 @@ class Store:
 
     def ask(self, request: Message) -> Message:
         with self.lock:
+            if request["op"] == "get" and self.has_restarted and os.environ["BUG"] == "unreadable":
+                return {"result": "fail", "error": "checksum mismatch"}
             if request["op"] == "get":
                 return {"result": "ok", "value": self.keys.get(request["key"])}
             if request["op"] == "list":

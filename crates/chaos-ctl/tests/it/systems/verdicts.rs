@@ -265,3 +265,13 @@ fn forbidden_filter_allows_kills_and_never_passes_other_faults() {
     let outcomes = [0, 1, 2].map(|position| &results["faults"][position]["outcome"]);
     assert_eq!(outcomes, ["installed", "skipped", "skipped"]);
 }
+
+/// The real benchmarks and a real client must give the evidence that the fake ones give.
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn keys_that_cannot_be_read_after_a_restart_are_a_failure() {
+    let Some(lab) = Lab::new(&[("operations:", "timeout: 10s\noperations:")]) else { return };
+    lab.scenario(1, "kill: {target: all, downtime: 100ms}");
+    let printed = lab.run(6, &["--set", "BUG=unreadable"]);
+    assert_output(&printed, &["final reads: 0 of ", "could not be read: checksum mismatch"], &[]);
+}
