@@ -25,9 +25,9 @@ use crate::verdict::check_text::ResultDetail;
 
 /// Run a scenario: start a cluster, inject faults under load, and check the result
 ///
-/// Exit codes: 0 if all checks passed; 5: a safety guarantee was violated; 6: the cluster was
-/// slower than expected; 9: a node exited unexpectedly; 10: the run is inconclusive. Timing is
-/// checked for release builds only.
+/// Exit codes: 0 if all checks passed; 5: a safety guarantee was violated; 6: the cluster did not
+/// recover, or was slower than expected; 9: a node crashed or panicked; 10: the run is
+/// inconclusive. Timing is checked for release builds only.
 #[derive(Debug, Args)]
 pub(super) struct RunArgs {
     /// Compare with a fault-free baseline run

@@ -84,7 +84,8 @@ impl Summary {
                 self.interrupted += u64::from(is_excused);
             }
             Event::Panic { node, line } => {
-                self.first_panic.get_or_insert((monotonic_us(), format!("n{node} logged: {line}")));
+                let description = format!("logs/n{node}.log has: {line}");
+                self.first_panic.get_or_insert((monotonic_us(), description));
             }
             Event::Hung { .. } => self.hung += 1,
             Event::Diverged { node, other, index, .. } => {

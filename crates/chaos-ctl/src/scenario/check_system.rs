@@ -197,7 +197,10 @@ async fn await_health(faults: &mut FaultInjector) -> Result<Option<String>, Fail
             return Err(faults.supervisor.early_stop_error("interrupted"));
         }
         _ if has_crashed(faults) => Some("a node exited unexpectedly".to_owned()),
-        Ok(true) => faults.supervisor.journal().summary().first_panic.clone().map(|(_, line)| line),
+        Ok(true) => {
+            let panic = faults.supervisor.journal().summary().first_panic.as_ref();
+            panic.map(|(_, description)| format!("the `panic` pattern matched; {description}"))
+        }
         _ => {
             let problems = faults.supervisor.client_problems().join("; ");
             Some(format!(

@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, Read as _, Seek as _, SeekFrom};
 use std::path::Path;
 
-use regex_lite::Regex;
+use regex::bytes::Regex;
 use tokio::time::Instant;
 
 use super::Supervisor;
@@ -46,9 +46,10 @@ impl LogSearch {
         loop {
             bytes.clear();
             let length = (&mut reader).take(LINE_BYTES_MAX).read_until(b'\n', &mut bytes)? as u64;
-            let line = String::from_utf8_lossy(&bytes);
-            let line = line.trim_end_matches(['\r', '\n']);
+            let line = bytes.strip_suffix(b"\n").unwrap_or(&bytes);
+            let line = line.strip_suffix(b"\r").unwrap_or(line);
             if pattern.is_match(line) {
+                let line = String::from_utf8_lossy(line);
                 let printable = line.chars().map(|ch| if ch.is_control() { ' ' } else { ch });
                 return Ok(Some(printable.take(QUOTE_CHARS_MAX).collect()));
             }

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use raft_console::exit::Failure;
 use raft_console::yaml::{ConfigError, Source};
-use regex_lite::Regex;
+use regex::bytes::Regex;
 
 pub(crate) use self::document::{
     Builtin, ClientKind, NODES_MAX, Operation, Promise, Templates, check_name,

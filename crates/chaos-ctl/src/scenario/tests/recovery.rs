@@ -99,6 +99,6 @@ async fn panic_in_a_log_fails_the_run_if_the_system_file_has_a_pattern() {
     let lab = Lab::with_defect(Defect::Panics);
     lab.run_fault(KILL_FOLLOWER).await.assert_pass();
     let outcome = Lab { system: "panic: '^panic: '", ..lab }.run_fault(KILL_FOLLOWER).await;
-    outcome.assert_verdict(ProgramExit::Crashed, "n3 logged: panic: no such entry");
+    outcome.assert_verdict(ProgramExit::Crashed, "logs/n3.log has: panic: no such entry");
     assert_eq!(outcome.results.suspects, [0]);
 }

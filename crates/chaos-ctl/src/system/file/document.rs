@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use chaos_files::check::CheckId;
 use raft_console::units::{ByteSize, Count, HumanDuration};
-use regex_lite::Regex;
+use regex::bytes::{Regex, RegexBuilder};
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{Error as _, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
@@ -113,24 +113,38 @@ fn pattern<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Regex>, 
     struct PatternVisitor;
 
     impl Visitor<'_> for PatternVisitor {
-        type Value = Regex;
+        type Value = Option<Regex>;
 
         fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
             f.write_str("a regular expression")
         }
 
-        fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<Regex, E> {
-            match Regex::new(text) {
-                Ok(pattern) if pattern.is_match("") => {
+        fn visit_unit<E: serde::de::Error>(self) -> Result<Self::Value, E> {
+            Ok(None)
+        }
+
+        fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<Self::Value, E> {
+            // A YAML block ends with a newline.
+            let text = text.trim_end_matches('\n');
+            if text.contains('\n') {
+                return Err(E::custom("the pattern spans several lines; separate them with `|`"));
+            }
+            match RegexBuilder::new(text).unicode(false).build() {
+                Ok(pattern) if pattern.is_match(b"") => {
                     Err(E::custom("the pattern matches even an empty line"))
                 }
-                Ok(pattern) => Ok(pattern),
-                Err(error) => Err(E::custom(format!("invalid regular expression: {error}"))),
+                Ok(pattern) => Ok(Some(pattern)),
+                Err(error) => {
+                    // The lines before the last one repeat the pattern.
+                    let error = error.to_string();
+                    let reason = error.rsplit("\nerror: ").next().unwrap_or_default();
+                    Err(E::custom(format!("invalid regular expression: {reason}")))
+                }
             }
         }
     }
 
-    deserializer.deserialize_str(PatternVisitor).map(Some)
+    deserializer.deserialize_any(PatternVisitor)
 }
 
 fn minute() -> HumanDuration {

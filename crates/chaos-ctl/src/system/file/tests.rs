@@ -272,8 +272,20 @@ fn unknown_name_is_rejected_with_the_alternatives() {
 
 #[test]
 fn panic_pattern_must_be_valid_and_selective() {
-    for (pattern, reason) in [("'('", "invalid regular expression"), ("'a|'", "an empty line")] {
+    for (pattern, reason) in [
+        ("'('", "invalid regular expression: unclosed group"),
+        ("'a|'", "an empty line"),
+        ("|\n  a\n  b", "several lines"),
+        ("false", "a regular expression"),
+    ] {
         let error = parse(&format!("{FILE}panic: {pattern}\n")).unwrap_err();
         assert!(error.reason().contains(reason), "{error}");
     }
+}
+
+#[test]
+fn panic_pattern_may_be_null_or_a_block() {
+    let pattern = |value| parse(&format!("{FILE}panic: {value}\n")).unwrap().panic;
+    assert!(pattern("null").is_none());
+    assert!(pattern("|\n  (?i)\\bpanic\\w* ✗").unwrap().is_match("PANICKED ✗".as_bytes()));
 }
