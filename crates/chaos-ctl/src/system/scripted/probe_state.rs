@@ -49,8 +49,6 @@ pub(super) struct ProbeState {
     has_status: bool,
     /// The first status, which shows which optional fields the client reports.
     first_status: Option<Status>,
-    /// Whether any status has included `applied`.
-    has_applied: bool,
     /// The first acknowledged write through any node, since the start or the last fault.
     first_write: Option<Instant>,
     /// The sequence number of the latest leadership claim. It stands in for the term if the client
@@ -74,6 +72,8 @@ struct NodeResponses {
     accepting_since: Option<Instant>,
     /// The first and last in the current streak of rejected writes.
     rejected: Option<(Instant, Instant)>,
+    /// Whether any status has included `applied`.
+    has_applied: bool,
     catch_up: CatchUp,
     writes: u64,
     error: String,
@@ -91,6 +91,7 @@ impl ProbeState {
             acknowledged: None,
             accepting_since: None,
             rejected: None,
+            has_applied: false,
             catch_up: CatchUp::Unknown,
             writes: 0,
             status_error: None,
@@ -101,7 +102,6 @@ impl ProbeState {
             nodes,
             has_status,
             first_status: None,
-            has_applied: false,
             first_write: None,
             claims: 0,
             writers: Writers::Unknown,
@@ -125,8 +125,8 @@ impl ProbeState {
                 return;
             }
         };
+        node.has_applied |= status.applied.is_some();
         self.first_status.get_or_insert_with(|| status.clone());
-        self.has_applied |= status.applied.is_some();
         // A new leadership claim takes the highest number, so it outranks a partitioned leader's
         // claim. If the old leader later becomes the only claimant, its claim is renumbered.
         let others_claim = self.claimants(sent_at).any(|other| other != id);
@@ -259,11 +259,9 @@ impl ProbeState {
     /// for example, applies nothing.
     fn has_caught_up(&self, id: NodeId) -> bool {
         let node = &self.nodes[&id];
-        let is_silent = |node: &NodeResponses| {
-            node.status.as_ref().is_some_and(|(_, status)| status.applied.is_none())
-        };
+        let is_silent = |node: &NodeResponses| node.status.is_some() && !node.has_applied;
         let leader_is_silent = self.nodes.values().any(|node| node.claim != 0 && is_silent(node));
-        !self.has_applied || node.catch_up == CatchUp::Done || is_silent(node) || leader_is_silent
+        !self.has_applied() || node.catch_up == CatchUp::Done || is_silent(node) || leader_is_silent
     }
 
     /// Whether a write through a node has succeeded. If only the leader accepts writes, it is
@@ -320,18 +318,23 @@ impl ProbeState {
         if !self.handles_writes(id, now) {
             return Some(format!("{id} is not accepting writes: {}", node.error));
         }
-        let CatchUp::Behind(target) = node.catch_up else { return None };
-        let progress = match (node.applied(), &node.status_error) {
-            (Some(applied), _) => format!("`applied` is {applied}, but the leader had {target}"),
-            (None, Some(error)) => format!("`status` failed: {error}"),
-            (None, None) => "`status` has not responded".to_owned(),
+        let progress = match (&node.status, node.applied(), node.catch_up) {
+            (Some(_), None, _) => "`status` no longer reports `applied`".to_owned(),
+            (_, _, CatchUp::Unknown | CatchUp::Done) => return None,
+            (_, Some(applied), CatchUp::Behind(target)) => {
+                format!("`applied` is {applied}, but the leader had {target}")
+            }
+            (None, ..) => match &node.status_error {
+                Some(error) => format!("`status` failed: {error}"),
+                None => "`status` has not responded".to_owned(),
+            },
         };
         (!self.has_caught_up(id)).then(|| format!("{id} has not caught up: {progress}"))
     }
 
     /// Whether the client reports applied indexes.
     pub(super) fn has_applied(&self) -> bool {
-        self.has_applied
+        self.nodes.values().any(|node| node.has_applied)
     }
 
     /// Whether the client reports terms.

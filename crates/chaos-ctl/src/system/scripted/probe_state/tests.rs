@@ -123,5 +123,6 @@ fn nodes_must_reach_the_index_of_the_only_leader() {
     report(0, false, Some(10));
     report(1, true, Some(200));
     assert_eq!(report(0, false, Some(89)), [false, true, true]);
+    assert_eq!(report(0, false, None), [false, true, true], "n1 cannot become a witness");
     assert_eq!(report(0, false, Some(90)), [true; 3], "later writes do not move the target");
 }
