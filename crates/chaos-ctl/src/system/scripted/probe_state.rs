@@ -15,7 +15,7 @@ use crate::system::status::NodeReport;
 const RESPONSE_TTL: Duration = Duration::from_secs(3);
 
 /// If one node accepts writes and all others reject them for this long, the system is assumed to
-/// accept writes only on its leader.
+/// accept writes only on its leader. A short `timeout` shortens the period.
 const REJECTION_PERIOD: Duration = Duration::from_secs(5);
 
 /// If all nodes accept writes concurrently for this long, followers forward them. One write through
@@ -47,6 +47,7 @@ enum CatchUp {
 pub(super) struct ProbeState {
     nodes: BTreeMap<NodeId, NodeResponses>,
     has_status: bool,
+    rejection_period: Duration,
     /// The first status, which shows which optional fields the client reports.
     first_status: Option<Status>,
     /// The first acknowledged write through any node, since the start or the last fault.
@@ -101,11 +102,17 @@ impl ProbeState {
         Self {
             nodes,
             has_status,
+            rejection_period: REJECTION_PERIOD,
             first_status: None,
             first_write: None,
             claims: 0,
             writers: Writers::Unknown,
         }
+    }
+
+    /// Leaves most of the system's `timeout` for its start.
+    pub(super) fn with_timeout(self, timeout: Duration) -> Self {
+        Self { rejection_period: REJECTION_PERIOD.min(timeout / 3), ..self }
     }
 
     fn node(&mut self, id: NodeId) -> &mut NodeResponses {
@@ -216,7 +223,7 @@ impl ProbeState {
         let first_write = self.first_write.unwrap_or(now);
         let rejects = |node: &&NodeResponses| {
             let length = node.rejected.map(|(first, last)| last - first.max(first_write));
-            length.is_some_and(|length| REJECTION_PERIOD <= length)
+            length.is_some_and(|length| self.rejection_period <= length)
         };
         let rejecting = self.nodes.values().filter(rejects).count();
         let has_writer = self.nodes.values().any(|node| node.accepts_writes(now));

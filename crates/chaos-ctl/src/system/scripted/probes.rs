@@ -114,8 +114,9 @@ impl Probes {
     pub(crate) fn new(system: &System, connector: impl Connector + 'static) -> Self {
         let writers = connector.clients();
         let has_status = system.supports(Operation::Status);
+        let state = ProbeState::new(writers.keys().copied(), has_status, Instant::now());
         let shared = Arc::new(SharedProbes {
-            state: Mutex::new(ProbeState::new(writers.keys().copied(), has_status, Instant::now())),
+            state: Mutex::new(state.with_timeout(system.file.timeout)),
             phase: watch::Sender::new(ProbePhase::Waiting),
             polls_fast: AtomicBool::new(false),
             error: Mutex::default(),

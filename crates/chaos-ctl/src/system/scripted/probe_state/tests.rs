@@ -126,3 +126,19 @@ fn nodes_must_reach_the_index_of_the_only_leader() {
     assert_eq!(report(0, false, None), [false, true, true], "n1 cannot become a witness");
     assert_eq!(report(0, false, Some(90)), [true; 3], "later writes do not move the target");
 }
+
+#[test]
+fn system_whose_followers_reject_writes_is_ready_within_a_short_timeout() {
+    let started = Instant::now();
+    let mut state =
+        ProbeState::new(IDS.into_iter(), false, started).with_timeout(Duration::from_secs(3));
+    let ready = [0, 1].map(|seconds| {
+        let now = started + Duration::from_secs(seconds);
+        state.record_write(IDS[0], now, Answer::Ok(Reply::Done));
+        for id in &IDS[1..] {
+            state.record_write(*id, now, Answer::Fail("not the leader".to_owned()));
+        }
+        state.is_ready(now)
+    });
+    assert_eq!(ready, [false, true]);
+}
