@@ -1,5 +1,6 @@
 //! Reads keys back after the workload, failing over to any responsive node.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
@@ -94,8 +95,10 @@ impl<'a> FinalReads<'a> {
     ) -> Result<OpResponse, OpError> {
         let deadline = Instant::now() + self.timeout;
         let attempt_timeout = self.timeout / ATTEMPTS_MIN;
-        let mut last_error = OpError::Failed("no client could read an earlier key".to_owned());
+        // The distinct errors of the last round. A follower's error must not hide the leader's.
+        let mut errors = BTreeSet::from(["no client could read an earlier key".to_owned()]);
         while !self.has_given_up() {
+            errors.clear();
             let mut order: Vec<usize> = (0..scripts.nodes).collect();
             order.rotate_left(rotation % scripts.nodes);
             order.sort_by_cached_key(|index| {
@@ -112,8 +115,8 @@ impl<'a> FinalReads<'a> {
                 self.is_failing[index].store(result.is_err(), Ordering::Relaxed);
                 match result {
                     Ok(response) => return Ok(response),
-                    Err(error) => last_error = error,
-                }
+                    Err(error) => errors.insert(error.text().to_owned()),
+                };
             }
             let should_stop =
                 self.stop_read_back.is_cancelled() || scripts.has_protocol_violation();
@@ -122,6 +125,6 @@ impl<'a> FinalReads<'a> {
             }
             sleep(RETRY_BACKOFF).await;
         }
-        Err(last_error)
+        Err(OpError::Failed(Vec::from_iter(errors).join("; ")))
     }
 }
