@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use chaos_files::cost::Leadership;
 use chaos_files::states::Role;
+use raft_console::units::HumanDuration;
 use tokio::time::Instant;
 
 use super::FaultInjector;
@@ -27,6 +28,9 @@ const BRIEF_POWER_LOSS_MAX: Duration = Duration::from_secs(1);
 /// The number of writes that the other nodes must acknowledge, so that the state of an absent node
 /// is stale.
 const WRITES_MIN: u64 = 40;
+
+/// A fault that has been extended for this long says what it is waiting for.
+const NOTICE_DELAY: Duration = Duration::from_secs(10);
 
 /// The polling interval.
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -50,6 +54,7 @@ pub(super) struct AwaitedEffect {
     writes_before: Option<u64>,
     writes_since: u64,
     next_poll: Instant,
+    is_announced: bool,
 }
 
 impl AwaitedEffect {
@@ -78,15 +83,23 @@ impl AwaitedEffect {
         }
     }
 
+    fn announce(&mut self, supervisor: &mut Supervisor) {
+        if !std::mem::replace(&mut self.is_announced, true) {
+            let goal = if self.writes_before.is_none() { "a new leader" } else { "writes" };
+            let limit = HumanDuration(supervisor.wait_limit());
+            supervisor.journal().print_text(&format!("the fault waits up to {limit} for {goal}"));
+        }
+    }
+
     /// Records that the fault proves nothing, because it never had its effect.
-    fn record_miss(&self, record: &mut FaultRecord) {
+    fn record_miss(&self, record: &mut FaultRecord, limit: Duration) {
         let description = match self.writes_before {
             None => "no other node became leader".to_owned(),
             Some(_) => {
                 format!("the other nodes acknowledged {}", counted(self.writes_since, "write"))
             }
         };
-        record.inconclusive_reason = Some(format!("{description} in time"));
+        record.inconclusive_reason = Some(format!("{description} within {}", HumanDuration(limit)));
         // Only a quorum that the fault leaves entirely alone is required to keep serving.
         record.too_few_writes = (self.writes_min == WRITES_MIN).then_some(self.writes_since);
     }
@@ -147,6 +160,7 @@ impl FaultInjector {
             writes_before: None,
             writes_since: 0,
             next_poll: Instant::now(),
+            is_announced: false,
         });
         // The restart is brought forward once the fault has had its effect. A node without power
         // waits for the end of its fault anyway.
@@ -177,10 +191,14 @@ impl FaultInjector {
             return true;
         }
         if has_quorum && !effect.is_reached() {
-            if now < ends_at + self.supervisor.wait_limit() {
+            if ends_at + NOTICE_DELAY <= now {
+                effect.announce(&mut self.supervisor);
+            }
+            let limit = self.supervisor.wait_limit();
+            if now < ends_at + limit {
                 return true;
             }
-            effect.record_miss(&mut active.record);
+            effect.record_miss(&mut active.record, limit);
         }
         active.record_duration();
         active.effect = None;

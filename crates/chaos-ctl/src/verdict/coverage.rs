@@ -8,7 +8,7 @@ use chaos_files::results::Coverage;
 
 use super::checks::not_exercised;
 use super::findings::{Evidence, Findings, NO_FAULTS};
-use crate::events::grouped;
+use crate::events::{counted, grouped};
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord, TIMED};
 use crate::plan::Fault;
@@ -43,12 +43,13 @@ pub(super) fn compute(findings: &Findings) -> Coverage {
 fn why_not_exercised(kind: FaultKind, records: &[FaultRecord]) -> &str {
     let find =
         |outcome| records.iter().find(|record| record.kind == kind && record.outcome == outcome);
-    match find(FaultOutcome::Skipped) {
-        Some(skipped) => &skipped.reason,
-        None if find(FaultOutcome::Indeterminate).is_some() => {
-            "injected, but without evidence of an effect"
-        }
-        None => "not injected",
+    match (find(FaultOutcome::Skipped), find(FaultOutcome::Indeterminate)) {
+        (Some(skipped), _) => &skipped.reason,
+        (None, Some(injected)) => injected
+            .inconclusive_reason
+            .as_deref()
+            .unwrap_or("injected, but without evidence of an effect"),
+        (None, None) => "not injected",
     }
 }
 
@@ -144,7 +145,9 @@ fn evaluate(records: &[FaultRecord], needed: &[FaultKind]) -> (CheckResult, Stri
         |counter: &str| records.iter().any(|record| record.evidence.contains_key(counter));
     let is_proven_by_timing = dropped == 0 && has_evidence(TIMED);
     let caveat = if let Some((kind, reason)) = unproven.next() {
-        format!("too many {kind} faults were inconclusive: {reason}")
+        let OutcomeCounts { installed, indeterminate, .. } = kinds[&kind];
+        let faults = counted(installed + indeterminate, &format!("{kind} fault"));
+        return (CheckResult::Unknown, format!("in {indeterminate} of {faults}, {reason}"));
     } else if kinds.values().all(|counts| counts.installed == 0) {
         "no fault took effect".to_owned()
     } else if let Some((kind, _)) = in_doubt {

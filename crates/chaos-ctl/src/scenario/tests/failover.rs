@@ -46,7 +46,8 @@ async fn brief_fault_is_not_extended() {
 async fn majority_that_never_fails_over_is_a_failure_the_second_time() {
     let lab = never_failing_over();
     let once = lab.run_builtin("isolate-leader", 1).await;
-    once.assert_verdict(ProgramExit::Inconclusive, "no other node became leader");
+    let reason = "in 1 of 1 partition fault, no other node became leader within 30s";
+    once.assert_verdict(ProgramExit::Inconclusive, reason);
     let twice = lab.run_builtin("isolate-leader", 2).await;
     twice.assert_verdict(ProgramExit::NotRecovered, "the majority stopped serving");
 }
