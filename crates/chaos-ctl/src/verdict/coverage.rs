@@ -11,7 +11,7 @@ use super::findings::{Evidence, Findings, NO_FAULTS};
 use crate::events::{counted, grouped};
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord, TIMED};
-use crate::plan::Fault;
+use crate::plan::{Fault, Target};
 
 /// A quorum that acknowledges fewer than this many writes during a fault is considered stalled
 /// rather than slow.
@@ -104,9 +104,33 @@ pub(super) fn faults_took_effect(evidence: &Evidence<'_>) -> Check {
     let (verdict, evidence) = if evidence.is_fault_free() {
         (CheckResult::NotExercised, NO_FAULTS.to_owned())
     } else {
-        evaluate(&evidence.findings.records, &evidence.findings.run.scenario.needs.faults)
+        let findings = evidence.findings;
+        let result = evaluate(&findings.records, &findings.run.scenario.needs.faults);
+        match spared_leader(findings) {
+            Some(reason) if result.0 == CheckResult::Pass => (CheckResult::Unknown, reason),
+            _ => result,
+        }
     };
     Check::new(id, verdict, method, evidence)
+}
+
+/// Why a scenario that attacks only the leader may never have hit it. Without `status`, the nodes
+/// take turns as the target, so the leader has been hit only once every node has.
+fn spared_leader(findings: &Findings) -> Option<String> {
+    let Findings { run, records, nodes, .. } = findings;
+    let leader = Target::Leader.into();
+    let is_about_leader = run.scenario.faults().all(|fault| fault.target() == Some(&leader));
+    if run.system.file.reports_leader() || !is_about_leader {
+        return None;
+    }
+    let effective = records.iter().filter(|record| record.outcome == FaultOutcome::Installed);
+    let targets: BTreeSet<_> = effective.flat_map(|record| &record.nodes).collect();
+    let spared = nodes.iter().find(|id| !targets.contains(id))?;
+    Some(format!(
+        "no fault hit {spared}, which may have been the leader; run at least {} rounds, or add \
+         `status` to the client",
+        nodes.len()
+    ))
 }
 
 /// If `needed` is empty, every type selected for this run is required.

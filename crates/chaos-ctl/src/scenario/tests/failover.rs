@@ -127,6 +127,14 @@ async fn scenario_about_leader_changes_is_inconclusive_without_one() {
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn without_status_every_node_must_take_a_turn_as_the_leader() {
+    let lab = Lab { system: "operations: [put, get]", ..failing_over_in(5) };
+    let two_turns = lab.run_builtin("kill-leader", 2).await;
+    two_turns.assert_verdict(ProgramExit::Inconclusive, "which may have been the leader");
+    lab.run_builtin("kill-leader", 3).await.assert_pass();
+}
+
 /// Raft itself does not promise progress if the leader can send but not receive.
 #[tokio::test(start_paused = true)]
 async fn cluster_that_a_one_way_partition_blocks_neither_passes_nor_fails() {

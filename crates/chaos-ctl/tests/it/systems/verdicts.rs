@@ -231,7 +231,7 @@ fn lists_without_syncs_are_unsafe() {
 fn nodes_without_status_take_turns_as_leader() {
     let Some(lab) = Lab::new(&[NO_STATUS]) else { return };
     lab.scenario(2, "kill: {target: leader, downtime: 100ms}");
-    assert_output(&lab.run(0, &["-v"]), &["turns"], &["n0", " leads", "(term", "entries"]);
+    assert_output(&lab.run(10, &["-v"]), &["turns"], &["n0", " leads", "(term", "entries"]);
     assert_output(&lab.read("run/report.html"), &["turns"], &["leader changes", "<th>Leader"]);
 }
 
