@@ -19,6 +19,7 @@ pub(crate) mod capabilities;
 mod clocks;
 mod commands;
 mod cost;
+mod custom;
 mod disks;
 pub(crate) mod effect;
 mod guards;
@@ -36,6 +37,7 @@ pub(crate) mod record;
 mod removed_nodes;
 mod simulated_disks;
 
+use std::collections::BTreeSet;
 use std::future::Future;
 use std::pin::pin;
 use std::time::Duration;
@@ -50,6 +52,7 @@ use self::list::FaultList;
 use self::record::FaultRecord;
 use self::removed_nodes::RemovedNode;
 use self::simulated_disks::SimulatedDisks;
+use crate::NodeId;
 use crate::events::{Event, monotonic_us};
 use crate::exit::{Failure, ProgramExit};
 use crate::plan::{Draw, MaxDown};
@@ -71,6 +74,12 @@ pub(crate) struct FaultInjector {
     pub(crate) extension: Extension,
     /// Whether a fault sequence has started, but not yet reached its last step.
     pub(crate) is_in_sequence: bool,
+    /// The nodes whose data a fault has destroyed. Some may have caught up again.
+    data_losses: BTreeSet<NodeId>,
+    /// Why a script of a custom fault did not finish. The script may have caused any failure.
+    pub(crate) script_failure: Option<Failure>,
+    /// Whether a signal has asked the run to stop.
+    is_interrupted: bool,
     manual: ManualState,
 }
 
@@ -86,6 +95,9 @@ impl FaultInjector {
             has_dropped_data: false,
             extension: Extension::default(),
             is_in_sequence: false,
+            data_losses: BTreeSet::new(),
+            script_failure: None,
+            is_interrupted: false,
             manual: ManualState::default(),
         }
     }
@@ -99,6 +111,7 @@ impl FaultInjector {
         let mut done = pin!(done);
         loop {
             self.heal_expired_faults().await?;
+            self.data_losses = self.lacking_data();
             self.supervisor.set_other_fault(self.list.has_other_fault());
             self.report_costs(false).await;
             // Random faults are deferred while another fault is active.
@@ -121,6 +134,7 @@ impl FaultInjector {
                 Turn::Happened(Some(command)) => self.serve(command).await,
                 Turn::Happened(None) => return Ok(EndReason::Done),
                 Turn::Ended(end_reason) => {
+                    self.is_interrupted |= matches!(end_reason, EndReason::Stopped(_));
                     self.report_costs(true).await;
                     return Ok(end_reason);
                 }

@@ -5,6 +5,7 @@
 
 mod builtin;
 mod check;
+mod custom;
 mod draw;
 mod fault;
 mod scenario;
@@ -15,6 +16,7 @@ mod target;
 mod timing;
 
 pub(crate) use builtin::{BUILTINS, builtin};
+pub(crate) use custom::{Custom, FaultDefinition};
 pub(crate) use draw::{Draw, Plan, RandomFaults};
 pub(crate) use fault::{
     Clock, DataFile, Fault, Flip, Kill, Links, LinksOf, MembershipChange, Mode, Partition, Pause,

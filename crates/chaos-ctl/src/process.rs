@@ -10,6 +10,7 @@ pub mod node_process;
 pub mod procfs;
 pub(crate) mod run_dir;
 pub(crate) mod scratch_cluster;
+pub(crate) mod shell;
 pub(crate) mod signals;
 pub mod spawner;
 pub(crate) mod usage;

@@ -150,6 +150,7 @@ impl Run {
     /// Runs the scenario. Leaves no processes behind, however the run ends, and no new files if it
     /// cannot start.
     pub(crate) async fn run(self) -> Result<ProgramExit, Failure> {
+        self.system.check_custom_faults(&self.scenario)?;
         self.check_faults_are_possible()?;
         if self.against_calm {
             check_dir(&self.dir.join(chaos_report::CALM_DIR), MARKER, DIR_HINT)?;
@@ -284,6 +285,7 @@ impl Run {
             is_responsive,
             errors,
             full_disk,
+            script_failure: engine.faults.script_failure.take(),
             hashes,
             summary: engine.faults.supervisor.journal().summary().clone(),
             records: engine.faults.take_records(),

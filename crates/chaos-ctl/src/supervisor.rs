@@ -338,6 +338,13 @@ impl Supervisor {
         Ok(())
     }
 
+    /// Waits until a signal is pending. [`Supervisor::turn`] then reports it.
+    pub(crate) async fn pending_signal(&mut self) {
+        while !self.signals.has_arrived() {
+            sleep(Duration::from_millis(20)).await;
+        }
+    }
+
     /// Consumes a pending signal, and returns whether there was one.
     pub(crate) fn take_signal(&mut self) -> bool {
         self.signals.take().is_some()

@@ -179,9 +179,9 @@ impl System {
         Ok(())
     }
 
-    /// Removes launcher and client logs left by an earlier run, because this run reads them at the
-    /// end.
+    /// Removes the logs of an earlier run that this run reads at the end, or refers to.
     pub(crate) fn clear_logs(&self, config: &ClusterSpec) -> Result<(), Failure> {
+        remove(&fault_log(config))?;
         if self.layouts.is_empty() {
             return Ok(());
         }
@@ -214,6 +214,11 @@ fn log_paths(config: &ClusterSpec, id: NodeId) -> [PathBuf; 2] {
 /// The file that receives the clients' standard error.
 fn client_log(config: &ClusterSpec) -> PathBuf {
     config.runner.logs_dir.join("client.log")
+}
+
+/// The file that receives the output of custom faults.
+pub(crate) fn fault_log(config: &ClusterSpec) -> PathBuf {
+    config.runner.logs_dir.join("faults.log")
 }
 
 /// The files under `dir` that were modified at or after `since`.

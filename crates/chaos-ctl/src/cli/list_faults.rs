@@ -163,9 +163,8 @@ mod tests {
         // The error for an unknown kind lists all kinds.
         let error = serde_yaml::from_str::<Step>("nothing: {}").unwrap_err().to_string();
         let named = error.split('`').skip(3).step_by(2);
-        let named: Vec<&str> = named
-            .filter(|name| !["weight", "at", "until", "after", "wait", "then"].contains(name))
-            .collect();
+        let other_keys = ["weight", "at", "until", "after", "wait", "then", "custom"];
+        let named: Vec<&str> = named.filter(|name| !other_keys.contains(name)).collect();
         assert_eq!(named, FAULTS.map(|entry| entry.kind.name()));
         assert_eq!(Kind::ALL, FAULTS.map(|entry| entry.kind));
         // The schema must contain the same kinds.

@@ -235,7 +235,7 @@ fn check(results: &Results, run: &Path) -> RecheckedRun {
 }
 
 /// Whether a linearizability violation is excused in this run, because the system does not promise
-/// linearizability or its client was faulty.
+/// linearizability, or one of the user's scripts was faulty.
 fn is_excused(check: &Check, results: &Results) -> bool {
     let is_open = check.verdict == CheckResult::Unknown && results.exit == ProgramExit::Usage;
     check.verdict == CheckResult::NotPromised || is_open

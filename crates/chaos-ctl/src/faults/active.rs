@@ -11,6 +11,7 @@ use tokio::time::Instant;
 
 use super::FaultInjector;
 use super::bit_flip::CorruptFiles;
+use super::custom::CustomFault;
 use super::disks::DiskFaults;
 use super::effect::AwaitedEffect;
 use super::links::LinkFaults;
@@ -65,6 +66,7 @@ pub(super) enum Undo {
     Transfer(ClusterRequest),
     /// A membership change to this set of members is in flight.
     Membership(ClusterRequest, BTreeSet<NodeId>),
+    Custom(CustomFault),
 }
 
 impl ActiveFault {
@@ -122,7 +124,8 @@ impl ActiveFault {
             | Undo::Disks(_)
             | Undo::Corruption(_)
             | Undo::Clocks(_)
-            | Undo::OpenFiles(_) => !self.record.nodes.is_disjoint(victims),
+            | Undo::OpenFiles(_)
+            | Undo::Custom(_) => !self.record.nodes.is_disjoint(victims),
             Undo::Kill
             | Undo::PowerLoss(_)
             | Undo::Links(_)
@@ -144,7 +147,14 @@ impl ActiveFault {
         // A node that exits before it has repaired its files cannot start again.
         let has_repair = matches!(self.undo, Undo::Corruption(_)) || other.needs_repair();
         let disturbs_repair = has_repair && !self.record.nodes.is_disjoint(victims);
-        are_both_partitions || are_both_requests || is_same_fault || disturbs_repair
+        // A custom fault that takes its nodes down also decides when they restart.
+        let disturbs_restart =
+            matches!(self.undo, Undo::Custom(_)) && !self.missing_members.is_disjoint(victims);
+        are_both_partitions
+            || are_both_requests
+            || is_same_fault
+            || disturbs_repair
+            || disturbs_restart
     }
 }
 
@@ -164,6 +174,9 @@ impl FaultInjector {
                 let mut active = ActiveFault::new(draw, record, undo);
                 active.is_from_scenario = true;
                 self.await_effect(draw, &mut active);
+                if self.destroys_data(&draw.fault) {
+                    self.data_losses.extend(&active.record.nodes);
+                }
                 if let Fault::Partition(partition) = &draw.fault {
                     active.missing_members =
                         self.cut_off(partition, &active.record.nodes, draw.random_bits);
@@ -227,6 +240,7 @@ impl FaultInjector {
             Fault::BlockLog(_) => self.block_logs(record, time, view),
             Fault::Transfer(_) => self.start_transfer(record, view)?,
             Fault::Membership(membership) => self.start_change(record, membership.change).await?,
+            Fault::Custom(custom) => self.start_custom(record, custom, view).await?,
         };
         Ok(Some(undo))
     }
@@ -265,7 +279,11 @@ impl FaultInjector {
         self.apply_due_link_steps(now).await?;
         let mut index = 0;
         while index < self.list.active().len() {
-            if self.is_over(index, now).await {
+            let is_over = match self.list.active()[index].undo {
+                Undo::Custom(_) => self.advance_custom(index, now).await?,
+                _ => self.is_over(index, now).await,
+            };
+            if is_over {
                 let active = self.list.remove(index);
                 self.end(active).await?;
             } else {
@@ -285,17 +303,18 @@ impl FaultInjector {
         until_last.chain(latest).filter_map(|fault| fault.ends_at).min()
     }
 
-    /// Heals all active faults.
+    /// Heals all active faults, even if some of them fail to heal.
     pub(crate) async fn heal_all_faults(&mut self) -> Result<(), Failure> {
+        let mut result = Ok(());
         while let Some(active) = self.list.pop() {
-            self.end(active).await?;
+            result = result.and(self.end(active).await.map(drop));
         }
-        Ok(())
+        result
     }
 
     async fn is_over(&mut self, index: usize, now: Instant) -> bool {
         if let Some(until) = self.list.active()[index].until
-            && self.is_met(until, index).await
+            && self.is_condition_met(index).await
         {
             let active = &mut self.list.active_mut()[index];
             match until {
@@ -328,13 +347,16 @@ impl FaultInjector {
             | Undo::Disks(_)
             | Undo::Clocks(_)
             | Undo::OpenFiles(_)
-            | Undo::BlockedLogs => due,
+            | Undo::BlockedLogs
+            | Undo::Custom(_) => due,
         }
     }
 
-    /// Whether the end condition of an active fault is met.
-    async fn is_met(&mut self, condition: Condition, index: usize) -> bool {
-        let record = &self.list.active()[index].record;
+    /// Whether an active fault has an end condition, and it is met.
+    pub(super) async fn is_condition_met(&mut self, index: usize) -> bool {
+        let ActiveFault { record, until: Some(condition), .. } = &self.list.active()[index] else {
+            return false;
+        };
         match condition {
             Condition::LastStep => !self.is_in_sequence,
             Condition::NextStep => !self.is_in_sequence || self.list.has_fault_after(record),
@@ -391,6 +413,7 @@ impl FaultInjector {
             Undo::BlockedLogs => self.unblock_logs(record),
             Undo::Transfer(transfer) => Self::finish_transfer(record, transfer),
             Undo::Membership(change, members) => self.finish_change(record, change, &members)?,
+            Undo::Custom(fault) => self.end_custom(record, fault).await?,
         }
         Ok(Vec::new())
     }

@@ -7,6 +7,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
+use anyhow::Context as _;
 use chaos_intercept::Disk;
 use chaos_net::Net;
 use raft_api::cluster::ClusterSpec;
@@ -17,8 +18,10 @@ use super::simulated_disks::SimulatedDisks;
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::plan::{Requirement, Scenario};
+use crate::process::shell::{LauncherShell, Shell};
 use crate::supervisor::cluster::ExtraLaunchOptions;
 use crate::system::adapter::Injection;
+use crate::system::exe_path;
 use crate::system::{System, node_config};
 
 pub(super) const NO_FAKETIME: &str =
@@ -39,6 +42,8 @@ pub(crate) struct Capabilities {
     pub(crate) disks: Option<SimulatedDisks>,
     /// The directory that holds the clock offset files, if the clocks are adjustable.
     pub(crate) clocks: Option<PathBuf>,
+    /// Runs the scripts of custom faults, if the system has any.
+    pub(crate) shell: Option<Box<dyn Shell>>,
     /// Why certain fault types are unavailable.
     pub(crate) missing: BTreeMap<&'static str, String>,
     /// The faults that this machine cannot inject.
@@ -61,6 +66,10 @@ impl Capabilities {
         machine: MachineLimits,
     ) -> Result<Self, Failure> {
         let mut capabilities = Self { machine, system, ..Self::default() };
+        if !capabilities.system.file.faults.is_empty() {
+            let shell = LauncherShell::new(exe_path()?).context("could not start a thread")?;
+            capabilities.shell = Some(Box::new(shell));
+        }
         let ids: BTreeSet<u64> = (1..=u64::from(ids)).collect();
         if capabilities.system.adapter().injection() == Injection::Launcher {
             capabilities.add_interception(scenario, &ids, seed, dir).await?;

@@ -108,6 +108,7 @@ impl AwaitedEffect {
 /// The number of writes that prove the effect of a fault. `None` if it is never extended.
 fn writes_needed(fault: &Fault) -> Option<u64> {
     let writes = match fault {
+        Fault::Custom(custom) => return custom.definition.stopped.then_some(WRITES_MIN),
         Fault::Kill(_) | Fault::Pause(_) => WRITES_MIN,
         Fault::PowerLoss(loss) if BRIEF_POWER_LOSS_MAX < loss.downtime.max() => WRITES_MIN,
         Fault::Partition(cut) if matches!(cut.shape[..], [Shape::Isolate | Shape::Halves]) => {
@@ -146,9 +147,15 @@ impl FaultInjector {
     /// Decides what a fault that has just been injected must wait for.
     pub(super) fn await_effect(&mut self, draw: &Draw, active: &mut ActiveFault) {
         let Some(writes) = writes_needed(&draw.fault) else { return };
-        let awaits_writes = self.extension == Extension::FailoverAndWrites
-            && draw.until.is_none()
-            && !self.is_in_sequence;
+        let is_standalone = draw.until.is_none() && !self.is_in_sequence;
+        let awaits_writes = match self.extension {
+            Extension::Nothing => false,
+            // Once the other nodes have acknowledged new writes, a quorum of them has every earlier
+            // write. Until then, a node without its data could help to elect a stale leader.
+            _ if self.destroys_data(&draw.fault) => true,
+            Extension::Failover => false,
+            Extension::FailoverAndWrites => is_standalone,
+        };
         let absent = self.supervisor.unavailable();
         let awaits_failover = self.extension != Extension::Nothing
             && active.record.before.is_some_and(|(leader, _)| absent.contains(&leader));
@@ -169,11 +176,14 @@ impl FaultInjector {
         }
     }
 
-    /// Whether a fault has passed its planned end, and is still waiting for its effect.
+    /// Whether a fault is waiting for its effect after its planned end, or has no planned end
+    /// because it runs scripts.
     pub(crate) fn is_extending(&self) -> bool {
         let is_overdue = |ends_at| ends_at <= Instant::now();
-        let mut faults = self.list.active().iter();
-        faults.any(|active| active.effect.is_some() && active.ends_at.is_some_and(is_overdue))
+        self.list.active().iter().any(|active| {
+            matches!(active.undo, Undo::Custom(_))
+                || (active.effect.is_some() && active.ends_at.is_some_and(is_overdue))
+        })
     }
 
     /// Whether an active fault must continue because it has not had its effect yet.

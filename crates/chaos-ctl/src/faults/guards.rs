@@ -38,10 +38,25 @@ impl FaultInjector {
         victims
     }
 
-    /// Members that are down, paused or partitioned.
+    /// Members that are down, paused, partitioned or without their data.
     fn missing(&self) -> BTreeSet<NodeId> {
         let cut_off = self.list.active().iter().flat_map(|active| &active.missing_members);
-        self.supervisor.absent().into_iter().chain(cut_off.copied()).collect()
+        let absent = self.supervisor.absent().into_iter();
+        absent.chain(cut_off.copied()).chain(self.lacking_data()).collect()
+    }
+
+    /// Whether a fault's nodes must recover their data from the other nodes.
+    pub(super) fn destroys_data(&self, fault: &Fault) -> bool {
+        matches!(fault, Fault::Custom(custom) if custom.definition.destroys_data)
+    }
+
+    /// The nodes that have lost their data, and have not caught up since.
+    pub(super) fn lacking_data(&self) -> BTreeSet<NodeId> {
+        // An active fault may still destroy data when it is undone.
+        let is_hit =
+            |id: &NodeId| self.list.active().iter().any(|fault| fault.missing_members.contains(id));
+        let nodes = self.data_losses.iter().copied();
+        nodes.filter(|id| is_hit(id) || !self.supervisor.has_rejoined(*id)).collect()
     }
 
     /// Whether a fault on these nodes may start now.
@@ -61,7 +76,13 @@ impl FaultInjector {
         if fault.needs_repair() && !self.supervisor.is_healthy() {
             return false;
         }
-        if max_down == MaxDown::All {
+        // A script expects its node to run, or to have been stopped for the script alone.
+        if matches!(fault, Fault::Custom(_)) && !self.supervisor.absent().is_disjoint(victims) {
+            return false;
+        }
+        // No system can survive the loss of a node's data unless a majority remains.
+        let risks_data = self.destroys_data(fault) || !self.lacking_data().is_empty();
+        if max_down == MaxDown::All && !risks_data {
             return true;
         }
         let mut missing = self.missing();

@@ -8,6 +8,7 @@ use chaos_files::fault::FaultKind;
 use raft_console::units::{ByteSize, DurationRange};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use super::custom::Custom;
 use super::target::{Target, TargetSelector};
 
 /// A fault.
@@ -48,6 +49,8 @@ pub(crate) enum Fault {
     Transfer(Transfer),
     /// A member is replaced, or the cluster grows or shrinks.
     Membership(Membership),
+    /// Runs a fault that the system file defines.
+    Custom(Custom),
 }
 
 /// See [`Fault::Kill`] and [`Fault::PowerLoss`].
@@ -410,6 +413,7 @@ impl<'de> Deserialize<'de> for Percent {
 }
 
 impl Fault {
+    /// The fault type. Each custom fault is a type of its own.
     pub(crate) fn kind(&self) -> FaultKind {
         match self {
             Self::Kill(_) => FaultKind::Kill,
@@ -428,6 +432,7 @@ impl Fault {
             Self::BlockLog(_) => FaultKind::BlockLog,
             Self::Transfer(_) => FaultKind::Transfer,
             Self::Membership(_) => FaultKind::Membership,
+            Self::Custom(custom) => FaultKind::named(&custom.name),
         }
     }
 
@@ -449,6 +454,7 @@ impl Fault {
             Self::BlockLog(spec) => (Some(&spec.target), Some(&spec.duration)),
             Self::Transfer(spec) => (Some(&spec.target), None),
             Self::Membership(spec) => (Some(&spec.target), None),
+            Self::Custom(spec) => (spec.target.as_ref(), Some(&spec.duration)),
         }
     }
 
@@ -472,6 +478,7 @@ impl Fault {
             Self::BlockLog(spec) => (Some(&mut spec.target), Some(&mut spec.duration)),
             Self::Transfer(spec) => (Some(&mut spec.target), None),
             Self::Membership(spec) => (Some(&mut spec.target), None),
+            Self::Custom(spec) => (spec.target.as_mut(), Some(&mut spec.duration)),
         }
     }
 
@@ -518,7 +525,8 @@ impl Fault {
             | Self::BitFlip(_)
             | Self::FileDescriptors(_)
             | Self::Transfer(_)
-            | Self::Membership(_) => Requirement::None,
+            | Self::Membership(_)
+            | Self::Custom(_) => Requirement::None,
         }
     }
 
@@ -535,6 +543,7 @@ impl Fault {
             | Self::DiskFull(_)
             | Self::BlockLog(_) => true,
             Self::BitFlip(flip) => !flip.running,
+            Self::Custom(custom) => custom.definition.stopped || custom.definition.may_exit,
             Self::Link(_)
             | Self::SlowDisk(_)
             | Self::Clock(_)
@@ -568,7 +577,8 @@ impl Fault {
             | Self::Clock(_)
             | Self::FileDescriptors(_)
             | Self::BlockLog(_)
-            | Self::Transfer(_) => None,
+            | Self::Transfer(_)
+            | Self::Custom(_) => None,
         }
     }
 

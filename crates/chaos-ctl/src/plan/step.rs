@@ -6,6 +6,7 @@ use std::time::Duration;
 use raft_console::units::{DurationRange, HumanDuration};
 use serde::{Deserialize, Serialize};
 
+use super::custom::Custom;
 use super::fault::{
     Clock, Fault, FileFault, Flip, Kill, Links, LogPipe, Membership, Partition, Pause, Restart,
     SlowDisk, Swizzle, Transfer,
@@ -141,6 +142,7 @@ entry! {
     block_log: BlockLog(LogPipe),
     transfer: Transfer(Transfer),
     membership: Membership(Membership),
+    custom: Custom(Custom),
 }
 
 impl Serialize for Step {

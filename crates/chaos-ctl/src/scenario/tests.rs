@@ -1,9 +1,11 @@
 //! Runs whole scenarios against a fake cluster on a paused clock. The supervisor, the probes, the
 //! faults and the verdict are the real ones. Only processes, sockets and signals are replaced.
 
+mod custom;
 mod failover;
 mod fake_cluster;
 mod fake_nodes;
+mod fake_shell;
 mod fake_workload;
 mod recovery;
 mod schedule;
@@ -13,7 +15,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use chaos_files::check::{CheckId, CheckResult};
+use chaos_files::check::{Check, CheckId, CheckResult};
 use chaos_files::events::{Event, EventLine};
 use chaos_files::results::Results;
 use futures_util::{StreamExt as _, stream};
@@ -103,6 +105,7 @@ impl Lab {
             results: finished.unwrap().results,
             events: log.lines().map(event).collect(),
             elapsed: started.elapsed(),
+            scripts: cluster.model().scripts.clone(),
         }
     }
 
@@ -132,6 +135,7 @@ impl Lab {
         let mut capabilities = Capabilities::default();
         capabilities.system = system;
         capabilities.nets.push(Box::new(fake.clone()));
+        capabilities.shell = Some(Box::new(fake.clone()));
         FaultInjector::new(supervisor, capabilities)
     }
 }
@@ -142,6 +146,8 @@ struct Outcome {
     results: Results,
     events: Vec<Event>,
     elapsed: Duration,
+    /// See [`fake_cluster::Model::scripts`].
+    scripts: Vec<String>,
 }
 
 impl Outcome {

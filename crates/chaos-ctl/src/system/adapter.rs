@@ -387,6 +387,7 @@ pub(super) fn needs_raft_server(fault: &Fault) -> Option<&'static str> {
         | Fault::Swizzle(_)
         | Fault::SlowDisk(_)
         | Fault::DiskError(_)
-        | Fault::FileDescriptors(_) => return None,
+        | Fault::FileDescriptors(_)
+        | Fault::Custom(_) => return None,
     })
 }

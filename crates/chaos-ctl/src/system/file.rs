@@ -18,6 +18,7 @@ pub(crate) use self::document::{
 };
 use self::document::{Document, List, LoadLimits, Ports};
 pub(crate) use self::variables::NodeLayout;
+use crate::plan::FaultDefinition;
 
 /// The name and the file of each built-in system.
 pub(crate) const BUILTIN: &[(&str, &str)] = &[
@@ -53,6 +54,8 @@ pub(crate) struct SystemFile {
     pub(crate) strict_names: bool,
     /// Matches the log lines that fail a run.
     pub(crate) panic: Option<Regex>,
+    /// The custom faults, by name.
+    pub(crate) faults: BTreeMap<String, FaultDefinition>,
     pub(crate) load: LoadLimits,
     pub(crate) lists: BTreeMap<String, List>,
 }
@@ -124,6 +127,7 @@ impl SystemFile {
             promises,
             strict_names: document.strict_names,
             panic: document.panic,
+            faults: document.faults.into_iter().map(|(name, fault)| (name.0, fault)).collect(),
             load: document.load,
             lists,
         }

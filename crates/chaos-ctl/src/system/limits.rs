@@ -6,7 +6,8 @@ use chaos_files::check::CheckId;
 use raft_console::units::Count;
 
 use super::{System, SystemFile};
-use crate::plan::{Condition, Draw, Fault, LoadPlan, Scenario, Step, Target, Trigger};
+use crate::exit::Failure;
+use crate::plan::{Condition, Custom, Draw, Fault, LoadPlan, Scenario, Step, Target, Trigger};
 
 /// The maximum operations per second with client scripts or fsync interception. At higher rates,
 /// the harness would starve the nodes of CPU.
@@ -37,6 +38,27 @@ impl SystemFile {
         self.load.value.map_or(wanted, |limit| limit.0.min(wanted))
     }
 
+    /// Rejects a scenario whose custom faults do not suit this system.
+    pub(crate) fn check_custom_faults(&self, scenario: &Scenario) -> Result<(), Failure> {
+        for fault in scenario.faults() {
+            let Fault::Custom(Custom { name, .. }) = fault else { continue };
+            let Some(definition) = self.faults.get(name) else {
+                let known: Vec<&str> = self.faults.keys().map(String::as_str).collect();
+                let hint = match known[..] {
+                    [] => "define it under `faults` in a system file".to_owned(),
+                    _ => format!("its faults are {}", known.join(", ")),
+                };
+                let message = format!("the system {} has no fault `{name}`", self.name);
+                return Err(Failure::usage(message).hint(hint));
+            };
+            if definition.destroys_data && scenario.nodes < 3 {
+                let message = format!("{name} destroys a node's data, so it needs three nodes");
+                return Err(Failure::usage(message));
+            }
+        }
+        Ok(())
+    }
+
     /// Why this system cannot run a step or its sequence as planned. `None` if it can.
     pub(crate) fn step_skip_reason(&self, step: &Step) -> Option<&'static str> {
         step.sequence().find_map(|step| {
@@ -56,8 +78,13 @@ impl SystemFile {
 }
 
 impl System {
-    /// Replaces an end condition that the nodes do not report.
+    /// Adds the definition to a custom fault, and replaces an end condition that the nodes do not
+    /// report.
     pub(crate) fn adapt_fault(&self, mut draw: Draw) -> Draw {
+        if let Fault::Custom(custom) = &mut draw.fault {
+            custom.definition = self.file.faults[&custom.name].clone();
+            custom.target.get_or_insert_with(|| custom.definition.target());
+        }
         if draw.until.take_if(|until| !self.reports(*until)).is_some() {
             let planned = draw.fault.duration().map(|range| range.max().min(FALLBACK_DURATION));
             draw.fault = draw.fault.with_duration(planned.unwrap_or_default());

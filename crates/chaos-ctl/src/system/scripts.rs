@@ -13,11 +13,12 @@ use super::adapter::NodeCommand;
 use super::layouts::node_ports;
 use super::scripted::template_client;
 use super::{PROGRAM, System};
+use crate::NodeId;
 use crate::exit::Failure;
 use crate::process::node_process::Process;
+use crate::process::shell::SHELL;
 use crate::system::{ClientKind, NodeLayout, Templates};
 
-const SHELL: &str = "/bin/sh";
 const START: &str = "start.sh";
 const CLIENT: &str = "client.sh";
 
@@ -31,11 +32,8 @@ impl System {
             let failed = |error: std::io::Error| {
                 Failure::usage(format!("could not write to {}: {error}", layout.dir.display()))
             };
-            fs::create_dir_all(&layout.data).map_err(failed)?;
-            // This variable comes first, so that a setting with the same name overrides it.
-            let mut variables =
-                vec![("SNAPSHOT_ENTRIES".to_owned(), self.snapshot_entries.to_string())];
-            variables.extend(self.file.variables(id, &self.layouts));
+            self.create_data_dir(NodeId(id))?;
+            let variables = self.launcher_variables(id);
             let write = |name, body: &str| {
                 fs::write(layout.dir.join(name), script(&variables, &layout.dir, body))
             };
@@ -53,6 +51,50 @@ impl System {
             }
         }
         Ok(())
+    }
+
+    /// Ensures that `$DATA` exists for a node that runs under a launcher.
+    pub(crate) fn create_data_dir(&self, id: NodeId) -> Result<(), Failure> {
+        let Some(NodeLayout { data, .. }) = self.layouts.get(&id.0) else { return Ok(()) };
+        fs::create_dir_all(data).map_err(|error| {
+            Failure::usage(format!("could not create {}: {error}", data.display()))
+        })
+    }
+
+    /// The variables of a node that runs under a launcher.
+    fn launcher_variables(&self, id: u64) -> Vec<(String, String)> {
+        // This variable comes first, so that a setting with the same name overrides it.
+        let mut variables =
+            vec![("SNAPSHOT_ENTRIES".to_owned(), self.snapshot_entries.to_string())];
+        variables.extend(self.file.variables(id, &self.layouts));
+        variables
+    }
+
+    /// Adds the variables and the working directory of a node's `start` script to another script.
+    pub(crate) fn node_script(
+        &self,
+        program: &Path,
+        config: &ClusterSpec,
+        node: &NodeConfig,
+        body: &str,
+    ) -> Result<String, Failure> {
+        let id = node.id.0;
+        if let Some(layout) = self.layouts.get(&id) {
+            return Ok(script(&self.launcher_variables(id), &layout.dir, body));
+        }
+        let dir = config.path.parent().unwrap_or(Path::new("."));
+        let mut layouts = BTreeMap::new();
+        for node in config.nodes.iter().chain([node]) {
+            let ports = node_ports(&self.file, config, node.id)?;
+            layouts.insert(
+                node.id.0,
+                NodeLayout { dir: dir.into(), data: node.data_dir.clone(), ports },
+            );
+        }
+        let mut variables = self.file.variables(id, &layouts);
+        let paths = [(PROGRAM, program), ("CLUSTER_FILE", &config.path)];
+        variables.extend(paths.map(|(name, path)| (name.to_owned(), path.display().to_string())));
+        Ok(script(&variables, dir, body))
     }
 
     /// The command that starts a node under a launcher, which kills all of the node's processes
@@ -81,19 +123,7 @@ impl System {
             let args = [&args[..], &[config.path.clone().into()]].concat();
             return Ok(NodeCommand { program: program.to_owned(), args, process: Process::new });
         }
-        let dir = config.path.parent().unwrap_or(Path::new("."));
-        let mut layouts = BTreeMap::new();
-        for node in config.nodes.iter().chain([node]) {
-            let ports = node_ports(&self.file, config, node.id)?;
-            layouts.insert(
-                node.id.0,
-                NodeLayout { dir: dir.into(), data: node.data_dir.clone(), ports },
-            );
-        }
-        let mut variables = self.file.variables(id, &layouts);
-        let paths = [(PROGRAM, program), ("CLUSTER_FILE", &config.path)];
-        variables.extend(paths.map(|(name, path)| (name.to_owned(), path.display().to_string())));
-        let script = script(&variables, dir, &self.file.start);
+        let script = self.node_script(program, config, node, &self.file.start)?;
         let args = vec!["-c".into(), script.into(), START.into()];
         Ok(NodeCommand { program: SHELL.into(), args, process: Process::new })
     }

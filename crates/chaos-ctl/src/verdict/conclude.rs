@@ -52,11 +52,15 @@ impl Findings {
             None => checks::writes_lost(&evidence),
         };
         coverage::require_checks(&self.run.scenario.needs.checks, &mut checks);
-        let hint = self.apply_system(&mut checks);
-        self.attribute_exits(&mut checks);
         if busy.is_none() {
             self.errors.extend(coverage::stalled_majority(&self.records));
         }
+        // A script that did not finish may have left its node in any state.
+        if let Some(failure) = self.script_failure.take() {
+            self.excuse(&mut checks, failure, |code| ProgramExit::NotRecovered <= code);
+        }
+        let hint = self.apply_system(&mut checks);
+        self.attribute_exits(&mut checks);
 
         let is_speed_open = self.is_speed_open(&checks);
         let found = self.decide(&mut checks);
@@ -170,12 +174,17 @@ impl Findings {
         } else {
             return;
         };
-        self.errors.retain(|error| !is_node_failure(error.code));
+        self.excuse(checks, cause, is_node_failure);
+    }
+
+    /// Reports `cause` instead of the failures that it explains. Their checks become unknown.
+    fn excuse(&mut self, checks: &mut [Check], cause: Failure, explains: fn(ProgramExit) -> bool) {
+        self.errors.retain(|error| !explains(error.code));
         self.errors.insert(0, cause);
-        if is_node_failure(self.cluster) {
+        if explains(self.cluster) {
             self.cluster = ProgramExit::Inconclusive;
         }
-        for check in checks.iter_mut().filter(|check| is_node_failure(check.exit())) {
+        for check in checks.iter_mut().filter(|check| explains(check.exit())) {
             check.verdict = CheckResult::Unknown;
         }
     }

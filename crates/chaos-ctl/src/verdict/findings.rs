@@ -94,6 +94,8 @@ pub(crate) struct Findings {
     pub(crate) errors: Vec<Failure>,
     /// The error if the real disk that holds the run directory is full.
     pub(crate) full_disk: Option<Failure>,
+    /// The error if a script of a custom fault did not finish.
+    pub(crate) script_failure: Option<Failure>,
     pub(crate) hashes: HashComparison,
     pub(crate) summary: Summary,
     pub(crate) records: Vec<FaultRecord>,

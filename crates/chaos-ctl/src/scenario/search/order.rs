@@ -100,6 +100,7 @@ fn adapt_scenario<'a>(
     let loses_data = |fault: &Fault| match fault {
         Fault::PowerLoss(_) | Fault::DiskError(_) => true,
         Fault::Kill(_) | Fault::Restart(_) => restarts_majority,
+        Fault::Custom(custom) => system.faults[&custom.name].stopped && restarts_majority,
         Fault::Pause(_)
         | Fault::Partition(_)
         | Fault::Link(_)

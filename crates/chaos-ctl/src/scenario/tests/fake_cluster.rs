@@ -74,9 +74,11 @@ pub(super) struct Model {
     leaderless_since: Option<Instant>,
     updated_at: Instant,
     index: u64,
-    data: BTreeMap<String, String>,
+    pub(super) data: BTreeMap<String, String>,
     /// When a node first restarted.
     pub(super) restarted_at: Option<Instant>,
+    /// The scripts that have started, each with its node and the running nodes: `wipe 2, up: 1 3`.
+    pub(super) scripts: Vec<String>,
 }
 
 #[derive(Debug, Default)]
@@ -84,6 +86,8 @@ pub(super) struct Node {
     pub(super) is_running: bool,
     pub(super) is_paused: bool,
     pub(super) starts: u32,
+    /// Whether the node exits as soon as it starts.
+    pub(super) is_broken: bool,
     applied: u64,
     /// When the node last could not reach the leader.
     absent_at: Option<Instant>,
@@ -103,6 +107,7 @@ impl FakeCluster {
             index: 0,
             data: BTreeMap::new(),
             restarted_at: None,
+            scripts: Vec::new(),
         })))
     }
 

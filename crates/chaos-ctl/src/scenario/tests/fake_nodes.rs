@@ -68,7 +68,7 @@ impl Supervised for FakeNode {
         if model.shows(self.id.0, Defect::Panics) {
             std::fs::write(&self.log, "starting\npanic: no such entry\n").unwrap();
         }
-        let crashes = model.shows(self.id.0, Defect::Crashes);
+        let crashes = model.shows(self.id.0, Defect::Crashes) || model.nodes[&self.id.0].is_broken;
         drop(model);
         if crashes {
             self.terminate(1 << 8);

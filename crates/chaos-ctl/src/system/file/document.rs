@@ -1,6 +1,7 @@
 //! The system file format. The field comments become the descriptions in the published schema.
 
 mod check;
+mod faults;
 mod ports;
 #[cfg(test)]
 mod schema;
@@ -19,8 +20,10 @@ use serde::de::{Error as _, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
 pub(crate) use self::check::{NODES_MAX, check_name};
+use self::faults::FaultName;
 pub(crate) use self::ports::Ports;
 pub(crate) use self::templates::Templates;
+use crate::plan::FaultDefinition;
 
 /// How chaos-ctl starts the nodes of a system, and how it talks to them.
 #[derive(Debug, Deserialize)]
@@ -88,6 +91,10 @@ pub(crate) struct Document {
     #[serde(default, deserialize_with = "pattern")]
     #[cfg_attr(test, schemars(with = "Option<String>"))]
     pub(crate) panic: Option<Regex>,
+    /// The system's own faults, by name. Their scripts receive the same variables as `start`.
+    #[serde(default)]
+    #[cfg_attr(test, schemars(with = "BTreeMap<String, FaultDefinition>"))]
+    pub(crate) faults: BTreeMap<FaultName, FaultDefinition>,
     /// Workload limits for all scenarios.
     #[serde(default)]
     pub(crate) load: LoadLimits,

@@ -289,3 +289,26 @@ fn panic_pattern_may_be_null_or_a_block() {
     assert!(pattern("null").is_none());
     assert!(pattern("|\n  (?i)\\bpanic\\w* ✗").unwrap().is_match("PANICKED ✗".as_bytes()));
 }
+
+#[test]
+fn invalid_fault_is_rejected_with_its_line() {
+    const WIPES: &str = "run: a\n    stopped: true\n    destroys_data: true";
+    for (name, body, line, reason) in [
+        ("'a <b>'", "run: a", 1, "invalid fault name \"a <b>\": use up to 40 letters"),
+        ("kill", "run: a", 1, "a built-in fault or scenario has this name"),
+        ("bit-flip", "run: a", 1, "a built-in fault or scenario has this name"),
+        ("it", "undo: a", 2, "missing key `run`"),
+        ("it", "run: a\n    undo: ' '", 3, "the script is empty"),
+        ("it", "run: a\n    stop: true", 3, "unknown key `stop`"),
+        ("it", "run: a\n    target: boss", 3, "`boss` is not a target"),
+        ("it", "run: a\n    may_exit: true", 3, "needs an `undo` script"),
+        ("it", "run: a\n    destroys_data: true", 3, "add `stopped: true`"),
+        ("it", &format!("{WIPES}\n    target: all"), 5, "must spare a majority"),
+        ("it", &format!("{WIPES}\nnodes: 2"), 4, "needs three nodes"),
+    ] {
+        let head = "version: 1\nname: it\nports: [A]\nstart: a\nclient: b\nfaults:\n";
+        let error = parse(&format!("{head}  {name}:\n    {body}\n")).unwrap_err();
+        assert!(error.reason().contains(reason), "{error}");
+        assert!(error.to_string().contains(&format!(":{}:", 6 + line)), "{error}");
+    }
+}

@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_console::yaml::Part::{Item, Key};
 use raft_console::yaml::{ConfigError, Part, Source, Step};
 
-use super::{Builtin, ClientKind, Document, List, Operation, Templates};
+use super::{Builtin, ClientKind, Document, FaultName, List, Operation, Templates};
 use crate::system::file::variables::{self, FIXED};
 
 const NAME_LENGTH_MAX: usize = 40;
@@ -60,6 +60,7 @@ impl Document {
         document.check_names(source)?;
         document.check_port_formulas(source)?;
         document.check_texts(source)?;
+        document.check_faults(source)?;
         for (name, list) in &document.lists {
             document.check_list(source, name, list)?;
         }
@@ -177,6 +178,14 @@ impl Document {
         let mut texts = vec![(vec![Key("start")], &self.start)];
         if let ClientKind::Script(script) = &self.client {
             texts.push((vec![Key("client")], script));
+        }
+        for (FaultName(name), fault) in &self.faults {
+            let scripts = [("run", Some(&fault.run)), ("undo", fault.undo.as_ref())];
+            for (key, script) in scripts {
+                texts.extend(
+                    script.map(|script| (vec![Key("faults"), Key(name), Key(key)], script)),
+                );
+            }
         }
         if let Some((at, _)) = texts.iter().find(|(_, script)| script.trim().is_empty()) {
             return Err(source.error_at(at, "the script is empty"));
