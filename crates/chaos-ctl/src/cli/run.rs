@@ -140,7 +140,7 @@ pub(super) struct PlanArgs {
 /// A scenario and its overrides.
 #[derive(Clone, Debug, Args)]
 struct ScenarioArgs {
-    /// A built-in scenario (see `chaos-ctl list`), or a scenario file
+    /// A built-in scenario (see `chaos-ctl list`), a scenario file, or a fault of the system file
     #[arg(value_name = "SCENARIO", required_unless_present = "list")]
     scenario: Option<String>,
     /// List the built-in scenarios
@@ -172,19 +172,19 @@ impl ScenarioArgs {
     /// The scenario, adapted to a system's node count and workload.
     fn scenario_for(mut self, system: &SystemFile) -> Result<(Scenario, u64), Failure> {
         let has_few_nodes = self.nodes.is_none() && system.nodes.is_some_and(|nodes| nodes < 3);
-        let is_valid = self.scenario().is_ok();
+        let is_valid = self.scenario(system).is_ok();
         let hint = "with so few nodes, use kill-all or power-loss";
         self.nodes = self.nodes.or(system.nodes);
-        let (mut scenario, seed) = self.scenario().map_err(|failure| {
+        let (mut scenario, seed) = self.scenario(system).map_err(|failure| {
             if has_few_nodes && is_valid { failure.hint(hint) } else { failure }
         })?;
         system::adapt_load(system, &mut scenario);
         Ok((scenario, seed))
     }
 
-    fn scenario(&self) -> Result<(Scenario, u64), Failure> {
+    fn scenario(&self, system: &SystemFile) -> Result<(Scenario, u64), Failure> {
         let name = self.scenario.as_deref().unwrap_or_default();
-        let mut scenario = find(name)?;
+        let mut scenario = find(name, system)?;
         if let Some(rounds) = self.rounds {
             scenario.rounds = Some(rounds);
             scenario.duration = None;
@@ -212,15 +212,16 @@ impl ScenarioArgs {
 }
 
 /// Finds a scenario by name or path.
-fn find(name: &str) -> Result<Scenario, Failure> {
-    if let Some(scenario) = builtin(name) {
+fn find(name: &str, system: &SystemFile) -> Result<Scenario, Failure> {
+    if let Some(scenario) = system.scenario(name).or_else(|| builtin(name)) {
         return Ok(scenario);
     }
     let path = Path::new(name);
     if path.is_file() || name.contains('/') || path.extension().is_some() {
         return Ok(Scenario::load(path)?);
     }
-    let similar = BUILTINS.iter().map(|(known, _)| *known).filter(|known| {
+    let known = system.faults.keys().map(String::as_str).chain(BUILTINS.map(|(known, _)| known));
+    let similar = known.filter(|known| {
         known.contains(name)
             || name.contains(known)
             || known.split('-').any(|part| name.contains(part))
@@ -440,7 +441,7 @@ impl PlanArgs {
         if self.selection.list {
             return Ok(list());
         }
-        let (scenario, seed) = self.selection.scenario()?;
+        let (scenario, seed) = self.selection.scenario(&SystemFile::default())?;
         let text = if self.yaml {
             scenario.to_yaml().trim_end().to_owned()
         } else {

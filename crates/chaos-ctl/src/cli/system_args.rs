@@ -18,8 +18,9 @@ use crate::system::{SystemFile, quoted};
 
 /// Validate a system-under-test definition and its client
 ///
-/// Starts the cluster, tries each operation, restarts a node, and cuts its links. To test the
-/// system's correctness, use `chaos-ctl search`. Exit codes: 0 if everything works; 2 otherwise.
+/// Starts the cluster, tries each operation, restarts a node, cuts its links, and runs each fault
+/// that the file defines. To test the system's correctness, use `chaos-ctl search`. Exit codes: 0
+/// if everything works; 2 otherwise.
 #[derive(Debug, Args)]
 pub(super) struct CheckSystemArgs {
     /// The system file (see `chaos-ctl init --system`)
@@ -54,7 +55,7 @@ impl CheckSystemArgs {
 ///
 /// The scenarios most likely to find a bug run first, and each run uses a new seed. Exit codes: 0
 /// if no run found a violation; 5: a safety guarantee was violated; 6: the cluster did not recover;
-/// 9: a node exited unexpectedly; 10: no run tested one of the system's guarantees conclusively.
+/// 9: a node crashed or panicked; 10: no run tested one of the system's guarantees conclusively.
 #[derive(Debug, Args)]
 pub(super) struct SearchArgs {
     #[arg(long, value_name = "SYSTEM", default_value = "raft", help = system_help())]
@@ -71,7 +72,7 @@ pub(super) struct SearchArgs {
     /// Skip these scenarios or fault types, separated by commas
     ///
     /// For example, `power-loss` is one scenario, and `power_loss` is the fault type.
-    #[arg(long, value_name = "NAME", value_delimiter = ',', value_parser = scenario_or_fault)]
+    #[arg(long, value_name = "NAME", value_delimiter = ',')]
     skip: Vec<String>,
     /// Continue after a violation, and list the distinct findings at the end
     #[arg(long)]
@@ -96,6 +97,7 @@ pub(super) struct SearchArgs {
 impl SearchArgs {
     pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
         let system = SystemFile::load(&self.system, &self.set)?;
+        self.skip.iter().try_for_each(|name| check_skipped(name, &system))?;
         let format = if self.json { Format::Json } else { Format::Brief };
         let dir = match self.dir {
             Some(dir) => dir,
@@ -118,15 +120,18 @@ impl SearchArgs {
     }
 }
 
-fn scenario_or_fault(name: &str) -> Result<String, String> {
-    let faults: Vec<&str> = FaultKind::ALL.iter().map(|kind| kind.name()).collect();
+/// Checks that a value of `--skip` names a scenario or a fault type.
+fn check_skipped(name: &str, system: &SystemFile) -> Result<(), Failure> {
+    let custom = system.faults.keys().map(String::as_str);
+    let faults: Vec<&str> = FaultKind::ALL.iter().map(|kind| kind.name()).chain(custom).collect();
     if faults.contains(&name) || BUILTINS.iter().any(|(scenario, _)| *scenario == name) {
-        return Ok(name.to_owned());
+        return Ok(());
     }
-    Err(format!(
+    let hint = format!(
         "expected a scenario from `chaos-ctl list`, or one of the faults {}",
         faults.join(", ")
-    ))
+    );
+    Err(Failure::usage(format!("invalid value `{name}` for --skip")).hint(hint))
 }
 
 /// The options of `chaos-ctl run` for a system with these settings.

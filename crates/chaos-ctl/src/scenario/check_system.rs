@@ -1,6 +1,6 @@
 //! `chaos-ctl check-system` is a smoke test for a system file and its client. It starts the
-//! cluster, tries each operation, runs the workload, restarts a node and cuts its links. It does
-//! not test the system's correctness.
+//! cluster, tries each operation, runs the workload, restarts a node, cuts its links and runs each
+//! custom fault. It does not test the system's correctness.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -18,7 +18,7 @@ use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
 use crate::faults::record::FaultRecord;
 use crate::output::{Output, TextWidth};
-use crate::plan::{Draw, Fault, Plan, Scenario};
+use crate::plan::{Custom, Draw, Fault, Plan, Scenario, Step};
 use crate::process::run_dir::check_space;
 use crate::supervisor::{EndReason, Recovery};
 use crate::system::adapter::Change;
@@ -40,6 +40,9 @@ schedule:
 /// How long the workload runs after its first responses.
 const LOAD_TIME: Duration = Duration::from_secs(2);
 
+/// The time between the `run` and the `undo` of a custom fault.
+const CUSTOM_FAULT_TIME: Duration = Duration::from_secs(1);
+
 const LOAD_HINT: &str = "a system file can limit the load, as in `load: {rate: 100, value: 64}`";
 
 /// The scenario of the check.
@@ -47,6 +50,11 @@ pub(crate) fn scenario(system: &SystemFile) -> Scenario {
     let nodes = system.nodes.unwrap_or(3);
     let mut scenario = Scenario::parse(FAULTS).expect("the command's tests parse this scenario");
     scenario.schedule.retain(|step| nodes > 1 || !matches!(step.fault, Fault::Partition(_)));
+    let last = scenario.schedule.last().cloned().expect("a single node has faults too");
+    for name in system.faults.keys() {
+        let fault = Fault::Custom(Custom::named(name)).with_duration(CUSTOM_FAULT_TIME);
+        scenario.schedule.push(Step { fault, ..last.clone() });
+    }
     adapt_load(system, &mut scenario);
     Scenario { nodes, ..scenario }
 }
@@ -75,6 +83,7 @@ impl Run {
         let faults = &mut started.faults;
         for draw in Plan::new(self.scenario.clone(), self.seed).schedule() {
             let since = SystemTime::now();
+            let draw = faults.capabilities.system.adapt_fault(draw);
             let record = inject(faults, &draw).await?;
             let took_effect = record.outcome == FaultOutcome::Installed;
             match draw.fault {
@@ -97,6 +106,9 @@ impl Run {
                 }
                 Fault::Partition(_) => {
                     print_text("ok", &format!("n1 was cut off ({})", record.evidence_text()));
+                }
+                Fault::Custom(_) => {
+                    print_text("ok", &format!("{} ran, and all nodes are serving", record.title));
                 }
                 _ => print_text("ok", "n1 was killed, and is serving again"),
             }
@@ -168,7 +180,11 @@ fn operations(faults: &FaultInjector) -> String {
 /// Injects a fault, and waits until it has ended and the cluster is healthy.
 async fn inject(faults: &mut FaultInjector, draw: &Draw) -> Result<FaultRecord, Failure> {
     let view = faults.supervisor.observe().await;
-    let record = FaultRecord::new(Some(draw.number), draw.fault.kind(), faults.victims(draw, None));
+    let nodes = faults.victims(draw, view.leader().map(|(leader, _)| leader));
+    if nodes.is_empty() {
+        return Err(Failure::usage(format!("no node is the target of {}", draw.fault.kind())));
+    }
+    let record = FaultRecord::new(Some(draw.number), draw.fault.kind(), nodes);
     faults.begin(draw, record, &view).await?;
     let mut end_reason = EndReason::Done;
     while end_reason == EndReason::Done && !faults.is_idle() {
@@ -180,7 +196,11 @@ async fn inject(faults: &mut FaultInjector, draw: &Draw) -> Result<FaultRecord, 
     let Some(problem) = await_health(faults).await? else {
         return Ok(faults.take_records().pop().expect("the fault has ended"));
     };
-    let hint = format!("{}; `start` also runs when a node already has data", logs_hint(faults));
+    let advice = match draw.fault {
+        Fault::Custom(_) => "a fault that may make its node exit needs `may_exit` and `undo`",
+        _ => "`start` also runs when a node already has data",
+    };
+    let hint = format!("{}; {advice}", logs_hint(faults));
     Err(Failure::usage(format!("after the fault `{}`, {problem}", draw.fault.kind())).hint(hint))
 }
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use chaos_files::fault::FaultKind;
 use raft_console::units::HumanDuration;
 use rand::SeedableRng as _;
 use rand::rngs::ChaCha8Rng;
@@ -44,12 +45,35 @@ const DURATION_MAX: Duration = Duration::from_secs(20);
 /// decides an election.
 const SIZES: [u16; 4] = [3, 3, 4, 5];
 
+/// The faults that a search injects between those of a system's own scenario.
+const CRASH: &str = "kill: {target: {leader: 1, any: 1}}";
+const PARTITION: &str = "partition: {shape: [isolate, halves], for: 1s-3s}";
+
 const SKIPPED: &str = "excluded by --skip";
 
 /// The scenarios that a search can choose. `failure-modes` only measures faults that the others
 /// test.
-pub(super) fn candidates() -> impl Iterator<Item = &'static str> {
-    BUILTINS.into_iter().map(|(name, _)| name).filter(|name| *name != "failure-modes")
+pub(super) fn candidates(system: &SystemFile) -> impl Iterator<Item = &'static str> {
+    let builtins = BUILTINS.into_iter().map(|(name, _)| name);
+    custom_names(system).chain(builtins.filter(|name| *name != "failure-modes"))
+}
+
+fn custom_names(system: &SystemFile) -> impl Iterator<Item = &'static str> {
+    system.faults.keys().map(|name| FaultKind::named(name).name())
+}
+
+/// Alternates the fault of a system's own scenario with crashes and partitions. They do not
+/// overlap, because a script that another fault disturbs would fail, and end the search.
+fn mix(mut scenario: Scenario) -> Scenario {
+    let others = if scenario.nodes < 3 { &[CRASH][..] } else { &[CRASH, PARTITION] };
+    let random = scenario.random.as_mut().expect("the scenario repeats its fault");
+    let own = random.faults.remove(0);
+    for other in others {
+        let other = serde_yaml::from_str(other).expect("a test parses these steps");
+        random.faults.extend([own.clone(), other]);
+    }
+    random.in_order = true;
+    Scenario { rounds: None, duration: Some(HumanDuration(DURATION_MAX)), ..scenario }
 }
 
 /// Returns the scenarios that apply to a system and this machine, most promising first, and a table
@@ -63,19 +87,18 @@ pub(super) fn applicable(
     let mut random = ChaCha8Rng::seed_from_u64(seed);
     let mut next = NEXT;
     next.shuffle(&mut random);
+    // The user has chosen the custom faults, so they run first.
+    let promising: Vec<&str> = custom_names(system).chain(FIRST).chain(next).collect();
     let mut others: Vec<&str> =
-        candidates().filter(|name| !FIRST.contains(name) && !NEXT.contains(name)).collect();
+        candidates(system).filter(|name| !promising.contains(name)).collect();
     others.shuffle(&mut random);
 
     let mut scenarios = Vec::new();
     let mut table = Table::new(system);
-    for name in FIRST.into_iter().chain(next).chain(others) {
-        match adapt_scenario(
-            builtin(name).expect("a test checks every name"),
-            system,
-            machine,
-            skipped,
-        ) {
+    for name in promising.into_iter().chain(others) {
+        let scenario = system.scenario(name).map(mix).or_else(|| builtin(name));
+        let scenario = scenario.expect("a test checks every name");
+        match adapt_scenario(scenario, system, machine, skipped) {
             Ok(scenario) => scenarios.push(scenario),
             Err(reason) => table.exclude(name, reason),
         }
@@ -186,7 +209,9 @@ fn has_sequence(scenario: &Scenario) -> bool {
 fn is_timing_sensitive(scenario: &Scenario) -> bool {
     let holds =
         |fault: &Fault| matches!(fault, Fault::Link(links) if links.hold.or(links.lag).is_some());
-    has_sequence(scenario) || scenario.faults().any(holds)
+    // A custom fault may be, and only one scenario tests it.
+    let is_custom = |fault: &Fault| matches!(fault, Fault::Custom(_));
+    has_sequence(scenario) || scenario.faults().any(|fault| holds(fault) || is_custom(fault))
 }
 
 /// Picks a new cluster size for a repeat run. Sequences are designed for one size, and keep it.
@@ -236,7 +261,7 @@ mod tests {
     fn every_scenario_suits_our_server() {
         assert_eq!(
             applicable(&SystemFile::default(), &MachineLimits::default(), &[], 1).0.len(),
-            candidates().count()
+            candidates(&SystemFile::default()).count()
         );
     }
 
@@ -262,6 +287,21 @@ mod tests {
             has(&order, ["replace-nodes", "failed-syncs", "lone-node", "snapshot-storm"]),
             [false; 4]
         );
+    }
+
+    #[test]
+    fn custom_faults_run_first_between_crashes_and_partitions() {
+        let kinds = |more: &str, skipped: &[String]| {
+            let system =
+                system_with(&format!("faults: {{wipe: {{run: a, stopped: true}}}}\n{more}"));
+            let (scenarios, _) = applicable(&system, &MachineLimits::default(), skipped, 1);
+            let kinds = scenarios[0].faults().map(|fault| fault.kind().name());
+            format!("{}: {}", scenarios[0].name, kinds.collect::<Vec<_>>().join(" "))
+        };
+        assert_eq!(kinds("", &[]), "wipe: wipe kill wipe partition");
+        assert_eq!(kinds("nodes: 1", &[]), "wipe: wipe kill");
+        assert_eq!(kinds("", &["kill".into()]), "wipe: wipe wipe partition");
+        assert_eq!(kinds("", &["wipe".into()]), "isolate-leader: partition");
     }
 
     #[test]

@@ -20,6 +20,8 @@ use crate::system::{Promise, SystemFile};
 pub(super) struct Table {
     /// The scenarios in the order of their first runs.
     rows: Vec<Row>,
+    /// The number of scenarios, including those that do not apply.
+    candidates: usize,
     /// The applicable scenarios that have not run yet.
     waiting: Vec<&'static str>,
     /// The guarantees in the system file's `promises` that no run has confirmed or refuted yet.
@@ -49,9 +51,10 @@ impl Table {
             .blind_spots(system)
             .into_iter()
             .map(|(subject, reason)| (subject, reason.to_owned()));
-        let waiting = candidates().collect();
+        let waiting: Vec<_> = candidates(system).collect();
         Self {
             untested: untested.collect(),
+            candidates: waiting.len(),
             waiting,
             unproven: system.promises.clone(),
             ..Self::default()
@@ -177,11 +180,11 @@ impl Table {
             parts.push(format!("{inconclusive} inconclusive"));
         }
         parts.extend(self.unproven.iter().map(|promise| missing_proof(*promise).to_owned()));
-        if self.rows.len() < candidates().count() {
+        if self.rows.len() < self.candidates {
             parts.push(format!(
                 "{} of {} scenarios did not run",
-                candidates().count() - self.rows.len(),
-                candidates().count()
+                self.candidates - self.rows.len(),
+                self.candidates
             ));
         }
         parts.join("; ")
@@ -293,8 +296,8 @@ mod tests {
         }
         let not_run = format!(
             "{} of {} scenarios did not run",
-            candidates().count() - 3,
-            candidates().count()
+            candidates(&SystemFile::default()).count() - 3,
+            candidates(&SystemFile::default()).count()
         );
         assert_eq!(table.summary(), format!("4 runs; 1 inconclusive; {not_run}"));
     }
