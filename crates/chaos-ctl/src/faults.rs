@@ -45,6 +45,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 use self::active::{ActiveFault, Undo};
+use self::bit_flip::FlippedBits;
 use self::capabilities::Capabilities;
 use self::commands::ManualState;
 use self::effect::Extension;
@@ -76,6 +77,7 @@ pub(crate) struct FaultInjector {
     pub(crate) is_in_sequence: bool,
     /// The nodes whose data a fault has destroyed. Some may have caught up again.
     data_losses: BTreeSet<NodeId>,
+    flipped: FlippedBits,
     /// Why a script of a custom fault did not finish. The script may have caused any failure.
     pub(crate) script_failure: Option<Failure>,
     /// Whether a signal has asked the run to stop.
@@ -96,6 +98,7 @@ impl FaultInjector {
             extension: Extension::default(),
             is_in_sequence: false,
             data_losses: BTreeSet::new(),
+            flipped: FlippedBits::default(),
             script_failure: None,
             is_interrupted: false,
             manual: ManualState::default(),
@@ -110,6 +113,7 @@ impl FaultInjector {
     ) -> Result<EndReason, Failure> {
         let mut done = pin!(done);
         loop {
+            self.restore_detected_bits().await?;
             self.heal_expired_faults().await?;
             self.data_losses = self.lacking_data();
             self.supervisor.set_other_fault(self.list.has_other_fault());

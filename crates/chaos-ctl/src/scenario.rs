@@ -286,6 +286,7 @@ impl Run {
             errors,
             full_disk,
             script_failure: engine.faults.script_failure.take(),
+            has_flipped_bits: engine.faults.has_flipped_bits(),
             hashes,
             summary: engine.faults.supervisor.journal().summary().clone(),
             records: engine.faults.take_records(),

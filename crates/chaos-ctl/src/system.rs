@@ -92,6 +92,11 @@ impl SystemFile {
         self.adapter().server_binary(self)
     }
 
+    /// Whether the format of the nodes' files is unknown.
+    pub(crate) fn has_opaque_files(&self) -> bool {
+        self.adapter().injection() == Injection::Launcher
+    }
+
     /// Whether a scenario's nodes run under the filter that intercepts their fsyncs.
     pub(crate) fn filters_disks(&self, scenario: &Scenario) -> bool {
         self.adapter().injection() == Injection::Launcher && scenario.requires(Requirement::Disk)

@@ -231,6 +231,9 @@ impl FaultInjector {
             Fault::DiskFull(_) => self.inject_disk_fault(record, DiskEffect::Full, time, view)?,
             Fault::Clock(clock) => self.inject_clock_skew(record, clock, view)?,
             Fault::FileDescriptors(_) => self.limit_open_files(record, time, view),
+            Fault::BitFlip(_) if self.capabilities.system.file.has_opaque_files() => {
+                self.flip_in_any_system(record, draw.random_bits, view).await?
+            }
             Fault::BitFlip(flip) if flip.running => {
                 return self.flip_while_running(record, flip, draw.random_bits, view).await;
             }
@@ -333,7 +336,7 @@ impl FaultInjector {
         let due = ends_at.is_some_and(|ends_at| ends_at <= now);
         match undo {
             // The fault lasts until the supervisor has restarted the nodes.
-            Undo::Kill => due && record.nodes.is_disjoint(&self.supervisor.absent()),
+            Undo::Kill => due && !record.nodes.iter().any(|id| self.supervisor.will_restart(*id)),
             Undo::Disks(disks) if disks.ends_with_exit() => {
                 let runs = |id: &NodeId| self.supervisor.cluster().process(*id).is_running();
                 due || !record.nodes.iter().any(runs)

@@ -1,13 +1,16 @@
-//! Simulates bit rot by flipping a bit in a node's files. A stopped node must detect the corruption
-//! at startup, and a running node must repair it.
+//! Simulates bit rot by flipping a bit in a node's files. A stopped `raft-server` must detect the
+//! corruption at startup, and a running one must repair it. `any_system.rs` covers other systems.
 
+mod any_system;
 mod files;
+mod opaque_files;
 mod running;
 
 use std::time::Duration;
 
 use chaos_files::fault::FaultOutcome;
 
+pub(super) use self::any_system::FlippedBits;
 use self::files::FlippedBit;
 pub(super) use self::running::CorruptFiles;
 use super::FaultInjector;

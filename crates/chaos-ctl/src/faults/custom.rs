@@ -147,7 +147,9 @@ impl FaultInjector {
         if custom.definition.stopped {
             let view = self.supervisor.observe().await;
             self.supervisor.terminate_nodes(nodes, Shutdown::kill(None), &view).await?;
-            nodes.iter().for_each(|id| self.supervisor.keep_down(*id));
+            for &id in nodes {
+                self.supervisor.keep_down(id);
+            }
         }
         self.start_scripts(&format!("`undo` of the fault {}", custom.name), undo, nodes)
     }

@@ -146,13 +146,17 @@ impl FaultInjector {
 
     /// Decides what a fault that has just been injected must wait for.
     pub(super) fn await_effect(&mut self, draw: &Draw, active: &mut ActiveFault) {
-        let Some(writes) = writes_needed(&draw.fault) else { return };
+        let destroys_data = self.destroys_data(&draw.fault);
+        let Some(writes) = writes_needed(&draw.fault).or(destroys_data.then_some(WRITES_MIN))
+        else {
+            return;
+        };
         let is_standalone = draw.until.is_none() && !self.is_in_sequence;
         let awaits_writes = match self.extension {
             Extension::Nothing => false,
             // Once the other nodes have acknowledged new writes, a quorum of them has every earlier
             // write. Until then, a node without its data could help to elect a stale leader.
-            _ if self.destroys_data(&draw.fault) => true,
+            _ if destroys_data => true,
             Extension::Failover => false,
             Extension::FailoverAndWrites => is_standalone,
         };

@@ -47,7 +47,15 @@ impl FaultInjector {
 
     /// Whether a fault's nodes must recover their data from the other nodes.
     pub(super) fn destroys_data(&self, fault: &Fault) -> bool {
-        matches!(fault, Fault::Custom(custom) if custom.definition.destroys_data)
+        match fault {
+            Fault::Custom(custom) => custom.definition.destroys_data,
+            // A node may discard a damaged file, but only if other nodes can replace it.
+            Fault::BitFlip(_) => {
+                self.capabilities.system.file.has_opaque_files()
+                    && down_max(self.supervisor.members().len()) > 0
+            }
+            _ => false,
+        }
     }
 
     /// The nodes that have lost their data, and have not caught up since.

@@ -36,7 +36,7 @@ pub(crate) enum Fault {
     DiskError(FileFault),
     /// Writes fail because the disk is full.
     DiskFull(FileFault),
-    /// Flips a bit in a node's WAL or snapshot.
+    /// Flips a bit in a node's files.
     BitFlip(Flip),
     /// The wall clock jumps or drifts.
     Clock(Clock),
@@ -227,7 +227,7 @@ pub(crate) struct FileFault {
     pub(crate) duration: DurationRange,
 }
 
-/// The file in which a bit flips.
+/// The file of `raft-server` in which a bit flips.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
@@ -248,8 +248,8 @@ pub(crate) struct Flip {
     pub(crate) target: TargetSelector,
     #[serde(default)]
     pub(crate) file: DataFile,
-    /// Whether the node keeps running, and must repair the file. Otherwise it is killed first, must
-    /// detect the corruption at startup, and is replaced.
+    /// Whether `raft-server` keeps running, and must repair the file. Otherwise it is killed first,
+    /// must detect the corruption at startup, and is replaced.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) running: bool,
 }

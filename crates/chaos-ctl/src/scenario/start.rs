@@ -22,6 +22,7 @@ use crate::store_load;
 use crate::supervisor::certificates::enable_tls;
 use crate::supervisor::cluster::{ClusterSetup, find_binary};
 use crate::supervisor::{ReadyNodes, Supervisor};
+use crate::system::adapter::Injection;
 use crate::system::{self, System, SystemFile};
 use crate::verdict::results::write;
 
@@ -245,7 +246,8 @@ fn highest_id(scenario: &Scenario, system: &SystemFile) -> u16 {
     // A run with a duration has no limit on rounds.
     let rounds = scenario.rounds.and_then(|count| u16::try_from(count).ok()).unwrap_or(u16::MAX);
     let added_nodes = |fault: &Fault| match fault.membership_change() {
-        _ if system.adapter().unsupported_reason(fault).is_some() => 0,
+        // Only `raft-server` gains members.
+        _ if system.adapter().injection() == Injection::Launcher => 0,
         Some(MembershipChange::Grow) => 2,
         Some(MembershipChange::Replace) => 1,
         Some(MembershipChange::Shrink) | None => 0,

@@ -1,6 +1,7 @@
 //! Runs whole scenarios against a fake cluster on a paused clock. The supervisor, the probes, the
 //! faults and the verdict are the real ones. Only processes, sockets and signals are replaced.
 
+mod bit_flips;
 mod custom;
 mod failover;
 mod fake_cluster;
@@ -119,7 +120,10 @@ impl Lab {
         let mut cluster = Cluster::prepare(config, &setup).await.unwrap();
         for id in cluster.ids() {
             let log = cluster.process(id).log().to_owned();
-            cluster.substitute(id, FakeNode::new(id, fake.clone(), log));
+            cluster.substitute(
+                id,
+                FakeNode::new(id, fake.clone(), log, &system.layouts()[&id.0].data),
+            );
         }
 
         let started = Instant::now();

@@ -63,6 +63,11 @@ impl ExpectedExits {
         exit.has_occurred
     }
 
+    /// Whether a fault has caused an exit since the last call.
+    pub(crate) fn take_exit(&mut self, fault: FaultKind) -> bool {
+        self.0.get_mut(&fault).is_some_and(|exit| std::mem::take(&mut exit.has_occurred))
+    }
+
     /// Whether any fault may still make the node exit.
     pub(super) fn is_any_expected(&self, now: Instant) -> bool {
         self.0.values().any(|expected| expected.is_open(now))

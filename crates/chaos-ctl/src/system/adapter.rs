@@ -372,7 +372,7 @@ pub(crate) enum Hashes {
 /// Why only `raft-server` supports this fault. `None` if other servers do too.
 pub(super) fn needs_raft_server(fault: &Fault) -> Option<&'static str> {
     Some(match fault {
-        Fault::BitFlip(_) => "the system's file format is unknown",
+        Fault::BitFlip(flip) if flip.running => "only raft-server reports the repair of a file",
         Fault::Transfer(_) => "the client does not support leadership transfer",
         Fault::Membership(_) => "the client does not support membership changes",
         Fault::DiskFull(_) => "only raft-server can simulate a full disk",
@@ -387,6 +387,7 @@ pub(super) fn needs_raft_server(fault: &Fault) -> Option<&'static str> {
         | Fault::Swizzle(_)
         | Fault::SlowDisk(_)
         | Fault::DiskError(_)
+        | Fault::BitFlip(_)
         | Fault::FileDescriptors(_)
         | Fault::Custom(_) => return None,
     })

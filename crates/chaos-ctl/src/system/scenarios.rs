@@ -1,7 +1,8 @@
-//! The scenarios that exist for one system only: one for each of its custom faults.
+//! The scenarios that exist for one system only: one for each of its custom faults, and the
+//! form of `bit-flip` for a third-party system.
 
 use super::SystemFile;
-use crate::plan::{Custom, Fault, Scenario};
+use crate::plan::{Custom, DataFile, Fault, Flip, Scenario, Target};
 
 /// The faults come one at a time, so `max_down` only lets a fault hit all nodes, or the only one.
 const TEMPLATE: &str = "
@@ -18,9 +19,17 @@ random:
 impl SystemFile {
     /// The scenario that repeats the fault with this name. `None` if the system has no such fault.
     pub(crate) fn scenario(&self, name: &str) -> Option<Scenario> {
-        let target = Some(self.faults.get(name)?.target());
-        let fault = Fault::Custom(Custom { target, ..Custom::named(name) });
-        let shows = format!("The system recovers from its fault {name}, and loses no write.");
+        let (fault, shows) = if name == "bit-flip" && self.has_opaque_files() {
+            let flip =
+                Flip { target: Target::Next.into(), file: DataFile::default(), running: false };
+            let shows = "A node with a flipped bit in its files never serves wrong data, and no write \
+                         is lost.";
+            (Fault::BitFlip(flip), shows.to_owned())
+        } else {
+            let target = Some(self.faults.get(name)?.target());
+            let shows = format!("The system recovers from its fault {name}, and loses no write.");
+            (Fault::Custom(Custom { target, ..Custom::named(name) }), shows)
+        };
 
         let mut scenario = Scenario::parse(TEMPLATE).expect("a test parses the template");
         scenario.needs.faults = vec![fault.kind()];

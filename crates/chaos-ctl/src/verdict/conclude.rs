@@ -55,10 +55,7 @@ impl Findings {
         if busy.is_none() {
             self.errors.extend(coverage::stalled_majority(&self.records));
         }
-        // A script that did not finish may have left its node in any state.
-        if let Some(failure) = self.script_failure.take() {
-            self.excuse(&mut checks, failure, |code| ProgramExit::NotRecovered <= code);
-        }
+        self.excuse_damaged_nodes(&mut checks);
         let hint = self.apply_system(&mut checks);
         self.attribute_exits(&mut checks);
 
@@ -154,6 +151,21 @@ impl Findings {
         let client_error = self.errors.iter().find(|error| error.code == ProgramExit::Usage)?;
         promises::distrust_client(checks);
         client_error.hint.clone()
+    }
+
+    /// A script that did not finish may have left its node in any state. A node that has detected a
+    /// flipped bit may refuse requests instead of exiting.
+    fn excuse_damaged_nodes(&mut self, checks: &mut [Check]) {
+        if let Some(failure) = self.script_failure.take() {
+            self.excuse(checks, failure, |code| ProgramExit::NotRecovered <= code);
+        }
+        let refusal = checks.iter().find(|check| check.exit() == ProgramExit::NotRecovered);
+        if let Some(refusal) = refusal.filter(|_| self.has_flipped_bits) {
+            let message =
+                format!("{}; the nodes may have detected a flipped bit", refusal.evidence);
+            let cause = Failure::new(ProgramExit::Inconclusive, message);
+            self.excuse(checks, cause, |code| code == ProgramExit::NotRecovered);
+        }
     }
 
     /// If a full disk or the launcher's seccomp filter may have made the nodes fail, reports that

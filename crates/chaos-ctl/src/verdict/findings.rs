@@ -96,6 +96,8 @@ pub(crate) struct Findings {
     pub(crate) full_disk: Option<Failure>,
     /// The error if a script of a custom fault did not finish.
     pub(crate) script_failure: Option<Failure>,
+    /// Whether a third-party node's files may still be damaged.
+    pub(crate) has_flipped_bits: bool,
     pub(crate) hashes: HashComparison,
     pub(crate) summary: Summary,
     pub(crate) records: Vec<FaultRecord>,

@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, Read as _};
+use std::io;
 use std::ops::Range;
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
@@ -23,6 +23,31 @@ pub(super) struct FlippedBit {
 }
 
 impl FlippedBit {
+    /// Flips a bit in a file, and syncs it.
+    pub(super) fn flip(path: PathBuf, offset: u64, bit: u64) -> io::Result<Self> {
+        let file = OpenOptions::new().read(true).write(true).open(&path)?;
+        let mut byte = [0];
+        file.read_exact_at(&mut byte, offset)?;
+        let corrupt_byte = byte[0] ^ (1 << bit);
+        file.write_all_at(&[corrupt_byte], offset)?;
+        file.sync_all()?;
+        Ok(Self { path, offset, bit, corrupt_byte })
+    }
+
+    /// Flips the bit back. Returns false if it is gone.
+    pub(super) fn restore(&self) -> io::Result<bool> {
+        if self.is_gone() {
+            return Ok(false);
+        }
+        Self::flip(self.path.clone(), self.offset, self.bit).map(|_restored| true)
+    }
+
+    /// The position, with the file's path relative to `dir`.
+    pub(super) fn describe(&self, dir: &Path) -> String {
+        let name = self.path.strip_prefix(dir).unwrap_or(&self.path).display();
+        format!("{name}, byte {}, bit {}", self.offset, self.bit)
+    }
+
     /// Whether the file has been removed or rewritten.
     pub(super) fn is_gone(&self) -> bool {
         let mut byte = [0];
@@ -37,8 +62,7 @@ impl FlippedBit {
 
 impl fmt::Display for FlippedBit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let name = self.path.file_name().unwrap_or_default().display();
-        write!(f, "{name}, byte {}, bit {}", self.offset, self.bit)
+        f.write_str(&self.describe(self.path.parent().unwrap_or(Path::new(""))))
     }
 }
 
@@ -50,26 +74,22 @@ pub(super) fn flip_in(dir: &Path, flip: &Flip, random_bits: u64) -> io::Result<O
         DataFile::Snapshot => newest_file(&dir.join("snapshots"), "snap")?,
     };
     let Some(path) = newest else { return Ok(None) };
-    let mut file = match OpenOptions::new().read(true).write(true).open(&path) {
-        Ok(file) => file,
+    let flipped = fs::read(&path).and_then(|bytes| {
+        let index = match flip.file {
+            DataFile::Wal => {
+                choose_byte(&target_frames(frames_in(&bytes), flip.running), random_bits)
+            }
+            DataFile::Snapshot => {
+                usize::try_from(random_bits).unwrap_or(0).checked_rem(bytes.len())
+            }
+        };
+        index.map(|index| FlippedBit::flip(path, index as u64, random_bits % 8)).transpose()
+    });
+    match flipped {
         // A running node has just superseded the file.
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-        Err(error) => return Err(error),
-    };
-    let mut bytes = Vec::new();
-    file.read_to_end(&mut bytes)?;
-
-    let index = match flip.file {
-        DataFile::Wal => choose_byte(&target_frames(frames_in(&bytes), flip.running), random_bits),
-        DataFile::Snapshot => usize::try_from(random_bits).unwrap_or(0).checked_rem(bytes.len()),
-    };
-    let Some(index) = index else { return Ok(None) };
-    let offset = u64::try_from(index).unwrap_or_default();
-    let bit = random_bits % 8;
-    let corrupt_byte = bytes[index] ^ (1 << bit);
-    file.write_all_at(&[corrupt_byte], offset)?;
-    file.sync_all()?;
-    Ok(Some(FlippedBit { path, offset, bit, corrupt_byte }))
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        flipped => flipped,
+    }
 }
 
 /// The file with this extension whose name sorts last.

@@ -87,8 +87,9 @@ pub(super) fn applicable(
     let mut random = ChaCha8Rng::seed_from_u64(seed);
     let mut next = NEXT;
     next.shuffle(&mut random);
-    // The user has chosen the custom faults, so they run first.
-    let promising: Vec<&str> = custom_names(system).chain(FIRST).chain(next).collect();
+    // The faults that the system file asks for run first.
+    let flips = system.promises.contains(&Promise::Integrity).then_some("bit-flip");
+    let promising: Vec<&str> = custom_names(system).chain(flips).chain(FIRST).chain(next).collect();
     let mut others: Vec<&str> =
         candidates(system).filter(|name| !promising.contains(name)).collect();
     others.shuffle(&mut random);
@@ -119,31 +120,18 @@ fn adapt_scenario<'a>(
     scenario.nodes = system.nodes.unwrap_or(scenario.nodes);
     let nodes = scenario.nodes;
     let is_durable = system.promises.contains(&Promise::Durable);
+    let may_flip_bits = !system.has_opaque_files() || system.promises.contains(&Promise::Integrity);
     let restarts_majority = scenario.guards.max_down == MaxDown::All || scenario.nodes < 3;
-    let loses_data = |fault: &Fault| match fault {
-        Fault::PowerLoss(_) | Fault::DiskError(_) => true,
-        Fault::Kill(_) | Fault::Restart(_) => restarts_majority,
-        Fault::Custom(custom) => system.faults[&custom.name].stopped && restarts_majority,
-        Fault::Pause(_)
-        | Fault::Partition(_)
-        | Fault::Link(_)
-        | Fault::Swizzle(_)
-        | Fault::SlowDisk(_)
-        | Fault::DiskFull(_)
-        | Fault::BitFlip(_)
-        | Fault::Clock(_)
-        | Fault::FileDescriptors(_)
-        | Fault::BlockLog(_)
-        | Fault::Transfer(_)
-        | Fault::Membership(_) => false,
-    };
     let step_skip_reason = |step: &Step| {
         let faults = || step.sequence().map(|step| &step.fault);
         if faults().any(|fault| skipped.iter().any(|name| name == fault.kind().name())) {
             return Some(SKIPPED);
         }
-        if !is_durable && faults().any(loses_data) {
+        if !is_durable && faults().any(|fault| loses_data(fault, system, restarts_majority)) {
             return Some("the system does not promise `durable`");
+        }
+        if !may_flip_bits && matches!(step.fault, Fault::BitFlip(_)) {
+            return Some("the system does not promise `integrity`");
         }
         system.step_skip_reason(step).or(system.adapter().search_skip_reason(&step.fault, nodes))
     };
@@ -185,6 +173,27 @@ fn adapt_scenario<'a>(
     // Slowness is not a violation.
     scenario.expect = Expect::default();
     Ok(scenario)
+}
+
+/// Whether a fault makes a system without durability lose data.
+fn loses_data(fault: &Fault, system: &SystemFile, restarts_majority: bool) -> bool {
+    match fault {
+        Fault::PowerLoss(_) | Fault::DiskError(_) => true,
+        Fault::Kill(_) | Fault::Restart(_) => restarts_majority,
+        Fault::Custom(custom) => system.faults[&custom.name].stopped && restarts_majority,
+        Fault::Pause(_)
+        | Fault::Partition(_)
+        | Fault::Link(_)
+        | Fault::Swizzle(_)
+        | Fault::SlowDisk(_)
+        | Fault::DiskFull(_)
+        | Fault::BitFlip(_)
+        | Fault::Clock(_)
+        | Fault::FileDescriptors(_)
+        | Fault::BlockLog(_)
+        | Fault::Transfer(_)
+        | Fault::Membership(_) => false,
+    }
 }
 
 fn shorten(scenario: &mut Scenario) {
@@ -302,6 +311,15 @@ mod tests {
         assert_eq!(kinds("nodes: 1", &[]), "wipe: wipe kill");
         assert_eq!(kinds("", &["kill".into()]), "wipe: wipe wipe partition");
         assert_eq!(kinds("", &["wipe".into()]), "isolate-leader: partition");
+    }
+
+    #[test]
+    fn bits_flip_only_in_a_system_that_promises_integrity() {
+        assert_eq!(has(&names_with(STATUS, &[], 1), ["bit-flip", "bit-rot"]), [false; 2]);
+        for nodes in [1, 3] {
+            let order = names_with(&format!("nodes: {nodes}\npromises: [integrity]"), &[], 1);
+            assert_eq!((order[0].as_str(), has(&order, ["bit-rot"])), ("bit-flip", [false]));
+        }
     }
 
     #[test]

@@ -211,6 +211,7 @@ fn has_fault_for(promise: Promise, results: &Results) -> bool {
     let had = |kind| results.faults.iter().any(|fault| fault.kind == kind && fault.took_effect());
     match promise {
         Promise::Durable => had(FaultKind::PowerLoss),
+        Promise::Integrity => had(FaultKind::BitFlip),
         Promise::Linearizable => results.nodes.len() < 3 || had(FaultKind::Partition),
     }
 }
@@ -218,6 +219,7 @@ fn has_fault_for(promise: Promise, results: &Results) -> bool {
 fn missing_proof(promise: Promise) -> &'static str {
     match promise {
         Promise::Durable => "no conclusive run tested `durable` with a power loss",
+        Promise::Integrity => "no conclusive run tested `integrity` with a bit flip",
         Promise::Linearizable => "no conclusive run tested `linearizable` with a partition",
     }
 }

@@ -21,7 +21,18 @@ pub(super) struct Behavior {
     /// office.
     pub(super) check_quorum: bool,
     pub(super) reports_applied: bool,
+    pub(super) on_damage: OnDamage,
     pub(super) defect: Option<Defect>,
+}
+
+/// What a node does if its data file is damaged when it starts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum OnDamage {
+    Ignores,
+    /// The node exits after this time.
+    Exits(Duration),
+    /// The node deletes the file's content, and can never start again.
+    Breaks,
 }
 
 impl Default for Behavior {
@@ -31,6 +42,7 @@ impl Default for Behavior {
             catch_up: Duration::from_millis(100),
             check_quorum: true,
             reports_applied: true,
+            on_damage: OnDamage::Ignores,
             defect: None,
         }
     }

@@ -12,9 +12,9 @@ use chaos_net::{Counters, Cut, Link, NetError};
 use chaos_protocol::{Answer, ClientError, Request};
 use futures_util::future::BoxFuture;
 use nix::sys::signal::Signal;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep_until};
 
-use super::fake_cluster::{Defect, FakeCluster, Node};
+use super::fake_cluster::{Defect, FakeCluster, Node, OnDamage};
 use crate::NodeId;
 use crate::faults::proxies::{LinkState, Proxies};
 use crate::process::node_process::Exit;
@@ -23,12 +23,18 @@ use crate::process::spawner::Spawner;
 use crate::supervisor::Supervised;
 use crate::system::scripted::probes::{Connector, NodeClient};
 
+/// The content of each node's data file.
+const DATA: &str = "bench-000000ab-0003-1 and enough text to keep the key out of the last write";
+
 /// A node without a process.
 #[derive(Debug)]
 pub(super) struct FakeNode {
     id: NodeId,
     cluster: FakeCluster,
     log: PathBuf,
+    data_file: PathBuf,
+    /// When the node notices that its data file is damaged.
+    exits_at: Option<Instant>,
     /// Set until the supervisor has seen the exit.
     identity: Option<ProcessIdentity>,
     is_frozen: bool,
@@ -37,8 +43,32 @@ pub(super) struct FakeNode {
 }
 
 impl FakeNode {
-    pub(super) fn new(id: NodeId, cluster: FakeCluster, log: PathBuf) -> Self {
-        Self { id, cluster, log, identity: None, is_frozen: false, ending: None, status: None }
+    pub(super) fn new(id: NodeId, cluster: FakeCluster, log: PathBuf, data_dir: &Path) -> Self {
+        let data_file = data_dir.join("keys");
+        std::fs::write(&data_file, DATA).unwrap();
+        Self {
+            id,
+            cluster,
+            log,
+            data_file,
+            exits_at: None,
+            identity: None,
+            is_frozen: false,
+            ending: None,
+            status: None,
+        }
+    }
+
+    /// The time until the starting node exits because of its data file, if it does.
+    fn check_data(&self) -> Option<Duration> {
+        if std::fs::read(&self.data_file).unwrap() == DATA.as_bytes() {
+            return None;
+        }
+        match self.cluster.model().behavior.on_damage {
+            OnDamage::Ignores => None,
+            OnDamage::Exits(after) => Some(after),
+            OnDamage::Breaks => std::fs::write(&self.data_file, "").map(|()| Duration::ZERO).ok(),
+        }
     }
 
     fn update(&self, change: impl FnOnce(&mut Node)) {
@@ -61,6 +91,7 @@ impl Supervised for FakeNode {
             node.is_paused = false;
             node.starts += 1;
         });
+        self.exits_at = self.check_data().map(|after| Instant::now() + after);
         let mut model = self.cluster.model();
         if model.nodes[&self.id.0].starts > 1 {
             model.restarted_at.get_or_insert_with(Instant::now);
@@ -101,7 +132,11 @@ impl Supervised for FakeNode {
 
     fn exit(&mut self) -> BoxFuture<'_, io::Result<Exit>> {
         Box::pin(async {
-            // Only the methods above terminate a node, and they cannot run during this wait.
+            if let Some(exits_at) = self.exits_at.filter(|_| self.status.is_none()) {
+                sleep_until(exits_at).await;
+                self.terminate(1 << 8);
+            }
+            // Otherwise only the methods above terminate a node, and they cannot run meanwhile.
             let Some(status) = self.status.take() else { return pending().await };
             Ok(Exit {
                 id: self.id,

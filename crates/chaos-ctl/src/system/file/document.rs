@@ -79,7 +79,8 @@ pub(crate) struct Document {
     /// append and list. You may add status to either set. Default: `[put, get]`.
     pub(crate) operations: Option<BTreeSet<Operation>>,
     /// The guarantees that decide the verdict. `durable` means that no acknowledged write is lost.
-    /// A violation of any other guarantee is reported, but the run can still pass. Default:
+    /// A violation of an unlisted guarantee is reported, but the run can still pass. `integrity`
+    /// means that the others hold even if a file is damaged, and makes a search flip bits. Default:
     /// `[durable, linearizable]`.
     pub(crate) promises: Option<BTreeSet<Promise>>,
     /// Whether a power loss also undoes the creation, renaming and removal of files whose directory
@@ -279,13 +280,15 @@ pub(crate) enum Promise {
     Durable,
     /// Each operation takes effect atomically between its invocation and its response.
     Linearizable,
+    /// The other guarantees hold even if a bit flips in a node's files.
+    Integrity,
 }
 
 impl Promise {
     /// The check that fails if a system breaks the promise.
     pub(crate) fn check(self) -> CheckId {
         match self {
-            Self::Durable => CheckId::NoWriteLost,
+            Self::Durable | Self::Integrity => CheckId::NoWriteLost,
             Self::Linearizable => CheckId::Linearizable,
         }
     }
