@@ -2,7 +2,8 @@
 
     star.py server   runs a node; with SYNC=no, it never syncs, and with SYNC=ignore, it ignores failed syncs;
                      with BUG=diverge, it reports another state after a restart;
-                     with BUG=unreadable, it cannot read its keys after a restart
+                     with BUG=unreadable, it cannot read its keys after a restart;
+                     with CHECKSUMS=yes, it exits if its log is damaged
     star.py client   the client of a node; BUG selects an error
 """
 
@@ -11,6 +12,7 @@ import os
 import socket
 import sys
 import threading
+import zlib
 from pathlib import Path
 from typing import Any, TextIO
 
@@ -52,7 +54,10 @@ class Store:
         records = path.read_text().split("\0")[0].split("\n")[:-1]
         self.log.truncate(sum(len(line) + 1 for line in records))
         for line in records:
-            self.apply(json.loads(line))
+            write, _, checksum = line.partition("\t")
+            if os.environ.get("CHECKSUMS") and checksum != str(zlib.crc32(write.encode())):
+                sys.exit("the log is damaged")
+            self.apply(json.loads(write))
 
     def apply(self, write: Message) -> None:
         if write["op"] == "put":
@@ -70,7 +75,8 @@ class Store:
                 return {"result": "ok", "values": list(self.values)}
             if self.has_failed:
                 return {"result": "fail", "error": "a sync has failed"}
-            print(json.dumps(request), file=self.log, flush=True)
+            write = json.dumps(request)
+            print(write, zlib.crc32(write.encode()), sep="\t", file=self.log, flush=True)
             try:
                 if os.environ["SYNC"] != "no":
                     os.fsync(self.log.fileno())
