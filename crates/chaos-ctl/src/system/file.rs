@@ -71,7 +71,8 @@ impl SystemFile {
     pub(crate) fn load(name_or_path: &str, set: &[(String, String)]) -> Result<Self, Failure> {
         let path = Path::new(name_or_path);
         let mut system = match BUILTIN.iter().find(|(name, _)| *name == name_or_path) {
-            Some((_, text)) => Self::parse(path, text)?,
+            // The faults of the example file would need more programs than the server.
+            Some((_, text)) => Self { faults: BTreeMap::new(), ..Self::parse(path, text)? },
             None => {
                 let source = Source::read(path).map_err(|error| unreadable(name_or_path, error))?;
                 // The client is next to the file itself, not next to a symbolic link to it.
