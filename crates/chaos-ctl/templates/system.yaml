@@ -39,6 +39,11 @@ operations: [put, get]
 # The system's guarantees. Violations of unlisted guarantees are reported, but do not fail the run.
 promises: [durable, linearizable]
 
+# Your own faults, as scripts with the same variables. A search includes them, and `chaos-ctl run NAME` repeats one.
+# faults:
+#   compact: {run: my-admin --server $HOST:$CLIENT compact, target: leader}
+#   wipe: {run: rm -rf "$DATA", stopped: true, destroys_data: true}
+
 # How long the cluster may take to start, to fail over, and to recover from a fault.
 timeout: 1m
 

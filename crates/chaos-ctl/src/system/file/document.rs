@@ -87,8 +87,8 @@ pub(crate) struct Document {
     /// was not synced. Default: `false`.
     #[serde(default)]
     pub(crate) strict_names: bool,
-    /// A regular expression. A run fails if a line in a node's log matches it, unless the node was
-    /// made to fail by a disk error or a lack of file descriptors. Default: logs are not searched.
+    /// A regular expression. A run fails if a line in a node's log matches it, unless a fault
+    /// allows the node to exit. Default: logs are not searched.
     #[serde(default, deserialize_with = "pattern")]
     #[cfg_attr(test, schemars(with = "Option<String>"))]
     pub(crate) panic: Option<Regex>,
