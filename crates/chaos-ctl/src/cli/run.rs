@@ -227,10 +227,13 @@ fn find(name: &str, system: &SystemFile) -> Result<Scenario, Failure> {
             || known.split('-').any(|part| name.contains(part))
     });
     let similar: Vec<&str> = similar.collect();
-    let hint = if similar.is_empty() {
+    let faults: Vec<&str> = system.faults.keys().map(String::as_str).collect();
+    let hint = if !similar.is_empty() {
+        format!("did you mean {}?", similar.join(" or "))
+    } else if faults.is_empty() {
         "`chaos-ctl list` lists the scenarios; a file name must contain / or .yaml".to_owned()
     } else {
-        format!("did you mean {}?", similar.join(" or "))
+        format!("`chaos-ctl list` lists the scenarios; the system adds {}", faults.join(", "))
     };
     Err(Failure::usage(format!("unknown scenario `{name}`")).hint(hint))
 }

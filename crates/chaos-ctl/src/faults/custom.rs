@@ -91,13 +91,11 @@ impl FaultInjector {
         }
         let custom = fault.custom.clone();
         let current = fault.phase;
+        if matches!(current, Phase::Injecting | Phase::Undoing) {
+            active.record.count("successful scripts", nodes.len() as u64);
+        }
         let (phase, duration) = match current {
-            Phase::Injecting => {
-                self.list.active_mut()[index]
-                    .record
-                    .count("successful scripts", nodes.len() as u64);
-                (Phase::Down, Duration::ZERO)
-            }
+            Phase::Injecting => (Phase::Down, Duration::ZERO),
             Phase::Down if self.is_awaiting_effect(index, now).await => return Ok(false),
             Phase::Down => {
                 if custom.definition.stopped {
@@ -163,7 +161,7 @@ impl FaultInjector {
         let CustomFault { custom, phase, mut scripts } = fault;
         let mut result = Ok(());
         if matches!(phase, Phase::Injecting | Phase::Down) {
-            record.inconclusive_reason = Some("the run ended before the fault".to_owned());
+            record.inconclusive_reason = Some("it did not complete".to_owned());
             if self.is_interrupted {
                 scripts.kill().await;
                 let message = format!("interrupted during the fault {}", custom.name);

@@ -94,6 +94,11 @@ impl FaultInjector {
             return true;
         }
         let mut missing = self.missing();
+        if risks_data {
+            // A node that is still catching up does not have a complete copy.
+            let members = self.supervisor.members().into_iter();
+            missing.extend(members.filter(|id| !self.supervisor.has_rejoined(*id)));
+        }
         match fault {
             // A halves, ring or bridge partition leaves a quorum only if all members are available.
             // A membership change needs a quorum, and takes time.

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fs::OpenOptions;
 use std::io::Write as _;
 use std::path::Path;
+use std::time::SystemTime;
 
 use tokio::task::JoinSet;
 
@@ -76,7 +77,8 @@ fn report(title: &str, completion: Completion, log: &Path) -> Result<(), Failure
     let Completion { error, output } = completion;
     let summary = format!("{title} {}", error.as_deref().unwrap_or("succeeded"));
     let output = String::from_utf8_lossy(&output);
-    let entry = format!("--- {summary}\n{}\n", output.trim_end());
+    let now = humantime::format_rfc3339_millis(SystemTime::now());
+    let entry = format!("--- {now} {summary}\n{}\n", output.trim_end());
     let file = OpenOptions::new().create(true).append(true).open(log);
     if let Err(error) = file.and_then(|mut file| file.write_all(entry.as_bytes())) {
         tracing::warn!(%error, "could not write {}", log.display());

@@ -81,7 +81,7 @@ async fn majority_stays_intact_and_available_until_a_wiped_node_has_caught_up() 
         assert!(seconds_between(&outcome) >= 22, "{outcome:#?}");
     }
     let faults = "kill: {target: 3, downtime: 9s}}, {at: 1s, custom: {name: wipe, target: 2}";
-    assert_eq!(seconds_between(&lab.run_fault(faults).await), 9);
+    assert_eq!(seconds_between(&lab.run_fault(faults).await), 29, "n3 must catch up first");
 
     let outcome = lab.run_fault("custom: {name: wipe, target: '1,2'}").await;
     outcome.assert_verdict(ProgramExit::Inconclusive, "no fault took effect");

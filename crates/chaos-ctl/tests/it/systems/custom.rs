@@ -33,8 +33,8 @@ fn scripts_get_the_variables_and_leave_no_process_or_large_log() {
     assert_output(&printed, &["ok it on n1 leader ran"], &[]);
     let log = lab.read("run/logs/faults.log");
     assert!(log.len() < 100_000);
-    let undo = "/run/n1\n--- on n1, `undo` of the fault it succeeded\nlog\n";
-    assert_output(&log, &["run 1 yes /", undo], &[]);
+    let undo = "on n1, `undo` of the fault it succeeded\nlog\n";
+    assert_output(&log, &["run 1 yes /", "/run/n1\n", undo], &[]);
     assert_no_process_is_left(&lab);
 }
 
