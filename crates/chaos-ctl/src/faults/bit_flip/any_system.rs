@@ -83,13 +83,17 @@ impl FaultInjector {
             if has_exited {
                 let is_restored = restore_latest(bits).map_err(|error| file_error(id, &error))?;
                 let text = if is_restored {
-                    format!(
-                        "{id} detected the damage and exited; it restarts with the bit restored"
-                    )
+                    format!("{id} exited after the flip, and restarts with the bit restored")
                 } else {
                     format!("{id} exited, and stays down: no flipped bit is left to restore")
                 };
                 self.supervisor.journal().record(&Event::note(text));
+                let flips = self.records().filter(|record| {
+                    record.kind == FaultKind::BitFlip && record.nodes.contains(&id)
+                });
+                if let Some(latest) = flips.max_by_key(|record| record.number) {
+                    latest.count("nodes that exited", 1);
+                }
                 if is_restored && self.supervisor.is_down(id) {
                     self.supervisor.start_now(id).await?;
                 }

@@ -47,6 +47,8 @@ pub(super) enum Damage {
 /// Flips a bit in a stopped node's data directory. Returns `None` if it has no data.
 pub(super) fn flip_in(dir: &Path, damage: Damage, seed: u64) -> io::Result<Option<FlippedBit>> {
     let mut random = ChaCha8Rng::seed_from_u64(seed);
+    // The bit is drawn first, so that it does not depend on the data.
+    let any_bit = random.random_range(0..8);
     let mut paths = written_files(dir, UNIX_EPOCH);
     paths.sort();
     for target in TARGETS.iter() {
@@ -64,7 +66,7 @@ pub(super) fn flip_in(dir: &Path, damage: Damage, seed: u64) -> io::Result<Optio
             }
             Damage::Anywhere => {
                 let offsets = (0..bytes.len()).filter(|offset| bytes[*offset] != 0);
-                (offsets.choose(&mut random), random.random_range(0..8))
+                (offsets.choose(&mut random), any_bit)
             }
         };
         let flip = |offset| FlippedBit::flip((*path).clone(), offset as u64, bit);

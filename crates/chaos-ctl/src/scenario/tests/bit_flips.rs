@@ -22,8 +22,9 @@ async fn node_may_detect_the_damage_at_any_time() {
         let faults = format!("{FLIP}}}, {{at: 1m, pause: {{target: 3, for: 100ms}}");
         let outcome = lab(OnDamage::Exits(Duration::from_secs(seconds))).run_fault(&faults).await;
         outcome.assert_pass();
-        let expected = "n2 detected the damage and exited; it restarts with the bit restored";
+        let expected = "n2 exited after the flip, and restarts with the bit restored";
         assert_eq!(outcome.notes(), expected);
+        assert_eq!(outcome.results.faults[0].evidence["nodes that exited"], 1);
     }
 }
 

@@ -80,5 +80,5 @@ fn bit_flip_is_unsafe_without_checksums() {
 
     let system = lab.read("star.yaml").replace("start: exec", "start: CHECKSUMS=yes exec");
     fs::write(lab.cluster.path("star.yaml"), system).unwrap();
-    assert_output(&lab.expect(0, &run), &["n1 detected the damage"], &[]);
+    assert_output(&lab.expect(0, &run), &["n1 exited after the flip"], &[]);
 }
