@@ -159,21 +159,24 @@ impl FaultInjector {
         fault: CustomFault,
     ) -> Result<(), Failure> {
         let CustomFault { custom, phase, mut scripts } = fault;
-        let mut result = Ok(());
+        let mut results = Vec::new();
         if matches!(phase, Phase::Injecting | Phase::Down) {
             record.inconclusive_reason = Some("it did not complete".to_owned());
             if self.is_interrupted {
                 scripts.kill().await;
                 let message = format!("interrupted during the fault {}", custom.name);
-                result = Err(Failure::new(ProgramExit::Interrupted, message));
+                results.push(Err(Failure::new(ProgramExit::Interrupted, message)));
             }
         }
         if phase != Phase::Undoing {
-            result = result.and(self.await_scripts(&mut scripts).await);
+            results.push(self.await_scripts(&mut scripts).await);
             scripts = self.start_undo(&custom, &record.nodes).await?;
         }
-        result = result.and(self.await_scripts(&mut scripts).await);
-        let result = result.map_err(|failure| self.distrust_run(failure));
+        results.push(self.await_scripts(&mut scripts).await);
+        let mut result = Ok(());
+        for failure in results.into_iter().filter_map(Result::err) {
+            result = Err(self.distrust_run(failure));
+        }
 
         let is_restarted = |id| custom.definition.stopped || self.supervisor.is_down(id);
         let unrestarted: Vec<NodeId> =
@@ -217,10 +220,17 @@ impl FaultInjector {
         Ok(())
     }
 
-    /// Records that a script did not finish its work, and returns the same failure.
+    /// Records that a script did not finish its work. Returns all such failures as one, because a
+    /// failed `undo` matters even after another error.
     fn distrust_run(&mut self, failure: Failure) -> Failure {
-        self.script_failure.get_or_insert_with(|| Failure::new(failure.code, &failure.error));
-        failure
+        let (code, message) = match self.script_failure.take() {
+            Some(earlier) => {
+                (earlier.code.max(failure.code), format!("{}; {}", earlier.error, failure.error))
+            }
+            None => (failure.code, failure.error),
+        };
+        self.script_failure = Some(Failure::new(code, &message));
+        Failure::new(code, message)
     }
 }
 

@@ -12,6 +12,7 @@ faults:
   undeclared: {run: break, stopped: true}
   fails: {run: break forget fail, undo: cleanup, stopped: true}
   hangs: {run: hang, undo: cleanup}
+  both-fail: {run: fail, undo: fail}
   bad-undo: {run: limit, undo: fail}
   slow-undo: {run: limit, undo: hang}";
 
@@ -102,6 +103,7 @@ async fn failed_script_is_a_harness_error_whatever_it_has_done() {
     for (name, script, scripts) in [
         ("fails", "run", ["break forget fail 2, up: 1 3", "cleanup 2, up: 1 3"]),
         ("hangs", "run", ["hang 2, up: 1 2 3", "cleanup 2, up: 1 2 3"]),
+        ("both-fail", "undo", ["fail 2, up: 1 2 3", "fail 2, up: 1 2 3"]),
         ("bad-undo", "undo", ["limit 2, up: 1 2 3", "fail 2, up: 1 2 3"]),
     ] {
         let outcome = lab().run_fault(&format!("custom: {{name: {name}, target: 2}}")).await;
@@ -121,6 +123,9 @@ async fn interrupt_runs_every_undo() {
     let undone = outcome.scripts[3..].iter().map(|script| script.split(',').next().unwrap());
     assert_eq!(undone.collect::<Vec<_>>(), ["fail 3", "unlimit 2", "cleanup 1"]);
     assert!(outcome.elapsed < Duration::from_secs(30), "{outcome:#?}");
+    for reason in ["`undo` of the fault bad-undo failed", "interrupted during the fault hangs"] {
+        outcome.assert_verdict(ProgramExit::Usage, reason);
+    }
 }
 
 #[tokio::test(start_paused = true)]
