@@ -5,7 +5,8 @@
 
 use std::fs::File;
 use std::io::{self, Read as _};
-use std::path::Path;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 use std::time::UNIX_EPOCH;
 
@@ -50,6 +51,9 @@ pub(super) fn flip_in(dir: &Path, damage: Damage, seed: u64) -> io::Result<Optio
     // The bit is drawn first, so that it does not depend on the data.
     let any_bit = random.random_range(0..8);
     let mut paths = written_files(dir, UNIX_EPOCH);
+    // A link may lead to a file that the user wants to keep.
+    let is_own = |path: &PathBuf| path.metadata().is_ok_and(|file| file.nlink() == 1);
+    paths.retain(|path| !dir.is_symlink() && is_own(path));
     paths.sort();
     for target in TARGETS.iter() {
         let mut files = Vec::new();
@@ -93,6 +97,7 @@ fn settled_bytes(path: &Path) -> io::Result<Vec<u8>> {
 #[cfg(test)]
 mod tests {
     use std::fs;
+    use std::os::unix::fs::symlink;
 
     use super::*;
 
@@ -135,5 +140,22 @@ mod tests {
             assert!(flip(&all[..1], Damage::Content, seed).is_some());
         }
         assert_eq!(flip(&[b"", &[0; 100]], Damage::Content, 0), None);
+    }
+
+    #[test]
+    fn flip_never_follows_a_link() {
+        let dir = tempfile::tempdir().unwrap();
+        let [outside, data, alias] = ["outside", "data", "alias"].map(|name| dir.path().join(name));
+        fs::create_dir(&outside).unwrap();
+        fs::create_dir(&data).unwrap();
+        fs::write(outside.join("file"), [b'x'; 100]).unwrap();
+        let has_flip = |dir| flip_in(dir, Damage::Content, 0).unwrap().is_some();
+
+        symlink(&outside, &alias).unwrap();
+        symlink(&outside, data.join("directory")).unwrap();
+        symlink(outside.join("file"), data.join("symbolic")).unwrap();
+        assert_eq!([&alias, &data, &outside].map(|dir| has_flip(dir)), [false, false, true]);
+        fs::hard_link(outside.join("file"), data.join("hard")).unwrap();
+        assert!(!has_flip(&data));
     }
 }
