@@ -84,9 +84,13 @@ impl FaultInjector {
         if fault.needs_repair() && !self.supervisor.is_healthy() {
             return false;
         }
-        // A script expects its node to run, or to have been stopped for the script alone.
-        if matches!(fault, Fault::Custom(_)) && !self.supervisor.absent().is_disjoint(victims) {
-            return false;
+        // A script expects its node to serve, or to have been stopped for the script alone.
+        if let Fault::Custom(custom) = fault {
+            let is_starting = victims.iter().any(|id| !self.supervisor.has_rejoined(*id));
+            let is_absent = !self.supervisor.absent().is_disjoint(victims);
+            if is_absent || (is_starting && !custom.definition.stopped) {
+                return false;
+            }
         }
         // No system can survive the loss of a node's data unless a majority remains.
         let risks_data = self.destroys_data(fault) || !self.lacking_data().is_empty();

@@ -152,8 +152,10 @@ impl Scenario {
             let targets = step.sequence().filter_map(|step| step.fault.target());
             let mut named = targets.flat_map(TargetSelector::named).filter(|_| has_fixed_nodes);
             if let Some(id) = named.find(|id| u64::from(self.nodes) < id.0) {
-                let message =
-                    format!("a fault targets {id}, but there are only {} nodes", self.nodes);
+                let message = format!(
+                    "a fault targets {id}, but the cluster has {}",
+                    counted(self.nodes, "node")
+                );
                 return Err(ScenarioError::new(
                     [at, vec![Key(step.fault.kind().name()), Key("target")]].concat(),
                     message,
@@ -247,7 +249,7 @@ mod tests {
             ("at: 10s, ", "at: 10s, after: sync, ", "only allowed in `then`"),
             ("at: 10s, ", "at: 10s, then: [{at: 1s, kill: {}}], ", "cannot have `at`"),
             ("at: 10s, ", "at: 10s, then: [{kill: {target: 8}}], ", "targets n8"),
-            ("target: 3,", "target: 6,", "a fault targets n6, but there are only 5 nodes"),
+            ("target: 3,", "target: 6,", "a fault targets n6, but the cluster has 5 nodes"),
             ("leader: 60, follower: 40", "leader: 60, n7: 40", "a fault targets n7"),
         ];
         for (from, to, message) in cases {

@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
+use raft_console::numbers::counted;
 use raft_console::units::DurationRange;
 use serde::{Deserialize, Serialize};
 
-use super::target::{Target, TargetSelector};
+use super::target::{Choice, Target, TargetSelector, down_max};
+use crate::NodeId;
 
 /// A fault's definition in a system file.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
@@ -36,6 +38,23 @@ impl FaultDefinition {
     /// The default target. It is parsed late, so that its error can name its line.
     pub(crate) fn parse_target(&self) -> Result<Target, String> {
         self.target.as_deref().map_or(Ok(Target::Any), str::parse)
+    }
+
+    /// Checks that the fault can ever hit this target in a cluster of this size.
+    pub(crate) fn check_target(&self, target: &Target, nodes: u16) -> Result<(), String> {
+        let ids: Vec<NodeId> = (1..=nodes.into()).map(NodeId).collect();
+        let choice = Choice { nodes: &ids, leader: ids.first().copied(), turn: 0, random_bits: 0 };
+        let victims = target.resolve(&choice);
+        let is_missing = matches!(target, Target::Nodes(named) if *named != victims);
+        if victims.is_empty() || is_missing {
+            Err(format!("a cluster of {} has no target `{target}`", counted(nodes, "node")))
+        } else if self.destroys_data && nodes < 3 {
+            Err("a system needs three nodes to survive the loss of a node's data".to_owned())
+        } else if self.destroys_data && down_max(ids.len()) < victims.len() {
+            Err("a fault that destroys data must spare a majority of the nodes".to_owned())
+        } else {
+            Ok(())
+        }
     }
 
     pub(crate) fn target(&self) -> TargetSelector {

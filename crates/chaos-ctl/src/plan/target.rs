@@ -63,23 +63,24 @@ impl TargetSelector {
 
     /// Whether the selector can yield this target.
     pub(crate) fn may_be(&self, target: &Target) -> bool {
-        match self {
-            Self::One(one) => one == target,
-            Self::Weighted(weights) => weights.contains_key(target),
-        }
+        self.targets().contains(&target)
     }
 
     /// The node IDs in the targets.
     pub(crate) fn named(&self) -> BTreeSet<NodeId> {
-        let targets: Vec<&Target> = match self {
-            Self::One(target) => vec![target],
-            Self::Weighted(weights) => weights.keys().collect(),
-        };
-        let named = targets.into_iter().filter_map(|target| match target {
+        let named = self.targets().into_iter().filter_map(|target| match target {
             Target::Nodes(nodes) => Some(nodes),
             _ => None,
         });
         named.flatten().copied().collect()
+    }
+
+    /// All targets that the selector lists.
+    pub(crate) fn targets(&self) -> Vec<&Target> {
+        match self {
+            Self::One(target) => vec![target],
+            Self::Weighted(weights) => weights.keys().collect(),
+        }
     }
 
     /// Checks the weights.

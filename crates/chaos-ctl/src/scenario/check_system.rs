@@ -62,6 +62,7 @@ pub(crate) fn scenario(system: &SystemFile) -> Scenario {
 impl Run {
     /// Runs the check and prints a line for each step.
     pub(crate) async fn check_system(self) -> Result<ProgramExit, Failure> {
+        self.system.check_custom_faults(&self.scenario)?;
         let mut started = Box::pin(self.start(&self.scenario)).await?;
         let checked = self.check_steps(&mut started).await;
         let checked = checked.map_err(|failure| check_space(&started.dir).err().unwrap_or(failure));
@@ -180,10 +181,7 @@ fn operations(faults: &FaultInjector) -> String {
 /// Injects a fault, and waits until it has ended and the cluster is healthy.
 async fn inject(faults: &mut FaultInjector, draw: &Draw) -> Result<FaultRecord, Failure> {
     let view = faults.supervisor.observe().await;
-    let nodes = faults.victims(draw, view.leader().map(|(leader, _)| leader));
-    if nodes.is_empty() {
-        return Err(Failure::usage(format!("no node is the target of {}", draw.fault.kind())));
-    }
+    let nodes = faults.victims(draw, faults.supervisor.leader().map(|(leader, _)| leader));
     let record = FaultRecord::new(Some(draw.number), draw.fault.kind(), nodes);
     faults.begin(draw, record, &view).await?;
     let mut end_reason = EndReason::Done;

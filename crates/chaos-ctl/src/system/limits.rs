@@ -41,7 +41,7 @@ impl SystemFile {
     /// Rejects a scenario whose custom faults do not suit this system.
     pub(crate) fn check_custom_faults(&self, scenario: &Scenario) -> Result<(), Failure> {
         for fault in scenario.faults() {
-            let Fault::Custom(Custom { name, .. }) = fault else { continue };
+            let Fault::Custom(Custom { name, target, .. }) = fault else { continue };
             let Some(definition) = self.faults.get(name) else {
                 let known: Vec<&str> = self.faults.keys().map(String::as_str).collect();
                 let hint = match known[..] {
@@ -51,9 +51,10 @@ impl SystemFile {
                 let message = format!("the system {} has no fault `{name}`", self.name);
                 return Err(Failure::usage(message).hint(hint));
             };
-            if definition.destroys_data && scenario.nodes < 3 {
-                let message = format!("{name} destroys a node's data, so it needs three nodes");
-                return Err(Failure::usage(message));
+            for target in target.clone().unwrap_or_else(|| definition.target()).targets() {
+                definition
+                    .check_target(target, scenario.nodes)
+                    .map_err(|reason| Failure::usage(format!("the fault {name}: {reason}")))?;
             }
         }
         Ok(())

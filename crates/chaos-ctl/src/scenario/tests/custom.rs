@@ -37,6 +37,13 @@ async fn script_runs_against_the_live_target_of_its_definition() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn script_waits_until_its_live_node_has_rejoined() {
+    let behavior = Behavior { catch_up: Duration::from_secs(20), ..Behavior::default() };
+    let faults = "kill: {target: 3, downtime: 5s}}, {at: 1s, custom: {name: admin, target: 3}";
+    assert_eq!(seconds_between(&Lab { behavior, ..lab() }.run_fault(faults).await), 25);
+}
+
+#[tokio::test(start_paused = true)]
 async fn undo_follows_the_duration_or_the_end_condition() {
     let outcome = lab().run_fault("custom: {name: limit, target: 2, for: 10s}").await;
     outcome.assert_pass();

@@ -304,7 +304,10 @@ fn invalid_fault_is_rejected_with_its_line() {
         ("it", "run: a\n    may_exit: true", 3, "needs an `undo` script"),
         ("it", "run: a\n    destroys_data: true", 3, "add `stopped: true`"),
         ("it", &format!("{WIPES}\n    target: all"), 5, "must spare a majority"),
-        ("it", &format!("{WIPES}\nnodes: 2"), 4, "needs three nodes"),
+        ("it", &format!("{WIPES}\nnodes: 2"), 2, "needs three nodes"),
+        ("it", &format!("{WIPES}\n    target: 1,2\nnodes: 4"), 5, "must spare a majority"),
+        ("it", "run: a\n    target: 1,4\nnodes: 3", 3, "3 nodes has no target"),
+        ("it", "run: a\n    target: follower\nnodes: 1", 3, "1 node has no target"),
     ] {
         let head = "version: 1\nname: it\nports: [A]\nstart: a\nclient: b\nfaults:\n";
         let error = parse(&format!("{head}  {name}:\n    {body}\n")).unwrap_err();

@@ -8,8 +8,8 @@ use raft_console::yaml::{ConfigError, Source};
 use serde::de::Visitor;
 use serde::{Deserialize, Deserializer};
 
-use super::{Document, check_name};
-use crate::plan::{BUILTINS, FaultDefinition, Target};
+use super::{Document, NODES_MAX, check_name};
+use crate::plan::{BUILTINS, FaultDefinition};
 
 /// The names of fault types are interned, and their number is limited.
 const FAULTS_MAX: usize = 100;
@@ -30,20 +30,17 @@ impl Document {
 
     /// The error names the key at fault.
     fn check_fault(&self, fault: &FaultDefinition) -> Result<(), (&'static str, String)> {
-        let target = fault.parse_target().map_err(|message| ("target", message))?;
-        let hits_majority = matches!(target, Target::All | Target::Majority);
-        let (key, message) = if fault.may_exit && fault.undo.is_none() {
-            ("may_exit", "`may_exit` needs an `undo` script that lets the node start again")
-        } else if fault.destroys_data && !fault.stopped {
-            ("destroys_data", "a running node can hide the loss of its data: add `stopped: true`")
-        } else if fault.destroys_data && self.nodes.is_some_and(|nodes| nodes < 3) {
-            ("destroys_data", "a system needs three nodes to survive the loss of a node's data")
-        } else if fault.destroys_data && hits_majority {
-            ("target", "a fault that destroys data must spare a majority of the nodes")
-        } else {
-            return Ok(());
-        };
-        Err((key, message.to_owned()))
+        if fault.may_exit && fault.undo.is_none() {
+            let message = "`may_exit` needs an `undo` script that lets the node start again";
+            return Err(("may_exit", message.to_owned()));
+        }
+        if fault.destroys_data && !fault.stopped {
+            let message = "a running node can hide the loss of its data: add `stopped: true`";
+            return Err(("destroys_data", message.to_owned()));
+        }
+        let nodes = self.nodes.unwrap_or(NODES_MAX);
+        let checked = fault.parse_target().and_then(|target| fault.check_target(&target, nodes));
+        checked.map_err(|message| ("target", message))
     }
 }
 
