@@ -6,7 +6,8 @@ use super::*;
 const FLIP: &str = "bit_flip: {target: 2}";
 
 fn lab(on_damage: OnDamage) -> Lab {
-    Lab::with(Behavior { on_damage, ..Behavior::default() })
+    let system = "operations: [put, get, status]\ntimeout: 30s";
+    Lab { system, ..Lab::with(Behavior { on_damage, ..Behavior::default() }) }
 }
 
 #[tokio::test(start_paused = true)]
@@ -18,8 +19,8 @@ async fn flip_names_its_position() {
 
 #[tokio::test(start_paused = true)]
 async fn node_may_detect_the_damage_at_any_time() {
-    for seconds in [0, 30] {
-        let faults = format!("{FLIP}}}, {{at: 1m, pause: {{target: 3, for: 100ms}}");
+    for seconds in [0, 15] {
+        let faults = format!("{FLIP}}}, {{at: 20s, pause: {{target: 3, for: 100ms}}");
         let outcome = lab(OnDamage::Exits(Duration::from_secs(seconds))).run_fault(&faults).await;
         outcome.assert_pass();
         let expected = "n2 exited after the flip, and restarts with the bit restored";

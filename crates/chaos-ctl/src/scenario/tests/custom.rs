@@ -3,6 +3,7 @@
 use super::*;
 
 const SYSTEM: &str = "operations: [put, get, status]
+timeout: 30s
 faults:
   admin: {run: admin, target: leader}
   limit: {run: limit, undo: unlimit}
@@ -38,9 +39,9 @@ async fn script_runs_against_the_live_target_of_its_definition() {
 
 #[tokio::test(start_paused = true)]
 async fn script_waits_until_its_live_node_has_rejoined() {
-    let behavior = Behavior { catch_up: Duration::from_secs(20), ..Behavior::default() };
+    let behavior = Behavior { catch_up: Duration::from_secs(6), ..Behavior::default() };
     let faults = "kill: {target: 3, downtime: 5s}}, {at: 1s, custom: {name: admin, target: 3}";
-    assert_eq!(seconds_between(&Lab { behavior, ..lab() }.run_fault(faults).await), 25);
+    assert_eq!(seconds_between(&Lab { behavior, ..lab() }.run_fault(faults).await), 11);
 }
 
 #[tokio::test(start_paused = true)]
@@ -60,11 +61,11 @@ async fn undo_follows_the_duration_or_the_end_condition() {
 
 #[tokio::test(start_paused = true)]
 async fn stopped_node_rejoins_between_its_scripts() {
-    let behavior = Behavior { catch_up: Duration::from_secs(20), ..Behavior::default() };
+    let behavior = Behavior { catch_up: Duration::from_secs(6), ..Behavior::default() };
     let outcome = Lab { behavior, ..lab() }.run_fault("custom: {name: upgrade, target: 2}").await;
     outcome.assert_pass();
     assert_eq!(outcome.scripts, ["upgrade 2, up: 1 3", "downgrade 2, up: 1 3"]);
-    assert!(outcome.fault_seconds()[0] >= 24, "{outcome:#?}");
+    assert!(outcome.fault_seconds()[0] >= 10, "{outcome:#?}");
 }
 
 #[tokio::test(start_paused = true)]
@@ -80,16 +81,16 @@ async fn node_may_refuse_to_start_only_if_the_fault_says_so() {
 
 #[tokio::test(start_paused = true)]
 async fn majority_stays_intact_and_available_until_a_wiped_node_has_caught_up() {
-    let behavior = Behavior { catch_up: Duration::from_secs(20), ..Behavior::default() };
+    let behavior = Behavior { catch_up: Duration::from_secs(6), ..Behavior::default() };
     let lab = Lab { behavior, ..lab() };
     for second in ["custom: {name: wipe, target: 3}", "kill: {target: 3}", "partition: {for: 1s}"] {
         let faults = format!("custom: {{name: wipe, target: 2}}}}, {{at: 1s, {second}");
         let outcome = lab.run_fault(&faults).await;
         outcome.assert_pass();
-        assert!(seconds_between(&outcome) >= 22, "{outcome:#?}");
+        assert!(seconds_between(&outcome) >= 8, "{outcome:#?}");
     }
     let faults = "kill: {target: 3, downtime: 9s}}, {at: 1s, custom: {name: wipe, target: 2}";
-    assert_eq!(seconds_between(&lab.run_fault(faults).await), 29, "n3 must catch up first");
+    assert_eq!(seconds_between(&lab.run_fault(faults).await), 15, "n3 must catch up first");
 
     let outcome = lab.run_fault("custom: {name: wipe, target: '1,2'}").await;
     outcome.assert_verdict(ProgramExit::Inconclusive, "no fault took effect");
@@ -98,11 +99,11 @@ async fn majority_stays_intact_and_available_until_a_wiped_node_has_caught_up() 
 
 #[tokio::test(start_paused = true)]
 async fn wiped_leader_stays_down_until_its_successor_serves_even_in_a_sequence() {
-    let behavior = Behavior { failover: Duration::from_secs(40), ..Behavior::default() };
+    let behavior = Behavior { failover: Duration::from_secs(15), ..Behavior::default() };
     let sequence = "custom: {name: wipe, target: leader}, then: [{custom: {name: limit}}]";
     let outcome = Lab { behavior, ..lab() }.run_fault(sequence).await;
     outcome.assert_pass();
-    assert!(outcome.fault_seconds()[0] >= 40, "{outcome:#?}");
+    assert!(outcome.fault_seconds()[0] >= 15, "{outcome:#?}");
 }
 
 #[tokio::test(start_paused = true)]

@@ -54,7 +54,7 @@ async fn majority_that_never_fails_over_is_a_failure_the_second_time() {
 
 #[tokio::test(start_paused = true)]
 async fn every_fault_that_takes_the_leader_lasts_until_a_slow_failover() {
-    let lab = failing_over_in(30);
+    let lab = failing_over_in(10);
     for fault in [
         "kill: {target: leader, downtime: 1s}",
         "pause: {target: leader, for: 1s}",
@@ -66,7 +66,7 @@ async fn every_fault_that_takes_the_leader_lasts_until_a_slow_failover() {
         let outcome = lab.run_fault(fault).await;
         outcome.assert_pass();
         assert_eq!(outcome.leader_changes(), 1, "{fault}");
-        assert!((30..=32).contains(&outcome.fault_seconds()[0]), "{outcome:#?}");
+        assert!((10..=12).contains(&outcome.fault_seconds()[0]), "{outcome:#?}");
     }
 }
 
@@ -95,8 +95,7 @@ async fn overlapping_faults_wait_for_a_slow_failover() {
 
 #[tokio::test(start_paused = true)]
 async fn sequence_follows_several_slow_failovers() {
-    let lab = Lab { system: "operations: [put, get, status]\ntimeout: 3m", ..failing_over_in(40) };
-    let outcome = lab.run_builtin("old-entries", 1).await;
+    let outcome = failing_over_in(12).run_builtin("old-entries", 1).await;
     outcome.assert_pass();
     assert_eq!((outcome.results.faults.len(), outcome.leader_changes()), (4, 3));
 }

@@ -146,7 +146,11 @@ fn client_that_reports_timeouts_as_failures_is_blamed() {
 fn scenario_without_a_possible_fault_does_not_start() {
     let Some(lab) = Lab::new(&[]) else { return };
     let printed = lab.expect(10, &["run", "clock-jumps", "--system", "star.yaml", "--dir", "run"]);
-    assert_output(&printed, &["no fault of clock-jumps can be injected", "only for raft-server"], &[]);
+    assert_output(
+        &printed,
+        &["no fault of clock-jumps can be injected", "only for raft-server"],
+        &[],
+    );
     assert!(!lab.cluster.path("run").exists());
 }
 
