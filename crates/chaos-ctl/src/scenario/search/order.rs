@@ -218,7 +218,7 @@ fn has_sequence(scenario: &Scenario) -> bool {
 fn is_timing_sensitive(scenario: &Scenario) -> bool {
     let holds =
         |fault: &Fault| matches!(fault, Fault::Link(links) if links.hold.or(links.lag).is_some());
-    // A custom fault may be, and only one scenario tests it.
+    // The timing of a custom fault is unknown, and no other scenario injects it.
     let is_custom = |fault: &Fault| matches!(fault, Fault::Custom(_));
     has_sequence(scenario) || scenario.faults().any(|fault| holds(fault) || is_custom(fault))
 }
