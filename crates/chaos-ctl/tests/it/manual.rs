@@ -48,10 +48,10 @@ fn links_resolve_and_generated_text_is_up_to_date() {
     let server = built("raft-server");
     built("raft-client");
     let bin = server.parent().unwrap();
-    let scripts = root().join("scripts");
+    let scripts = root().join("scripts/docs");
     let script = [
-        format!("set -e; '{}/check_links.py'", scripts.display()),
-        format!("'{}/write_reference.py' --check '{}'", scripts.display(), bin.display()),
+        format!("set -e; '{}/check-links'", scripts.display()),
+        format!("'{}/write-reference' --check '{}'", scripts.display(), bin.display()),
     ];
     bash(&cluster, bin, &script);
 }
