@@ -1,5 +1,5 @@
 # A three-node cluster for Kubernetes 1.28 or later. See docs/guides/helm.md.
-# Generated from the Helm chart by scripts/check-chart --write.
+# Generated from the Helm chart by scripts/release/check-chart --write.
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -1,5 +1,5 @@
 # The workload for these Chaos Mesh faults.
-# Generated from the Helm chart by scripts/check-chart --write.
+# Generated from the Helm chart by scripts/release/check-chart --write.
 ---
 # Writes keys, reads them all back, and deletes them. The job fails if the cluster has lost an acknowledged write or applied one twice.
 apiVersion: batch/v1

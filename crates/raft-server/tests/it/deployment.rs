@@ -83,7 +83,7 @@ fn the_image_is_complete() {
     let dir = tempfile::tempdir().unwrap();
     let archive = dir.path().join("image.tar");
     let image = |binary: &str| {
-        let mut command = Command::new(root().join("scripts/image"));
+        let mut command = Command::new(root().join("scripts/release/image"));
         command.arg(&archive).args(["raft:test", binary]).output().unwrap()
     };
     let rejected = image(env!("CARGO_BIN_EXE_raft-server"));

@@ -1,6 +1,6 @@
 //! Uses the public items of all releases as an outside program would. It only has to compile.
 //!
-//! `scripts/public_items.py CHECKOUT` adds the items of a release. Nothing else changes this file. An
+//! `scripts/release/public-items CHECKOUT` adds the items of a release. Nothing else changes this file. An
 //! error here means that programs written for a release no longer compile.
 
 #![cfg_attr(rustfmt, rustfmt::skip)]
