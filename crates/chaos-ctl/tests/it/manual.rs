@@ -12,7 +12,7 @@ use super::no_file::default_ports;
 use super::readme::commands;
 use super::support::intercepts_disks;
 
-/// A systemd stub for the guides. `scripts/try_guides.py` runs them with the real systemd.
+/// A systemd stub for the guides. `scripts/trials/try-guides` runs them with the real systemd.
 const SYSTEMD: &str = r#"
 set -eu
 stop() {

@@ -77,7 +77,7 @@ fn the_cluster_file_for_kubernetes_is_valid() {
 }
 
 /// The image contains the binaries, and each reference points to an existing file with the correct
-/// checksum. `scripts/try-packages` also runs the binaries.
+/// checksum. `scripts/trials/try-packages` also runs the binaries.
 #[test]
 fn the_image_is_complete() {
     let dir = tempfile::tempdir().unwrap();

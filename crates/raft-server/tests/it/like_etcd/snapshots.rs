@@ -92,7 +92,7 @@ impl Hosts {
         String::from_utf8(output.stdout).unwrap()
     }
 
-    /// Stands in for `systemctl`. `scripts/try_guides.py` runs the guide with real services.
+    /// Stands in for `systemctl`. `scripts/trials/try-guides` runs the guide with real services.
     fn start(&mut self, host: u64, line: &str) {
         let shell = self.shell(host, &format!("exec {line}"));
         self.cluster.run(host, shell);

@@ -4,7 +4,7 @@ import re
 import textwrap
 from pathlib import Path
 
-GUIDES = Path(__file__).resolve().parents[2] / "docs/guides"
+GUIDES = Path(__file__).resolve().parents[3] / "docs/guides"
 
 
 class Section:
