@@ -23,6 +23,7 @@ from multiprocessing.process import BaseProcess
 from pathlib import Path
 
 sys.dont_write_bytecode = True
+sys.path.insert(0, str(Path(__file__).resolve().parent / "trials"))
 try:
     from memory.cluster import Machine, default_group, limit_memory
     from memory.trial import Trial
