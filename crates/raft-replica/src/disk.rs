@@ -168,9 +168,7 @@ pub struct DirUser {
     pub pid: Option<u32>,
 }
 
-struct RealLock {
-    _dir: File,
-}
+struct RealLock(File);
 
 impl Disk for RealDisk {
     fn create_dir(&self, dir: &Path) -> io::Result<()> {
@@ -245,7 +243,7 @@ impl ReadOnlyDisk {
     pub fn hold(dir: &Path) -> Result<Box<dyn DirLock>, LockError> {
         let locked = File::open(dir).during("open", dir)?;
         match locked.try_lock() {
-            Ok(()) => Ok(Box::new(RealLock { _dir: locked })),
+            Ok(()) => Ok(Box::new(RealLock(locked))),
             Err(TryLockError::WouldBlock) => {
                 Err(LockError::Held { dir: dir.into(), pid: read_holder_pid(&dir.join(LOCK_FILE)) })
             }
@@ -257,7 +255,8 @@ impl ReadOnlyDisk {
     pub fn user(dir: &Path) -> Result<Option<DirUser>, DiskError> {
         // Test for a holder by briefly taking a shared lock, which does not conflict with other
         // processes doing the same test.
-        match File::open(dir).during("open", dir)?.try_lock_shared() {
+        let lock = RealLock(File::open(dir).during("open", dir)?);
+        match lock.0.try_lock_shared() {
             Ok(()) => Ok(None),
             Err(TryLockError::WouldBlock) => {
                 Ok(Some(DirUser { pid: read_holder_pid(&dir.join(LOCK_FILE)) }))
@@ -336,6 +335,14 @@ fn read_holder_pid(path: &Path) -> Option<u32> {
 }
 
 impl DirLock for RealLock {}
+
+impl Drop for RealLock {
+    /// Closing the file is not enough: a child that another thread is spawning holds a copy of the
+    /// descriptor until it calls `exec`, and the lock would last as long.
+    fn drop(&mut self) {
+        self.0.unlock().unwrap_or(());
+    }
+}
 
 /// Lists a directory without `lost+found`, which every new file system contains: the directory may
 /// be the mount point of a disk.
@@ -465,6 +472,17 @@ mod tests {
         assert!(error.ends_with("is in use by another process"), "{error}");
         assert_eq!(fs::read_to_string(dir.path().join(LOCK_FILE)).unwrap(), text);
         drop(held);
+        RealDisk.lock(dir.path()).unwrap();
+    }
+
+    /// A child process holds a copy of every descriptor until it calls `exec`.
+    #[test]
+    fn a_copy_of_its_descriptor_does_not_prolong_a_lock() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = File::open(dir.path()).unwrap();
+        let _inherited = file.try_clone().unwrap();
+        file.try_lock().unwrap();
+        drop(RealLock(file));
         RealDisk.lock(dir.path()).unwrap();
     }
 
