@@ -1,6 +1,6 @@
-//! Three nodes in one process: a raft-core driver with in-memory disks and network. The example
-//! writes, kills the leader, writes again, restarts the killed node from its disk, reads, and
-//! prints each step: `cargo run -p raft-core --example three_nodes`.
+//! Three nodes in one process: a raft-core application with in-memory disks and network. The
+//! example writes, kills the leader, writes again, restarts the killed node from its disk, reads,
+//! and prints each step: `cargo run -p raft-core --example three_nodes`.
 #![expect(clippy::print_stdout, reason = "the example prints each step")]
 
 use std::collections::{BTreeMap, VecDeque};

@@ -2,7 +2,7 @@
 //!
 //! An announcement is a heartbeat in the current round. It is sent after the round's first
 //! heartbeat, so its response cannot confirm a read too early. It does not change the protocol
-//! state, and the driver decides when it is worth a message.
+//! state, and the application decides when it is worth a message.
 //!
 //! A follower can also learn of a commit from the leader's response to a forwarded write.
 

@@ -1,7 +1,7 @@
 //! The binary encoding of entries, messages, inputs and related types.
 //!
 //! Entries use the same encoding on disk and on the wire, so each entry is encoded once. The rest
-//! is for recordings (see [`crate::record`]), and for drivers without their own encoding. All
+//! is for recordings (see [`crate::record`]), and for applications without their own encoding. All
 //! numbers are little-endian. The decoders treat their input as untrusted: they return `None` for
 //! invalid bytes, and their allocations are bounded by the input length, whatever counts it claims.
 //!

@@ -11,7 +11,8 @@ use crate::types::{
     Entry, HardState, Incarnation, Index, LogId, NodeId, SnapshotMeta, Term, Token,
 };
 
-/// The work that the driver must do. Processing the fields from top to bottom is always correct.
+/// The work that the application must do. Processing the fields from top to bottom is always
+/// correct.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Effects {
     /// Messages that do not depend on this node's disk (a leader's appends, heartbeats and their

@@ -4,7 +4,7 @@
 //! once an entry is applied here and durable everywhere, only a new member can need it. The log
 //! then keeps just its term and size. The WAL is unaffected.
 //!
-//! A peer that needs an evicted entry waits for a snapshot that covers it, or until the driver
+//! A peer that needs an evicted entry waits for a snapshot that covers it, or until the application
 //! restores the entry from the WAL. Evicting too much therefore costs time, but is never unsafe.
 //!
 //! The leader tells its followers how far to evict, so that any successor still has the entries for

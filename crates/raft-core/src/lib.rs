@@ -33,7 +33,7 @@
 //! The implementation follows Ongaro and Ousterhout, "In Search of an Understandable Consensus
 //! Algorithm" (cited as §n), and Ongaro's dissertation.
 //!
-//! # The driver's duties
+//! # The application's duties
 //!
 //! 1. Create a [`Node`] with [`Node::restore`] from its on-disk state, all of which must be
 //!    durable.
@@ -52,9 +52,9 @@
 //!    `snapshots`.
 //! 10. Step [`Input::Tick`] no later than [`Node::next_deadline`].
 //!
-//! `examples/three_nodes.rs` does all of this, except snapshots, in about 150 lines. A driver may
-//! also step [`Input::PeerDown`] when a peer's process is known to have exited, and record the run
-//! (see [`record`]).
+//! `examples/three_nodes.rs` does all of this, except snapshots, in about 150 lines. An application
+//! may also step [`Input::PeerDown`] when a peer's process is known to have exited, and record the
+//! run (see [`record`]).
 //!
 //! # Features
 //!
@@ -93,8 +93,8 @@
 //!   members bootstrap a new cluster.
 //! * A new member with an empty disk must be created without a bootstrap membership. Otherwise, it
 //!   would consider itself an initial member.
-//! * The log since the last snapshot is kept in memory. A driver that never takes snapshots runs
-//!   out of memory.
+//! * The log since the last snapshot is kept in memory. An application that never takes snapshots
+//!   runs out of memory.
 //! * If no node detects that the leader's process has exited, failover takes an election timeout.
 //! * Lease-based reads are not supported, because leases depend on clocks. A read takes one
 //!   heartbeat round, which all pending reads share.
@@ -102,11 +102,11 @@
 //! # Stability
 //!
 //! [`Input`], [`Effects`], [`Body`], [`SnapshotCommand`] and [`Refusal`] are deliberately
-//! exhaustive: a driver that ignored a new variant or field would be incorrect, and should fail to
-//! compile. Extending them therefore requires a new major version. [`Event`] and [`DropReason`] are
-//! informational, and may gain variants at any time, as may the errors. Create a [`Config`] with
-//! [`Config::new`] and change its fields. The message encoding and the text formatting of values
-//! may change in any version.
+//! exhaustive: an application that ignored a new variant or field would be incorrect, and should
+//! fail to compile. Extending them therefore requires a new major version. [`Event`] and
+//! [`DropReason`] are informational, and may gain variants at any time, as may the errors. Create a
+//! [`Config`] with [`Config::new`] and change its fields. The message encoding and the text
+//! formatting of values may change in any version.
 #![no_std]
 #![deny(clippy::wildcard_enum_match_arm, clippy::indexing_slicing, clippy::as_conversions)]
 #![cfg_attr(test, expect(clippy::as_conversions, reason = "tests may be brief"))]

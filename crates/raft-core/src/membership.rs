@@ -38,7 +38,7 @@ pub struct Member {
     /// The membership entry: the log entry that added the member, or zero for an initial member. An
     /// ID that is removed and re-added is a different member.
     pub since: LogId,
-    /// The member's address, in a driver-defined format. Opaque to the core.
+    /// The member's address, in an application-defined format. Opaque to the core.
     pub contact: Bytes,
 }
 

@@ -187,8 +187,8 @@ pub struct SnapshotChunk {
     pub offset: u64,
     /// The chunk data.
     pub data: Bytes,
-    /// The CRC32C of `data`. The sending driver computes it, and the receiving driver verifies it.
-    /// The core only passes it through.
+    /// The CRC32C of `data`. The sending application computes it, and the receiving application
+    /// verifies it. The core only passes it through.
     pub checksum: u32,
     /// The leader's current incarnation table, not the one as of the snapshot.
     pub met: BTreeMap<MemberId, Incarnation>,

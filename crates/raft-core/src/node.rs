@@ -1,7 +1,7 @@
 //! A member's Raft state machine.
 //!
 //! A [`Node`] is a pure function of its inputs. [`Node::step`] takes a message, a request, a tick
-//! or a write completion, and changes only the node. Effects accumulate until the driver takes
+//! or a write completion, and changes only the node. Effects accumulate until the application takes
 //! them, so several inputs can be batched into one write and one message per peer. This module
 //! handles terms and roles, and dispatches each message to the election, replication, read,
 //! membership or snapshot module.
@@ -183,8 +183,8 @@ impl Node {
         Ok(node)
     }
 
-    /// Processes an input. Never fails or blocks. The resulting effects accumulate until the driver
-    /// takes them.
+    /// Processes an input. Never fails or blocks. The resulting effects accumulate until the
+    /// application takes them.
     pub fn step(&mut self, now: Instant, input: Input) {
         self.now = self.now.max(now);
         if self.failed {
@@ -228,8 +228,8 @@ impl Node {
         }
     }
 
-    /// Takes the effects accumulated since the last call. A driver may batch many inputs first.
-    /// They then share one write, one message per peer and one heartbeat round.
+    /// Takes the effects accumulated since the last call. An application may batch many inputs
+    /// first. They then share one write, one message per peer and one heartbeat round.
     pub fn take_effects(&mut self) -> Effects {
         let mut effects = Effects::default();
         self.take_effects_into(&mut effects);
@@ -262,7 +262,7 @@ impl Node {
         self.now
     }
 
-    /// The time by which the driver must step the node again.
+    /// The time by which the application must step the node again.
     pub fn next_deadline(&self) -> Instant {
         if self.failed {
             return Instant(u64::MAX);

@@ -8,11 +8,11 @@
 //!
 //! 1. [`ProcessFence::begin`] accepts a process at the member's expected address, if no other
 //!    process is active for the member.
-//! 2. Otherwise, the driver probes the member's address, and [`ProcessFence::settle`] decides. The
-//!    process that responds there is the member. A restarted node thus does not have to wait for
-//!    its peers to notice that its old streams are broken.
-//! 3. The driver calls [`ProcessFence::may_speak`] before each message, to fence off a superseded
-//!    process.
+//! 2. Otherwise, the application probes the member's address, and [`ProcessFence::settle`] decides.
+//!    The process that responds there is the member. A restarted node thus does not have to wait
+//!    for its peers to notice that its old streams are broken.
+//! 3. The application calls [`ProcessFence::may_speak`] before each message, to fence off a
+//!    superseded process.
 
 use alloc::collections::BTreeMap;
 
@@ -48,19 +48,19 @@ pub enum Place {
 pub enum Opening {
     /// The process is accepted.
     Heard,
-    /// The driver must probe the member's address, and call [`ProcessFence::settle`].
+    /// The application must probe the member's address, and call [`ProcessFence::settle`].
     Ask,
 }
 
-/// The decision on a stream after the driver has probed the member's address.
+/// The decision on a stream after the application has probed the member's address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
     /// The process is accepted, and supersedes any other.
     Heard,
-    /// Another process is active for the member. The driver must reject the stream.
+    /// Another process is active for the member. The application must reject the stream.
     InUse,
     /// The member is not at its expected address: either it has moved, or this process is using a
-    /// cloned data directory. The driver must reject the stream.
+    /// cloned data directory. The application must reject the stream.
     Misplaced,
 }
 
@@ -78,8 +78,8 @@ struct Heard {
 }
 
 impl ProcessFence {
-    /// Checks a process that opens a stream. If the result is [`Opening::Heard`], the driver must
-    /// call [`ProcessFence::end`] when the stream closes.
+    /// Checks a process that opens a stream. If the result is [`Opening::Heard`], the application
+    /// must call [`ProcessFence::end`] when the stream closes.
     pub fn begin(&mut self, peer: Speaker, place: Place) -> Opening {
         let is_unclaimed = self.process_of(peer).is_none_or(|process| process == peer.process);
         if is_unclaimed && place == Place::Expected {
@@ -92,8 +92,8 @@ impl ProcessFence {
 
     /// Decides on a stream after [`ProcessFence::begin`] returned [`Opening::Ask`]. `answers` is
     /// the process that responded at the member's address with its ID and incarnation, if any. If
-    /// the result is [`Verdict::Heard`], the driver must call [`ProcessFence::end`] when the stream
-    /// closes.
+    /// the result is [`Verdict::Heard`], the application must call [`ProcessFence::end`] when the
+    /// stream closes.
     pub fn settle(&mut self, peer: Speaker, place: Place, answers: Option<ProcessId>) -> Verdict {
         // If the probe failed, an open stream shows that the other process is alive.
         let active = answers.or_else(|| self.process_of(peer));

@@ -51,7 +51,7 @@ use crate::types::{Entry, Index, Instant, Term};
 const FORMAT: u32 = 5;
 
 /// The number of turns between full state digests, which exclude the log entries. A turn ends each
-/// time the driver takes the node's effects.
+/// time the application takes the node's effects.
 const TURNS_BETWEEN_STATES: u64 = 1024;
 
 /// The destination of a recording. It is called on every step, so it should buffer the bytes, and
@@ -91,7 +91,7 @@ impl<S: Sink + ?Sized> Sink for alloc::sync::Arc<S> {
     }
 }
 
-/// Records a node's inputs, for drivers that call the node directly. [`Recorded`] does this
+/// Records a node's inputs, for applications that call the node directly. [`Recorded`] does this
 /// automatically.
 pub struct Recorder<S: Sink> {
     sink: S,
@@ -213,7 +213,7 @@ impl<S: Sink> Recorded<S> {
         self.node.learn_commit(index, term);
     }
 
-    /// Frees the applied entries up to `index`. From then on, the driver must build a snapshot
+    /// Frees the applied entries up to `index`. From then on, the application must build a snapshot
     /// whenever [`Node::peer_needs_new_snapshot`]. Internal.
     #[doc(hidden)]
     pub fn evict(&mut self, index: Index) {

@@ -44,7 +44,7 @@ pub struct LogId {
     pub index: Index,
 }
 
-/// A point on the driver's monotonic clock, in microseconds since an arbitrary epoch.
+/// A point on the application's monotonic clock, in microseconds since an arbitrary epoch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Instant(pub u64);
 

@@ -1,8 +1,8 @@
 //! etcd's v3 API on top of the key-value store. This crate is internal to the project.
 //!
 //! The crate holds everything that exists only for etcd compatibility. It is independent of the
-//! driver and a node's files: the server implements [`Node`], and the tests use an in-memory node.
-//! The store in `raft-kv` determines all responses.
+//! event loop and a node's files: the server implements [`Node`], and the tests use an in-memory
+//! node. The store in `raft-kv` determines all responses.
 
 #![doc(hidden)]
 

@@ -30,7 +30,7 @@ pub(crate) use self::service::WatchService;
 use crate::errors::etcd_error;
 use crate::{Backend, NodeError, Settings};
 
-/// The watchers' time slice on the driver thread.
+/// The watchers' time slice on the event loop's thread.
 const TIME_SLICE: Duration = Duration::from_millis(1);
 
 /// The delay before retrying a failed store inspection.

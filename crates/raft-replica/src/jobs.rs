@@ -277,14 +277,14 @@ impl<S: StateMachine> SnapshotDone<S> {
     }
 
     /// The OS error, if the disk was full. The replica backs off before building another snapshot,
-    /// but peers retry immediately. The driver should therefore delay passing this result to the
-    /// replica.
+    /// but peers retry immediately. The event loop should therefore delay passing this result to
+    /// the replica.
     pub fn full(&self) -> Option<&DiskError> {
         let Done::Full { error, .. } = &self.0 else { return None };
         Some(error)
     }
 
-    /// Whether the driver should delay this result, because a peer would retry immediately.
+    /// Whether the event loop should delay this result, because a peer would retry immediately.
     /// Internal.
     #[doc(hidden)]
     pub fn needs_backoff(&self) -> bool {

@@ -1,16 +1,16 @@
 //! One replica: consensus, write-ahead log, snapshots, client sessions and a state machine.
 //!
 //! This crate decides which data must be durable before a message is sent. [`open()`] opens a data
-//! directory and returns a [`Replica`], its [`Wal`] and its [`SnapshotStore`]. A driver calls all
-//! three, passes results between them, and supplies the time and peer messages:
+//! directory and returns a [`Replica`], its [`Wal`] and its [`SnapshotStore`]. An event loop calls
+//! all three, passes results between them, and supplies the time and peer messages:
 //!
-//! * [`Replica::take`] returns a [`Turn`], the output of one event-loop iteration. The driver sends
-//!   its messages immediately and hands its *persist* (the data to make durable) to the WAL.
+//! * [`Replica::take`] returns a [`Turn`], the output of one event-loop iteration. The event loop
+//!   sends its messages immediately and hands its *persist* (the data to make durable) to the WAL.
 //! * [`Wal::run`] makes any number of persists durable with one write and one fsync (group commit).
-//!   It returns the messages that were waiting for the fsync. The driver then calls
+//!   It returns the messages that were waiting for the fsync. The event loop then calls
 //!   [`Replica::persisted`].
 //! * [`SnapshotStore`] runs the snapshot jobs in order, concurrently with the WAL. After each job,
-//!   the driver calls [`Replica::snapshot_done`].
+//!   the event loop calls [`Replica::snapshot_done`].
 //! * Any WAL or snapshot store error is fatal: the node must not acknowledge anything after it, and
 //!   the process exits. An unreadable snapshot is not an error: the replica builds another.
 //!

@@ -1,7 +1,7 @@
 //! The replica: a sans-I/O Raft node with its state machine.
 //!
-//! A replica does not use threads or files. Its *driver* runs the event loop and does the I/O. In
-//! each iteration, called a *turn*, the driver passes in new messages and requests, takes a
+//! A replica does not use threads or files. An event loop calls it and does the I/O.
+//! In each iteration, called a *turn*, the event loop passes in new messages and requests, takes a
 //! [`Turn`], and handles its fields from top to bottom. Messages that do not depend on unsynced
 //! data are sent immediately. The [`Persist`] goes to the [`crate::Wal`], which returns the
 //! messages that were waiting for it. Only this module and the core decide what must be durable
@@ -85,7 +85,7 @@ pub(crate) struct Policy {
 /// The token for the replica's internal requests. It is never assigned to a client.
 pub(crate) const INTERNAL_TOKEN: Token = Token(u64::MAX);
 
-/// The work that the driver must do after a turn, in field order.
+/// The work that the event loop must do after a turn, in field order.
 #[derive(Debug)]
 pub struct Turn<S: StateMachine> {
     /// Messages to send immediately.
@@ -210,8 +210,9 @@ impl<S: StateMachine> Replica<S> {
         self.read(now, token, ReadKind::Query(query), consistency);
     }
 
-    /// Like [`Replica::query`], for a driver that reads [`Replica::machine`] directly. The response
-    /// has an empty result, and signals that the driver must perform its read now. Internal.
+    /// Like [`Replica::query`], for an event loop that reads [`Replica::machine`] directly. The
+    /// response has an empty result, and signals that the event loop must perform its read now.
+    /// Internal.
     #[doc(hidden)]
     pub fn await_machine(&mut self, now: Instant, token: Token, consistency: Consistency) {
         self.read(now, token, ReadKind::Machine, consistency);
@@ -350,9 +351,9 @@ impl<S: StateMachine> Replica<S> {
             self.report_applied();
         }
         self.limit_history();
-        // A reload (which defragments memory) drops the state machine, but the driver may read the
-        // state machine directly when it receives a read response. The reload must therefore start
-        // before this turn serves any read. Reads then wait for it to complete.
+        // A reload (which defragments memory) drops the state machine, but the event loop may read
+        // the state machine directly when it receives a read response. The reload must therefore
+        // start before this turn serves any read. Reads then wait for it to complete.
         self.reload_if_due();
 
         // Respond to reads, and to requests that the core has completed or rejected.
@@ -394,7 +395,7 @@ impl<S: StateMachine> Replica<S> {
         self.state.checks.last_matched()
     }
 
-    /// The deadline for the driver's next turn.
+    /// The deadline for the event loop's next turn.
     pub fn next_deadline(&self) -> Instant {
         if self.divergence().is_some() {
             return Instant(u64::MAX);

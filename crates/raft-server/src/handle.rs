@@ -1,8 +1,8 @@
-//! The actor handle through which the services reach the driver, with admission control.
+//! The actor handle through which the services reach the event loop, with admission control.
 //!
-//! Connections run in many tasks, but only the driver may access the replica. A service therefore
-//! sends its request through a [`Handle`], along with a reply channel. The handle also sheds load
-//! when the node is at capacity.
+//! Connections run in many tasks, but only the event loop may access the replica. A service
+//! therefore sends its request through a [`Handle`], along with a reply channel. The handle also
+//! sheds load when the node is at capacity.
 //!
 //! # Invariants
 //!
@@ -10,7 +10,7 @@
 //!   or the channel is full, it is rejected as overloaded and has no effect.
 //! * Small requests have a reserved budget, so large requests cannot starve them.
 //! * A client stream submits its requests in batches, which stay in order.
-//! * If the driver exits before responding to a write, the outcome is unknown, never failed.
+//! * If the event loop exits before responding to a write, the outcome is unknown, never failed.
 
 mod batch;
 mod inspections;
@@ -43,11 +43,11 @@ pub(crate) use self::request::{
 pub(crate) use self::responses::ResponseCounters;
 use crate::latency::WriteLatency;
 
-/// Passes requests from the services to the driver. It is cheap to clone.
+/// Passes requests from the services to the event loop. It is cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct Handle {
     requests: mpsc::Sender<QueuedRequest>,
-    queries: mpsc::Sender<DriverQuery>,
+    queries: mpsc::Sender<LoopQuery>,
     view: watch::Receiver<NodeView>,
     signals: Arc<StoreSignals>,
     /// The memory budget for in-flight commands and queries.
@@ -66,7 +66,7 @@ pub(crate) struct Handle {
 #[derive(Debug)]
 pub(crate) struct Pending {
     receiver: oneshot::Receiver<ReplyMessage>,
-    /// The error to return if the driver exits without responding.
+    /// The error to return if the event loop exits without responding.
     error_if_lost: RequestError,
     stages: Arc<WriteLatency>,
     responses: Arc<ResponseCounters>,
@@ -74,16 +74,16 @@ pub(crate) struct Pending {
     _permit: OwnedSemaphorePermit,
 }
 
-/// A request that the driver serves at the end of a turn, regardless of the node's role.
-pub(crate) enum DriverQuery {
+/// A request that the event loop serves at the end of a turn, regardless of the node's role.
+pub(crate) enum LoopQuery {
     /// Requests the node's status, and the state machine digest at the same index.
     Status(oneshot::Sender<(Status, Option<u64>)>),
     /// Requests the trace. With `all`, the node records every append and heartbeat from now on.
     Trace { all: bool, reply: oneshot::Sender<raft_api::pb::GetMessageTraceResponse> },
     /// Keeps log time this many milliseconds ahead of the wall clock. Only used by tests.
     TimeOffset(u64, oneshot::Sender<()>),
-    /// Reads the state machine. While a snapshot is being installed, the driver drops the closure
-    /// without calling it.
+    /// Reads the state machine. While a snapshot is being installed, the event loop drops the
+    /// closure without calling it.
     Machine(MachineReader),
 }
 
@@ -109,11 +109,11 @@ pub(crate) struct NodeView {
     pub(crate) members_as_of: Index,
 }
 
-/// The driver's ends of the channels to a [`Handle`].
+/// The event loop's ends of the channels to a [`Handle`].
 #[derive(Debug)]
-pub(crate) struct DriverChannels {
+pub(crate) struct LoopChannels {
     pub(crate) requests: mpsc::Receiver<QueuedRequest>,
-    pub(crate) queries: mpsc::Receiver<DriverQuery>,
+    pub(crate) queries: mpsc::Receiver<LoopQuery>,
     pub(crate) view: watch::Sender<NodeView>,
     pub(crate) signals: Arc<StoreSignals>,
 }
@@ -183,14 +183,14 @@ impl Future for Pending {
 }
 
 impl Handle {
-    /// Creates a handle and the driver's ends of its channels. Requests may use `memory` bytes, and
-    /// half as much again is reserved for small ones.
+    /// Creates a handle and the event loop's ends of its channels. Requests may use `memory` bytes,
+    /// and half as much again is reserved for small ones.
     pub(crate) fn new(
         view: NodeView,
         command_bytes_max: usize,
         memory: &Limit,
         stages: Arc<WriteLatency>,
-    ) -> (Self, DriverChannels) {
+    ) -> (Self, LoopChannels) {
         let (requests, requests_receiver) = mpsc::channel(REQUESTS_MAX);
         let (queries, queries_receiver) = mpsc::channel(QUERIES_MAX);
         let signals = Arc::new(StoreSignals::new(view));
@@ -211,7 +211,7 @@ impl Handle {
             stages,
             responses: Arc::default(),
         };
-        let channels = DriverChannels {
+        let channels = LoopChannels {
             requests: requests_receiver,
             queries: queries_receiver,
             view: view_sender,
@@ -225,8 +225,8 @@ impl Handle {
         future::ready(self.send(write.into(), OperationKind::Write)).try_flatten()
     }
 
-    /// Submits a batch to the driver, or rejects it. Batches from the same stream stay in order.
-    /// Dropping the returned permit releases the batch's memory.
+    /// Submits a batch to the event loop, or rejects it. Batches from the same stream stay in
+    /// order. Dropping the returned permit releases the batch's memory.
     pub(crate) fn submit(
         &self,
         batch: Result<Operation, RequestError>,
@@ -276,7 +276,7 @@ impl Handle {
         self.send(Operation::query(query, consistency), OperationKind::Read)?.await
     }
 
-    /// Runs a read-only closure against the key-value store, on the driver's task.
+    /// Runs a read-only closure against the key-value store, on the event loop's task.
     pub(crate) async fn inspect(
         &self,
         inspection: SharedInspection,
@@ -291,7 +291,7 @@ impl Handle {
         self.send(Operation::LearnCommit { index, term }, OperationKind::Internal)?.await
     }
 
-    /// The state that the driver publishes to the etcd services.
+    /// The state that the event loop publishes to the etcd services.
     pub(crate) fn signals(&self) -> &StoreSignals {
         &self.signals
     }
@@ -325,21 +325,21 @@ impl Handle {
     /// Like [`Handle::status`], with the digest of the state machine, if it has one.
     pub(crate) async fn status_and_digest(&self) -> Option<(Status, Option<u64>)> {
         let (sender, status) = oneshot::channel();
-        self.queries.send(DriverQuery::Status(sender)).await.ok()?;
+        self.queries.send(LoopQuery::Status(sender)).await.ok()?;
         status.await.ok()
     }
 
     /// Returns the node's latest steps, messages and entries. `None` if the node is stopping.
     pub(crate) async fn trace(&self, all: bool) -> Option<raft_api::pb::GetMessageTraceResponse> {
         let (reply, trace) = oneshot::channel();
-        self.queries.send(DriverQuery::Trace { all, reply }).await.ok()?;
+        self.queries.send(LoopQuery::Trace { all, reply }).await.ok()?;
         trace.await.ok()
     }
 
-    /// See [`DriverQuery::TimeOffset`]. `None` if the node is stopping.
+    /// See [`LoopQuery::TimeOffset`]. `None` if the node is stopping.
     pub(crate) async fn set_time_offset(&self, ms: u64) -> Option<()> {
         let (sender, done) = oneshot::channel();
-        self.queries.send(DriverQuery::TimeOffset(ms, sender)).await.ok()?;
+        self.queries.send(LoopQuery::TimeOffset(ms, sender)).await.ok()?;
         done.await.ok()
     }
 
@@ -355,7 +355,7 @@ impl Handle {
                 machine.downcast_ref().expect("the caller started the node with this type");
             drop(sender.send((applied, read(machine))));
         };
-        self.queries.send(DriverQuery::Machine(Box::new(reader))).await.ok()?;
+        self.queries.send(LoopQuery::Machine(Box::new(reader))).await.ok()?;
         result.await.ok()
     }
 
@@ -379,7 +379,7 @@ impl Handle {
         self.view.clone()
     }
 
-    /// Submits an operation to the driver. Metrics count it as `kind`.
+    /// Submits an operation to the event loop. Metrics count it as `kind`.
     fn send(&self, operation: Operation, kind: OperationKind) -> Result<Pending, RequestError> {
         self.send_with(operation, kind, None)
     }
@@ -403,7 +403,7 @@ impl Handle {
         Ok(Pending { receiver, error_if_lost, stages, responses, kind, _permit: permit })
     }
 
-    /// Submits a call to the driver. The responder receives the result, even if the call is
+    /// Submits a call to the event loop. The responder receives the result, even if the call is
     /// rejected here. Dropping the returned permit releases the call's memory.
     pub(crate) fn call(
         &self,
@@ -419,8 +419,8 @@ impl Handle {
         enqueued.map_err(|(error, reply_channel)| reply_channel.send_reply(Err(error))).ok()
     }
 
-    /// Reserves memory for a request and queues it for the driver. On failure, returns the reply
-    /// channel so that the caller can send the error.
+    /// Reserves memory for a request and queues it for the event loop. On failure, returns the
+    /// reply channel so that the caller can send the error.
     fn enqueue(
         &self,
         request: QueuedRequest,

@@ -12,8 +12,8 @@ use tokio::sync::watch;
 pub(crate) use raft_replica::LEVEL_MAX;
 use raft_replica::{Replica, StateMachine};
 
-/// This process's view of the cluster identity. Written by the driver, and read by the services and
-/// the transport.
+/// This process's view of the cluster identity. Written by the event loop, and read by the services
+/// and the transport.
 #[derive(Debug)]
 pub(crate) struct ClusterIdentity {
     /// A random ID generated at startup.

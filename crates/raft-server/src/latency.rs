@@ -1,7 +1,7 @@
 //! HDR histograms of this node's write latency, per stage, since startup.
 //!
 //! Writes in the same turn share timestamps where possible, so measuring costs only two clock reads
-//! per write, three per driver turn and four per WAL batch.
+//! per write, three per turn and four per WAL batch.
 
 mod buckets;
 
@@ -22,10 +22,10 @@ pub(crate) type StdInstant = std::time::Instant;
 #[derive(Debug)]
 pub(crate) struct WriteLatency {
     /// From the arrival of a write on the connection until the leader appends it to the log. In
-    /// this time it waits for the driver, and possibly for a leader.
+    /// this time it waits for the event loop, and possibly for a leader.
     pub(crate) queue: LatencyHistogram,
-    /// From the append until the driver learns that the write is committed. This includes disk I/O
-    /// on the leader and the followers.
+    /// From the append until the event loop learns that the write is committed. This includes disk
+    /// I/O on the leader and the followers.
     pub(crate) commit: LatencyHistogram,
     /// The replica's processing time in an event-loop iteration that advanced the commit index.
     pub(crate) apply: LatencyHistogram,
@@ -38,7 +38,7 @@ pub(crate) struct WriteLatency {
     pub(crate) wal_write: LatencyHistogram,
     /// The fsync of a batch.
     pub(crate) fsync: LatencyHistogram,
-    /// From the driver receiving a leader's entries until they are durable and acknowledged.
+    /// From the event loop receiving a leader's entries until they are durable and acknowledged.
     pub(crate) follow: LatencyHistogram,
 }
 

@@ -43,13 +43,13 @@
 //! single owner, and the owners communicate through bounded queues:
 //!
 //! ```text
-//! clients ──▶ service ──▶ handle ──▶ ┌────────┐ ──▶ writer (thread: WAL)
-//!                  responses ◀────── │ driver │ ──▶ snapshots (thread)
-//! peers ───▶ inbound ──────────────▶ │ replica│ ──▶ outboxes ──▶ outbound ──▶ peers
-//!                                    └────────┘ ◀── completions from both threads
+//! clients ──▶ service ──▶ handle ──▶ ┌────────────┐ ──▶ writer (thread: WAL)
+//!                  responses ◀────── │ event loop │ ──▶ snapshots (thread)
+//! peers ───▶ inbound ──────────────▶ │ and driver │ ──▶ outboxes ──▶ outbound ──▶ peers
+//!                                    └────────────┘ ◀── completions from both threads
 //! ```
 //!
-//! The replica decides which messages must wait for which write, and the driver enforces that
+//! The replica decides which messages must wait for which write, and the event loop enforces that
 //! order.
 
 mod admin;
@@ -59,11 +59,11 @@ mod cli;
 mod compat;
 pub mod config;
 pub mod data;
-mod driver;
 /// Internal: used only by the `main!` macro.
 #[doc(hidden)]
 pub mod entry;
 mod error;
+mod event_loop;
 mod handle;
 mod identity;
 mod latency;

@@ -1,7 +1,8 @@
 //! Notifies an embedding application of its node's leadership and progress.
 //!
-//! The notifications are relayed from the channels that the driver already publishes to. The
-//! application therefore cannot block the driver, and a node without a watch does no extra work.
+//! The notifications are relayed from the channels that the event loop already publishes to. The
+//! application therefore cannot block the event loop, and a node without a watch does no extra
+//! work.
 
 #[cfg(test)]
 mod tests;
@@ -79,7 +80,7 @@ impl NodeWatch {
     }
 }
 
-/// Publishes the state of node `id` until its driver exits or no watch is left.
+/// Publishes the state of node `id` until its event loop exits or no watch is left.
 pub(crate) async fn publish(id: NodeId, handle: Handle, states: &watch::Sender<NodeState>) {
     if states.is_closed() {
         return;
@@ -90,7 +91,7 @@ pub(crate) async fn publish(id: NodeId, handle: Handle, states: &watch::Sender<N
     loop {
         let applied_index = *applied.borrow_and_update();
         let view = *views.borrow_and_update();
-        // A node without a driver no longer leads, however long it takes to flush its WAL.
+        // A node without an event loop no longer leads, however long it takes to flush its WAL.
         let is_running = views.has_changed().is_ok();
         let leader = view.leader.filter(|_| is_running);
         let state =

@@ -1,7 +1,7 @@
 //! The gRPC services on the client and peer ports.
 //!
-//! A service converts a request, passes it to the driver through the [`Handle`], and converts the
-//! result. The services also decide:
+//! A service converts a request, passes it to the event loop through the [`Handle`], and converts
+//! the result. The services also decide:
 //!
 //! * who a client is and what it may do: [`admission`], [`rbac`] and [`owners`];
 //! * whether to forward a request to the leader or retry it: [`forwarding`];
@@ -61,7 +61,7 @@ use tonic::Status;
 use self::backup::BackupSender;
 pub(crate) use self::leader_channel::ForwardingLink;
 use self::lifecycle::Lifecycle;
-use crate::driver::{Counters, HealthQuery};
+use crate::event_loop::{Counters, HealthQuery};
 use crate::handle::{Handle, RequestError, RequestResult};
 use crate::identity::ClusterIdentity;
 use crate::latency::WriteLatency;

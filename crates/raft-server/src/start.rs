@@ -14,7 +14,7 @@
 //!
 //! # Threads
 //!
-//! * The caller's runtime runs the driver, which owns the replica, and the peer connections. It
+//! * The caller's runtime runs the event loop, which owns the replica, and the peer connections. It
 //!   also runs client connections, unless they have [`connection_threads`].
 //! * `log` writes and fsyncs the WAL, and `segments` preallocates the next segment.
 //! * `snapshots` reads and writes snapshot files.
@@ -23,17 +23,17 @@
 //!
 //! # Channels
 //!
-//! The other components talk to the driver through bounded channels and queues:
+//! The other components talk to the event loop through bounded channels and queues:
 //!
 //! | from | to | content |
 //! |---|---|---|
-//! | services | driver | requests and queries, each with a response channel |
-//! | streams from peers | driver | batches of Raft messages |
-//! | dialers | driver | peers whose processes have exited |
-//! | `http` | driver | health queries |
-//! | `log`, `snapshots` | driver | finished jobs, and the messages that waited for a sync |
-//! | driver | `log`, `snapshots` | jobs |
-//! | driver | dialers | Raft messages, in one outbox for each peer |
+//! | services | event loop | requests and queries, each with a response channel |
+//! | streams from peers | event loop | batches of Raft messages |
+//! | dialers | event loop | peers whose processes have exited |
+//! | `http` | event loop | health queries |
+//! | `log`, `snapshots` | event loop | finished jobs, and the messages that waited for a sync |
+//! | event loop | `log`, `snapshots` | jobs |
+//! | event loop | dialers | Raft messages, in one outbox for each peer |
 
 mod addresses;
 mod announced;
@@ -188,7 +188,7 @@ async fn run_once<S: StateMachine + Default>(
     preflight::warn_about_settings(config, id);
     log_wal_truncation(id, &opened.report);
 
-    // Start the disk threads, and connect the driver to them and to the network.
+    // Start the disk threads, and connect the event loop to them and to the network.
     let report = opened.report.clone();
     let is_waiting_to_join = opened.replica.node().membership().is_empty();
     let opened = OpenedNode { node: node.clone(), me, opened, budget, clock };

@@ -130,14 +130,14 @@ pub(crate) fn inflight_bytes_max(budget: &MemoryBudget) -> usize {
 
 impl Network {
     /// Creates the transport tasks. `contact` holds this node's advertised addresses. Received
-    /// messages are sent to `driver`, and peer process exits are reported to `peer_exits`.
+    /// messages are sent to `event_loop`, and peer process exits are reported to `peer_exits`.
     pub(crate) fn new(
         me: LocalNode,
         contact: NodeAddresses,
         address_book: Arc<SharedAddressBook>,
         peers: Peers,
         frame_bytes_max: usize,
-        driver: mpsc::Sender<PeerInput>,
+        event_loop: mpsc::Sender<PeerInput>,
         peer_exits: mpsc::Sender<NodeId>,
     ) -> Self {
         let fence = PeerFence::default();
@@ -158,7 +158,7 @@ impl Network {
             peer_exits,
             suspected_duplicate,
         };
-        Self { inbound: Inbound::new(me, address_book, peers, fence, driver), dialing, copies }
+        Self { inbound: Inbound::new(me, address_book, peers, fence, event_loop), dialing, copies }
     }
 }
 

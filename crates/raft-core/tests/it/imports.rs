@@ -11,7 +11,7 @@ const LAYERS: [(&str, &str); 3] = [
     (
         "raft-server",
         "allocator, config, data, error, program < latency < logging < process < memory < identity < security \
-         < admin < transport < handle < node_watch, storage < driver < service < monitor < start \
+         < admin < transport < handle < node_watch, storage < event_loop < service < monitor < start \
          < testing, compat < cli < entry",
     ),
     ("raft-bench", "load < measure < target < check < report < run"),

@@ -34,15 +34,15 @@ const PROBE_TERM_MIN: u64 = 1 << 61;
 /// incarnation accepts the probe.
 const ANY_INCARNATION: LogId = LogId { term: Term(PROBE_TERM_MIN), index: Index(PROBE_TERM_MIN) };
 
-/// The result of a driver's last attempt to connect to a peer. Internal: for the server and the
-/// simulator.
+/// The result of an event loop's last attempt to connect to a peer. Internal: for the server and
+/// the simulator.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Reachability {
     /// The peer's process has accepted the connection, which is still open.
     Connected,
     /// The peer's port accepts connections, but its process is not responding. It may be paused.
-    /// A peer also counts as silent while a slow DNS lookup keeps the driver from dialling it.
+    /// A peer also counts as silent while a slow DNS lookup keeps the event loop from dialling it.
     Silent,
     /// The connection was refused, because no process is listening.
     Refused,
@@ -145,8 +145,8 @@ impl<S: StateMachine> Replica<S> {
         unconfirmed.filter(|(_, member)| !member.is_absent()).map(|(&id, _)| id).collect()
     }
 
-    /// Reports the state of the driver's connections before a turn. Without it, the first election
-    /// waits 5 s for every silent member. Internal.
+    /// Reports the state of the event loop's connections before a turn. Without it, the first
+    /// election waits 5 s for every silent member. Internal.
     #[doc(hidden)]
     pub fn note_reachability(&mut self, reachability_of: impl Fn(NodeId) -> Reachability) {
         for (&id, member) in

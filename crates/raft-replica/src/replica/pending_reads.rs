@@ -24,7 +24,7 @@ use crate::backup::BackupRequest;
 pub(super) enum ReadKind {
     Query(Bytes),
     Backup(BackupRequest),
-    /// The driver reads the state machine itself.
+    /// The event loop reads the state machine itself.
     Machine,
     /// The response carries only the applied index.
     Applied,

@@ -45,9 +45,9 @@ impl<S: StateMachine> Replica<S> {
         &self.permission_changes.last_turn
     }
 
-    /// Whether the log has an unapplied permission change. If it does at startup, the driver must
-    /// not trust the permissions in the state until a linearizable read has succeeded. Scans all
-    /// unapplied entries. Internal.
+    /// Whether the log has an unapplied permission change. If it does at startup, the event loop
+    /// must not trust the permissions in the state until a linearizable read has succeeded. Scans
+    /// all unapplied entries. Internal.
     #[doc(hidden)]
     pub fn has_unapplied_rights(&self) -> bool {
         let unapplied = self.applied().next().0..=self.node.last().index.0;

@@ -21,7 +21,7 @@ const QUIET_PERIOD: Duration = Duration::from_mins(10);
 const BACKOFF_MIN: Duration = Duration::from_secs(1);
 const BACKOFF_MAX: Duration = Duration::from_secs(16);
 
-/// The limit of unreported events, for drivers that never take them.
+/// The limit of unreported events, for event loops that never take them.
 const EVENTS_MAX: usize = 256;
 
 /// An event for logs and metrics. Internal.

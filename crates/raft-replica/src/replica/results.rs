@@ -13,7 +13,7 @@ use crate::state_machine::{Invalid, StateMachine};
 
 impl<S: StateMachine> Replica<S> {
     /// Whether the last turn hit its limit, so that more results are available immediately. The
-    /// driver should send the results that it has before starting the next turn.
+    /// event loop should send the results that it has before starting the next turn.
     pub fn has_more_results(&self) -> bool {
         let can_apply = !self.backlog.is_empty() && !self.backlog_awaits_disk();
         self.loading.is_none() && (can_apply || self.reads.has_due())

@@ -1,5 +1,5 @@
 //! The slow log: identifies the state machine call that delayed a turn. Timing never affects a
-//! result, and is disabled unless the driver provides a clock.
+//! result, and is disabled unless the event loop provides a clock.
 
 use std::fmt;
 use std::time::Duration;

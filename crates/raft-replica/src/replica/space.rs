@@ -12,7 +12,7 @@ use crate::state_machine::StateMachine;
 /// The retry interval for the leadership transfer, which may fail if its target has exited.
 const TRANSFER_RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The WAL space, as last reported by the driver.
+/// The WAL space, as last reported by the event loop.
 #[derive(Debug, Default)]
 pub(super) struct Space {
     is_low: bool,

@@ -1,4 +1,4 @@
-//! Work budgets for each turn (one iteration of the driver's event loop), for cooperative
+//! Work budgets for each turn (one iteration of the event loop), for cooperative
 //! scheduling.
 //!
 //! * **Result size.** A small request can have a large result, such as a read of a large value or a
@@ -14,7 +14,7 @@
 
 const DEFAULT_RESULT_BYTES_MAX: usize = 8 << 20;
 
-/// The number of direct reads by the driver that exhausts the result budget. Each may be slow.
+/// The number of direct reads by the event loop that exhausts the result budget. Each may be slow.
 const MACHINE_READS_MAX: usize = 64;
 
 /// The maximum cost per turn: a few milliseconds of work.
@@ -52,7 +52,7 @@ impl TurnLimits {
         self.result_bytes += bytes;
     }
 
-    /// Counts a read that the driver executes directly, whose result the replica never sees.
+    /// Counts a read that the event loop executes directly, whose result the replica never sees.
     pub(super) fn count_machine_read(&mut self) {
         self.result_bytes += self.result_bytes_max / MACHINE_READS_MAX;
     }

@@ -1,4 +1,4 @@
-//! A reorder buffer for the results of streamed requests, which reach the driver in batches.
+//! A reorder buffer for the results of streamed requests, which reach the event loop in batches.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -12,11 +12,11 @@ use raft_rpc::{Reservation, ResponseBudget};
 use super::{ReplyMessage, RequestError, RequestResult};
 
 /// The receiving half, owned by the stream. It yields results in request order. Once it is dropped,
-/// the driver skips any requests that it has not started.
+/// the event loop skips any requests that it has not started.
 #[derive(Debug)]
 pub(crate) struct StreamResults(Arc<SharedSlots>);
 
-/// The driver's sending half for one batch. Dropping it marks all pending results as lost.
+/// The event loop's sending half for one batch. Dropping it marks all pending results as lost.
 #[derive(Debug)]
 pub(crate) struct BatchReplies {
     shared: Arc<SharedSlots>,

@@ -1,4 +1,4 @@
-//! Gives the etcd services read access to the driver's key-value store.
+//! Gives the etcd services read access to the event loop's key-value store.
 
 use std::fmt;
 use std::sync::Arc;
@@ -12,13 +12,13 @@ use tokio::time::Instant;
 
 use super::NodeView;
 
-/// A read-only closure that the driver runs against the store at most once.
+/// A read-only closure that the event loop runs against the store at most once.
 ///
 /// The caller keeps a clone to retry after a rejection.
 #[derive(Clone)]
 pub(crate) struct SharedInspection(Arc<Mutex<Option<Inspection>>>);
 
-/// State shared between the driver and the etcd services.
+/// State shared between the event loop and the etcd services.
 #[derive(Debug)]
 pub(crate) struct StoreSignals {
     /// The index of the last applied entry.

@@ -1,4 +1,4 @@
-//! A request to the driver, and its result.
+//! A request to the event loop, and its result.
 
 use raft_api::reason::Reason;
 use raft_replica::driver::{Operation, Rejection};
@@ -9,7 +9,7 @@ use tokio::sync::{OwnedSemaphorePermit, oneshot};
 use super::{BatchReplies, SharedInspection};
 use crate::latency::StdInstant;
 
-/// A client request queued for the driver.
+/// A client request queued for the event loop.
 #[derive(Debug)]
 pub(crate) struct QueuedRequest {
     pub(crate) operation: Operation,

@@ -4,7 +4,7 @@ use raft_replica::{Outcome, Owner, RequestKind};
 
 use super::*;
 
-fn handle() -> (Handle, DriverChannels) {
+fn handle() -> (Handle, LoopChannels) {
     let view = NodeView {
         role: RoleName::Leader,
         term: Term(1),

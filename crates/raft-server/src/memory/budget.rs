@@ -67,13 +67,13 @@ const BUFFER_DIVISOR: u64 = 8;
 /// the margin is free, and cleared once the state has shrunk by the margin.
 const QUOTA_MARGIN_DIVISOR: u64 = 100;
 
-/// The maximum total size of the results produced in one iteration of the driver's event loop.
+/// The maximum total size of the results produced in one iteration of the event loop.
 const RESULTS_MAX: usize = 8 << 20;
 
 /// The node's memory budget and current usage.
 ///
-/// The driver publishes the replica's usage. The snapshot thread runs one job at a time, such as
-/// building, loading or deleting a snapshot, and publishes that job's progress.
+/// The event loop publishes the replica's usage. The snapshot thread runs one job at a time, such
+/// as building, loading or deleting a snapshot, and publishes that job's progress.
 #[derive(Debug, Default)]
 pub(crate) struct MemoryBudget {
     rule: LimitPolicy,

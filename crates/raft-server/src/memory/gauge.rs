@@ -168,7 +168,7 @@ impl MemoryGauge {
     }
 
     /// Waits until all client connections must be closed. Each poll also takes a sample if one is
-    /// due, because a connection can exhaust memory between driver turns.
+    /// due, because a connection can exhaust memory between turns.
     pub(crate) async fn eviction(&self) {
         let mut evicted = pin!(self.eviction.notified());
         poll_fn(|context| {

@@ -2,8 +2,8 @@
 //! `/metrics` and `/status` for monitoring. `/health` has the same checks in etcd's format.
 //!
 //! They run on a dedicated thread, so they respond even while the node is reading a long WAL or its
-//! disk is hung, and never delay writes. The thread has a separate queue to the driver, and does
-//! not log requests. Responses never reveal keys or values.
+//! disk is hung, and never delay writes. The thread has a separate queue to the event loop, and
+//! does not log requests. Responses never reveal keys or values.
 
 mod named_checks;
 mod status_page;
@@ -31,7 +31,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use self::status_page::status_page;
 use super::metrics::{HostStats, Instruments};
-use crate::driver::{HealthQuery, NodeHealth, STALL_THRESHOLD};
+use crate::event_loop::{HealthQuery, NodeHealth, STALL_THRESHOLD};
 use crate::service::pages::{PageQueries, PageQuery};
 use crate::transport::connection_limit::{ConnectionLimit, ConnectionSlot};
 use crate::transport::ports::OpenPort;
@@ -49,14 +49,14 @@ const CONNECTION_TIMEOUT: Duration = Duration::from_secs(5);
 /// The maximum size of a request's headers.
 const REQUEST_BYTES_MAX: usize = 8 << 10;
 
-/// How often to ping the driver. Pings are needed because an idle driver does not run.
+/// How often to ping the event loop. Pings are needed because an idle event loop does not run.
 const PING_INTERVAL: Duration = Duration::from_secs(10);
 
-/// After this many missed pings, the driver is considered stuck. A count is safer than a timeout,
-/// because a suspended process misses at most one ping.
+/// After this many missed pings, the event loop is considered stuck. A count is safer than a
+/// timeout, because a suspended process misses at most one ping.
 const MISSED_PINGS_MAX: u32 = 3;
 
-/// How long a health check waits for the driver. Common tools wait a second by default.
+/// How long a health check waits for the event loop. Common tools wait a second by default.
 const QUERY_TIMEOUT: Duration = Duration::from_millis(800);
 
 /// The number of election timeouts that a health check waits for a read, on top of
@@ -64,10 +64,10 @@ const QUERY_TIMEOUT: Duration = Duration::from_millis(800);
 /// covers at least three.
 const READ_TIMEOUTS: u32 = 2;
 
-/// How long a request for the metrics or the status waits for the driver and the disk.
+/// How long a request for the metrics or the status waits for the event loop and the disk.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How often to poll the driver while the state is catching up.
+/// How often to poll the event loop while the state is catching up.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The bind retry interval, and how long to wait before logging a failure. The previous process may
@@ -75,16 +75,16 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const BIND_RETRY_INTERVAL: Duration = Duration::from_millis(500);
 const BIND_WARNING_DELAY: Duration = Duration::from_secs(2);
 
-/// Both ends of the queue for health queries to the driver.
+/// Both ends of the queue for health queries to the event loop.
 pub(crate) struct HealthQueue {
     pub(crate) sender: mpsc::Sender<HealthQuery>,
     pub(crate) receiver: mpsc::Receiver<HealthQuery>,
 }
 
-/// The channel to the driver, and its liveness state.
+/// The channel to the event loop, and its liveness state.
 struct HealthService {
-    driver: mpsc::Sender<HealthQuery>,
-    /// Whether the driver has ever responded. Until then, the node is starting.
+    event_loop: mpsc::Sender<HealthQuery>,
+    /// Whether the event loop has ever responded. Until then, the node is starting.
     started: Cell<bool>,
     /// The number of consecutive missed pings.
     missed_pings: Cell<u32>,
@@ -106,7 +106,7 @@ const PLAIN: &str = "text/plain; charset=utf-8";
 const JSON: &str = "application/json";
 const METRICS: &str = "text/plain; version=0.0.4; charset=utf-8";
 
-/// Starts the HTTP thread, which runs until the guard is dropped. Its queries reach the driver
+/// Starts the HTTP thread, which runs until the guard is dropped. Its queries reach the event loop
 /// through the returned queue, and the client port serves the same pages through the returned
 /// sender. If the port is in use, the node starts anyway, because it can work without health checks
 /// and monitoring.
@@ -117,14 +117,14 @@ pub(crate) fn start(
     instruments: Arc<OnceLock<Instruments>>,
 ) -> io::Result<(DropGuard, HealthQueue, PageQueries)> {
     let (pages, page_queries) = mpsc::channel(CONNECTIONS_MAX);
-    let (driver, receiver) = mpsc::channel(CONNECTIONS_MAX + 1);
-    let health_queries = HealthQueue { sender: driver.clone(), receiver };
+    let (event_loop, receiver) = mpsc::channel(CONNECTIONS_MAX + 1);
+    let health_queries = HealthQueue { sender: event_loop.clone(), receiver };
     let stop = CancellationToken::new();
     let guard = stop.clone().drop_guard();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     thread::Builder::new().name("http".to_owned()).spawn(move || {
         let service = HealthService {
-            driver,
+            event_loop,
             started: Cell::new(false),
             missed_pings: Cell::new(0),
             instruments,
@@ -133,7 +133,7 @@ pub(crate) fn start(
         };
         runtime.block_on(stop.run_until_cancelled(async {
             let pages = serve_queries(page_queries, &service);
-            tokio::join!(serve(node, &addresses, &service), pages, service.ping_driver());
+            tokio::join!(serve(node, &addresses, &service), pages, service.ping_event_loop());
         }));
     })?;
     Ok((guard, health_queries, pages))
@@ -261,9 +261,9 @@ impl HealthService {
         response
     }
 
-    /// Checks that the node is alive. Only a stuck driver fails this check, because a restart could
-    /// help then. A node that is starting, stopping, without a leader or with a stalled disk is
-    /// alive.
+    /// Checks that the node is alive. Only a stuck event loop fails this check, because a restart
+    /// could help then. A node that is starting, stopping, without a leader or with a stalled disk
+    /// is alive.
     fn check_live(&self) -> Result<(), String> {
         if self.missed_pings.get() < MISSED_PINGS_MAX {
             return Ok(());
@@ -292,7 +292,7 @@ impl HealthService {
     /// Checks that a linearizable read succeeds. Local state does not show whether the leader still
     /// has a quorum, or is receiving this node's messages.
     async fn check_read(&self) -> Result<(), String> {
-        let read = timeout(self.read_timeout, self.query_driver(HealthQuery::Read)).await;
+        let read = timeout(self.read_timeout, self.query_event_loop(HealthQuery::Read)).await;
         match read.map(|reply| reply.map(|reply| reply.result)) {
             Ok(Some(Ok(_))) => Ok(()),
             Ok(Some(Err(_))) => Err(NO_LEADER.to_owned()),
@@ -372,29 +372,30 @@ impl HealthService {
         Ok((instruments, health))
     }
 
-    /// Queries the driver. Fails with a reason if it does not respond by `deadline`.
+    /// Queries the event loop. Fails with a reason if it does not respond by `deadline`.
     async fn query_until(&self, deadline: Instant) -> Result<NodeHealth, String> {
         if !self.started.get() {
             return Err(STARTING.to_owned());
         }
-        let query = tokio::time::timeout_at(deadline, self.query_driver(HealthQuery::State)).await;
+        let query =
+            tokio::time::timeout_at(deadline, self.query_event_loop(HealthQuery::State)).await;
         match query {
             Ok(health) => health.ok_or_else(|| STOPPING.to_owned()),
             Err(_) => Err("the node's main thread is busy".to_owned()),
         }
     }
 
-    /// Queries the driver. Returns `None` if it has exited.
-    async fn query_driver<T>(&self, query: fn(oneshot::Sender<T>) -> HealthQuery) -> Option<T> {
+    /// Queries the event loop. Returns `None` if it has exited.
+    async fn query_event_loop<T>(&self, query: fn(oneshot::Sender<T>) -> HealthQuery) -> Option<T> {
         let (sender, response) = oneshot::channel();
-        self.driver.send(query(sender)).await.ok()?;
+        self.event_loop.send(query(sender)).await.ok()?;
         response.await.ok()
     }
 
-    /// Pings the driver periodically until it exits.
-    async fn ping_driver(&self) {
+    /// Pings the event loop periodically until it exits.
+    async fn ping_event_loop(&self) {
         loop {
-            let mut query = std::pin::pin!(self.query_driver(HealthQuery::State));
+            let mut query = std::pin::pin!(self.query_event_loop(HealthQuery::State));
             let response = loop {
                 match timeout(PING_INTERVAL, &mut query).await {
                     Ok(response) => break response,

@@ -1,7 +1,7 @@
 //! Prometheus metrics.
 //!
 //! They come from counters that the node keeps anyway. This code runs only on the [`super::http`]
-//! thread, and takes no lock on the write path. Driver-owned state arrives in [`NodeHealth`].
+//! thread, and takes no lock on the write path. The event loop's state arrives in [`NodeHealth`].
 //!
 //! Every metric exists from startup, except the failed gRPC call counters. Labels never contain
 //! addresses, keys or client names.
@@ -21,7 +21,7 @@ use raft_replica::PeerStatus;
 
 pub(crate) use self::file_system::{DiskSize, FileSystem};
 use self::text::{Labels, MetricsText};
-use crate::driver::NodeHealth;
+use crate::event_loop::NodeHealth;
 use crate::latency::{BUCKET_BOUNDS, BucketCounts};
 use crate::program;
 use crate::service::ServiceContext;

@@ -1,4 +1,4 @@
-//! A watch on a scripted driver. Each of its futures is dropped after one poll.
+//! A watch on a scripted event loop. Each of its futures is dropped after one poll.
 
 use std::sync::Arc;
 
@@ -6,11 +6,11 @@ use futures_util::FutureExt as _;
 use raft_core::{Index, RoleName, Term};
 
 use super::*;
-use crate::handle::{DriverChannels, NodeView};
+use crate::handle::{LoopChannels, NodeView};
 
 const ID: NodeId = NodeId(1);
 
-fn leader() -> (Handle, DriverChannels) {
+fn leader() -> (Handle, LoopChannels) {
     let view = NodeView {
         role: RoleName::Leader,
         term: Term(1),
@@ -26,7 +26,7 @@ fn leader() -> (Handle, DriverChannels) {
 
 #[test]
 fn cancelled_waits_miss_neither_a_change_nor_the_stop() {
-    let (handle, driver) = leader();
+    let (handle, event_loop) = leader();
     let states = watch::Sender::default();
     let mut node = NodeWatch::new(&states);
     let mut idle = node.clone();
@@ -39,14 +39,14 @@ fn cancelled_waits_miss_neither_a_change_nor_the_stop() {
     };
 
     assert!(next().unwrap().is_leader);
-    driver.signals.publish_applied(4);
-    driver.signals.publish_applied(5);
+    event_loop.signals.publish_applied(4);
+    event_loop.signals.publish_applied(5);
     assert_eq!(next().unwrap().applied_index, 5);
-    driver.view.send_modify(|view| view.members_as_of = Index(6));
+    event_loop.view.send_modify(|view| view.members_as_of = Index(6));
     assert_eq!(next(), None, "nothing visible has changed");
-    driver.view.send_modify(|view| view.term = Term(3));
+    event_loop.view.send_modify(|view| view.term = Term(3));
     assert_eq!(next().unwrap().term, 3);
-    drop(driver);
+    drop(event_loop);
     assert!(!next().unwrap().is_leader);
 
     drop(publishing);
@@ -57,16 +57,16 @@ fn cancelled_waits_miss_neither_a_change_nor_the_stop() {
 }
 
 #[test]
-fn the_driver_has_a_subscriber_only_while_there_is_a_watch() {
-    let (handle, driver) = leader();
+fn the_event_loop_has_a_subscriber_only_while_there_is_a_watch() {
+    let (handle, event_loop) = leader();
     let states = watch::Sender::default();
     assert_eq!(publish(ID, handle.clone(), &states).now_or_never(), Some(()));
 
     let node = NodeWatch::new(&states);
     let mut publishing = Box::pin(publish(ID, handle, &states));
     assert_eq!(publishing.as_mut().now_or_never(), None);
-    assert!(driver.signals.publish_applied(1));
+    assert!(event_loop.signals.publish_applied(1));
     drop(node);
     assert_eq!(publishing.as_mut().now_or_never(), Some(()));
-    assert!(!driver.signals.publish_applied(2));
+    assert!(!event_loop.signals.publish_applied(2));
 }

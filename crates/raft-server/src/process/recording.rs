@@ -1,8 +1,8 @@
 //! Records the node's inputs for deterministic replay with `raft-server replay`.
 //!
-//! The driver thread only appends to a buffer, which a background thread flushes several times a
-//! second. The file is not fsynced, so it survives a process crash but not a machine crash. If a
-//! bug terminates the process, the buffer is flushed first, so that the file contains the
+//! The event loop's thread only appends to a buffer, which a background thread flushes several
+//! times a second. The file is not fsynced, so it survives a process crash but not a machine crash.
+//! If a bug terminates the process, the buffer is flushed first, so that the file contains the
 //! triggering input. That flush has a short timeout, because the disk may be hung.
 
 use std::fs::File;

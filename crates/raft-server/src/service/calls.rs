@@ -268,7 +268,7 @@ impl Calls {
     }
 }
 
-/// Submits a call from `sender` to the driver. Calls on the peer port have no `identity`.
+/// Submits a call from `sender` to the event loop. Calls on the peer port have no `identity`.
 pub(super) fn submit(
     context: &ServiceContext,
     sender: &Owner,

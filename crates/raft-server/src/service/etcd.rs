@@ -150,8 +150,8 @@ impl Node for EtcdNode {
         let attempts = pin!(self.inspect_with_retries(freshness, &inspection));
         let result = timeout_at(deadline, attempts).await;
         let result = result.unwrap_or_else(|_elapsed| Err(self.timeout_error()));
-        // Take the closure back, so that it cannot run after an error is returned. If the driver
-        // has already taken it, the call has succeeded.
+        // Take the closure back, so that it cannot run after an error is returned. If the event
+        // loop has already taken it, the call has succeeded.
         if inspection.take().is_some() { result } else { Ok(()) }
     }
 

@@ -18,14 +18,14 @@ const NOTICE_TTL: Duration = Duration::from_secs(30);
 /// Tracks whether the node should bootstrap a cluster, and whether it has a stop notice.
 #[derive(Debug, Default)]
 pub(crate) struct Lifecycle {
-    /// Stops the driver.
+    /// Stops the event loop.
     pub(crate) stop: CancellationToken,
     should_bootstrap: AtomicBool,
     announced_at: Mutex<Option<Instant>>,
 }
 
 impl Lifecycle {
-    /// The driver also stops when `stop` is cancelled.
+    /// The event loop also stops when `stop` is cancelled.
     pub(crate) fn new(stop: &CancellationToken) -> Self {
         Self { stop: stop.child_token(), ..Self::default() }
     }

@@ -15,7 +15,7 @@ use super::rbac::{Payload, identity_of};
 use super::{
     ServiceContext, consistency, owners, relay, transfer_error_message, unexpected_outcome, wire_id,
 };
-use crate::driver::{HealthQuery, NodeHealth, STALL_THRESHOLD};
+use crate::event_loop::{HealthQuery, NodeHealth, STALL_THRESHOLD};
 use crate::handle::{RequestError, Write};
 use crate::program;
 use crate::storage::writer::Space;

@@ -1,8 +1,8 @@
 //! Serves a pipelined stream of writes or reads, responding in request order.
 //!
-//! Small requests that arrive together reach the driver as one batch. A single task reads requests
-//! and sends responses, which provides backpressure: if a client stops reading responses, the task
-//! soon stops reading its requests.
+//! Small requests that arrive together reach the event loop as one batch. A single task reads
+//! requests and sends responses, which provides backpressure: if a client stops reading responses,
+//! the task soon stops reading its requests.
 
 mod kinds;
 
@@ -223,7 +223,7 @@ impl<R: StreamedRequest> RequestStream<R> {
         }
     }
 
-    /// Reads requests and submits them to the driver. A large request is submitted alone.
+    /// Reads requests and submits them to the event loop. A large request is submitted alone.
     fn accept_requests(&mut self, context: &mut Context<'_>) {
         if self.stop.take_if(|stop| stop.as_mut().poll(context).is_ready()).is_some() {
             self.stop_reading();

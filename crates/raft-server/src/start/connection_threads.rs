@@ -11,7 +11,7 @@ use crate::memory::allowance::nodes_on_host;
 use crate::memory::budget::MemoryBudget;
 
 /// The cap on the default thread count. A request needs three to five times as many instructions
-/// on these threads as on the driver's thread, so more threads should not help.
+/// on these threads as on the event loop's thread, so more threads should not help.
 const DEFAULT_COUNT_MAX: u64 = 8;
 
 /// Each thread retains some freed memory, so the default is at most one thread per this many bytes

@@ -13,8 +13,8 @@ use raft_replica::{
 };
 
 use super::{ServerBuilder, origin, rejoin_commands};
-use crate::driver::STALL_THRESHOLD;
 use crate::error::ServerError;
+use crate::event_loop::STALL_THRESHOLD;
 use crate::identity::{ClusterIdentity, active_versions};
 use crate::memory::budget::MemoryBudget;
 use crate::process::clock::{Clock, coarse_time};

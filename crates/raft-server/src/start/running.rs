@@ -21,8 +21,8 @@ use tokio_util::sync::CancellationToken;
 use super::disk_threads::DiskThreads;
 use super::preflight::token_key;
 use super::{ServerBuilder, rejoin_commands};
-use crate::driver::{Counters, EventLoop, Inbox, Outputs, Requests};
 use crate::error::ServerError;
+use crate::event_loop::{Counters, EventLoop, Inbox, Outputs, Requests};
 use crate::handle::{Handle, NodeView};
 use crate::latency::WriteLatency;
 use crate::memory::budget::MemoryBudget;
@@ -45,11 +45,11 @@ const PEER_BATCHES_MAX: usize = 1024;
 /// The capacity of the peer exit channel. If it is full, the report is dropped.
 const PEER_EXITS_MAX: usize = 64;
 
-/// How long the driver keeps serving reads after the clients were told to disconnect.
+/// How long the event loop keeps serving reads after the clients were told to disconnect.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// The timeouts for closing connections and flushing the WAL after the driver exits. Even with a
-/// stalled disk, the node stops within 5 s.
+/// The timeouts for closing connections and flushing the WAL after the event loop exits. Even with
+/// a stalled disk, the node stops within 5 s.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(200);
 pub(super) const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -72,9 +72,9 @@ pub(super) struct OpenedNode<S: StateMachine> {
     pub(super) clock: Clock,
 }
 
-/// Publishes the driver's initial state, and returns its task. The arguments are those of
+/// Publishes the event loop's initial state, and returns its task. The arguments are those of
 /// [`EventLoop::run`].
-type StartDriver =
+type StartEventLoop =
     Box<dyn FnOnce(CancellationToken, CancellationToken) -> BoxFuture<'static, ()> + Send>;
 
 /// A started node. The state machine type is erased, so that the services and the network are
@@ -83,8 +83,8 @@ pub(super) struct Running {
     pub(super) context: ServiceContext,
     network: Network,
     peers: Peers,
-    start_driver: StartDriver,
-    /// The driver stops these services when the node no longer serves clients.
+    start_event_loop: StartEventLoop,
+    /// The event loop stops these services when the node no longer serves clients.
     services: ClientServices,
     /// Dropping this value closes the queues of the disk threads.
     queues: Box<dyn Send>,
@@ -93,7 +93,7 @@ pub(super) struct Running {
 }
 
 impl Running {
-    /// Starts the disk threads and wires up the components. The driver and the network start
+    /// Starts the disk threads and wires up the components. The event loop and the network start
     /// running in [`Running::until_stopped`].
     pub(super) fn start<S: StateMachine>(
         options: &ServerBuilder,
@@ -116,7 +116,7 @@ impl Running {
         let (network, batches, peer_exits) =
             create_network(me, &node, &address_book, &peers, command_bytes_max);
 
-        // The disk threads and the driver's channels.
+        // The disk threads and the event loop's channels.
         replica.set_random(rand::random);
         let stages = Arc::new(WriteLatency::default());
         let disk = DiskThreads::start(wal, lock, snapshots, &stages, &budget, options, &node)?;
@@ -167,13 +167,14 @@ impl Running {
         let context = ServiceContext { handle, node: Arc::new(info) };
         let services = ClientServices::start(&context, token_key(config)?, stop_serving.clone())
             .map_err(ServerError::Thread)?;
-        let driver = EventLoop::new(replica, inbox, outputs, clock, counters, rejoin, stop_serving);
+        let event_loop =
+            EventLoop::new(replica, inbox, outputs, clock, counters, rejoin, stop_serving);
         Ok(Self {
             services,
             context,
             network,
             peers,
-            start_driver: box_driver(driver),
+            start_event_loop: box_event_loop(event_loop),
             queues: Box::new(disk.queues),
             returned_lock: disk.returned_lock,
         })
@@ -192,9 +193,9 @@ impl Running {
         }
     }
 
-    /// Serves until `stop` is cancelled or the driver panics. The shutdown order is: lock waiters,
-    /// the driver, the WAL, client connections, peer connections. Peers come last, because pending
-    /// writes still need their acknowledgements.
+    /// Serves until `stop` is cancelled or the event loop panics. The shutdown order is: lock
+    /// waiters, the event loop, the WAL, client connections, peer connections. Peers come last,
+    /// because pending writes still need their acknowledgements.
     pub(super) fn until_stopped(
         self,
         ports: OpenPorts,
@@ -211,9 +212,9 @@ impl Running {
         pages: PageQueries,
         stop: CancellationToken,
     ) -> Result<(), ServerError> {
-        let driver_stop = CancellationToken::new();
+        let event_loop_stop = CancellationToken::new();
         let drained = CancellationToken::new();
-        let driver_task = (self.start_driver)(driver_stop.clone(), drained.clone());
+        let event_loop_task = (self.start_event_loop)(event_loop_stop.clone(), drained.clone());
         let node = self.context.node.id;
         let command_bytes_max = self.context.handle.command_bytes_max();
         let Network { inbound, dialing, copies } = self.network;
@@ -244,12 +245,12 @@ impl Running {
             tokio::join!(budget.gauge.watch_releases(), budget.gauge.run_scavenger());
         });
 
-        network.spawn(withdrawn.map(move |()| driver_stop.cancel()));
-        let mut driver = JoinSet::new();
-        driver.spawn(catch_panic(with_batched_wakeups(driver_task)));
+        network.spawn(withdrawn.map(move |()| event_loop_stop.cancel()));
+        let mut event_loop = JoinSet::new();
+        event_loop.spawn(catch_panic(with_batched_wakeups(event_loop_task)));
 
         // The task is cancelled only if the runtime is shutting down.
-        let result = driver.join_next().await.and_then(Result::ok).unwrap_or(Ok(()));
+        let result = event_loop.join_next().await.and_then(Result::ok).unwrap_or(Ok(()));
 
         // The WAL writer drains its jobs and exits when its queue is closed.
         drop(self.queues);
@@ -294,15 +295,15 @@ async fn serve_clients(
     }
 }
 
-fn box_driver<S: StateMachine>(driver: EventLoop<S>) -> StartDriver {
+fn box_event_loop<S: StateMachine>(event_loop: EventLoop<S>) -> StartEventLoop {
     Box::new(move |stop, drained| {
-        driver.publish_initial_state();
-        Box::pin(driver.run(stop, drained))
+        event_loop.publish_initial_state();
+        Box::pin(event_loop.run(stop, drained))
     })
 }
 
-/// Creates the network. Also returns the driver's receivers for messages from peers, and for peers
-/// whose processes have exited.
+/// Creates the network. Also returns the event loop's receivers for messages from peers, and for
+/// peers whose processes have exited.
 fn create_network(
     me: LocalNode,
     node: &NodeConfig,
@@ -336,10 +337,10 @@ async fn withdraw_after(stop: CancellationToken, etcd: Option<Backend>, duration
     }
 }
 
-/// Runs the driver and converts a panic into an error, for applications that do not abort on panic.
-/// The driver is then dropped, so its state is never used again.
-async fn catch_panic(driver: impl Future<Output = ()>) -> Result<(), ServerError> {
-    AssertUnwindSafe(driver).catch_unwind().await.map_err(|payload| panic_error(&*payload))
+/// Runs the event loop and converts a panic into an error, for applications that do not abort on
+/// panic. The event loop is then dropped, so its state is never used again.
+async fn catch_panic(event_loop: impl Future<Output = ()>) -> Result<(), ServerError> {
+    AssertUnwindSafe(event_loop).catch_unwind().await.map_err(|payload| panic_error(&*payload))
 }
 
 pub(crate) fn panic_error(payload: &dyn Any) -> ServerError {

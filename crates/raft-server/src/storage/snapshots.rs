@@ -115,8 +115,8 @@ pub(crate) fn run<S: StateMachine>(
                     }
                     drop(completions.blocking_send(Completion::Snapshot(Box::new(done))));
                 }
-                // An error is ignored: the driver no longer receives completions when the process
-                // is about to exit.
+                // An error is ignored: the event loop no longer receives completions when the
+                // process is about to exit.
                 Ok(done) => drop(completions.blocking_send(Completion::Snapshot(Box::new(done)))),
                 // The node has stopped, and an embedding application may have removed the
                 // directory.
@@ -127,9 +127,9 @@ pub(crate) fn run<S: StateMachine>(
     }
 }
 
-/// Loads a state after the driver has released the memory of the old state. A short-lived thread
-/// does the loading: as long as a thread exists, the allocator reuses its freed blocks only for
-/// that thread.
+/// Loads a state after the event loop has released the memory of the old state. A short-lived
+/// thread does the loading: as long as a thread exists, the allocator reuses its freed blocks only
+/// for that thread.
 fn load<S: StateMachine>(
     store: &mut SnapshotStore,
     job: SnapshotJob<S>,

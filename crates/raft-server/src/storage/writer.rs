@@ -6,8 +6,9 @@
 //!
 //! # Invariants
 //!
-//! * Data is written in the order in which the driver sent it.
-//! * A message that depends on a write is released to the driver only after that write is fsynced.
+//! * Data is written in the order in which the event loop sent it.
+//! * A message that depends on a write is released to the event loop only after that write is
+//!   fsynced.
 //! * A failed write or fsync is fatal. On a full disk, the writer waits for space, and acknowledges
 //!   nothing until then.
 
@@ -60,8 +61,8 @@ pub(crate) struct Stats {
 }
 
 /// The WAL writer. Jobs that arrive during one write are batched into the next, with a single
-/// fsync. Messages that were waiting for the fsync return to the driver with the completion, so
-/// that the driver wakes only once.
+/// fsync. Messages that were waiting for the fsync return to the event loop with the completion, so
+/// that the event loop wakes only once.
 pub(crate) struct Writer<S: StateMachine> {
     wal: Wal,
     jobs: Arc<Queue<Job>>,
@@ -77,7 +78,7 @@ pub(crate) struct Writer<S: StateMachine> {
     written_at: StdInstant,
     /// When the work that failed on a full disk was last retried.
     retried_at: StdInstant,
-    /// The last states that were reported to the driver.
+    /// The last states that were reported to the event loop.
     space: Space,
     corrupt_entries: Option<Index>,
 }
@@ -219,8 +220,8 @@ impl<S: StateMachine> Writer<S> {
             }
             let rest = persists.split_off(count);
             let Durable { seq, then_send } = self.write(std::mem::replace(&mut persists, rest));
-            // An error is ignored: the driver no longer listens when the process is exiting, and
-            // the data is durable anyway.
+            // An error is ignored: the event loop no longer listens when the process is exiting,
+            // and the data is durable anyway.
             drop(self.completions.blocking_send(Completion::Persisted { seq, then_send }));
         }
         true

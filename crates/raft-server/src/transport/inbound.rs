@@ -1,4 +1,4 @@
-//! Accepts peer streams, verifies their senders, and passes their messages to the driver.
+//! Accepts peer streams, verifies their senders, and passes their messages to the event loop.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -35,7 +35,7 @@ const FIRST_FRAME_TIMEOUT: Duration = Duration::from_secs(10);
 /// The minimum interval between progress reports for an incomplete frame.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(10);
 
-/// What a peer's stream passes to the driver.
+/// What a peer's stream passes to the event loop.
 #[derive(Debug)]
 pub(crate) enum PeerInput {
     Messages(Vec<Message>),
@@ -53,7 +53,7 @@ pub(crate) struct Inbound {
     address_book: Arc<SharedAddressBook>,
     peers: Peers,
     fence: PeerFence,
-    driver: mpsc::Sender<PeerInput>,
+    event_loop: mpsc::Sender<PeerInput>,
     counters: Arc<InboundCounters>,
     /// Rate-limits logging of rejected streams.
     log_throttle: Arc<LogThrottle<(Option<IpAddr>, Option<NodeId>)>>,
@@ -82,20 +82,20 @@ pub(crate) struct InboundCounters {
 }
 
 impl Inbound {
-    /// Creates a receiver that passes messages to the driver.
+    /// Creates a receiver that passes messages to the event loop.
     pub(crate) fn new(
         me: LocalNode,
         address_book: Arc<SharedAddressBook>,
         peers: Peers,
         fence: PeerFence,
-        driver: mpsc::Sender<PeerInput>,
+        event_loop: mpsc::Sender<PeerInput>,
     ) -> Self {
         Self {
             me,
             address_book,
             peers,
             fence,
-            driver,
+            event_loop,
             counters: Arc::default(),
             log_throttle: Arc::default(),
         }
@@ -176,7 +176,7 @@ impl Inbound {
             match from_frame(frame, &mut arena) {
                 Ok(messages) if messages.is_empty() => (),
                 // If the channel is closed, the node is stopping.
-                Ok(messages) => self.driver.send(PeerInput::Messages(messages)).await.ok()?,
+                Ok(messages) => self.event_loop.send(PeerInput::Messages(messages)).await.ok()?,
                 Err(error) => {
                     let before = self.counters.unreadable.fetch_add(1, Ordering::Relaxed);
                     if before == 0 {
@@ -189,7 +189,7 @@ impl Inbound {
         None
     }
 
-    /// Waits for the next frame, and reports its progress if it arrives slowly. The driver then
+    /// Waits for the next frame, and reports its progress if it arrives slowly. The event loop then
     /// knows that the peer is alive. The peer gets an empty notice, because its keepalive ping is
     /// queued behind the frame.
     async fn next_frame(
@@ -209,7 +209,7 @@ impl Inbound {
             if PROGRESS_INTERVAL <= now - *reported_at.get_or_insert(now) {
                 reported_at = Some(now);
                 // Neither report may block the stream. If one is dropped, the next replaces it.
-                drop(self.driver.try_send(PeerInput::Partial(from)));
+                drop(self.event_loop.try_send(PeerInput::Partial(from)));
                 if stream.unsent() == 0 {
                     stream.put(&pb::PeerNotice::default());
                 }

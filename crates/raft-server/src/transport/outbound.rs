@@ -235,7 +235,7 @@ impl Dialer {
     }
 
     /// Probes whether the peer's process has exited after a broken connection. If so, notifies the
-    /// driver and returns true.
+    /// event loop and returns true.
     ///
     /// Only the IP address of that connection is probed. The peer may never have listened at its
     /// name's other addresses, and a DNS lookup would delay the failover.
@@ -244,8 +244,8 @@ impl Dialer {
         let Some(error) = detect_exit(self.me.connect_timeout, connect).await else { return false };
         tracing::debug!(node = %self.me.id, peer = %self.peer, %error, "the peer's process has exited");
         if self.peer_exits.try_send(self.peer).is_err() {
-            // The driver is busy, and will notice the missing heartbeats instead.
-            tracing::debug!(node = %self.me.id, peer = %self.peer, "could not notify the busy driver that the peer has exited");
+            // The event loop is busy, and will notice the missing heartbeats instead.
+            tracing::debug!(node = %self.me.id, peer = %self.peer, "could not notify the busy event loop that the peer has exited");
         }
         true
     }

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use raft_api::pb::{Role, StatusResponse};
 use serde_json::{Value, json};
 
-use crate::driver::NodeHealth;
+use crate::event_loop::NodeHealth;
 use crate::handle::NodeView;
 use crate::monitor::metrics::Instruments;
 use crate::service::management::Management;

@@ -5,7 +5,7 @@ use raft_etcd::{Backend, DB_SIZE_MIN, MethodCounts, VERSION};
 
 use super::text::{Labels, MetricsText};
 use super::{Instruments, read, stage_buckets};
-use crate::driver::NodeHealth;
+use crate::event_loop::NodeHealth;
 use crate::transport::PeerLink;
 
 impl Instruments {

@@ -1,4 +1,4 @@
-//! A forwarder with a scripted driver, for tests on a paused clock.
+//! A forwarder with a scripted event loop, for tests on a paused clock.
 
 use std::collections::BTreeMap;
 use std::net::TcpListener;
@@ -33,7 +33,7 @@ pub(crate) const LOCAL: Option<NodeId> = Some(NodeId(1));
 /// A node that accepts connections, but never responds.
 pub(crate) const SILENT: Option<NodeId> = Some(NodeId(2));
 
-/// How long the driver takes for a request, and its result.
+/// How long the event loop takes for a request, and its result.
 pub(crate) type Reaction = (Duration, RequestResult);
 
 /// A node with an election timeout of 1 s.
@@ -42,13 +42,13 @@ pub(crate) struct Fixture {
     /// Both ports of [`SILENT`].
     pub(crate) listener: TcpListener,
     view: watch::Sender<NodeView>,
-    /// When the driver received each request.
+    /// When the event loop received each request.
     requests: watch::Receiver<Vec<Duration>>,
-    _driver: JoinSet<()>,
+    _event_loop: JoinSet<()>,
 }
 
 impl Fixture {
-    /// The driver repeats the script's last reaction. It never responds if the script is empty.
+    /// The event loop repeats the script's last reaction. It never responds if the script is empty.
     pub(crate) fn new(leader: Option<NodeId>, script: &[Reaction]) -> Self {
         let view = NodeView {
             role: RoleName::Follower,
@@ -66,9 +66,9 @@ impl Fixture {
         let forwarder = Arc::new(Forwarder::new(context, 1 << 20, CancellationToken::new()));
 
         let (times, requests) = watch::channel(Vec::new());
-        let mut driver = JoinSet::new();
-        driver.spawn(drive(channels.requests, script.to_vec(), times));
-        Self { forwarder, listener, view: channels.view, requests, _driver: driver }
+        let mut event_loop = JoinSet::new();
+        event_loop.spawn(drive(channels.requests, script.to_vec(), times));
+        Self { forwarder, listener, view: channels.view, requests, _event_loop: event_loop }
     }
 
     pub(crate) async fn set_leader_after(&self, delay: Duration, leader: Option<NodeId>) {
@@ -76,7 +76,7 @@ impl Fixture {
         self.view.send_modify(|view| view.leader = leader);
     }
 
-    /// When the driver received each request, in milliseconds since the start.
+    /// When the event loop received each request, in milliseconds since the start.
     pub(crate) fn request_times(&self) -> Vec<u128> {
         self.requests.borrow().iter().map(Duration::as_millis).collect()
     }

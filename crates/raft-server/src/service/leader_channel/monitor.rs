@@ -2,7 +2,7 @@
 //!
 //! A working Raft stream does not prove this: a firewall may keep established connections and drop
 //! new ones. A check closes its connection again. Requests open their own, which then runs on their
-//! thread instead of the driver's.
+//! thread instead of the event loop's.
 
 use std::future::pending;
 use std::sync::Arc;

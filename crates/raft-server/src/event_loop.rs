@@ -51,7 +51,7 @@ use self::inspections::StoreGauges;
 pub(crate) use self::requests::Requests;
 use self::requests::send_reply;
 use self::trace::TraceRecorder;
-use crate::handle::{DriverChannels, DriverQuery, NodeView, QueuedRequest, RequestError};
+use crate::handle::{LoopChannels, LoopQuery, NodeView, QueuedRequest, RequestError};
 use crate::identity::{ClusterIdentity, active_versions};
 use crate::latency::{StdInstant, WriteLatency};
 use crate::memory::budget::MemoryBudget;
@@ -87,7 +87,7 @@ pub(crate) struct EventLoop<S: StateMachine> {
     /// Whether this turn queued messages, which should be sent before the write starts.
     has_queued_messages: bool,
     /// Status requests to serve after this turn.
-    pending_queries: Vec<DriverQuery>,
+    pending_queries: Vec<LoopQuery>,
     trace: Option<TraceRecorder>,
     /// The last log index at startup.
     last_index_at_startup: Index,
@@ -101,9 +101,9 @@ pub(crate) struct EventLoop<S: StateMachine> {
     stop_serving: CancellationToken,
 }
 
-/// The receiving ends of the driver's channels.
+/// The receiving ends of the event loop's channels.
 pub(crate) struct Inbox<S: StateMachine> {
-    pub(crate) channels: DriverChannels,
+    pub(crate) channels: LoopChannels,
     /// Batches of messages from peers. If the channel is full, the node stops reading the peer's
     /// stream, and the flow-control window fills.
     pub(crate) peers: mpsc::Receiver<PeerInput>,
@@ -116,7 +116,7 @@ pub(crate) struct Inbox<S: StateMachine> {
     pub(crate) health_queries: mpsc::Receiver<HealthQuery>,
 }
 
-/// The sending ends of the driver's queues, and the data that it publishes.
+/// The sending ends of the event loop's queues, and the data that it publishes.
 pub(crate) struct Outputs<S: StateMachine> {
     pub(crate) requests: Requests,
     pub(crate) peers: Peers,
@@ -137,7 +137,7 @@ enum Wakeup<S: StateMachine> {
     Peer(PeerInput),
     PeerExit(NodeId),
     Health(HealthQuery),
-    Query(DriverQuery),
+    Query(LoopQuery),
     Request(QueuedRequest),
     Timer,
 }
@@ -395,21 +395,21 @@ impl<S: StateMachine> EventLoop<S> {
         }
         for query in self.pending_queries.drain(..) {
             match query {
-                DriverQuery::Status(reply) => {
+                LoopQuery::Status(reply) => {
                     send_reply(reply, (self.driver.status(now), self.driver.replica().digest()));
                 }
-                DriverQuery::Trace { all, reply } => {
+                LoopQuery::Trace { all, reply } => {
                     let trace = self.trace.get_or_insert_default();
                     trace.records_all = all;
                     let now = self.driver.replica_time(now);
                     send_reply(reply, trace.read(self.driver.replica().node(), now));
                 }
-                DriverQuery::TimeOffset(ms, reply) => {
+                LoopQuery::TimeOffset(ms, reply) => {
                     self.driver.set_time_offset(ms);
                     send_reply(reply, ());
                 }
-                DriverQuery::Machine(_) if self.driver.replica().is_loading() => (),
-                DriverQuery::Machine(read) => {
+                LoopQuery::Machine(_) if self.driver.replica().is_loading() => (),
+                LoopQuery::Machine(read) => {
                     read(self.driver.replica().applied(), self.driver.replica().machine());
                 }
             }
@@ -427,7 +427,7 @@ impl<S: StateMachine> EventLoop<S> {
         TurnTimes { started_at, finished_at }
     }
 
-    /// Hands data to the WAL writer thread to persist. The driver keeps running during a slow
+    /// Hands data to the WAL writer thread to persist. The loop keeps running during a slow
     /// fsync, so heartbeats continue. Messages are sent before the local write starts, so that
     /// followers write in parallel: a commit has to wait for a follower anyway.
     async fn write(&mut self) {
@@ -435,8 +435,8 @@ impl<S: StateMachine> EventLoop<S> {
             std::mem::take(&mut self.has_queued_messages) && !self.pending_wal_jobs.is_empty();
         if self.driver.replica().has_more_results() {
             // Let the connections send the results of this turn and read their sockets before the
-            // next turn. A separate task yields, because the driver's expired timer would wake the
-            // driver's own task before the runtime has checked the sockets.
+            // next turn. A separate task yields, because the loop's expired timer would wake the
+            // loop's own task before the runtime has checked the sockets.
             JoinSet::from_iter([tokio::task::yield_now()]).join_all().await;
         } else if sends_first || !self.inbox.channels.requests.is_empty() {
             // Let every ready task run. Without this yield, a steady stream of requests from other

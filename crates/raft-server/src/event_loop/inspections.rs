@@ -1,5 +1,5 @@
 //! Exposes the key-value store to the etcd services and to monitoring. An *inspection* is a
-//! read-only closure that the driver runs against the store on behalf of a service.
+//! read-only closure that the event loop runs against the store on behalf of a service.
 
 use std::any::Any;
 use std::sync::Arc;

@@ -12,7 +12,7 @@ use super::requests::send_reply;
 use crate::handle::{NodeView, Operation, QueuedRequest, ReplyChannel, ReplyMessage};
 use crate::transport::PeerLink;
 
-/// A health check's request to the driver.
+/// A health check's request to the event loop.
 pub(crate) enum HealthQuery {
     /// Requests the node's state.
     State(oneshot::Sender<NodeHealth>),
@@ -20,7 +20,7 @@ pub(crate) enum HealthQuery {
     Read(oneshot::Sender<ReplyMessage>),
 }
 
-/// The state of the node, as reported by the driver.
+/// The state of the node, as reported by the event loop.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a reason not to be ready")]
 pub(crate) struct NodeHealth {

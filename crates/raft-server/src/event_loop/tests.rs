@@ -89,9 +89,9 @@ fn with_log(dir: &Path, bootstrap: Membership) -> (EventLoop<KvStore>, Wal) {
 }
 
 /// Some nodes have no deadline, because they must not start an election: a node waiting to be
-/// added, and a learner without a leader. No event wakes their drivers.
+/// added, and a learner without a leader. No event wakes their event loops.
 #[tokio::test]
-async fn a_driver_without_a_deadline_sleeps() {
+async fn an_event_loop_without_a_deadline_sleeps() {
     let learner = Membership { learners: [NodeId(1)].into(), ..Membership::of_voters([NodeId(2)]) };
     for (who, bootstrap) in [("newcomer", Membership::default()), ("learner", learner)] {
         let dir = tempfile::tempdir().unwrap();
@@ -102,10 +102,11 @@ async fn a_driver_without_a_deadline_sleeps() {
         let mut wakes = 0;
         let counted = poll_fn(|context| {
             wakes += 1;
-            assert!(wakes < 50, "the driver of a {who} does not sleep");
+            assert!(wakes < 50, "the event loop of a {who} does not sleep");
             node.as_mut().poll(context)
         });
-        // Long enough for thousands of turns. A sleeping driver runs none, however long it takes.
+        // Long enough for thousands of turns. A sleeping event loop runs none, however long it
+        // takes.
         timeout(Duration::from_millis(300), counted).await.unwrap_err();
     }
 }
@@ -121,7 +122,7 @@ async fn sockets_are_read_between_the_turns_of_a_backlog() {
     node.turn();
     node.driver.replica_mut().limit_results(0);
     let responses: Vec<_> = (0..TURNS).map(|_| send(&mut node, stale_read())).collect();
-    // The driver's timer then expires as soon as it is set.
+    // The event loop's timer then expires as soon as it is set.
     tokio::time::sleep(Duration::from_millis(5)).await;
     let _running =
         JoinSet::from_iter([node.run(CancellationToken::new(), CancellationToken::new())]);
