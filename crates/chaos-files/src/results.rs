@@ -137,7 +137,7 @@ pub struct Results {
     pub busy: Option<BusyMachine>,
     /// Whether the busy machine is the only reason why the run does not pass. Not serialized.
     #[serde(skip)]
-    pub is_speed_open: bool,
+    pub is_timing_inconclusive: bool,
     /// The verdict. In parsed results, it is a failure, a pass, a usage error, or inconclusive.
     #[serde(skip)]
     pub exit: ProgramExit,

@@ -34,7 +34,7 @@ pub(crate) struct ChunkFlow {
     confirmed: u64,
     /// The unacknowledged chunks and their end offsets, oldest first.
     inflight: VecDeque<(u64, Departure)>,
-    /// The outstanding probe.
+    /// The outstanding probe. Recordings hash this name, so it cannot change.
     question: Option<Departure>,
     /// The offset of the chunk being read. The leader reads one chunk at a time.
     reading: Option<u64>,

@@ -59,9 +59,9 @@ impl Backend {
         self.node().has_caught_up()
     }
 
-    /// See [`Node::has_kept_users`](crate::Node::has_kept_users).
-    pub fn has_kept_users(&self) -> bool {
-        self.node().has_kept_users()
+    /// See [`Node::has_current_auth`](crate::Node::has_current_auth).
+    pub fn has_current_auth(&self) -> bool {
+        self.node().has_current_auth()
     }
 
     /// Verifies a token's signature.

@@ -498,7 +498,7 @@ impl Backend {
             if self.run(Freshness::Linearizable, deadline, is_upgraded).await? {
                 return Ok(());
             }
-            if !self.node().is_founding() {
+            if !self.node().is_bootstrapping() {
                 // The node may have just applied the upgrade.
                 let is_upgraded = self.run(Freshness::Applied, deadline, is_upgraded).await?;
                 return if is_upgraded { Ok(()) } else { Err(NodeError::NotUpgraded) };

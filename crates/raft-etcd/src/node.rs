@@ -56,7 +56,7 @@ pub trait Node: Debug + Send + Sync + 'static {
 
     /// Whether the auth state loaded at startup includes every change that the node applied before
     /// it restarted. If not, the node must catch up before checking any client against that state.
-    fn has_kept_users(&self) -> bool;
+    fn has_current_auth(&self) -> bool;
 
     /// Retains the history from this revision onwards, memory permitting. A call from an inspection
     /// takes effect before the node applies the next entry.
@@ -108,7 +108,7 @@ pub trait Node: Debug + Send + Sync + 'static {
 
     /// Whether the cluster is bootstrapping: its first leader has yet to set the state machine
     /// version.
-    fn is_founding(&self) -> bool;
+    fn is_bootstrapping(&self) -> bool;
 
     /// The node's log indices and the membership.
     async fn status(&self) -> Result<NodeStatus, NodeError>;

@@ -230,7 +230,7 @@ impl Node for MemoryNode {
         self.has_caught_up.load(Ordering::Relaxed)
     }
 
-    fn has_kept_users(&self) -> bool {
+    fn has_current_auth(&self) -> bool {
         true
     }
 
@@ -283,7 +283,7 @@ impl Node for MemoryNode {
         CLUSTER_ID
     }
 
-    fn is_founding(&self) -> bool {
+    fn is_bootstrapping(&self) -> bool {
         *self.applied.borrow() == 0
     }
 

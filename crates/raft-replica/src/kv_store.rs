@@ -74,7 +74,7 @@ impl StateMachine for KvStore {
         }
     }
 
-    fn changes_rights(command: &[u8]) -> bool {
+    fn changes_permissions(command: &[u8]) -> bool {
         AuthChange::has_tag(without_identity(command))
     }
 

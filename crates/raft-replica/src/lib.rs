@@ -72,15 +72,15 @@ pub use open::{OpenError, OpenReport, Opened, Options, open, open_at_level, set_
 pub use panic_guard::guarded_method;
 pub use recording::RecordSink;
 #[doc(hidden)]
-pub use replica::Reachability;
+pub use replica::PressureLevel;
 #[doc(hidden)]
-pub use replica::Relief;
+pub use replica::Reachability;
 #[doc(hidden)]
 pub use replica::RepairEvent;
 #[doc(hidden)]
 pub use replica::SlowCall;
 #[doc(hidden)]
-pub use replica::is_founding_question;
+pub use replica::is_bootstrap_probe;
 #[doc(hidden)]
 pub use replica::{AppliedCommand, CommandSink};
 pub use replica::{MemoryUse, Replica, Turn};

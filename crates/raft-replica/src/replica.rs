@@ -40,12 +40,12 @@ use raft_core::{
 
 use self::backups::Backups;
 use self::bootstrap::BootstrapGuard;
-pub use self::bootstrap::{Reachability, is_founding_question};
+pub use self::bootstrap::{Reachability, is_bootstrap_probe};
 use self::catch_up::CatchUp;
 pub use self::command_sink::{AppliedCommand, CommandSink};
 use self::leader::UnappliedLog;
 use self::memory::Memory;
-pub use self::memory::{MemoryUse, Relief};
+pub use self::memory::{MemoryUse, PressureLevel};
 use self::pending_reads::{PendingReads, ReadKind};
 use self::permissions::PermissionChanges;
 use self::quota::Quota;

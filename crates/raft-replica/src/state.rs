@@ -160,7 +160,7 @@ impl<S: StateMachine> State<S> {
             }
             Content::Command { session: None, command, .. } => {
                 let result =
-                    self.machine.apply_by_rules(command, self.rules, self.sessions.clock_ms());
+                    self.machine.apply_at_version(command, self.rules, self.sessions.clock_ms());
                 Outcome::Applied { id, result, duplicate: false }
             }
             Content::Command { session: Some(header), client, command } => {
@@ -230,7 +230,7 @@ impl<S: StateMachine> State<S> {
         match self.sessions.check_duplicate(client, header, id.index.0) {
             DedupResult::New => {
                 let result =
-                    self.machine.apply_by_rules(command, self.rules, self.sessions.clock_ms());
+                    self.machine.apply_at_version(command, self.rules, self.sessions.clock_ms());
                 self.sessions.cache_response(header, id, result.clone());
                 Outcome::Applied { id, result, duplicate: false }
             }

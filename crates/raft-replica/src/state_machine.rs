@@ -133,7 +133,7 @@ pub trait StateMachine: Sized + Send + 'static {
 
     /// [`StateMachine::apply`] with the state machine version and the log time. Internal.
     #[doc(hidden)]
-    fn apply_by_rules(&mut self, command: &Bytes, version: u32, time_ms: u64) -> Bytes {
+    fn apply_at_version(&mut self, command: &Bytes, version: u32, time_ms: u64) -> Bytes {
         let _ = (version, time_ms);
         self.apply(command)
     }
@@ -164,7 +164,7 @@ pub trait StateMachine: Sized + Send + 'static {
 
     /// Whether a command may change client permissions. Internal.
     #[doc(hidden)]
-    fn changes_rights(command: &[u8]) -> bool {
+    fn changes_permissions(command: &[u8]) -> bool {
         let _ = command;
         false
     }

@@ -116,7 +116,7 @@ impl<T: Typed> StateMachine for T {
         decode_and_apply(self, command, T::VERSION)
     }
 
-    fn apply_by_rules(&mut self, command: &Bytes, version: u32, time_ms: u64) -> Bytes {
+    fn apply_at_version(&mut self, command: &Bytes, version: u32, time_ms: u64) -> Bytes {
         self.set_time(UNIX_EPOCH + Duration::from_millis(time_ms), version);
         decode_and_apply(self, command, version)
     }

@@ -336,7 +336,7 @@ impl<S: StateMachine> EventLoop<S> {
         self.reporter.log_disk_events(&disk_events);
         self.reporter.log_repairs(&repair_events);
         let replica = self.driver.replica();
-        self.outputs.budget.publish(&replica.memory_use(), replica.room());
+        self.outputs.budget.publish(&replica.memory_use(), replica.capacity());
         self.outputs.budget.check_quota(replica.applied() == replica.node().last().index);
         self.outputs.identity.update(replica.cluster_id(), active_versions(replica));
         if let Some(divergence) = replica.divergence() {

@@ -122,8 +122,8 @@ impl StateMachine for SimStore {
         }
     }
 
-    fn changes_rights(command: &[u8]) -> bool {
-        command.strip_prefix(&[AUTH_STORE_TAG]).is_some_and(KvStore::changes_rights)
+    fn changes_permissions(command: &[u8]) -> bool {
+        command.strip_prefix(&[AUTH_STORE_TAG]).is_some_and(KvStore::changes_permissions)
     }
 
     fn validate(&self, command: &[u8]) -> Result<(), Invalid> {

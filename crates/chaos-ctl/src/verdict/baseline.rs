@@ -13,11 +13,11 @@ pub(crate) fn add_baseline(results: &mut Results, baseline: Result<Results, Fail
     };
     // If the main run is inconclusive only because its timing could not be checked, and the
     // baseline is inconclusive too, report the baseline's reason.
-    let has_better_reason = results.exit == code && results.is_speed_open;
+    let has_better_reason = results.exit == code && results.is_timing_inconclusive;
     let is_more_serious = results.exit < code;
     if is_more_serious || has_better_reason {
         results.set_verdict(code, format!("baseline run: {evidence}"));
-        results.is_speed_open = false;
+        results.is_timing_inconclusive = false;
     }
     let verdict = match code {
         ProgramExit::Done => CheckResult::Pass,
@@ -40,7 +40,8 @@ mod tests {
     use super::*;
 
     fn ended(exit: ProgramExit, reason: &str) -> Results {
-        let mut results = Results { is_speed_open: reason == TIMING_INCONCLUSIVE, ..results() };
+        let mut results =
+            Results { is_timing_inconclusive: reason == TIMING_INCONCLUSIVE, ..results() };
         results.set_verdict(exit, reason.to_owned());
         results
     }

@@ -59,7 +59,7 @@ impl Findings {
         let hint = self.apply_system(&mut checks);
         self.attribute_exits(&mut checks);
 
-        let is_speed_open = self.is_speed_open(&checks);
+        let is_timing_inconclusive = self.is_timing_inconclusive(&checks);
         let found = self.decide(&mut checks);
         let (exit, reason) =
             found.unwrap_or_else(|| (ProgramExit::Done, self.passed(&faults, &checks)));
@@ -85,7 +85,7 @@ impl Findings {
             writes_lost,
             coverage,
             busy,
-            is_speed_open,
+            is_timing_inconclusive,
             lines: super::file_lengths::count(dir),
             hashes: self.hashes.to_string(),
             summary: self.summary.to_string(),
@@ -217,7 +217,7 @@ impl Findings {
     }
 
     /// Whether a busy machine is the only reason why the run does not pass.
-    fn is_speed_open(&self, checks: &[Check]) -> bool {
+    fn is_timing_inconclusive(&self, checks: &[Check]) -> bool {
         self.is_only_slow(checks) && self.busy().is_some() && self.summary.commands == 0
     }
 
@@ -229,7 +229,7 @@ impl Findings {
             check.excuse(busy);
         }
         let (code, reason) = verdict(&self.errors, checks, self.cluster)?;
-        if self.is_speed_open(checks) {
+        if self.is_timing_inconclusive(checks) {
             return Some((code, TIMING_INCONCLUSIVE.to_owned()));
         }
         let has_no_fault =

@@ -96,7 +96,7 @@ impl AuthService {
         if self.0.catch_up(deadline).await.is_ok() {
             return Ok(true);
         }
-        if self.0.has_caught_up() || (self.0.has_kept_users() && self.0.auth().is_enabled()) {
+        if self.0.has_caught_up() || (self.0.has_current_auth() && self.0.auth().is_enabled()) {
             return Ok(false);
         }
         self.0.require_users(deadline, is_ours(metadata.as_ref())).await.map(|()| true)

@@ -131,7 +131,7 @@ impl BootstrapGuard {
 impl<S: StateMachine> Replica<S> {
     /// Whether the node is still probing the other initial members for empty logs. Internal.
     #[doc(hidden)]
-    pub fn is_founding(&self) -> bool {
+    pub fn is_bootstrapping(&self) -> bool {
         self.bootstrap_guard.is_some()
     }
 
@@ -225,7 +225,7 @@ impl<S: StateMachine> Replica<S> {
 }
 
 /// Whether a message is a bootstrap probe or its response, rather than a real PreVote. Internal.
-pub fn is_founding_question(message: &Message) -> bool {
+pub fn is_bootstrap_probe(message: &Message) -> bool {
     match &message.body {
         Body::PreVote(_) => message.term.0 >= PROBE_TERM_MIN,
         Body::PreVoteReply(reply) => reply.asked.0 >= PROBE_TERM_MIN,

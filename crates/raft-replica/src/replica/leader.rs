@@ -116,7 +116,7 @@ impl<S: StateMachine> Replica<S> {
     /// is new, or the log contains an unapplied upgrade. Requests that need the newer version
     /// should wait. Internal.
     #[doc(hidden)]
-    pub fn awaits_rules(&self) -> bool {
+    pub fn awaits_version(&self) -> bool {
         let rules_in_use = self.state.rules;
         if self.newest_rules() <= rules_in_use {
             return false;

@@ -12,11 +12,12 @@
 //! * The replica takes a snapshot when the entries since the last snapshot fill a third of the
 //!   log budget, or when the whole log fills two thirds.
 //! * After a snapshot, older entries retained for peers fill at most a third.
-//! * When the log budget is exhausted, the driver must not add entries; see [`Replica::room`].
+//! * When the log budget is exhausted, the driver must not add entries; see [`Replica::capacity`].
 //!
 //! Evicted entries still count against the log budget, because a restart loads them again.
 //!
-//! All these numbers are estimates. If the driver measures higher usage, it requests [`Relief`].
+//! All these numbers are estimates. If the driver measures higher usage, it sets a
+//! [`PressureLevel`].
 
 use bytes::Bytes;
 use raft_core::{Apply, Entry, Index};
@@ -52,10 +53,10 @@ impl MemoryUse {
     }
 }
 
-/// How a replica degrades under memory pressure. Each step includes the earlier ones. Internal.
+/// How a replica degrades under memory pressure. Each level includes the earlier ones. Internal.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Relief {
+pub enum PressureLevel {
     #[default]
     None,
     /// The replica keeps only the history that all nodes share, or that watchers have yet to read.
@@ -65,7 +66,7 @@ pub enum Relief {
     /// The replica drops the history kept for watchers. A leader rejects commands that grow the
     /// state.
     RefuseGrowth,
-    /// [`Replica::room`] is 0, even after a snapshot, until the driver sets a lower step.
+    /// [`Replica::capacity`] is 0, even after a snapshot, until the driver sets a lower level.
     StopWrites,
     /// The replica defragments its state once, by taking a snapshot and loading it.
     Reload,
@@ -84,7 +85,7 @@ pub(super) struct Memory<S> {
     /// The peak state size since the newest snapshot. A restart replays the same entries, so the
     /// state will reach this size again with the whole log in memory.
     state_peak: u64,
-    relief: Relief,
+    pressure: PressureLevel,
     has_reloaded: bool,
     /// Creates a placeholder state machine for use while a snapshot is loading.
     empty: Option<fn() -> S>,
@@ -118,7 +119,7 @@ const COPIED_ITEMS: u64 = 16;
 /// log could not accept even the deletions that would shrink the state.
 const MIN_LOG_BUDGET_DIVISOR: u64 = 4;
 
-/// At [`Relief::ShortenLog`] and above, the log gets 1/16 of the memory budget.
+/// At [`PressureLevel::ShortenLog`] and above, the log gets 1/16 of the memory budget.
 const SHORTENED_LOG_BUDGET_DIVISOR: u64 = 16;
 
 /// The history may use 1/4 of the memory that the state leaves unused.
@@ -136,7 +137,7 @@ impl<S> Default for Memory<S> {
             unread_from: i64::MAX,
             frozen: None,
             state_peak: 0,
-            relief: Relief::None,
+            pressure: PressureLevel::None,
             has_reloaded: false,
             empty: None,
         }
@@ -169,9 +170,9 @@ impl<S: StateMachine> Replica<S> {
 
     /// Sets how far the replica must degrade to save memory. Internal.
     #[doc(hidden)]
-    pub fn set_relief(&mut self, relief: Relief) {
-        self.memory.relief = relief;
-        if relief != Relief::Reload {
+    pub fn set_pressure(&mut self, pressure: PressureLevel) {
+        self.memory.pressure = pressure;
+        if pressure != PressureLevel::Reload {
             self.memory.has_reloaded = false;
         }
     }
@@ -223,8 +224,8 @@ impl<S: StateMachine> Replica<S> {
     /// backpressure to writes and to AppendEntries. This cannot deadlock: the replica does not need
     /// a new entry to free memory. Internal.
     #[doc(hidden)]
-    pub fn room(&self) -> u64 {
-        if Relief::StopWrites <= self.memory.relief {
+    pub fn capacity(&self) -> u64 {
+        if PressureLevel::StopWrites <= self.memory.pressure {
             return 0;
         }
         let MemoryUse { log, evicted, snapshot, .. } = self.memory_use();
@@ -254,11 +255,11 @@ impl<S: StateMachine> Replica<S> {
 
     /// Sets how much history the state machine may keep in addition to the current state.
     pub(super) fn limit_history(&mut self) {
-        let Memory { budget, history, history_saved, unread_from, relief, .. } = self.memory;
+        let Memory { budget, history, history_saved, unread_from, pressure, .. } = self.memory;
         let state = self.state_bytes();
-        let free = if relief == Relief::None { budget.saturating_sub(state) } else { 0 };
+        let free = if pressure == PressureLevel::None { budget.saturating_sub(state) } else { 0 };
         let history = history.min(free / HISTORY_DIVISOR);
-        let is_short_of_memory = Relief::RefuseGrowth <= relief;
+        let is_short_of_memory = PressureLevel::RefuseGrowth <= pressure;
         let all_but_log_budget = budget - budget / MIN_LOG_BUDGET_DIVISOR;
         self.state.machine.limit_memory(MachineLimits {
             history,
@@ -280,9 +281,10 @@ impl<S: StateMachine> Replica<S> {
         self.memory.state_peak = frozen.unwrap_or_else(|| self.state_bytes());
     }
 
-    /// Whether the driver has requested [`Relief::Reload`], and the reload has not started yet.
+    /// Whether the driver has requested [`PressureLevel::Reload`], and the reload has not started
+    /// yet.
     pub(super) fn must_reload(&self) -> bool {
-        self.memory.relief == Relief::Reload && !self.memory.has_reloaded
+        self.memory.pressure == PressureLevel::Reload && !self.memory.has_reloaded
     }
 
     /// Reloads the state from a snapshot that has just passed verification. A reload frees the
@@ -305,7 +307,8 @@ impl<S: StateMachine> Replica<S> {
 
     /// Whether a command would grow the state while the process has no memory to spare.
     pub(super) fn exceeds_memory(&self, command: &[u8]) -> bool {
-        Relief::RefuseGrowth <= self.memory.relief && self.state.machine.growth(command) != 0
+        PressureLevel::RefuseGrowth <= self.memory.pressure
+            && self.state.machine.growth(command) != 0
     }
 
     /// The memory for the whole log, including evicted entries.
@@ -323,7 +326,7 @@ impl<S: StateMachine> Replica<S> {
     /// The memory for the log, and for the old data that a snapshot needs. A state that is being
     /// loaded may have any size.
     fn log_budget(&self) -> u64 {
-        if Relief::ShortenLog <= self.memory.relief {
+        if PressureLevel::ShortenLog <= self.memory.pressure {
             return self.memory.budget / SHORTENED_LOG_BUDGET_DIVISOR;
         }
         let current = self.state_bytes() + self.state.machine.history_bytes();

@@ -41,7 +41,7 @@ impl PermissionChanges {
 impl<S: StateMachine> Replica<S> {
     /// The index, command and result of each permission change in the last turn. Internal.
     #[doc(hidden)]
-    pub fn rights_changes(&self) -> &[(Index, Bytes, Bytes)] {
+    pub fn permission_changes(&self) -> &[(Index, Bytes, Bytes)] {
         &self.permission_changes.last_turn
     }
 
@@ -49,7 +49,7 @@ impl<S: StateMachine> Replica<S> {
     /// must not trust the permissions in the state until a linearizable read has succeeded. Scans
     /// all unapplied entries. Internal.
     #[doc(hidden)]
-    pub fn has_unapplied_rights(&self) -> bool {
+    pub fn has_unapplied_permissions(&self) -> bool {
         let unapplied = self.applied().next().0..=self.node.last().index.0;
         let mut entries = unapplied.filter_map(|index| self.node.entry(Index(index)));
         entries.any(|entry| permission_change::<S>(Envelope::from_entry(entry).as_ref()).is_some())
@@ -75,5 +75,5 @@ impl<S: StateMachine> Replica<S> {
 /// An entry's command, if it may change permissions.
 fn permission_change<S: StateMachine>(envelope: Option<&Envelope>) -> Option<&Bytes> {
     let Content::Command { command, .. } = &envelope?.content else { return None };
-    S::changes_rights(command).then_some(command)
+    S::changes_permissions(command).then_some(command)
 }

@@ -86,7 +86,7 @@ impl<S: StateMachine> Replica<S> {
     /// overload, and the client retries. Internal.
     #[doc(hidden)]
     pub fn has_old_state(&self) -> bool {
-        self.state.applied.term < self.node.term() || self.awaits_rules()
+        self.state.applied.term < self.node.term() || self.awaits_version()
     }
 
     /// Whether a leader might reject this command as invalid or over quota. Internal.
@@ -218,7 +218,7 @@ impl<S: StateMachine> Replica<S> {
     fn unapplied_growth(&self) -> u64 {
         let unapplied = self.node.last().index.0.saturating_sub(self.state.applied.index.0);
         // At its old version, the state machine cannot compute the growth from a new command.
-        if unapplied > SCANNED_ENTRIES_MAX || self.awaits_rules() {
+        if unapplied > SCANNED_ENTRIES_MAX || self.awaits_version() {
             return self.unapplied_growth_max();
         }
         self.unapplied_commands().map(|(_, command)| self.state.machine.growth(&command)).sum()

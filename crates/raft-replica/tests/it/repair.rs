@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use raft_core::{Compact, Index, NodeId, Persist, Token};
-use raft_replica::{Backup, Disk as _, Outcome, Relief, RepairEvent, Replica, StorageError};
+use raft_replica::{Backup, Disk as _, Outcome, PressureLevel, RepairEvent, Replica, StorageError};
 
 use crate::mem_disk::MemDisk;
 use crate::replicas::{Cluster, Counter};
@@ -114,10 +114,10 @@ fn repeated_repairs_back_off() {
 fn a_reload_does_not_trust_an_old_snapshot() {
     let mut cluster = quiet_cluster();
     corrupt_snapshot(&cluster);
-    leader(&mut cluster).set_relief(Relief::Reload);
+    leader(&mut cluster).set_pressure(PressureLevel::Reload);
     cluster.settle();
     assert_eq!(leader(&mut cluster).take_repair_events().len(), 2);
-    leader(&mut cluster).set_relief(Relief::None);
+    leader(&mut cluster).set_pressure(PressureLevel::None);
     cluster.write_all(LEADER.0, 1);
 }
 

@@ -102,7 +102,7 @@ fn the_entries_for_a_peer_stay_within_the_budget() {
     for _ in 0..700 {
         cluster.write_all(1, 1);
         assert!(cluster.replica(1).memory_use().total() <= BUDGET);
-        assert_ne!(cluster.replica(1).room(), 0);
+        assert_ne!(cluster.replica(1).capacity(), 0);
     }
     process(&mut cluster, 3).holds_jobs = false;
     cluster.pass(Duration::from_millis(200));
@@ -116,7 +116,7 @@ fn the_log_grows_in_step_with_a_transfer() {
     let now = cluster.now;
     let sent = snapshot_of(&cluster, 1);
     let mut tokens = 500..999;
-    while cluster.replica(1).room() != 0 {
+    while cluster.replica(1).capacity() != 0 {
         let token = Token(tokens.next().expect("backpressure never started"));
         let kind = RequestKind::Command { session: None, command: Bytes::from_static(b"count") };
         process(&mut cluster, 1).replica.propose(now, 1_000, vec![Request { token, kind }]);
@@ -127,7 +127,7 @@ fn the_log_grows_in_step_with_a_transfer() {
     cluster.pass(Duration::from_millis(100));
     assert_eq!((snapshot_of(&cluster, 1), snapshot_of(&cluster, 3)), (sent, sent));
     assert_eq!(cluster.replica(3).applied(), cluster.replica(1).applied());
-    assert!(BUDGET / 2 < cluster.replica(1).room());
+    assert!(BUDGET / 2 < cluster.replica(1).capacity());
 }
 
 /// A follower never has two states, and no read finds the empty state in between.
@@ -163,5 +163,5 @@ fn a_log_that_no_snapshot_can_shorten_has_room() {
     cluster.stop(3);
     assert_eq!(cluster.write(1, "count"), None);
     assert!(cluster.replica(1).memory_use().total() > 100);
-    assert_eq!(cluster.replica(1).room(), 1);
+    assert_eq!(cluster.replica(1).capacity(), 1);
 }

@@ -93,7 +93,7 @@ fn a_late_initial_member_takes_the_rules_of_the_cluster() {
     assert_eq!(cluster.replica(3).rules(), 2);
     cluster.leader();
     cluster.pass(Duration::from_secs(1));
-    assert_eq!((cluster.replica(3).rules(), cluster.replica(3).awaits_rules()), (1, false));
+    assert_eq!((cluster.replica(3).rules(), cluster.replica(3).awaits_version()), (1, false));
 }
 
 /// A follower's state may be too stale to validate a command.

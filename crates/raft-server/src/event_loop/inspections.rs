@@ -26,8 +26,8 @@ impl<S: StateMachine> EventLoop<S> {
             && let Some(inspection) = self.outputs.requests.take_inspection(response.token)
         {
             let store = self.store().expect("the replica serves reads only when it has its state");
-            let awaits_rules = self.driver.replica().awaits_rules();
-            self.inbox.channels.signals.awaits_rules.store(awaits_rules, Ordering::Relaxed);
+            let awaits_version = self.driver.replica().awaits_version();
+            self.inbox.channels.signals.awaits_version.store(awaits_version, Ordering::Relaxed);
             inspection(store);
         }
     }
@@ -43,12 +43,12 @@ impl<S: StateMachine> EventLoop<S> {
     /// Must be called before the node serves its first request.
     pub(crate) fn publish_initial_state(&self) {
         self.publish_applied();
-        let has_kept_users =
-            self.store().is_some() && !self.driver.replica().has_unapplied_rights();
-        if self.store().is_some() && !has_kept_users {
+        let has_current_auth =
+            self.store().is_some() && !self.driver.replica().has_unapplied_permissions();
+        if self.store().is_some() && !has_current_auth {
             tracing::info!(node = %self.me, "the users may have changed since the last snapshot: clients must wait until there is a leader");
         }
-        self.inbox.channels.signals.has_kept_users.store(has_kept_users, Ordering::Release);
+        self.inbox.channels.signals.has_current_auth.store(has_current_auth, Ordering::Release);
     }
 
     /// Publishes the auth state and the applied index. Must be called before responses are sent.
@@ -65,7 +65,7 @@ impl<S: StateMachine> EventLoop<S> {
 
     /// Logs the last turn's user and role changes.
     pub(super) fn log_user_changes(&self) {
-        for (index, command, result) in self.driver.replica().rights_changes() {
+        for (index, command, result) in self.driver.replica().permission_changes() {
             audit::log_change(
                 self.me,
                 *index,

@@ -7,7 +7,7 @@ use raft_api::pb;
 use raft_core::{
     AppendReply, Body, ElectionCause, Event, Index, Instant, Message, Node, NodeId, RoleName, Term,
 };
-use raft_replica::{EntryInspection, is_founding_question};
+use raft_replica::{EntryInspection, is_bootstrap_probe};
 
 use crate::process::clock::monotonic_us;
 
@@ -135,7 +135,7 @@ impl TraceRecorder {
 
     /// Records why the vote request just processed was rejected.
     pub(super) fn record_decision(&mut self, node: &Node, request: &Message) {
-        if !is_founding_question(request)
+        if !is_bootstrap_probe(request)
             && let Some(reason) = node.reason_to_refuse(request)
         {
             self.rejections.insert(request.from, reason);
@@ -144,7 +144,7 @@ impl TraceRecorder {
 
     /// Describes a message, if the observer wants it.
     fn trace(&mut self, message: &Message) -> Option<pb::TraceMessage> {
-        if is_founding_question(message) {
+        if is_bootstrap_probe(message) {
             return None;
         }
         let should_record = match message.body {

@@ -27,12 +27,12 @@ pub(crate) struct StoreSignals {
     /// The users and roles of the store.
     pub(crate) auth: watch::Sender<Arc<Auth>>,
     /// Whether the replica was waiting for a newer state machine version at the last inspection.
-    pub(crate) awaits_rules: AtomicBool,
+    pub(crate) awaits_version: AtomicBool,
     /// Whether a linearizable read has succeeded. Until then, the state may be that of an old
     /// snapshot.
     pub(crate) has_caught_up: AtomicBool,
     /// Whether the node started up with all the auth changes that it had previously applied.
-    pub(crate) has_kept_users: AtomicBool,
+    pub(crate) has_current_auth: AtomicBool,
     /// The first revision that the watchers have yet to read. `i64::MAX` if there is none.
     pub(crate) required_revision_min: AtomicI64,
 }
@@ -62,9 +62,9 @@ impl StoreSignals {
             applied: watch::Sender::new(0),
             view,
             auth: watch::Sender::default(),
-            awaits_rules: AtomicBool::new(false),
+            awaits_version: AtomicBool::new(false),
             has_caught_up: AtomicBool::new(false),
-            has_kept_users: AtomicBool::new(false),
+            has_current_auth: AtomicBool::new(false),
             required_revision_min: AtomicI64::new(i64::MAX),
         }
     }

@@ -29,7 +29,7 @@ use std::time::Duration;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_console::units::ByteSize;
 use raft_core::NodeId;
-use raft_replica::{MemoryUse, Relief, Replica, StateMachine};
+use raft_replica::{MemoryUse, PressureLevel, Replica, StateMachine};
 use raft_rpc::Limit;
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
@@ -207,7 +207,7 @@ impl MemoryBudget {
     /// Sets a replica's initial limits.
     pub(crate) fn init_limits<S: StateMachine>(&self, replica: &mut Replica<S>) {
         self.set_limits(replica);
-        self.publish(&replica.memory_use(), replica.room());
+        self.publish(&replica.memory_use(), replica.capacity());
     }
 
     /// Applies changed limits to the replica, and tells it how to respond to memory pressure.
@@ -215,7 +215,7 @@ impl MemoryBudget {
         if self.has_new_limits.swap(false, Ordering::Acquire) {
             self.set_limits(replica);
         }
-        replica.set_relief(self.relief(replica.is_loading()));
+        replica.set_pressure(self.relief(replica.is_loading()));
     }
 
     fn set_limits<S: StateMachine>(&self, replica: &mut Replica<S>) {
@@ -226,7 +226,7 @@ impl MemoryBudget {
 
     /// Samples process memory usage, and returns what the replica must do to reduce it. The process
     /// may use twice the budget, or more if the state needs it.
-    fn relief(&self, is_loading: bool) -> Relief {
+    fn relief(&self, is_loading: bool) -> PressureLevel {
         let needed = self.bytes().max(get(&self.state) / 3 * 4).saturating_mul(2);
         let limit = if self.owns_process { needed.min(get(&self.process_max)) } else { needed };
         self.gauge.set_limit(limit, self.owns_process);

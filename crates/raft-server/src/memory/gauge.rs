@@ -24,7 +24,7 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use raft_console::units::ByteSize;
-use raft_replica::{MemoryUse, Relief};
+use raft_replica::{MemoryUse, PressureLevel};
 use tokio::sync::{Notify, watch};
 
 use super::available::allocated;
@@ -67,7 +67,7 @@ pub(crate) struct MemoryGauge {
     state: Mutex<GaugeState>,
     pub(crate) scavenger: Scavenger,
     eviction: Notify,
-    warnings: LogThrottle<Relief>,
+    warnings: LogThrottle<PressureLevel>,
 }
 
 #[derive(Debug, Default)]
@@ -123,7 +123,7 @@ impl MemoryGauge {
     }
 
     /// Returns what the replica must do now to relieve memory pressure.
-    pub(super) fn relief(&self, replica: ReplicaLoad) -> Relief {
+    pub(super) fn relief(&self, replica: ReplicaLoad) -> PressureLevel {
         let now = Instant::now();
         let mut state = self.state.lock();
         state.estimate = replica.estimates.total();
@@ -133,15 +133,15 @@ impl MemoryGauge {
         }
         let relief = state.relief();
         // On a full disk, a reload can wait indefinitely for its snapshot.
-        let reloads_soon = relief == Relief::Reload && replica.is_building;
+        let reloads_soon = relief == PressureLevel::Reload && replica.is_building;
         state.replaces_state = replica.is_loading || reloads_soon;
-        if relief != Relief::None && self.warnings.allows(relief) {
+        if relief != PressureLevel::None && self.warnings.allows(relief) {
             state.warn(match relief {
-                Relief::None | Relief::DropHistory => "dropping the history",
-                Relief::ShortenLog => "rejecting new streams and large reads",
-                Relief::RefuseGrowth => "rejecting writes that need more",
-                Relief::StopWrites => "delaying writes",
-                Relief::Reload => "reloading the state to reduce fragmentation",
+                PressureLevel::None | PressureLevel::DropHistory => "dropping the history",
+                PressureLevel::ShortenLog => "rejecting new streams and large reads",
+                PressureLevel::RefuseGrowth => "rejecting writes that need more",
+                PressureLevel::StopWrites => "delaying writes",
+                PressureLevel::Reload => "reloading the state to reduce fragmentation",
             });
         }
         relief
@@ -236,8 +236,8 @@ impl MemoryGauge {
     fn evict(&self, state: &mut GaugeState) {
         state.used_at_eviction = state.used;
         self.eviction.notify_waiters();
-        // No other warning uses the key `Relief::None`, so it stands for evictions here.
-        if self.warnings.allows(Relief::None) {
+        // No other warning uses the key `PressureLevel::None`, so it stands for evictions here.
+        if self.warnings.allows(PressureLevel::None) {
             state.warn("closing all client connections");
         }
     }
@@ -293,16 +293,18 @@ impl GaugeState {
         self.pressure.is_some() && stage == Stage::State && next == Stage::Exhausted
     }
 
-    fn relief(&self) -> Relief {
+    fn relief(&self) -> PressureLevel {
         match self.pressure.map(|(stage, _)| stage) {
-            _ if self.fragmentation.needs_reload() => Relief::Reload,
-            Some(Stage::Exhausted) if self.is_above(WRITES_WATERMARK) => Relief::RefuseGrowth,
-            Some(Stage::Exhausted) => Relief::ShortenLog,
-            Some(Stage::State) => Relief::Reload,
-            Some(Stage::Log) => Relief::StopWrites,
-            _ if self.is_above(WRITES_WATERMARK) => Relief::StopWrites,
-            _ if self.is_above(HISTORY_WATERMARK) => Relief::DropHistory,
-            _ => Relief::None,
+            _ if self.fragmentation.needs_reload() => PressureLevel::Reload,
+            Some(Stage::Exhausted) if self.is_above(WRITES_WATERMARK) => {
+                PressureLevel::RefuseGrowth
+            }
+            Some(Stage::Exhausted) => PressureLevel::ShortenLog,
+            Some(Stage::State) => PressureLevel::Reload,
+            Some(Stage::Log) => PressureLevel::StopWrites,
+            _ if self.is_above(WRITES_WATERMARK) => PressureLevel::StopWrites,
+            _ if self.is_above(HISTORY_WATERMARK) => PressureLevel::DropHistory,
+            _ => PressureLevel::None,
         }
     }
 
@@ -323,7 +325,7 @@ mod tests {
     use super::*;
 
     /// Returns the relief after each sample, taken `STAGE_DURATION` apart, and the eviction count.
-    fn reliefs(steps: &[(u64, bool)]) -> (Vec<Relief>, usize) {
+    fn reliefs(steps: &[(u64, bool)]) -> (Vec<PressureLevel>, usize) {
         let mut state = GaugeState { limit: 100, is_enforced: true, ..GaugeState::default() };
         let mut now = Instant::now();
         let mut evictions = 0;
@@ -340,11 +342,11 @@ mod tests {
     #[test]
     fn short_peak_costs_only_the_history_or_a_delay() {
         let peaks = [69, 70, 76, 60, 82, 60].map(|used| (used, false));
-        let none = Relief::None;
-        let history = Relief::DropHistory;
+        let none = PressureLevel::None;
+        let history = PressureLevel::DropHistory;
         assert_eq!(
             reliefs(&peaks),
-            (vec![none, history, history, none, Relief::StopWrites, none], 0)
+            (vec![none, history, history, none, PressureLevel::StopWrites, none], 0)
         );
     }
 
@@ -352,14 +354,14 @@ mod tests {
     #[test]
     fn sustained_pressure_escalates_and_then_admits_writes() {
         let steps = [
-            ((80, true), Relief::DropHistory),
-            ((80, true), Relief::StopWrites),
-            ((80, true), Relief::StopWrites),
-            ((80, false), Relief::Reload),
-            ((80, true), Relief::Reload),
-            ((80, false), Relief::ShortenLog),
-            ((99, false), Relief::RefuseGrowth),
-            ((50, false), Relief::None),
+            ((80, true), PressureLevel::DropHistory),
+            ((80, true), PressureLevel::StopWrites),
+            ((80, true), PressureLevel::StopWrites),
+            ((80, false), PressureLevel::Reload),
+            ((80, true), PressureLevel::Reload),
+            ((80, false), PressureLevel::ShortenLog),
+            ((99, false), PressureLevel::RefuseGrowth),
+            ((50, false), PressureLevel::None),
         ];
         let (measured, expected): (Vec<_>, Vec<_>) = steps.into_iter().unzip();
         assert_eq!(reliefs(&measured), (expected, 1));
@@ -385,7 +387,7 @@ mod tests {
         }
 
         /// Returns the relief after this many seconds.
-        fn run(&mut self, seconds: u32) -> Relief {
+        fn run(&mut self, seconds: u32) -> PressureLevel {
             let mut replica = ReplicaLoad::default();
             replica.estimates.state = 30;
             for _ in 0..10 * seconds {
@@ -394,7 +396,7 @@ mod tests {
                 let before = self.gauge.relief();
                 self.gauge.advance(self.now, replica);
                 replica.is_loading =
-                    before != Relief::Reload && self.gauge.relief() == Relief::Reload;
+                    before != PressureLevel::Reload && self.gauge.relief() == PressureLevel::Reload;
                 if replica.is_loading {
                     self.fragmentation = 0;
                     self.reloads += 1;
@@ -408,14 +410,14 @@ mod tests {
     fn persistent_fragmentation_triggers_a_reload() {
         let mut process = Process::started();
         process.fragmentation = 37;
-        assert_eq!((process.run(1), process.reloads), (Relief::DropHistory, 0));
-        assert_eq!((process.run(9), process.reloads), (Relief::None, 1));
+        assert_eq!((process.run(1), process.reloads), (PressureLevel::DropHistory, 0));
+        assert_eq!((process.run(9), process.reloads), (PressureLevel::None, 1));
 
         // The process falls just below the watermark whenever it has dropped its history.
         process.fragmentation = 35;
         process.run(1);
         process.fragmentation = 34;
-        assert_eq!((process.run(9), process.reloads), (Relief::None, 2));
+        assert_eq!((process.run(9), process.reloads), (PressureLevel::None, 2));
     }
 
     #[test]
@@ -429,18 +431,18 @@ mod tests {
             process.run(1);
         }
         process.other = 18;
-        assert_eq!((process.run(100), process.reloads), (Relief::None, 0));
+        assert_eq!((process.run(100), process.reloads), (PressureLevel::None, 0));
     }
 
     #[test]
     fn ineffective_reload_is_retried_only_for_new_fragmentation() {
         let mut process = Process::started();
         process.other = 42;
-        assert_eq!((process.run(3600), process.reloads), (Relief::DropHistory, 1));
+        assert_eq!((process.run(3600), process.reloads), (PressureLevel::DropHistory, 1));
         process.other = 5;
         process.run(1);
         process.fragmentation = 37;
-        assert_eq!((process.run(10), process.reloads), (Relief::None, 2));
+        assert_eq!((process.run(10), process.reloads), (PressureLevel::None, 2));
     }
 
     /// After the last stage, clients delete keys. The freed memory remains as fragmentation.
@@ -448,23 +450,23 @@ mod tests {
     fn deletions_end_an_exhausted_shortage() {
         let mut process = Process::started();
         process.other = 55;
-        assert_eq!((process.run(3600), process.reloads), (Relief::RefuseGrowth, 1));
+        assert_eq!((process.run(3600), process.reloads), (PressureLevel::RefuseGrowth, 1));
         let mut replica = ReplicaLoad::default();
         replica.estimates.state = 10;
         for seconds in [1, 4] {
             process.gauge.advance(process.now + Duration::from_secs(seconds), replica);
         }
-        assert_eq!(process.gauge.relief(), Relief::Reload);
+        assert_eq!(process.gauge.relief(), PressureLevel::Reload);
     }
 
     #[test]
     fn limit_of_a_shared_process_has_no_effect() {
         let gauge = MemoryGauge::default();
         gauge.set_limit(100, false);
-        assert_eq!(gauge.relief(ReplicaLoad::default()), Relief::None);
+        assert_eq!(gauge.relief(ReplicaLoad::default()), PressureLevel::None);
         assert_eq!(gauge.free(), u64::MAX);
         gauge.set_limit(100, true);
-        assert_eq!(gauge.relief(ReplicaLoad::default()), Relief::StopWrites);
+        assert_eq!(gauge.relief(ReplicaLoad::default()), PressureLevel::StopWrites);
         assert_eq!(gauge.free(), 0);
     }
 }

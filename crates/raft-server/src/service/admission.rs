@@ -141,7 +141,7 @@ impl Calls {
         let freshness = match etcd {
             Some(_) if call.has_caught_up => AuthFreshness::Current,
             Some(etcd) if etcd.has_caught_up() => AuthFreshness::Running,
-            Some(etcd) if etcd.has_kept_users() => AuthFreshness::Restarted,
+            Some(etcd) if etcd.has_current_auth() => AuthFreshness::Restarted,
             Some(_) => AuthFreshness::Stale,
             None => AuthFreshness::Current,
         };

@@ -188,8 +188,8 @@ impl Node for EtcdNode {
         self.context.handle.signals().has_caught_up.load(Ordering::Acquire)
     }
 
-    fn has_kept_users(&self) -> bool {
-        self.context.handle.signals().has_kept_users.load(Ordering::Acquire)
+    fn has_current_auth(&self) -> bool {
+        self.context.handle.signals().has_current_auth.load(Ordering::Acquire)
     }
 
     fn keep_history_from(&self, revision: i64) {
@@ -249,8 +249,8 @@ impl Node for EtcdNode {
         self.context.node.identity.probable_cluster_id()
     }
 
-    fn is_founding(&self) -> bool {
-        self.context.handle.signals().awaits_rules.load(Ordering::Relaxed)
+    fn is_bootstrapping(&self) -> bool {
+        self.context.handle.signals().awaits_version.load(Ordering::Relaxed)
     }
 
     async fn status(&self) -> Result<NodeStatus, NodeError> {

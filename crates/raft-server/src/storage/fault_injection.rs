@@ -60,7 +60,7 @@ pub(crate) fn disk(
          fails on demand"
     );
     let watcher = Arc::clone(&injector);
-    let thread = std::thread::Builder::new().name("laboratory".to_owned());
+    let thread = std::thread::Builder::new().name("fault-injection".to_owned());
     thread.spawn(move || watcher.watch(&mut source)).map_err(ServerError::Thread)?;
     Ok(Arc::new(VolatileDisk::new(real, &node.data_dir, injector)))
 }

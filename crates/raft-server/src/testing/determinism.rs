@@ -143,7 +143,7 @@ fn run<S: StateMachine + Default>(
     for (index, command) in commands.iter().enumerate() {
         let valid = machine.validate_by_rules(command, version).map_err(|reason| reason.0);
         let time_ms = 1000 * index as u64;
-        let reply = valid.map(|()| machine.apply_by_rules(command, version, time_ms));
+        let reply = valid.map(|()| machine.apply_at_version(command, version, time_ms));
         let snapshot_distance = 1 + index / DENSE_SNAPSHOT_COMMANDS;
         let is_snapshot_due = index % snapshot_distance == 0 || index + 1 == commands.len();
         if !is_snapshot_due {

@@ -47,7 +47,7 @@ impl CommandHistory {
 fn replay_command(machine: &mut impl StateMachine, old: &AppliedCommand) -> Result<(), String> {
     let apply = AssertUnwindSafe(|| {
         machine.use_version(old.version);
-        machine.apply_by_rules(&old.command, old.version, old.time_ms)
+        machine.apply_at_version(&old.command, old.version, old.time_ms)
     });
     let result =
         catch_unwind(apply).map_err(|panic| format!("it panicked: {}", panic_message(&*panic)))?;

@@ -1,7 +1,7 @@
 //! The inputs and observations that only drills need.
 
 use raft_core::Token;
-use raft_replica::Relief;
+use raft_replica::PressureLevel;
 use raft_replica::driver::{Operation, STALL_THRESHOLD};
 
 use super::Host;
@@ -32,8 +32,8 @@ impl Host {
     }
 
     /// Sets the memory pressure, without waking the driver.
-    pub(crate) fn set_relief(&mut self, relief: Relief) {
-        self.running().driver.replica_mut().set_relief(relief);
+    pub(crate) fn set_pressure(&mut self, relief: PressureLevel) {
+        self.running().driver.replica_mut().set_pressure(relief);
     }
 
     /// Stalls the snapshot jobs, but not the WAL, until this time.

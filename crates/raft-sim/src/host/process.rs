@@ -147,7 +147,7 @@ impl Process {
 
     /// The current facts.
     pub(super) fn facts(&self, wall_ms: u64, scenario: &Scenario) -> Facts {
-        let free = self.replica().room();
+        let free = self.replica().capacity();
         let finished = self.finished_snapshot_jobs;
         Facts {
             wall_ms,

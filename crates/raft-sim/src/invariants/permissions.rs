@@ -38,7 +38,7 @@ impl Invariant for Permissions {
     fn on_start(&mut self, _: &mut Ledger, view: &View<'_>, _: &OpenReport) -> Result<(), String> {
         let before = *self.applied(view);
         let now = auth_state(view);
-        if now < before && !view.replica.has_unapplied_rights() {
+        if now < before && !view.replica.has_unapplied_permissions() {
             return Err(format!(
                 "{} would use auth state {now:?}, but had applied {before:?}",
                 view.id

@@ -123,7 +123,7 @@ impl World {
     /// Tells a node with an empty log which of its peers accept or refuse connections.
     pub(super) fn report_reachability(&mut self, at: NodeId) {
         let replica = self.hosts.get(&at).and_then(Host::replica);
-        if !replica.is_some_and(Replica::is_founding) || !self.reports_reachability() {
+        if !replica.is_some_and(Replica::is_bootstrapping) || !self.reports_reachability() {
             return;
         }
         let reachability_of = |(&id, peer): (&NodeId, &Host)| {

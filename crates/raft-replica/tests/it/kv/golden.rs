@@ -285,7 +285,7 @@ fn restored_revisions_never_go_back() {
 fn restored_released_data_keeps_its_rules() {
     for dir in RELEASED.into_iter().flat_map(restored_and_recovered) {
         let mut node = start(dir.path());
-        assert_eq!((node.replica.rules(), node.replica.awaits_rules()), (1, false));
+        assert_eq!((node.replica.rules(), node.replica.awaits_version()), (1, false));
         assert_eq!(node.store().get(b"key 1").unwrap(), "value 1");
         node.upgrade(LEVEL_MAX);
         assert_eq!((node.replica.rules(), node.store().revision()), (4, 2));

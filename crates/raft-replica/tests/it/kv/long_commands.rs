@@ -63,7 +63,7 @@ fn large_deletion_takes_several_turns_and_appears_atomically() {
 #[test]
 fn deletion_takes_one_turn_if_memory_is_short() {
     let mut node = full_leader();
-    node.replica.set_relief(raft_replica::Relief::RefuseGrowth);
+    node.replica.set_pressure(raft_replica::PressureLevel::RefuseGrowth);
     assert_eq!(turns(&mut node, &[Request::Revoke(Revoke::new(7))]), [(1, 0)]);
 }
 

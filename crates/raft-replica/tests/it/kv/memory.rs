@@ -3,7 +3,9 @@
 use raft_core::Token;
 use raft_kv::messages::{CompactionRequest, DeleteRangeRequest, LeaseKeepAliveRequest};
 use raft_kv::request::{Request, Revoke};
-use raft_replica::{Consistency, LEVEL_MAX, MemoryUse, Outcome, Refused, Relief, RequestKind};
+use raft_replica::{
+    Consistency, LEVEL_MAX, MemoryUse, Outcome, PressureLevel, Refused, RequestKind,
+};
 
 use super::{KvNode, command, grant, new_leader, put, start_at, txn};
 use crate::mem_disk::MemDisk;
@@ -130,7 +132,7 @@ fn history_counts_in_the_budget_and_gives_way_to_data() {
     }
     let used = node.replica.memory_use();
     assert!((3 * MIB..4 * MIB).contains(&used.history) && used.state < 200_000, "{used:?}");
-    assert_eq!(used.total() + node.replica.room(), 16 * MIB);
+    assert_eq!(used.total() + node.replica.capacity(), 16 * MIB);
     node.replica.set_quota(u64::MAX);
     for number in 0..80 {
         node.run(&put(&format!("key {number}"), 100_000));
@@ -186,9 +188,9 @@ fn log_leaves_room_for_the_state_of_the_last_snapshot() {
     (0..10).for_each(|_| node.settle());
     let used = node.replica.memory_use();
     assert!(used.history < 5 * MIB, "{used:?}");
-    assert_eq!(saved + used.log + node.replica.room(), 16 * MIB);
+    assert_eq!(saved + used.log + node.replica.capacity(), 16 * MIB);
     node.back_up();
-    assert_eq!(node.replica.memory_use().total() + node.replica.room(), 16 * MIB);
+    assert_eq!(node.replica.memory_use().total() + node.replica.capacity(), 16 * MIB);
 }
 
 #[test]
@@ -198,21 +200,21 @@ fn relief_gives_up_history_log_and_growth_in_order() {
     for _ in 0..40 {
         node.run(&put("key", 100_000));
     }
-    let mut relieved = |relief| {
-        node.replica.set_relief(relief);
+    let mut under_pressure = |level| {
+        node.replica.set_pressure(level);
         (0..5).for_each(|_| node.settle());
         let MemoryUse { history, log, .. } = node.replica.memory_use();
-        let has_room = node.replica.room() > 0;
-        let grows = node.request(command(&put(&format!("{relief:?}"), 1)));
+        let has_capacity = node.replica.capacity() > 0;
+        let grows = node.request(command(&put(&format!("{level:?}"), 1)));
         let grows = grows != BUSY;
         node.run(&put("key", 100_000));
-        [history > 2 * MIB, log > 2 * MIB, grows, has_room]
+        [history > 2 * MIB, log > 2 * MIB, grows, has_capacity]
     };
-    assert_eq!(relieved(Relief::None), [true, true, true, true]);
-    assert_eq!(relieved(Relief::DropHistory), [false, true, true, true]);
-    assert_eq!(relieved(Relief::ShortenLog), [false, false, true, true]);
-    assert_eq!(relieved(Relief::RefuseGrowth), [false, false, false, true]);
-    assert_eq!(relieved(Relief::StopWrites), [false; 4]);
+    assert_eq!(under_pressure(PressureLevel::None), [true, true, true, true]);
+    assert_eq!(under_pressure(PressureLevel::DropHistory), [false, true, true, true]);
+    assert_eq!(under_pressure(PressureLevel::ShortenLog), [false, false, true, true]);
+    assert_eq!(under_pressure(PressureLevel::RefuseGrowth), [false, false, false, true]);
+    assert_eq!(under_pressure(PressureLevel::StopWrites), [false; 4]);
 }
 
 #[test]
@@ -224,7 +226,7 @@ fn reload_moves_the_state_once_and_changes_nothing() {
     let address = |node: &KvNode| node.store().get(b"key").unwrap().as_ptr();
     let before = node.store().clone();
     let first = address(&node);
-    node.replica.set_relief(Relief::Reload);
+    node.replica.set_pressure(PressureLevel::Reload);
     (0..5).for_each(|_| node.settle());
     let reloaded = node.store().clone();
     let second = address(&node);
@@ -240,11 +242,11 @@ fn turn_that_starts_a_reload_serves_no_read() {
     let mut node = new_leader();
     node.run(&put("key", 100));
     // After the first reload, the snapshot is current, so the second only verifies it.
-    for relief in [Relief::Reload, Relief::None] {
-        node.replica.set_relief(relief);
+    for level in [PressureLevel::Reload, PressureLevel::None] {
+        node.replica.set_pressure(level);
         (0..5).for_each(|_| node.settle());
     }
-    node.replica.set_relief(Relief::Reload);
+    node.replica.set_pressure(PressureLevel::Reload);
     for job in node.replica.take().snapshots {
         let done = node.snapshots.run(job).unwrap();
         node.replica.snapshot_done(node.now(), done);

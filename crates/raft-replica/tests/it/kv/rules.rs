@@ -12,11 +12,11 @@ fn new_cluster_never_asks_for_an_upgrade() {
     let disk = MemDisk::new();
     for lease in 1..=2 {
         let mut node = start_at(&disk, LEVEL_MAX);
-        assert!(node.replica.awaits_rules());
+        assert!(node.replica.awaits_version());
         node.lead_without_applying();
-        assert!(node.replica.awaits_rules() && node.store().rules() == 1);
+        assert!(node.replica.awaits_version() && node.store().rules() == 1);
         assert_eq!(node.request(command(&grant(lease))), Outcome::Refused(Refused::Overloaded));
-        assert!(!node.replica.awaits_rules());
+        assert!(!node.replica.awaits_version());
         node.run(&grant(lease));
         assert_eq!(node.store().revision(), 1);
     }
@@ -27,7 +27,7 @@ fn new_cluster_never_asks_for_an_upgrade() {
 fn cluster_bootstrapped_at_an_old_level_needs_an_upgrade() {
     for level in 1..=LEVEL_MAX {
         let mut node = start_at(&MemDisk::new(), level).lead();
-        assert!(!node.replica.awaits_rules());
+        assert!(!node.replica.awaits_version());
         if level < 3 {
             let refused = Refused::Invalid(StoreError::NotUpgraded.to_string());
             assert_eq!(node.request(command(&grant(1))), Outcome::Refused(refused));

@@ -65,7 +65,7 @@ async fn stale_users_delay_a_call_until_its_deadline_and_never_admit_it() {
 async fn optional_catch_up_leaves_half_the_time_for_the_write() {
     for (leader, expected_ms) in [(SILENT, 3500), (None, 3000)] {
         let fixture = Fixture::new(leader, &[]);
-        fixture.forwarder.context.handle.signals().has_kept_users.store(true, Ordering::Release);
+        fixture.forwarder.context.handle.signals().has_current_auth.store(true, Ordering::Release);
         let admission = connect(&fixture, Access::Full).admission(WRITE, &HeaderMap::new());
         let (admitted, millis) = timed(admission.handler()).await;
         assert_eq!(millis, expected_ms);

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use raft_core::NodeId;
 use raft_replica::driver::{Operation, STALL_THRESHOLD, Write};
-use raft_replica::{Consistency, Refused, Relief};
+use raft_replica::{Consistency, PressureLevel, Refused};
 
 use super::{COMMIT_US, Checked, Cluster, MS, SECOND, get, micros, put};
 
@@ -17,28 +17,28 @@ pub(super) fn full_memory(cluster: &mut Cluster<'_>) -> Checked {
     let leader = cluster.leader;
     cluster.without_election(|cluster| {
         for nodes in [vec![leader], cluster.followers.clone()] {
-            set_relief(cluster, &nodes, Relief::StopWrites);
+            set_pressure(cluster, &nodes, PressureLevel::StopWrites);
             let write = cluster.send(leader, put(1));
             cluster.sleep(COMMIT_US)?;
-            set_relief(cluster, &nodes, Relief::None);
+            set_pressure(cluster, &nodes, PressureLevel::None);
             cluster.expect_success(write, POLL_US)?;
         }
 
-        set_relief(cluster, &[leader], Relief::StopWrites);
+        set_pressure(cluster, &[leader], PressureLevel::StopWrites);
         let cancelled = cluster.send(leader, put(1));
         let delay_max = Duration::from_millis(100);
         let impatient = cluster.send(leader, Write { delay_max, ..put(1) });
         let within_us = micros(delay_max) + POLL_US + COMMIT_US;
         cluster.expect_rejection(impatient, within_us, Refused::Overloaded)?;
         cluster.host(leader).cancel(cancelled);
-        set_relief(cluster, &[leader], Relief::None);
+        set_pressure(cluster, &[leader], PressureLevel::None);
         cluster.expect_rejection(cancelled, POLL_US, Refused::Overloaded)
     })
 }
 
-fn set_relief(cluster: &mut Cluster<'_>, nodes: &[NodeId], relief: Relief) {
+fn set_pressure(cluster: &mut Cluster<'_>, nodes: &[NodeId], relief: PressureLevel) {
     for &id in nodes {
-        cluster.host(id).set_relief(relief);
+        cluster.host(id).set_pressure(relief);
     }
 }
 
