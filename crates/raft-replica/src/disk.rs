@@ -26,14 +26,11 @@ use self::real_file::RealFile;
 pub use self::volatile::FaultInjector as Trouble;
 #[cfg(feature = "fault-injection")]
 pub use self::volatile::{FaultInjector, SyncFate, Unsynced, VolatileDisk};
+pub use crate::error::UNFINISHED_RECOVERY;
 use crate::error::{DiskError, IoContext as _, LockError, is_full};
 
 /// The file in a data directory that contains the lock holder's PID.
 pub const LOCK_FILE: &str = "LOCK";
-
-/// The directory in which `raft-server recover` stages a new data directory. If it exists but
-/// `IDENTITY` does not, the recovery is incomplete and the node will not start.
-pub const UNFINISHED_RECOVERY: &str = "recovery-unfinished";
 
 /// The modes of new directories and files. Only the owner can read the data, regardless of the
 /// umask.

@@ -7,8 +7,9 @@ use raft_console::owners::name_owner;
 use raft_core::LogId;
 use rustix::io::Errno;
 
-use crate::disk::UNFINISHED_RECOVERY;
-use crate::machine_name;
+/// The directory in which `raft-server recover` stages a new data directory. If it exists but
+/// `IDENTITY` does not, the recovery is incomplete and the node will not start.
+pub const UNFINISHED_RECOVERY: &str = "recovery-unfinished";
 
 /// A disk operation failed.
 ///
@@ -99,6 +100,14 @@ pub struct Damage {
     pub last_good: Option<LogId>,
 }
 
+/// The data belongs to a different state machine than this binary's.
+#[derive(Debug, thiserror::Error)]
+#[error("the data belongs to the state machine `{found}`, but this binary runs `{expected}`")]
+pub(crate) struct MachineMismatch {
+    pub(crate) found: String,
+    pub(crate) expected: &'static str,
+}
+
 impl DiskError {
     /// Creates an error for the operation `op` on `path`.
     pub fn new(op: &'static str, path: impl Into<PathBuf>, source: io::Error) -> Self {
@@ -122,7 +131,7 @@ impl DiskError {
     /// Whether the disk works, but the data belongs to another state machine. Internal.
     #[doc(hidden)]
     pub fn is_of_other_machine(&self) -> bool {
-        machine_name::is_mismatch(&self.source)
+        is_mismatch(&self.source)
     }
 
     /// Advice for the operator, if the cause is evident. Internal.
@@ -278,6 +287,11 @@ impl<T> IoContext<T> for io::Result<T> {
 /// Whether an error means that the disk or the quota is full.
 pub(crate) fn is_full(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
+}
+
+/// Whether an error is a [`MachineMismatch`].
+pub(crate) fn is_mismatch(error: &io::Error) -> bool {
+    error.get_ref().is_some_and(|inner| inner.downcast_ref::<MachineMismatch>().is_some())
 }
 
 fn format_holder(pid: Option<u32>) -> String {

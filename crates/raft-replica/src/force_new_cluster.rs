@@ -18,12 +18,13 @@ use raft_core::{
 
 use crate::disk::{self, Disk};
 use crate::error::{IoContext as _, StorageError};
+use crate::format_version::LEVEL_MAX;
 use crate::identity::Identity;
 use crate::inspection::{Inspection, inspect};
 use crate::machine_name;
 use crate::random::mix;
 use crate::snapshot::SnapshotStore;
-use crate::state::{LEVEL_MAX, State};
+use crate::state::State;
 use crate::state_machine::StateMachine;
 use crate::wal::Wal;
 

@@ -6,8 +6,7 @@ use std::path::Path;
 use raft_core::{Entry, Index, Input, LogId, Membership, SnapshotCommand, SnapshotMeta, Token};
 
 use crate::backup::BackupRequest;
-use crate::error::{DiskError, StorageError};
-use crate::machine_name;
+use crate::error::{DiskError, StorageError, is_mismatch};
 use crate::snapshot::{SnapshotReader, SnapshotStore, Staged};
 use crate::state::{State, StateImage};
 use crate::state_machine::StateMachine;
@@ -256,7 +255,7 @@ pub(crate) fn read_state<S: StateMachine>(
     let version_error = |reason| StorageError::Version { path: path.into(), offset, what: reason };
     let state = State::restore(payload).map_err(|error| match error.kind() {
         _ if error.raw_os_error().is_some() => DiskError::new("read", path, error).into(),
-        _ if machine_name::is_mismatch(&error) => DiskError::new("use", path, error).into(),
+        _ if is_mismatch(&error) => DiskError::new("use", path, error).into(),
         io::ErrorKind::Unsupported => version_error(error.to_string()),
         _ => version_error(format!(
             "the file is intact, but this binary cannot read its state: {error}"

@@ -30,6 +30,7 @@ pub mod driver;
 mod envelope;
 mod error;
 mod force_new_cluster;
+mod format_version;
 mod identity;
 mod inspection;
 mod jobs;
@@ -63,6 +64,7 @@ pub use error::{Damage, DiskError, LockError, StorageError};
 pub use force_new_cluster::{
     ForceNewClusterError, ForcedNewCluster, NewCluster, force_new_cluster,
 };
+pub use format_version::LEVEL_MAX;
 pub use identity::Identity;
 pub use inspection::{EntryContent, EntryInspection, Inspection, SnapshotInspection, inspect};
 pub use jobs::{SnapshotDone, SnapshotJob};
@@ -93,7 +95,6 @@ pub use restore::{BackupError, BackupInspection, inspect_backup, restore_backup}
 pub use scrub::{Corruption, ScrubJob};
 pub use sessions::Owner;
 pub use snapshot::{SnapshotReader, SnapshotStore, Staged, check_snapshot};
-pub use state::LEVEL_MAX;
 #[doc(hidden)]
 pub use state_machine::MachineLimits;
 pub use state_machine::{Image, Invalid, StateMachine};

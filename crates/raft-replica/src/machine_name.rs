@@ -10,16 +10,8 @@ use std::path::Path;
 use raft_core::Entry;
 
 use crate::envelope::Content;
-use crate::error::{IoContext as _, StorageError};
+use crate::error::{IoContext as _, MachineMismatch, StorageError};
 use crate::state_machine::StateMachine;
-
-/// The data belongs to a different state machine than this binary's.
-#[derive(Debug, thiserror::Error)]
-#[error("the data belongs to the state machine `{found}`, but this binary runs `{expected}`")]
-struct MachineMismatch {
-    found: String,
-    expected: &'static str,
-}
 
 /// Checks the name in an entry or a snapshot. It is empty before format version 4.
 pub(crate) fn check<S: StateMachine>(found: &[u8]) -> io::Result<()> {
@@ -42,9 +34,4 @@ pub(crate) fn check_log<S: StateMachine>(
         }
     }
     Ok(())
-}
-
-/// Whether an error comes from [`check`].
-pub(crate) fn is_mismatch(error: &io::Error) -> bool {
-    error.get_ref().is_some_and(|inner| inner.downcast_ref::<MachineMismatch>().is_some())
 }

@@ -14,13 +14,14 @@ use raft_core::{
 use crate::check::CheckPolicy;
 use crate::disk::{DirLock, Disk, create_dir_all};
 use crate::error::{IoContext as _, LockError, StorageError};
+use crate::format_version::LEVEL_MAX;
 use crate::identity::Identity;
 use crate::machine_name;
 use crate::random::{Random, mix};
 use crate::recording::RecordSink;
 use crate::replica::{Policy, Replica};
 use crate::snapshot::SnapshotStore;
-use crate::state::{LEVEL_MAX, State};
+use crate::state::State;
 use crate::state_machine::StateMachine;
 use crate::wal::{Recovered, RecoveryReport, Wal};
 

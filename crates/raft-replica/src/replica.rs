@@ -58,12 +58,13 @@ use self::snapshots::{FailedSnapshots, NextSnapshot};
 use self::space::Space;
 use self::turn_limits::TurnLimits;
 use crate::check::{CheckPolicy, Checks, Divergence};
+use crate::format_version::LEVEL_WITH_RULES;
 use crate::jobs::{Done, Job, SnapshotDone, SnapshotJob};
 use crate::log_time::LogTime;
 use crate::random::Random;
 use crate::recording::RecordSink;
 use crate::request::{Answer, Consistency, Outcome, Refused};
-use crate::state::{LEVEL_WITH_RULES, State};
+use crate::state::State;
 use crate::state_machine::StateMachine;
 use crate::status::Status;
 

@@ -28,9 +28,9 @@ use self::limits::CacheUsage;
 pub use self::owner::Owner;
 use self::response_cache::ResponseCache;
 use crate::bytes_io::{put_bytes, put_log_id, put_u64, read_bytes, read_log_id, read_u64};
+use crate::format_version::{LEVEL_WITH_IDS, LEVEL_WITH_NAMES};
 use crate::random::mix;
 use crate::request::{Refused, SessionHeader};
-use crate::state::{LEVEL_WITH_IDS, LEVEL_WITH_NAMES};
 
 /// The maximum number of sessions. Opening another evicts one; see [`Table::eviction_candidate`].
 const SESSIONS_MAX: usize = 16_384;

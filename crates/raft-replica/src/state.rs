@@ -22,32 +22,12 @@ use raft_core::{Entry, LogId, Payload};
 use crate::bytes_io::{put_bytes, put_log_id, put_u64, read_bytes, read_log_id, read_u64};
 use crate::check::{Check, Checks, StateFingerprint};
 use crate::envelope::{Content, Envelope, Upgrade};
+use crate::format_version::{LEVEL_MAX, LEVEL_WITH_IDS, LEVEL_WITH_NAMES, LEVEL_WITH_RULES};
 use crate::random::mix;
 use crate::request::{Outcome, Refused, SessionHeader};
 use crate::sessions::{DedupResult, Owner, Sessions, Table};
 use crate::state_machine::{Image, StateMachine};
 use crate::{applying, machine_name};
-
-/// The highest format version that this binary supports. A cluster only uses formats that every
-/// binary supporting its version can read:
-///
-/// * 1: releases up to 0.1.0.
-/// * 2: since release 0.1.1: clusters and sessions have random IDs, and the response cache is
-///   bounded.
-/// * 3: since release 0.1.1: the state machine is versioned, and its digest is compared.
-/// * 4: a session belongs to a client and caches more results, and the data records the state
-///   machine's name.
-pub const LEVEL_MAX: u32 = 4;
-
-/// The first format version with random cluster and session IDs, and a bounded response cache.
-pub(crate) const LEVEL_WITH_IDS: u32 = 2;
-
-/// The first format version with a versioned state machine. Before it, the state machine is at
-/// version 1.
-pub(crate) const LEVEL_WITH_RULES: u32 = 3;
-
-/// The first format version whose entries and snapshots record client and state machine names.
-pub(crate) const LEVEL_WITH_NAMES: u32 = 4;
 
 /// The length of a snapshot's payload prefix: format version, last log ID, and state hash.
 pub(crate) const PREFIX_BYTES: u64 = 32;

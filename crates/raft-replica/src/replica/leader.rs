@@ -7,10 +7,10 @@ use raft_core::{Index, Input, Instant, Message, Node, NodeId, Payload, Proposal,
 
 use super::{INTERNAL_TOKEN, Replica};
 use crate::envelope::{Content, Envelope, Upgrade};
+use crate::format_version::{LEVEL_MAX, LEVEL_WITH_NAMES, LEVEL_WITH_RULES};
 use crate::inspection::EntryInspection;
 use crate::random::Random;
 use crate::request::{Outcome, Refused};
-use crate::state::{LEVEL_MAX, LEVEL_WITH_NAMES, LEVEL_WITH_RULES};
 use crate::state_machine::StateMachine;
 
 /// A leader's summary of its unapplied entries.

@@ -11,10 +11,10 @@ use raft_core::{Index, Input, Instant, Proposal};
 use super::Replica;
 use super::memory::decode_command;
 use crate::envelope::{Content, Envelope};
+use crate::format_version::{LEVEL_WITH_IDS, LEVEL_WITH_NAMES};
 use crate::panic_guard;
 use crate::request::{Refused, Request, RequestKind};
 use crate::sessions::Owner;
-use crate::state::{LEVEL_WITH_IDS, LEVEL_WITH_NAMES};
 use crate::state_machine::{Invalid, StateMachine};
 
 /// The maximum number of unapplied entries whose growth the leader evaluates against the state.
