@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill, killpg};
 use nix::unistd::Pid;
+use raft_console::process_stat::ProcessStat;
 
 /// Makes a launcher kill and reap its descendants, and then raise SIGKILL. Its number is lower than
 /// SIGCHLD's, so it is delivered first.
@@ -130,12 +131,7 @@ pub(crate) fn await_idle_threads() {
 
 /// A process and its parent.
 fn read_stat(pid: Pid) -> Option<(Pid, Descendant)> {
-    let stat = fs::read(format!("/proc/{pid}/stat")).ok()?;
-    // The command name is in parentheses, and may contain arbitrary bytes.
-    let fields = str::from_utf8(stat.rsplit(|byte| *byte == b')').next()?).ok()?;
-    let mut numbers =
-        fields.split_whitespace().skip(1).map(|field| field.parse().ok().map(Pid::from_raw));
-    let parent = numbers.next()??;
-    let group = numbers.next()??;
+    let stat = ProcessStat::of(pid)?;
+    let [parent, group] = [stat.parent, stat.group].map(Pid::from_raw);
     Some((parent, Descendant { pid, group }))
 }

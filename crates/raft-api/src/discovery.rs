@@ -10,6 +10,7 @@ pub mod ports;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use raft_console::process_stat::ProcessStat;
 use serde::Deserialize;
 
 use crate::cluster::{ClusterSpec, ConfigError, path_from_env};
@@ -156,17 +157,7 @@ impl RunnerProcess {
     /// The process with this ID, if it is alive.
     fn from_pid(pid: u32) -> Option<Self> {
         let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
-        // The kernel truncates the process name to 15 bytes, possibly mid-character.
-        let stat = fs::read(format!("/proc/{pid}/stat")).ok()?;
-        let stat = String::from_utf8_lossy(&stat);
-        let (_, after_name) = stat.rsplit_once(')')?;
-        let mut fields = after_name.split_whitespace();
-        let is_zombie_or_dead = matches!(fields.next()?, "Z" | "X");
-        if is_zombie_or_dead {
-            return None;
-        }
-        // `fields` continues with field 4 of proc_pid_stat(5), and the start time is field 22.
-        let start_ticks = fields.nth(18)?.parse().ok()?;
+        let start_ticks = ProcessStat::of(pid).filter(ProcessStat::is_alive)?.start_ticks;
         Some(Self { pid, start_ticks, boot: boot.trim().to_owned() })
     }
 }

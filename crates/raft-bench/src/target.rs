@@ -7,7 +7,6 @@ pub(crate) mod etcd;
 pub(crate) mod extras;
 mod other_processes;
 pub(crate) mod plan;
-mod process;
 pub(crate) mod scripts;
 
 use std::collections::BTreeMap;

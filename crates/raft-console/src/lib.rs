@@ -15,6 +15,7 @@ pub mod numbers;
 pub mod owners;
 #[cfg(feature = "command-line")]
 pub mod pages;
+pub mod process_stat;
 pub mod queued_writer;
 #[cfg(feature = "schema")]
 pub mod schema;

@@ -5,6 +5,7 @@
 use std::fs;
 use std::path::Path;
 
+use raft_console::process_stat::ProcessStat;
 use serde::{Deserialize, Serialize};
 
 use crate::exit::Failure;
@@ -30,26 +31,13 @@ pub struct Stat {
 impl Stat {
     /// Reads the fields of this process. `None` if there is no such process.
     pub fn of(pid: i32) -> Option<Self> {
-        Self::parse(&read(&format!("/proc/{pid}/stat"))?)
+        let ProcessStat { pid, name, state, group, start_ticks, .. } = ProcessStat::of(pid)?;
+        Some(Self { pid, name, state, group, start_ticks })
     }
 
     /// Whether the process is still running. Zombies (exited, but not yet reaped) do not count.
     pub fn is_alive(&self) -> bool {
         !matches!(self.state, 'Z' | 'X')
-    }
-
-    /// Parses the line. The name is in parentheses, and may itself contain parentheses and spaces.
-    fn parse(line: &str) -> Option<Self> {
-        let (head, tail) = line.rsplit_once(')')?;
-        let (pid, name) = head.split_once('(')?;
-        let fields: Vec<&str> = tail.split_whitespace().collect();
-        Some(Self {
-            pid: pid.trim().parse().ok()?,
-            name: name.to_owned(),
-            state: fields.first()?.chars().next()?,
-            group: fields.get(2)?.parse().ok()?,
-            start_ticks: fields.get(19)?.parse().ok()?,
-        })
     }
 }
 
@@ -214,14 +202,6 @@ mod tests {
     use tokio::net::TcpSocket;
 
     use super::*;
-
-    #[test]
-    fn a_name_with_parentheses_does_not_shift_the_fields() {
-        let line = "41 (a) b (c) S 7 39 39 0 -1 4 1 2 3 4 5 6 7 8 20 0 1 0 98765 1 2 3";
-        let stat = Stat::parse(line).unwrap();
-        assert_eq!((stat.pid, stat.name.as_str(), stat.state), (41, "a) b (c", 'S'));
-        assert_eq!((stat.group, stat.start_ticks), (39, 98765));
-    }
 
     /// The kernel truncates this name after the first byte of its last character.
     #[test]

@@ -6,34 +6,26 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::procfs::{pids, read};
+use raft_console::process_stat::{ProcessStat, ticks};
 
-/// The unit of CPU times in `/proc` (`USER_HZ`), in milliseconds.
-const TICK_MS: u64 = 10;
+use super::procfs::read;
 
 /// The resource usage of one process.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ProcessUsage {
     pid: i32,
-    parent: i32,
     /// This includes the children that the process has reaped.
     pub(crate) cpu_time: Duration,
     pub(crate) resident_bytes: u64,
 }
 
 impl ProcessUsage {
-    fn of(pid: i32) -> Option<Self> {
-        let stat = read(&format!("/proc/{pid}/stat"))?;
-        // These fields follow the process name. See proc_pid_stat(5).
-        let fields: Vec<&str> = stat.rsplit_once(") ")?.1.splitn(23, ' ').collect();
-        let number = |index: usize| fields.get(index)?.parse::<u64>().ok();
-        let ticks: u64 = (11..=14).filter_map(number).sum();
-        Some(Self {
-            pid,
-            parent: fields.get(1)?.parse().ok()?,
-            cpu_time: Duration::from_millis(ticks * TICK_MS),
-            resident_bytes: number(21)? * rustix::param::page_size() as u64,
-        })
+    fn new(stat: &ProcessStat) -> Self {
+        Self {
+            pid: stat.pid,
+            cpu_time: stat.cpu_time + stat.children_cpu_time,
+            resident_bytes: stat.resident_pages * rustix::param::page_size() as u64,
+        }
     }
 
     /// The regular files that the process has open for writing.
@@ -55,8 +47,8 @@ pub(crate) struct ProcessTable(BTreeMap<i32, Vec<ProcessUsage>>);
 impl ProcessTable {
     pub(crate) fn read() -> Self {
         let mut children = BTreeMap::<i32, Vec<ProcessUsage>>::new();
-        for process in pids().filter_map(ProcessUsage::of) {
-            children.entry(process.parent).or_default().push(process);
+        for process in ProcessStat::all() {
+            children.entry(process.parent).or_default().push(ProcessUsage::new(&process));
         }
         Self(children)
     }
@@ -77,8 +69,8 @@ impl ProcessTable {
 /// The idle time of all CPUs since boot, including I/O wait.
 pub(crate) fn idle_time() -> Option<Duration> {
     let stat = read("/proc/stat")?;
-    let ticks = stat.split_whitespace().skip(4).take(2).map(|field| field.parse::<u64>().ok());
-    Some(Duration::from_millis(ticks.sum::<Option<u64>>()? * TICK_MS))
+    let fields = stat.split_whitespace().skip(4).take(2).map(|field| field.parse::<u64>().ok());
+    fields.sum::<Option<u64>>().map(ticks)
 }
 
 /// How much memory a process tree that uses `used_bytes` can have in total, on this machine and in

@@ -21,8 +21,7 @@ fn family(node: &mut Node) -> Vec<i32> {
 }
 
 fn state(pid: i32) -> Option<char> {
-    let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    stat.rsplit_once(") ")?.1.chars().next()
+    raft_console::process_stat::ProcessStat::of(pid).map(|stat| stat.state)
 }
 
 fn await_stop(pids: &[i32]) {

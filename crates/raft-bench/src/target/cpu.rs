@@ -5,12 +5,15 @@ use std::time::Duration;
 
 use chaos_files::load_report::Micros;
 use nix::sys::resource::{UsageWho, getrusage};
+use raft_console::process_stat::ProcessStat;
 use serde::Serialize;
 
 use super::other_processes::OtherProcesses;
-use super::process::Process;
 use crate::measure::outages::LeaderTerm;
 use crate::target::Target;
+
+/// Maximum difference between a server's reported uptime and its age according to the kernel.
+const AGE_SLACK: Duration = Duration::from_secs(3);
 
 /// CPU time used during a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -49,7 +52,7 @@ impl Cpu {
 #[derive(Debug)]
 pub(crate) struct CpuMeter {
     client: Duration,
-    nodes: Vec<(u64, Process)>,
+    nodes: Vec<(u64, ProcessStat)>,
     pub(crate) other_processes: OtherProcesses,
 }
 
@@ -60,9 +63,10 @@ impl Target {
         if let Self::Raft(raft) = self {
             for status in raft.client().status_all().await {
                 let Ok(report) = status.status else { continue };
-                let process = Process::from_pid(report.pid).filter(|process| {
+                let uptime = Duration::from_millis(report.uptime_ms);
+                let process = ProcessStat::of(report.pid).filter(|process| {
                     is_loopback(&status.addr)
-                        && process.has_age(Duration::from_millis(report.uptime_ms))
+                        && process.age().is_some_and(|age| age.abs_diff(uptime) < AGE_SLACK)
                 });
                 nodes.extend(process.map(|process| (report.node_id, process)));
             }
@@ -81,7 +85,7 @@ impl CpuMeter {
     /// CPU time used since the measurement started.
     pub(crate) fn read(&self) -> Cpu {
         let nodes = self.nodes.iter().filter_map(|(node, before)| {
-            let now = Process::from_pid(before.pid).filter(|now| now.is_same(before))?;
+            let now = ProcessStat::of(before.pid).filter(|now| now.is_same(before))?;
             let cpu = now.cpu_time.saturating_sub(before.cpu_time);
             Some(NodeCpu { node: *node, leads: false, cpu })
         });

@@ -4,9 +4,8 @@ use std::time::Duration;
 
 use chaos_files::check::BusyMachine;
 use chaos_files::cpu_time::CpuTime;
+use raft_console::process_stat::ProcessStat;
 use tokio::time::{Instant, sleep};
-
-use super::process::Process;
 
 /// The binaries that run, load or inject faults into a cluster. Their CPU time is attributed to the
 /// run.
@@ -23,7 +22,7 @@ pub(crate) enum OtherProcesses {
     /// The result of a sample taken before the workload.
     Sampled(Option<BusyMachine>),
     /// A measurement that spans the workload.
-    Running { servers: Vec<u64>, start: Option<Snapshot> },
+    Running { servers: Vec<i32>, start: Option<Snapshot> },
 }
 
 /// A sample of cumulative CPU time.
@@ -32,7 +31,7 @@ pub(crate) struct Snapshot {
     at: Instant,
     time: CpuTime,
     /// The processes that belong to the run, except this process.
-    participants: Vec<Process>,
+    participants: Vec<ProcessStat>,
 }
 
 impl OtherProcesses {
@@ -44,7 +43,7 @@ impl OtherProcesses {
     }
 
     /// Starts measuring. `servers` are PIDs that belong to the run, regardless of process name.
-    pub(crate) fn during_load(servers: Vec<u64>) -> Self {
+    pub(crate) fn during_load(servers: Vec<i32>) -> Self {
         Self::Running { start: Snapshot::now(&servers), servers }
     }
 
@@ -62,12 +61,12 @@ impl OtherProcesses {
 }
 
 impl Snapshot {
-    fn now(servers: &[u64]) -> Option<Self> {
-        let is_participant = |process: &Process| {
+    fn now(servers: &[i32]) -> Option<Self> {
+        let is_participant = |process: &ProcessStat| {
             let is_known = PARTICIPANTS.contains(&&*process.name) || servers.contains(&process.pid);
-            is_known && process.pid != u64::from(std::process::id())
+            is_known && process.pid.unsigned_abs() != std::process::id()
         };
-        let participants: Vec<Process> = Process::all().filter(is_participant).collect();
+        let participants: Vec<ProcessStat> = ProcessStat::all().filter(is_participant).collect();
         let cpu_time =
             participants.iter().map(|process| process.cpu_time + process.children_cpu_time).sum();
         Some(Self { at: Instant::now(), time: CpuTime::now()?.including(cpu_time), participants })
@@ -75,7 +74,7 @@ impl Snapshot {
 
     fn busy_since(&self, start: &Self) -> Option<BusyMachine> {
         // An exited process's CPU time is only visible through its parent.
-        let is_counted = |old: &Process| {
+        let is_counted = |old: &ProcessStat| {
             self.participants
                 .iter()
                 .any(|process| process.is_same(old) || process.pid == old.parent)

@@ -17,7 +17,7 @@ const IMPORTS: [(&str, &[&str]); 22] = [
     ("raft-rpc", &[]),
     ("lin-check", &["raft-kv"]),
     ("chaos-files", &["raft-console"]),
-    ("chaos-intercept", &["chaos-files"]),
+    ("chaos-intercept", &["chaos-files", "raft-console"]),
     ("chaos-report", &["chaos-files", "raft-console"]),
     ("raft-replica", &["raft-console", "raft-core", "raft-kv", "raft-typed"]),
     ("raft-api", &["raft-console", "raft-core", "raft-kv"]),

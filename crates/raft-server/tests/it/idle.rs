@@ -2,15 +2,12 @@
 
 use std::time::Duration;
 
+use raft_console::process_stat::ProcessStat;
 use test_support::Cluster;
 
 /// The CPU time of a process in all its threads.
 fn cpu(cluster: &Cluster, id: u64) -> Duration {
-    let stat = std::fs::read_to_string(format!("/proc/{}/stat", cluster.pid(id))).unwrap();
-    let fields: Vec<_> = stat.rsplit_once(')').unwrap().1.split_whitespace().collect();
-    // utime and stime are the 14th and 15th field of the line, in ticks of 10 ms.
-    let ticks = |at: usize| fields[at].parse::<u64>().unwrap();
-    Duration::from_millis(10 * (ticks(11) + ticks(12)))
+    ProcessStat::of(cluster.pid(id)).unwrap().cpu_time
 }
 
 /// The CPU time that an idle node uses in two seconds.

@@ -14,6 +14,7 @@ use std::process::Command;
 use std::task::Poll;
 use std::time::Duration;
 
+use raft_console::process_stat::ProcessStat;
 use raft_console::signals::ignores_hangup;
 use raft_sdk::Lock;
 use rustix::process::{self, Pid, Signal, WaitOptions};
@@ -185,8 +186,5 @@ fn descendants(unrelated: &[Pid]) -> Vec<Pid> {
 }
 
 fn parent_pid(pid: Pid) -> Option<i32> {
-    let stat = std::fs::read(format!("/proc/{}/stat", pid.as_raw_pid())).ok()?;
-    // The name in parentheses can contain any bytes. The state and the parent follow it.
-    let after_name = stat.rsplit(|&byte| byte == b')').next()?;
-    str::from_utf8(after_name).ok()?.split_whitespace().nth(1)?.parse().ok()
+    ProcessStat::of(pid.as_raw_pid()).map(|stat| stat.parent)
 }

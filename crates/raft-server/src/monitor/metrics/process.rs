@@ -1,9 +1,10 @@
 //! The standard Prometheus process metrics.
 
-use std::fs::{read_dir, read_to_string};
+use std::fs::read_dir;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use nix::sys::resource::{UsageWho, getrusage};
+use raft_console::process_stat::ProcessStat;
 
 use super::text::MetricsText;
 use crate::memory::available;
@@ -11,24 +12,10 @@ use crate::memory::available;
 /// Returns the process start time, in seconds since the Unix epoch. The result can change between
 /// calls if the clock is adjusted.
 pub(super) fn start_time() -> f64 {
-    let age = age().unwrap_or_default();
+    let age = ProcessStat::of("self").and_then(|stat| stat.age()).unwrap_or_default();
     let start =
         SystemTime::now().checked_sub(age).and_then(|at| at.duration_since(UNIX_EPOCH).ok());
     start.unwrap_or_default().as_secs_f64()
-}
-
-/// The process uptime, or `None` if it is unavailable.
-fn age() -> Option<Duration> {
-    let uptime = read_to_string("/proc/uptime").ok()?;
-    let uptime: f64 = uptime.split_ascii_whitespace().next()?.parse().ok()?;
-    let process = read_to_string("/proc/self/stat").ok()?;
-    // The command name is in parentheses and may contain spaces.
-    let (_, fields) = process.rsplit_once(')')?;
-    // `fields` starts at field 3 of proc_pid_stat(5), and the start time is field 22.
-    let started: u32 = fields.split_ascii_whitespace().nth(19)?.parse().ok()?;
-    let ticks_per_second = u32::try_from(rustix::param::clock_ticks_per_second()).ok()?;
-    let started = f64::from(started) / f64::from(ticks_per_second);
-    Duration::try_from_secs_f64(uptime - started).ok()
 }
 
 /// The CPU time used by this process.
@@ -68,7 +55,7 @@ mod tests {
     #[test]
     fn process_age_is_plausible() {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs_f64();
-        let age = age().unwrap().as_secs_f64();
+        let age = ProcessStat::of("self").and_then(|stat| stat.age()).unwrap().as_secs_f64();
         // A test process runs for less than a day.
         assert!((0.0..86400.0).contains(&age), "{age}");
         assert!(start_time() <= now + 1.0);
