@@ -14,6 +14,7 @@
 //!
 //! * Every request completes exactly once, unless the process exits first. A request that the
 //!   driver rejects has had no effect.
+//! * Only the driver mutates the replica.
 //! * Every queue is bounded, including the WAL writer's.
 //! * A leader with a stalled disk transfers leadership. Disk I/O never times out.
 //! * The timeouts of peers and disks exclude this process's own pauses. Those of clients do not.
@@ -22,10 +23,15 @@ mod announce;
 mod clock;
 mod delayed;
 mod eviction;
+mod fragmentation;
+mod gauge;
 mod held_appends;
 mod in_flight;
+mod memory;
+mod pacing;
 mod parked;
 mod peers;
+mod pressure;
 mod request;
 mod shutdown;
 mod submission;
@@ -39,11 +45,16 @@ use raft_core::{Index, Instant, Membership, Message, NodeId, Token};
 use self::clock::Pauses;
 use self::delayed::DelayedWrites;
 use self::eviction::EvictionRound;
+pub use self::gauge::{Gauge, MemoryAction};
 use self::held_appends::HeldAppends;
 pub use self::held_appends::INFLIGHT_BYTES_MAX;
 use self::in_flight::InFlight;
+use self::memory::Capacity;
+pub use self::memory::{MemoryLimits, MemoryReport};
+use self::pacing::Pacer;
 pub use self::parked::PARK_TIMEOUT;
 use self::parked::ParkedRequests;
+use self::pressure::Pressure;
 pub use self::request::{
     ClientRequest, DELAY_MAX_DEFAULT, Operation, REQUEST_OVERHEAD_BYTES, Rejection,
     SMALL_REQUEST_BYTES_MAX, Write, Writes,
@@ -52,7 +63,8 @@ use self::shutdown::Shutdown;
 use self::watchdog::Watchdog;
 pub use self::watchdog::{DiskEvent, DiskKind, STALL_THRESHOLD, Space, WAL_JOBS_MAX};
 use crate::{
-    Corruption, Owner, RepairEvent, Replica, Request, SnapshotDone, StateMachine, Status, Turn,
+    Corruption, Owner, Reachability, RepairEvent, Replica, Request, SlowCall, SnapshotDone,
+    StateMachine, Status, Turn,
 };
 
 /// Owns a replica, and applies admission control and backpressure to its inputs.
@@ -60,6 +72,9 @@ use crate::{
 pub struct Driver<S: StateMachine> {
     replica: Replica<S>,
     limits: Limits,
+    memory_limits: MemoryLimits,
+    pacer: Pacer,
+    pressure: Pressure,
     pauses: Pauses,
     /// The leader as of the last turn.
     leader: Option<NodeId>,
@@ -93,8 +108,8 @@ pub trait Environment<S: StateMachine> {
     /// Milliseconds since the Unix epoch.
     fn wall_ms(&self) -> u64;
 
-    /// The memory that is currently available.
-    fn capacity(&self) -> Capacity;
+    /// The memory usage of the process, in bytes. See [`Gauge::used`].
+    fn process_memory(&self) -> u64;
 
     /// Whether the sender of a queued request has stopped waiting.
     fn is_cancelled(&self, token: Token) -> bool;
@@ -105,6 +120,9 @@ pub trait Environment<S: StateMachine> {
     /// The numbers of the snapshot worker's last finished step, and of its step in progress.
     fn snapshot_progress(&self) -> (u64, Option<u64>);
 
+    /// The size of the snapshot so far, while the worker is writing one.
+    fn snapshot_bytes_written(&self) -> Option<u64>;
+
     /// Why this leader must not upgrade the cluster yet, such as a peer with an older binary.
     fn upgrade_blocker(&self, _leader: &Replica<S>) -> Option<String> {
         None
@@ -112,17 +130,6 @@ pub trait Environment<S: StateMachine> {
 
     /// Fills in the contact details that a requested membership omits.
     fn complete_contacts(&self, _target: &mut Membership, _current: &Membership) {}
-}
-
-/// The available memory, in bytes.
-#[derive(Clone, Copy, Debug)]
-pub struct Capacity {
-    /// How much small writes, or a leader's entries, may add to the replica.
-    pub small_writes: u64,
-    /// How much large writes may add to the replica.
-    pub large_writes: u64,
-    /// The limit for in-flight large writes, and for held appends.
-    pub buffer: usize,
 }
 
 /// The limits that the simulator lowers in order to reach them. The server uses the defaults.
@@ -133,11 +140,20 @@ pub struct Limits {
     pub wal_backlog: usize,
     /// The memory for parked requests. Beyond it, requests are rejected as overloaded.
     pub parked_bytes: usize,
+    /// How many bytes the log may grow during a snapshot before it is paced against it.
+    pub unpaced_bytes: u64,
+    /// The total size of the results of one turn.
+    pub result_bytes: usize,
 }
 
 impl Default for Limits {
     fn default() -> Self {
-        Self { wal_backlog: 1024, parked_bytes: 64 << 20 }
+        Self {
+            wal_backlog: 1024,
+            parked_bytes: 64 << 20,
+            unpaced_bytes: 64 << 20,
+            result_bytes: 8 << 20,
+        }
     }
 }
 
@@ -154,6 +170,8 @@ pub struct Effects<S: StateMachine> {
     pub disk_events: Vec<DiskEvent>,
     /// The repairs of corrupt files that have started or completed.
     pub repair_events: Vec<RepairEvent>,
+    /// The input for the [`Gauge`], the snapshot worker and the metrics.
+    pub memory: MemoryReport,
 }
 
 /// How often to check whether the log has capacity for delayed writes and appends.
@@ -166,6 +184,9 @@ impl<S: StateMachine> Driver<S> {
             leader: replica.node().leader(),
             replica,
             limits,
+            memory_limits: MemoryLimits::UNLIMITED,
+            pacer: Pacer::new(limits.unpaced_bytes),
+            pressure: Pressure::default(),
             pauses: Pauses::default(),
             is_transferring: false,
             parked: ParkedRequests::new(limits.parked_bytes),
@@ -192,9 +213,19 @@ impl<S: StateMachine> Driver<S> {
         &self.replica
     }
 
-    /// The replica, for changing its settings. Inputs must go through the driver.
-    pub fn replica_mut(&mut self) -> &mut Replica<S> {
-        &mut self.replica
+    /// See [`Replica::keep_history_from`].
+    pub fn keep_history_from(&mut self, revision: i64) {
+        self.replica.keep_history_from(revision);
+    }
+
+    /// See [`Replica::note_reachability`].
+    pub fn note_reachability(&mut self, reachability: impl Fn(NodeId) -> Reachability) {
+        self.replica.note_reachability(reachability);
+    }
+
+    /// See [`Replica::take_slow_call`].
+    pub fn take_slow_call(&mut self) -> Option<SlowCall> {
+        self.replica.take_slow_call()
     }
 
     /// The replica's status.
@@ -209,7 +240,7 @@ impl<S: StateMachine> Driver<S> {
 
     /// Starts a batch of inputs. Queued writes and appends come first, if the log has capacity.
     pub fn wake(&mut self, now: Instant, env: &impl Environment<S>) {
-        let capacity = env.capacity();
+        let capacity = self.capacity(env);
         self.submit_delayed(now, capacity, env);
         let now = self.advance_clock(now);
         self.receive_held(now, capacity);
@@ -234,6 +265,7 @@ impl<S: StateMachine> Driver<S> {
 
     /// Handles timeouts, and appends the writes that were submitted since the last turn.
     pub fn step(&mut self, now: Instant, env: &impl Environment<S>) {
+        self.update_pressure(now, env);
         self.expire_parked(now);
         let now = self.advance_clock(now);
         self.watch_disks(now, env.snapshot_progress());
@@ -274,6 +306,7 @@ impl<S: StateMachine> Driver<S> {
             turn,
             disk_events: mem::take(&mut self.disk_events),
             repair_events: self.replica.take_repair_events(),
+            memory: self.report_memory(),
         }
     }
 
@@ -281,7 +314,8 @@ impl<S: StateMachine> Driver<S> {
     /// capacity. Returns whether another turn is needed.
     pub fn resume(&mut self, now: Instant, env: &impl Environment<S>) -> bool {
         if !self.delayed.is_empty() || !self.parked.is_empty() {
-            self.submit_delayed(now, env.capacity(), env);
+            let capacity = self.capacity(env);
+            self.submit_delayed(now, capacity, env);
             self.submit_parked(now, env);
         }
         let has_requested_transfer = self.advance_shutdown(now);

@@ -60,8 +60,8 @@ use crate::process::fatal;
 use crate::process::fatal::Cause;
 use crate::storage::Completion;
 use crate::storage::queue::Queue;
-use crate::storage::writer;
 use crate::storage::writer::JobTimes;
+use crate::storage::{snapshots, writer};
 use crate::transport::Peers;
 use crate::transport::address_book::SharedAddressBook;
 use crate::transport::inbound::PeerInput;
@@ -122,7 +122,7 @@ pub(crate) struct Outputs<S: StateMachine> {
     pub(crate) peers: Peers,
     pub(crate) jobs: Arc<Queue<writer::Job>>,
     pub(crate) snapshots: Arc<Queue<SnapshotJob<S>>>,
-    pub(crate) snapshot_steps: Arc<crate::storage::snapshots::Steps>,
+    pub(crate) snapshot_worker: Arc<snapshots::Worker>,
     pub(crate) budget: Arc<MemoryBudget>,
     pub(crate) address_book: Arc<SharedAddressBook>,
     pub(crate) identity: Arc<ClusterIdentity>,
@@ -173,11 +173,14 @@ impl<S: StateMachine> EventLoop<S> {
         let me = replica.node().id();
         let view = *inbox.channels.view.borrow();
         outputs.address_book.update_members(replica.node().membership());
+        outputs.budget.publish(&replica.memory_use());
+        let mut driver = Driver::new(replica, Limits::default());
+        driver.set_memory_limits(outputs.budget.limits());
         Self {
-            last_index_at_startup: replica.node().last().index,
-            trace: TraceRecorder::after_restart(replica.node(), clock.now()),
+            last_index_at_startup: driver.replica().node().last().index,
+            trace: TraceRecorder::after_restart(driver.replica().node(), clock.now()),
             me,
-            driver: Driver::new(replica, Limits::default()),
+            driver,
             inbox,
             outputs,
             clock,
@@ -236,7 +239,7 @@ impl<S: StateMachine> EventLoop<S> {
     /// Logs a slow turn. Turns never block, so a slow one means that the node is CPU-bound, which
     /// also delays its heartbeats.
     fn log_slow_turn(&mut self, elapsed: Duration) {
-        if let Some(call) = self.driver.replica_mut().take_slow_call() {
+        if let Some(call) = self.driver.take_slow_call() {
             tracing::warn!(node = %self.me, "slow state machine: {call}; this can cause elections");
         } else if elapsed >= SLOW_TURN_WARN_THRESHOLD {
             tracing::warn!(node = %self.me, ms = elapsed.as_millis(), "the main thread was busy, so heartbeats may be late");
@@ -320,7 +323,7 @@ impl<S: StateMachine> EventLoop<S> {
 
     /// Steps the driver and executes the resulting effects in order.
     fn turn(&mut self) {
-        self.outputs.budget.begin_turn(self.driver.replica_mut());
+        self.driver.set_memory_limits(self.outputs.budget.limits());
         self.update_reachability();
         let proposed_at = StdInstant::now();
         let now = self.clock.now();
@@ -328,7 +331,7 @@ impl<S: StateMachine> EventLoop<S> {
 
         // Take the effects, and record the replica's new state.
         let started_at = StdInstant::now();
-        let Effects { submitted, rejected, turn, disk_events, repair_events } =
+        let Effects { submitted, rejected, turn, disk_events, repair_events, memory } =
             self.driver.take(now, &self.outputs);
         let Turn { send, persist, answers, snapshots, events } = turn;
         let times = self.record_apply_time(started_at);
@@ -336,7 +339,8 @@ impl<S: StateMachine> EventLoop<S> {
         self.reporter.log_disk_events(&disk_events);
         self.reporter.log_repairs(&repair_events);
         let replica = self.driver.replica();
-        self.outputs.budget.publish(&replica.memory_use(), replica.capacity());
+        self.outputs.budget.record_turn(&memory);
+        self.outputs.snapshot_worker.set_urgent(memory.is_snapshot_urgent);
         self.outputs.budget.check_quota(replica.applied() == replica.node().last().index);
         self.outputs.identity.update(replica.cluster_id(), active_versions(replica));
         if let Some(divergence) = replica.divergence() {
@@ -514,7 +518,7 @@ impl<S: StateMachine> EventLoop<S> {
             }
             Completion::Corrupt(corruption) => self.driver.on_corruption(now, *corruption),
             Completion::CorruptEntries(last) => self.driver.set_corrupt_entries(last),
-            Completion::Freed(_loader) => self.outputs.budget.gauge.release_before_loading(),
+            Completion::Freed(_loader) => self.outputs.budget.gauge.record_freed_state(),
             Completion::Snapshot(done) => {
                 if done.built().is_some() {
                     self.counters.snapshots_built.fetch_add(1, Ordering::Relaxed);
@@ -527,7 +531,7 @@ impl<S: StateMachine> EventLoop<S> {
     /// Reports peer reachability to a replica with an empty log, whose first election depends on
     /// it.
     fn update_reachability(&mut self) {
-        self.driver.replica_mut().note_reachability(|peer| self.outputs.peers.reachability(peer));
+        self.driver.note_reachability(|peer| self.outputs.peers.reachability(peer));
     }
 
     fn on_peer_input(&mut self, now: Instant, input: PeerInput) {

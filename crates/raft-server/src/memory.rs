@@ -1,9 +1,9 @@
-//! Memory limits, budgeting and pressure handling.
+//! Reads the kernel's memory limits and accounting, and calls the allocators. The rules are in
+//! [`raft_replica::driver`].
 
 pub(crate) mod allowance;
 pub(crate) mod available;
 pub(crate) mod budget;
-mod fragmentation;
 pub(crate) mod gauge;
 #[cfg(feature = "mimalloc")]
 mod purge;

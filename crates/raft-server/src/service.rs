@@ -92,6 +92,7 @@ pub(crate) struct NodeInfo {
     pub(crate) counters: Arc<Counters>,
     pub(crate) stages: Arc<WriteLatency>,
     pub(crate) budget: Arc<MemoryBudget>,
+    pub(crate) snapshot_worker: Arc<crate::storage::snapshots::Worker>,
     pub(crate) address_book: Arc<SharedAddressBook>,
     pub(crate) services: Services,
     pub(crate) security: Security,

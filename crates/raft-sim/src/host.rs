@@ -8,6 +8,7 @@ mod controls;
 mod corruption;
 mod disk_copies;
 mod log_length;
+mod memory;
 mod note;
 mod process;
 mod requests;
@@ -29,6 +30,7 @@ use crate::machine::SimStore;
 use crate::rng::Rng;
 use crate::scenario::{Fault, Sabotage, Scenario};
 use crate::sometimes::Mark;
+pub(crate) use memory::Heap;
 use process::Process;
 
 /// The directory for a node's data.
@@ -189,10 +191,7 @@ impl Host {
     /// Tells the replica which peers accept or refuse connections.
     pub fn note_reachability(&mut self, peers: &BTreeMap<NodeId, Reachability>) {
         if let Some(process) = &mut self.process {
-            process
-                .driver
-                .replica_mut()
-                .note_reachability(|id| peers.get(&id).copied().unwrap_or_default());
+            process.driver.note_reachability(|id| peers.get(&id).copied().unwrap_or_default());
         }
     }
 
@@ -241,9 +240,6 @@ impl Host {
 
         let opened = match open_at_level(&disk, &dir, options, env.scenario.level, empty, now) {
             Ok(mut opened) => {
-                if self.life.is_multiple_of(2) {
-                    opened.replica.limit_results(0); // One result per turn.
-                }
                 opened.replica.free_state_before_loading(empty);
                 self.limit_history(&env.scenario, &mut opened.replica);
                 opened
@@ -302,7 +298,7 @@ impl Host {
         env.witness.on_turn(&view)?;
         self.disk_incarnation = Some(report.incarnation);
         self.is_wal_settled = false;
-        self.process = Some(Process::new(opened, &env.scenario));
+        self.process = Some(Process::new(opened, &env.scenario, self.life));
         self.wake_at = None;
         self.last_leader = None;
         self.end_before_truncation = None;

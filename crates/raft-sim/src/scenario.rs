@@ -207,6 +207,8 @@ pub struct Scenario {
     pub(crate) driver_limits: Limits,
     /// The memory for in-flight large writes, and for held appends.
     pub(crate) buffer_bytes: usize,
+    /// Whether the processes come under memory pressure during the fault phase.
+    pub(crate) has_memory_peaks: bool,
     template: Options,
 }
 
@@ -369,6 +371,8 @@ impl Scenario {
         limits.wal_backlog = rng.pick(&[4, 16, limits.wal_backlog, limits.wal_backlog]);
         limits.parked_bytes = rng.pick(&[1 << 10, limits.parked_bytes, limits.parked_bytes]);
         self.buffer_bytes = rng.pick(&[256, self.buffer_bytes]);
+        limits.unpaced_bytes = rng.pick(&[1 << 10, limits.unpaced_bytes]);
+        self.has_memory_peaks = rng.chance(200);
     }
 
     /// Whether a message can hold more than a few entries. If not, many clients send more requests
@@ -412,6 +416,7 @@ impl Scenario {
             workload: Workload::default(),
             driver_limits: Limits::default(),
             buffer_bytes: usize::MAX,
+            has_memory_peaks: false,
             template: options(),
         };
         plain.update_derived();

@@ -16,7 +16,7 @@
 //!
 //! Evicted entries still count against the log budget, because a restart loads them again.
 //!
-//! All these numbers are estimates. If the driver measures higher usage, it sets a
+//! All these numbers are estimates. If the process uses more, the driver sets a
 //! [`PressureLevel`].
 
 use bytes::Bytes;

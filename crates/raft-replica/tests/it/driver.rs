@@ -9,7 +9,7 @@ use raft_core::{
     Term, Token, VoteRequest,
 };
 use raft_replica::driver::{
-    Capacity, ClientRequest, Driver, Effects, Environment, Limits, Operation, Rejection,
+    ClientRequest, Driver, Effects, Environment, Limits, MemoryLimits, Operation, Rejection,
     STALL_THRESHOLD,
 };
 use raft_replica::{
@@ -29,8 +29,8 @@ impl Environment<KvStore> for Unlimited {
         1
     }
 
-    fn capacity(&self) -> Capacity {
-        Capacity { small_writes: u64::MAX, large_writes: u64::MAX, buffer: usize::MAX }
+    fn process_memory(&self) -> u64 {
+        0
     }
 
     fn is_cancelled(&self, _token: Token) -> bool {
@@ -43,6 +43,10 @@ impl Environment<KvStore> for Unlimited {
 
     fn snapshot_progress(&self) -> (u64, Option<u64>) {
         (0, None)
+    }
+
+    fn snapshot_bytes_written(&self) -> Option<u64> {
+        None
     }
 }
 
@@ -195,7 +199,7 @@ fn new_leader_applies_its_log_before_rejecting_a_write() {
     let disk = MemDisk::new();
     for (quota, is_delayed) in [(u64::MAX, false), (1, true), (1 << 20, false)] {
         let mut node = Node::new_leader(&disk);
-        node.driver.replica_mut().set_quota(quota);
+        node.driver.set_memory_limits(MemoryLimits { quota, ..MemoryLimits::UNLIMITED });
         let write = node.request(put());
         assert_eq!(node.submitted.is_empty(), is_delayed, "quota {quota}");
         while !node.unsynced.is_empty() {

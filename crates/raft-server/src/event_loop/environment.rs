@@ -2,7 +2,7 @@
 
 use raft_api::contact::keep_details;
 use raft_core::{Membership, NodeId, Token};
-use raft_replica::driver::{Capacity, Environment};
+use raft_replica::driver::Environment;
 use raft_replica::{Replica, StateMachine};
 
 use super::Outputs;
@@ -14,12 +14,8 @@ impl<S: StateMachine> Environment<S> for Outputs<S> {
         wall_ms()
     }
 
-    fn capacity(&self) -> Capacity {
-        Capacity {
-            small_writes: self.budget.small_write_capacity(),
-            large_writes: self.budget.large_write_capacity(),
-            buffer: self.budget.buffer_bytes_max(),
-        }
+    fn process_memory(&self) -> u64 {
+        self.budget.gauge.used()
     }
 
     fn is_cancelled(&self, token: Token) -> bool {
@@ -31,7 +27,11 @@ impl<S: StateMachine> Environment<S> for Outputs<S> {
     }
 
     fn snapshot_progress(&self) -> (u64, Option<u64>) {
-        self.snapshot_steps.progress()
+        self.snapshot_worker.progress()
+    }
+
+    fn snapshot_bytes_written(&self) -> Option<u64> {
+        self.snapshot_worker.bytes_written()
     }
 
     fn upgrade_blocker(&self, leader: &Replica<S>) -> Option<String> {

@@ -34,7 +34,7 @@ impl<S: StateMachine> EventLoop<S> {
 
     /// Retains the history that watchers need. Must be called after a turn's inspections.
     pub(super) fn retain_watched_history(&mut self) {
-        self.driver.replica_mut().keep_history_from(
+        self.driver.keep_history_from(
             self.inbox.channels.signals.required_revision_min.load(Ordering::Relaxed),
         );
     }

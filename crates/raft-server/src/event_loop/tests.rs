@@ -1,4 +1,4 @@
-//! Tests for the event loop's sleeping and yielding, and for its connection to the memory budget.
+//! Tests for the event loop's sleeping and yielding.
 
 use std::future::poll_fn;
 use std::path::Path;
@@ -6,17 +6,14 @@ use std::pin::pin;
 
 use raft_api::cluster::ClusterSpec;
 use raft_core::{Config, Incarnation, Membership};
-use raft_replica::{
-    Consistency, Disk, KvStore, MemoryUse, Opened, Options, Outcome, Owner, RealDisk, RequestKind,
-    Wal,
-};
+use raft_replica::{Consistency, Disk, KvStore, Opened, Options, RealDisk, Wal};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::UnixStream;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 use super::*;
-use crate::handle::{Handle, Operation, ReplyChannel, ReplyMessage, Write};
+use crate::handle::{Handle, Operation, ReplyChannel, ReplyMessage};
 
 /// Creates node 1's event loop with this initial membership. No other node is running.
 fn isolated_node(dir: &Path, bootstrap: Membership) -> EventLoop<KvStore> {
@@ -66,7 +63,7 @@ fn with_log(dir: &Path, bootstrap: Membership) -> (EventLoop<KvStore>, Wal) {
         peers: Peers::default(),
         jobs: Arc::new(Queue::new(1)),
         snapshots: Arc::new(Queue::new(1)),
-        snapshot_steps: Arc::default(),
+        snapshot_worker: Arc::default(),
         budget: Arc::new(MemoryBudget::new(u64::MAX, u64::MAX)),
         address_book: Arc::new(SharedAddressBook::new(
             &config,
@@ -120,7 +117,8 @@ async fn sockets_are_read_between_the_turns_of_a_backlog() {
     let (mut node, mut wal) = new_leader(dir.path());
     write_log(&mut node, &mut wal);
     node.turn();
-    node.driver.replica_mut().limit_results(0);
+    // Without memory, each turn returns a single result.
+    node.outputs.budget = Arc::new(MemoryBudget::new(0, u64::MAX));
     let responses: Vec<_> = (0..TURNS).map(|_| send(&mut node, stale_read())).collect();
     // The event loop's timer then expires as soon as it is set.
     tokio::time::sleep(Duration::from_millis(5)).await;
@@ -133,48 +131,6 @@ async fn sockets_are_read_between_the_turns_of_a_backlog() {
         messages += receiver.read(&mut [0; 2]).await.unwrap();
     }
     assert!(messages > TURNS / 2, "{messages}");
-}
-
-/// The memory usage for a log of this size.
-fn used(log: u64) -> MemoryUse {
-    let mut used = MemoryUse::default();
-    used.log = log;
-    used
-}
-
-/// While the log is at capacity, the leader queues writes in order, and still accepts reads.
-#[tokio::test]
-async fn a_leader_delays_writes_while_the_log_is_at_capacity() {
-    let dir = tempfile::tempdir().unwrap();
-    let (mut node, mut wal) = new_leader(dir.path());
-    write_log(&mut node, &mut wal);
-    node.turn();
-    let budget = Arc::clone(&node.outputs.budget);
-    let write = || {
-        let write = Write::new(RequestKind::OpenSession, Owner::ANONYMOUS);
-        Write { delay_max: Duration::from_hours(1), ..write }.into()
-    };
-
-    budget.begin_job(true);
-    budget.publish(&used(1 << 30), u64::MAX);
-    node.driver.wake(node.clock.now(), &node.outputs);
-    let mut writes = vec![send(&mut node, write()), send(&mut node, write())];
-    let mut read = send(&mut node, stale_read());
-    node.turn();
-    assert!(node.pending_wal_jobs.is_empty());
-    read.try_recv().unwrap().result.unwrap();
-
-    budget.begin_job(false);
-    writes.push(send(&mut node, write()));
-    assert!(node.driver.resume(node.clock.now(), &node.outputs));
-    node.turn();
-    write_log(&mut node, &mut wal);
-    node.turn();
-    let entries = writes.iter_mut().map(|write| match write.try_recv().unwrap().result {
-        Ok(Outcome::SessionOpened { id, .. }) => id,
-        other => panic!("{other:?}"),
-    });
-    assert!(entries.is_sorted());
 }
 
 fn send(node: &mut EventLoop<KvStore>, operation: Operation) -> oneshot::Receiver<ReplyMessage> {

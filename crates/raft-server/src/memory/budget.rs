@@ -1,23 +1,5 @@
-//! The memory budget: divides the process's memory limit, and paces writes during snapshots.
-//!
-//! | share of the limit | use |
-//! |---|---|
-//! | 1/3 | the state, up to the quota |
-//! | 1/6 | the log, and old data pinned by a running snapshot |
-//! | 1/16 each | in-flight requests, partial messages, unread responses, connections |
-//! | 1/32 each | small requests, watches |
-//! | 6/32 | everything else |
-//!
-//! Any quota that the state does not use goes to the log's share, up to a quarter of which holds
-//! the MVCC history. "Everything else" covers other streams (up to 1/16), the binary, peer
-//! messages, large etcd API responses (up to 1/8), and fragmentation.
-//!
-//! The state and log shares together form the replica's budget, `storage.memory`. The replica
-//! reports its remaining capacity. This module spreads that capacity over the duration of a
-//! snapshot, so that writes slow down evenly instead of stalling.
-//!
-//! The shares are estimates, and together they could exceed the limit. The [`MemoryGauge`] prevents
-//! that.
+//! The memory budget: divides the process's memory limit, and publishes the replica's usage.
+//! `docs/dev/memory-management.md` lists the shares.
 //!
 //! The limit can change at run time, so components never cache their share. They query the budget
 //! on each use, or hold a [`Limit`].
@@ -29,36 +11,21 @@ use std::time::Duration;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_console::units::ByteSize;
 use raft_core::NodeId;
-use raft_replica::{MemoryUse, PressureLevel, Replica, StateMachine};
+use raft_replica::MemoryUse;
+use raft_replica::driver::{MemoryLimits, MemoryReport};
 use raft_rpc::Limit;
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
 use super::allowance::{LimitPolicy, ResolvedLimits, nodes_on_host};
 use super::available::SystemMemory;
-use super::gauge::{MemoryGauge, ReplicaLoad};
+use super::gauge::MemoryGauge;
 
 /// How often the memory limit is polled.
 const LIMIT_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The per-connection memory overhead, excluding messages.
 const CONNECTION_BYTES: usize = 32 << 10;
-
-/// The minimum number of bytes written per snapshot step.
-const STEP_BYTES: u64 = 1 << 20;
-
-/// A conservative ratio of in-memory to serialised per-item overhead, used to estimate a snapshot's
-/// size. If the estimate were too low, writes would stall before the snapshot completed.
-const SNAPSHOT_OVERHEAD_DIVISOR: u64 = 8;
-
-/// A snapshot is written at least this many times as fast as the log grows.
-const SNAPSHOT_SPEED_FACTOR: u64 = 2;
-
-/// How many bytes the log may grow before it is paced against the snapshot.
-const UNPACED_BYTES: u64 = 64 << 20;
-
-/// The maximum capacity reserved for small writes, so that large writes cannot starve them.
-const SMALL_WRITE_RESERVE_MAX: u64 = 16 << 20;
 
 /// Limits each type of client buffer to an eighth of the budget.
 const BUFFER_DIVISOR: u64 = 8;
@@ -67,13 +34,7 @@ const BUFFER_DIVISOR: u64 = 8;
 /// the margin is free, and cleared once the state has shrunk by the margin.
 const QUOTA_MARGIN_DIVISOR: u64 = 100;
 
-/// The maximum total size of the results produced in one iteration of the event loop.
-const RESULTS_MAX: usize = 8 << 20;
-
 /// The node's memory budget and current usage.
-///
-/// The event loop publishes the replica's usage. The snapshot thread runs one job at a time, such
-/// as building, loading or deleting a snapshot, and publishes that job's progress.
 #[derive(Debug, Default)]
 pub(crate) struct MemoryBudget {
     rule: LimitPolicy,
@@ -81,8 +42,6 @@ pub(crate) struct MemoryBudget {
     process_max: AtomicU64,
     bytes: AtomicU64,
     quota: AtomicU64,
-    /// Whether these limits have yet to be applied to the replica.
-    has_new_limits: AtomicBool,
     pub(crate) gauge: MemoryGauge,
     /// Whether the node and its store account for all of the process's memory.
     owns_process: bool,
@@ -94,20 +53,8 @@ pub(crate) struct MemoryBudget {
     state: AtomicU64,
     history: AtomicU64,
     log: AtomicU64,
-    /// The log size including evicted entries, which paces snapshots.
-    whole_log: AtomicU64,
     snapshot: AtomicU64,
-    /// The number of bytes by which the replica may grow.
-    free: AtomicU64,
-    /// The log size and the large-write capacity when the current snapshot job started.
-    log_before: AtomicU64,
-    free_before: AtomicU64,
-    /// The number of bytes that the current snapshot job has written.
-    written: AtomicU64,
-    is_building: AtomicBool,
-    /// Whether writes are waiting for the current snapshot.
-    is_blocking_writes: AtomicBool,
-    snapshot_needs_space: AtomicBool,
+    replaces_state: AtomicBool,
 }
 
 fn get(number: &AtomicU64) -> u64 {
@@ -122,7 +69,7 @@ impl MemoryBudget {
     /// Creates a fixed budget of `bytes` bytes, with a quota for the state.
     #[cfg(test)]
     pub(crate) fn new(bytes: u64, quota: u64) -> Self {
-        Self { bytes: bytes.into(), quota: quota.into(), free: bytes.into(), ..Self::default() }
+        Self { bytes: bytes.into(), quota: quota.into(), ..Self::default() }
     }
 
     /// Returns the node's budget, from the cluster file or from the memory that the process may
@@ -134,7 +81,7 @@ impl MemoryBudget {
         };
         let allowance = rule.apply(SystemMemory::read_or_host_total());
         allowance.warn_about_quota(node.id);
-        let budget = Self { rule, free: allowance.budget.into(), ..Self::default() };
+        let budget = Self { rule, ..Self::default() };
         budget.set_allowance(allowance);
         budget
     }
@@ -175,7 +122,6 @@ impl MemoryBudget {
         set(&self.process_max, allowance.process);
         set(&self.bytes, allowance.budget);
         set(&self.quota, allowance.quota);
-        self.has_new_limits.store(true, Ordering::Release);
     }
 
     /// The replica's memory limit, in bytes.
@@ -204,47 +150,40 @@ impl MemoryBudget {
         self.buffer_limit().map(move |bytes| (bytes / CONNECTION_BYTES).min(max).max(1))
     }
 
-    /// Sets a replica's initial limits.
-    pub(crate) fn init_limits<S: StateMachine>(&self, replica: &mut Replica<S>) {
-        self.set_limits(replica);
-        self.publish(&replica.memory_use(), replica.capacity());
-    }
-
-    /// Applies changed limits to the replica, and tells it how to respond to memory pressure.
-    pub(crate) fn begin_turn<S: StateMachine>(&self, replica: &mut Replica<S>) {
-        if self.has_new_limits.swap(false, Ordering::Acquire) {
-            self.set_limits(replica);
+    /// The current limits for the driver.
+    pub(crate) fn limits(&self) -> MemoryLimits {
+        MemoryLimits {
+            replica: self.bytes(),
+            quota: self.quota(),
+            buffer: self.buffer_bytes_max(),
+            process: self.owns_process.then(|| get(&self.process_max)),
         }
-        replica.set_pressure(self.relief(replica.is_loading()));
     }
 
-    fn set_limits<S: StateMachine>(&self, replica: &mut Replica<S>) {
-        replica.set_memory_budget(self.bytes());
-        replica.set_quota(self.quota());
-        replica.limit_results((self.buffer_bytes_max() / 4).min(RESULTS_MAX));
+    /// Publishes the driver's report, and executes its actions.
+    pub(crate) fn record_turn(&self, report: &MemoryReport) {
+        self.publish(&report.usage);
+        self.replaces_state.store(report.replaces_state, Ordering::Relaxed);
+        self.gauge.record_turn(report);
     }
 
-    /// Samples process memory usage, and returns what the replica must do to reduce it. The process
-    /// may use twice the budget, or more if the state needs it.
-    fn relief(&self, is_loading: bool) -> PressureLevel {
-        let needed = self.bytes().max(get(&self.state) / 3 * 4).saturating_mul(2);
-        let limit = if self.owns_process { needed.min(get(&self.process_max)) } else { needed };
-        self.gauge.set_limit(limit, self.owns_process);
-        let mut estimates = MemoryUse::default();
-        [estimates.state, estimates.log, estimates.snapshot] = self.usage();
-        estimates.history = self.history();
-        self.gauge.relief(ReplicaLoad { estimates, is_building: self.is_building(), is_loading })
-    }
-
-    /// Publishes the replica's memory usage and remaining capacity.
-    pub(crate) fn publish(&self, used: &MemoryUse, capacity: u64) {
+    /// Publishes the replica's memory usage.
+    pub(crate) fn publish(&self, used: &MemoryUse) {
         set(&self.data, used.data);
         set(&self.state, used.state);
         set(&self.history, used.history);
         set(&self.log, used.log);
-        set(&self.whole_log, used.log + used.evicted);
         set(&self.snapshot, used.snapshot);
-        set(&self.free, capacity);
+    }
+
+    /// Returns freed memory to the system after each peak, regardless of the watermarks.
+    pub(crate) async fn run_scavenger(&self) {
+        self.gauge.scavenger.run(|| self.usage().iter().sum::<u64>() + self.history()).await;
+    }
+
+    /// See [`MemoryReport::replaces_state`].
+    pub(crate) fn replaces_state(&self) -> bool {
+        self.replaces_state.load(Ordering::Relaxed)
     }
 
     /// Raises or clears the quota alarm. Log replay passes through stale states, so the alarm is
@@ -302,91 +241,6 @@ impl MemoryBudget {
     pub(crate) fn usage(&self) -> [u64; 3] {
         [get(&self.state), get(&self.log), get(&self.snapshot)]
     }
-
-    /// The current capacity for small writes, in bytes.
-    pub(crate) fn small_write_capacity(&self) -> u64 {
-        self.capacity_beyond_reserve(0)
-    }
-
-    /// Like [`Self::small_write_capacity`], but for large writes, which must leave a reserve for
-    /// small ones.
-    pub(crate) fn large_write_capacity(&self) -> u64 {
-        self.capacity_beyond_reserve(self.small_write_reserve())
-    }
-
-    fn capacity_beyond_reserve(&self, reserve: u64) -> u64 {
-        if !self.is_building() {
-            return get(&self.free).saturating_sub(reserve);
-        }
-        // A quarter of the capacity is available immediately, and the rest as the snapshot
-        // progresses.
-        let free = get(&self.free).saturating_sub(self.withheld_capacity() / 4 * 3);
-        let allowed_log_growth =
-            UNPACED_BYTES + self.small_write_reserve() + get(&self.written) / SNAPSHOT_SPEED_FACTOR;
-        let capacity =
-            free.min(allowed_log_growth.saturating_sub(self.log_growth())).saturating_sub(reserve);
-        if capacity == 0 {
-            self.is_blocking_writes.store(true, Ordering::Relaxed);
-        }
-        capacity
-    }
-
-    fn small_write_reserve(&self) -> u64 {
-        (self.bytes() / 32).min(SMALL_WRITE_RESERVE_MAX)
-    }
-
-    /// The share of the initial capacity withheld for the unwritten part of the snapshot.
-    fn withheld_capacity(&self) -> u64 {
-        let capacity = get(&self.free_before);
-        let data = get(&self.data);
-        let size = data + get(&self.state).saturating_sub(data) / SNAPSHOT_OVERHEAD_DIVISOR;
-        let unwritten = size.saturating_sub(get(&self.written));
-        let part = u128::from(capacity) * u128::from(unwritten) / u128::from(size.max(1));
-        u64::try_from(part).unwrap_or(capacity)
-    }
-
-    /// How many bytes the log has grown since the current snapshot job started.
-    fn log_growth(&self) -> u64 {
-        get(&self.whole_log).saturating_sub(get(&self.log_before))
-    }
-
-    /// Records the start of a job on the snapshot thread. Writes are paced against it only if it
-    /// builds a snapshot.
-    pub(crate) fn begin_job(&self, is_building: bool) {
-        set(&self.log_before, get(&self.whole_log));
-        set(&self.free_before, get(&self.free).saturating_sub(self.small_write_reserve()));
-        set(&self.written, 0);
-        self.is_blocking_writes.store(false, Ordering::Relaxed);
-        self.is_building.store(is_building, Ordering::Relaxed);
-    }
-
-    /// Records whether the last snapshot ran out of disk space, which prevents log compaction.
-    pub(crate) fn set_snapshot_needs_space(&self, needs_space: bool) {
-        self.snapshot_needs_space.store(needs_space, Ordering::Relaxed);
-    }
-
-    /// Whether the last snapshot ran out of disk space.
-    pub(crate) fn snapshot_needs_space(&self) -> bool {
-        self.snapshot_needs_space.load(Ordering::Relaxed)
-    }
-
-    /// Whether the current job is writing a snapshot.
-    pub(crate) fn is_building(&self) -> bool {
-        self.is_building.load(Ordering::Relaxed)
-    }
-
-    /// Records a step of the current job. Returns whether the job is falling behind and must not be
-    /// throttled. This applies only to writing a snapshot: deleting an old one unthrottled would
-    /// stall disks that discard freed blocks immediately.
-    pub(crate) fn record_step(&self) -> bool {
-        if !self.is_building() {
-            return false;
-        }
-        let written = self.written.fetch_add(STEP_BYTES, Ordering::Relaxed) + STEP_BYTES;
-        self.is_blocking_writes.load(Ordering::Relaxed)
-            || written < self.log_growth().saturating_mul(SNAPSHOT_SPEED_FACTOR)
-            || get(&self.free).saturating_sub(self.small_write_reserve()) < self.withheld_capacity()
-    }
 }
 
 #[cfg(test)]
@@ -394,11 +248,6 @@ mod tests {
     use super::*;
 
     const MIB: u64 = 1 << 20;
-
-    fn publish(budget: &MemoryBudget, state: u64, log: u64) {
-        set(&budget.state, state * MIB);
-        set(&budget.whole_log, log * MIB);
-    }
 
     /// Sets the cgroup limit, and returns the resulting budget and quota in MiB.
     fn resize(budget: &MemoryBudget, limit: u64) -> [u64; 2] {
@@ -442,7 +291,7 @@ mod tests {
     #[test]
     fn the_alarm_follows_the_quota() {
         let budget = MemoryBudget::default();
-        publish(&budget, 100, 0);
+        set(&budget.state, 100 * MIB);
         for (limit, is_full) in [(1024, false), (192, true), (256, true), (1024, false)] {
             resize(&budget, limit);
             budget.check_quota(true);
@@ -456,87 +305,9 @@ mod tests {
         for (state, has_applied_all, is_full) in
             [(200, false, false), (100, true, true), (100, false, true), (98, false, false)]
         {
-            publish(&budget, state, 0);
+            set(&budget.state, state * MIB);
             budget.check_quota(has_applied_all);
             assert_eq!(budget.is_quota_full(), is_full, "{state} MiB");
         }
-    }
-
-    /// A job is throttled only while it writes faster than the log grows.
-    #[test]
-    fn a_growing_log_unthrottles_the_snapshot() {
-        let budget = MemoryBudget::new(u64::MAX, u64::MAX);
-        publish(&budget, 0, 500);
-        budget.begin_job(true);
-        assert!(!budget.record_step(), "the log has not grown");
-        publish(&budget, 0, 502);
-        let steps: Vec<bool> = (0..4).map(|_| budget.record_step()).collect();
-        assert_eq!(steps, [true, true, false, false], "4 MiB must be written for 2 MiB");
-        budget.begin_job(true);
-        assert!(!budget.record_step(), "the next job starts from the current size");
-    }
-
-    /// While a snapshot is written, the log can grow only half as fast. Small writes may go a
-    /// little further.
-    #[test]
-    fn the_log_grows_no_faster_than_the_snapshot_allows() {
-        let budget = MemoryBudget::new(u64::MAX, u64::MAX);
-        publish(&budget, 0, 500);
-        budget.begin_job(true);
-        assert_eq!(budget.large_write_capacity(), 64 * MIB);
-        publish(&budget, 0, 570);
-        assert_eq!((budget.large_write_capacity(), budget.small_write_capacity()), (0, 10 * MIB));
-        for _ in 0..20 {
-            budget.record_step();
-        }
-        assert_eq!(budget.large_write_capacity(), 4 * MIB);
-        budget.begin_job(false);
-        assert!(500 * MIB < budget.large_write_capacity());
-    }
-
-    /// A million keys with 20 bytes of data each. The snapshot adds up to 30 bytes to a key.
-    #[test]
-    fn writes_get_capacity_until_a_snapshot_of_small_values_ends() {
-        let budget = MemoryBudget::new(450 * MIB, u64::MAX);
-        set(&budget.data, 20 * MIB);
-        set(&budget.state, (20 + 264) * MIB);
-        set(&budget.free, 60 * MIB);
-        budget.begin_job(true);
-        for step in 0..50 {
-            set(&budget.free, get(&budget.free) - budget.small_write_capacity());
-            budget.record_step();
-            assert_ne!(budget.small_write_capacity(), 0, "after {step} MiB");
-        }
-    }
-
-    /// Writes never exceed the replica's capacity. During a snapshot, capacity is released step by
-    /// step, and the snapshot runs unthrottled while writes are waiting.
-    #[test]
-    fn the_capacity_is_spread_over_a_snapshot() {
-        let budget = MemoryBudget::new(64 * MIB, u64::MAX);
-        set(&budget.data, 40 * MIB);
-        set(&budget.free, 18 * MIB);
-        assert_eq!(
-            (budget.large_write_capacity(), budget.small_write_capacity()),
-            (16 * MIB, 18 * MIB)
-        );
-        budget.begin_job(true);
-        assert_eq!(budget.large_write_capacity(), 4 * MIB);
-        for _ in 0..40 {
-            set(&budget.free, get(&budget.free) - budget.large_write_capacity());
-            assert_eq!(
-                (budget.large_write_capacity(), budget.small_write_capacity()),
-                (0, 2 * MIB)
-            );
-            assert!(budget.record_step(), "writes wait");
-            assert!((1..MIB).contains(&budget.large_write_capacity()));
-        }
-        set(&budget.free, 0);
-        budget.begin_job(false);
-        assert_eq!(
-            budget.small_write_capacity(),
-            0,
-            "another job, such as a chunk for a peer, adds no capacity"
-        );
     }
 }

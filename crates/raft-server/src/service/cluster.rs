@@ -30,7 +30,7 @@ impl Management {
             budget_bytes: budget.bytes(),
             data_bytes: budget.data(),
             quota_bytes: budget.quota(),
-            snapshot_needs_space: budget.snapshot_needs_space(),
+            snapshot_needs_space: self.context.node.snapshot_worker.needs_space(),
         }
     }
 }

@@ -209,7 +209,7 @@ impl Node for EtcdNode {
     }
 
     fn replaces_store(&self) -> bool {
-        self.context.node.budget.gauge.replaces_state()
+        self.context.node.budget.replaces_state()
     }
 
     fn quota(&self) -> QuotaUse {

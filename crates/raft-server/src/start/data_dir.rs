@@ -84,7 +84,6 @@ pub(super) fn open<S: StateMachine + Default>(
     if Services::for_state_machine::<S>() == Services::General {
         opened.replica.time_calls(coarse_time);
     }
-    budget.init_limits(&mut opened.replica);
     Ok(opened)
 }
 

@@ -13,7 +13,6 @@ use tokio_util::task::TaskTracker;
 use super::{ServerBuilder, origin};
 use crate::error::ServerError;
 use crate::latency::WriteLatency;
-use crate::memory::budget::MemoryBudget;
 use crate::storage::queue::Queue;
 use crate::storage::writer::{self, Writer};
 use crate::storage::{Completion, scrub, snapshots};
@@ -26,7 +25,7 @@ pub(super) struct DiskThreads<S: StateMachine> {
     pub(super) queues: Queues<S>,
     pub(super) completions: mpsc::Receiver<Completion<S>>,
     pub(super) stats: Arc<writer::Stats>,
-    pub(super) snapshot_steps: Arc<snapshots::Steps>,
+    pub(super) snapshot_worker: Arc<snapshots::Worker>,
     /// Counts the backups waiting for the snapshot thread.
     pub(super) backups: TaskTracker,
     /// Yields the data directory lock once the WAL writer has exited. A writer on a stalled disk
@@ -56,7 +55,6 @@ impl<S: StateMachine> DiskThreads<S> {
         lock: Box<dyn DirLock>,
         store: SnapshotStore,
         write_latency: &Arc<WriteLatency>,
-        budget: &Arc<MemoryBudget>,
         options: &ServerBuilder,
         node: &NodeConfig,
     ) -> Result<Self, ServerError> {
@@ -99,15 +97,14 @@ impl<S: StateMachine> DiskThreads<S> {
         spawn("scrub", tracker, move || scrub::run(interval, &stop, &log_jobs))?;
 
         let jobs = Arc::clone(&queues.snapshots);
-        let budget = Arc::clone(budget);
         let backups = TaskTracker::new();
         let waiting = backups.clone();
-        let snapshot_steps = Arc::new(snapshots::Steps::default());
-        let steps = Arc::clone(&snapshot_steps);
+        let snapshot_worker = Arc::new(snapshots::Worker::default());
+        let worker = Arc::clone(&snapshot_worker);
         spawn("snapshots", tracker, move || {
-            snapshots::run(store, &jobs, &completions_sender, &budget, waiting, &steps);
+            snapshots::run(store, &jobs, &completions_sender, waiting, &worker);
         })?;
-        Ok(Self { queues, completions, stats, snapshot_steps, backups, returned_lock })
+        Ok(Self { queues, completions, stats, snapshot_worker, backups, returned_lock })
     }
 }
 

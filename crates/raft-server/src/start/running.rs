@@ -119,7 +119,7 @@ impl Running {
         // The disk threads and the event loop's channels.
         replica.set_random(rand::random);
         let stages = Arc::new(WriteLatency::default());
-        let disk = DiskThreads::start(wal, lock, snapshots, &stages, &budget, options, &node)?;
+        let disk = DiskThreads::start(wal, lock, snapshots, &stages, options, &node)?;
         let view = NodeView::from_node(replica.node());
         let (handle, channels) =
             Handle::new(view, command_bytes_max, &budget.buffer_limit(), Arc::clone(&stages));
@@ -135,7 +135,7 @@ impl Running {
             peers: peers.clone(),
             jobs: Arc::clone(&disk.queues.log),
             snapshots: Arc::clone(&disk.queues.snapshots),
-            snapshot_steps: disk.snapshot_steps,
+            snapshot_worker: Arc::clone(&disk.snapshot_worker),
             budget: Arc::clone(&budget),
             address_book: Arc::clone(&address_book),
             identity: Arc::clone(&identity),
@@ -155,6 +155,7 @@ impl Running {
             config: config.clone(),
             started: Instant::now(),
             stats: disk.stats,
+            snapshot_worker: disk.snapshot_worker,
             stages,
             budget,
             services: Services::for_state_machine::<S>(),
@@ -242,7 +243,7 @@ impl Running {
         network.spawn(copies.run());
         network.spawn(Arc::clone(&budget).watch_limit(node));
         network.spawn(async move {
-            tokio::join!(budget.gauge.watch_releases(), budget.gauge.run_scavenger());
+            tokio::join!(budget.gauge.watch_releases(), budget.run_scavenger());
         });
 
         network.spawn(withdrawn.map(move |()| event_loop_stop.cancel()));

@@ -5,7 +5,7 @@
 //! CPU and disk to other threads.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use raft_replica::{SnapshotDone, SnapshotJob, SnapshotStore, StateMachine, StorageError};
@@ -13,7 +13,6 @@ use tokio::sync::{mpsc, oneshot};
 use tokio_util::task::TaskTracker;
 
 use super::queue::Queue;
-use crate::memory::budget::MemoryBudget;
 use crate::process::fatal;
 use crate::storage::Completion;
 
@@ -36,26 +35,55 @@ const PAUSE_MAX: Duration = Duration::from_millis(100);
 /// discard the freed blocks immediately, which blocks other I/O.
 const REMOVAL_PAUSE: Duration = Duration::from_millis(20);
 
-/// A progress counter that the driver uses to detect a stalled disk. It is incremented at the start
-/// and end of each step: a short job, or a slice of a long one.
-#[derive(Debug, Default)]
-pub(crate) struct Steps(AtomicU64);
+/// The minimum number of bytes that a step adds to a snapshot.
+const STEP_BYTES: u64 = 1 << 20;
 
-impl Steps {
+/// The state that the snapshot thread shares with the event loop.
+#[derive(Debug, Default)]
+pub(crate) struct Worker {
+    /// Incremented at the start and end of each step: a short job, or a slice of a long one.
+    steps: AtomicU64,
+    is_building: AtomicBool,
+    written: AtomicU64,
+    is_urgent: AtomicBool,
+    needs_space: AtomicBool,
+}
+
+impl Worker {
     /// The numbers of the last finished step and of the step in progress.
     pub(crate) fn progress(&self) -> (u64, Option<u64>) {
-        let count = self.0.load(Ordering::Relaxed);
+        let count = self.steps.load(Ordering::Relaxed);
         let finished = count / 2;
         let is_in_step = count % 2 == 1;
         (finished, is_in_step.then_some(finished + 1))
     }
 
-    fn begin(&self) {
-        self.0.fetch_add(1, Ordering::Relaxed);
+    /// The size of the snapshot so far, while one is being written.
+    pub(crate) fn bytes_written(&self) -> Option<u64> {
+        self.is_building.load(Ordering::Acquire).then(|| self.written.load(Ordering::Relaxed))
     }
 
-    fn end(&self) {
-        self.0.fetch_add(1, Ordering::Relaxed);
+    /// Sets whether the thread must skip its pauses.
+    pub(crate) fn set_urgent(&self, is_urgent: bool) {
+        self.is_urgent.store(is_urgent, Ordering::Relaxed);
+    }
+
+    /// Whether the last snapshot ran out of disk space, which prevents log compaction.
+    pub(crate) fn needs_space(&self) -> bool {
+        self.needs_space.load(Ordering::Relaxed)
+    }
+
+    fn set_building(&self, is_building: bool) {
+        self.written.store(0, Ordering::Relaxed);
+        self.is_building.store(is_building, Ordering::Release);
+    }
+
+    fn begin_step(&self) {
+        self.steps.fetch_add(1, Ordering::Relaxed);
+    }
+
+    fn end_step(&self) {
+        self.steps.fetch_add(1, Ordering::Relaxed);
     }
 }
 
@@ -65,15 +93,14 @@ pub(crate) fn run<S: StateMachine>(
     mut store: SnapshotStore,
     jobs: &Arc<Queue<SnapshotJob<S>>>,
     completions: &mpsc::Sender<Completion<S>>,
-    budget: &Arc<MemoryBudget>,
     backups: TaskTracker,
-    steps: &Arc<Steps>,
+    worker: &Arc<Worker>,
 ) {
-    store.set_pace(throttle(Arc::clone(jobs), Arc::clone(budget), backups, Arc::clone(steps)));
+    store.set_pace(throttle(Arc::clone(jobs), backups, Arc::clone(worker)));
     let mut resumptions = Resumptions::default();
     while let Some(batch) = jobs.take_all() {
         for job in batch {
-            budget.begin_job(job.is_build());
+            worker.set_building(job.is_build());
             let resumed_before = store.resumed_bytes();
             let received = job.received_bytes();
             let started_at = Instant::now();
@@ -83,12 +110,12 @@ pub(crate) fn run<S: StateMachine>(
             let done = if job.is_load() {
                 load(&mut store, job, completions)
             } else {
-                steps.begin();
+                worker.begin_step();
                 let done = store.run_and_keep(job, &mut image);
-                steps.end();
+                worker.end_step();
                 done
             };
-            budget.begin_job(false);
+            worker.set_building(false);
 
             if let Some(meta) = done.as_ref().ok().and_then(SnapshotDone::built) {
                 let last = meta.last;
@@ -98,9 +125,9 @@ pub(crate) fn run<S: StateMachine>(
             let bytes = store.resumed_bytes() - resumed_before;
             let has_stored = done.as_ref().is_ok_and(|done| done.full().is_none());
             let has_grown = received > 0 || done.as_ref().is_ok_and(|done| done.built().is_some());
-            let was_full = budget.snapshot_needs_space();
+            let was_full = worker.needs_space();
             if !has_stored || has_grown {
-                budget.set_snapshot_needs_space(!has_stored);
+                worker.needs_space.store(!has_stored, Ordering::Relaxed);
             }
             if resumptions.should_log(bytes, if has_stored { received } else { 0 }) {
                 tracing::info!(bytes, "resuming snapshot transfer");
@@ -170,27 +197,24 @@ impl Resumptions {
 }
 
 /// Returns a throttle that pauses after each step of a long job, unless a client or peer is
-/// waiting, or the log is growing too fast.
+/// waiting, or the driver finds the job urgent.
 fn throttle<S: StateMachine>(
     jobs: Arc<Queue<SnapshotJob<S>>>,
-    budget: Arc<MemoryBudget>,
     backups: TaskTracker,
-    steps: Arc<Steps>,
+    worker: Arc<Worker>,
 ) -> impl FnMut() + Send + 'static {
     let mut since: Option<Instant> = None;
     move || {
-        steps.end();
+        worker.end_step();
         let step_duration = since.map_or(Duration::ZERO, |since| since.elapsed());
-        // Writes under backpressure need the next snapshot, which cannot start until this job is
-        // done.
-        let delays_writes = !budget.is_building() && budget.large_write_capacity() == 0;
-        if !budget.record_step() && !delays_writes && backups.is_empty() {
-            let min = if budget.is_building() { Duration::ZERO } else { REMOVAL_PAUSE };
+        worker.written.fetch_add(STEP_BYTES, Ordering::Relaxed);
+        if !worker.is_urgent.load(Ordering::Relaxed) && backups.is_empty() {
+            let min = if worker.bytes_written().is_some() { Duration::ZERO } else { REMOVAL_PAUSE };
             let pause = step_duration.saturating_mul(PAUSE_FACTOR).clamp(min, PAUSE_MAX);
             jobs.pause_unless(pause, SnapshotJob::is_for_a_peer);
         }
         since = Some(Instant::now());
-        steps.begin();
+        worker.begin_step();
     }
 }
 

@@ -1,11 +1,10 @@
 //! The inputs and observations that only drills need.
 
 use raft_core::Token;
-use raft_replica::PressureLevel;
 use raft_replica::driver::{Operation, STALL_THRESHOLD};
 
-use super::Host;
 use super::process::{Input, Process};
+use super::{Heap, Host};
 use crate::agenda::Env;
 
 impl Host {
@@ -31,9 +30,19 @@ impl Host {
         self.push_input(env, Input::Stop);
     }
 
-    /// Sets the memory pressure, without waking the driver.
-    pub(crate) fn set_pressure(&mut self, relief: PressureLevel) {
-        self.running().driver.replica_mut().set_pressure(relief);
+    /// The process's memory. A change does not wake the driver.
+    pub(crate) fn heap(&mut self) -> &mut Heap {
+        &mut self.running().memory.heap
+    }
+
+    /// Reports progress of the snapshot that is being written, without waking the driver.
+    pub(crate) fn set_snapshot_bytes(&mut self, bytes: u64) {
+        self.running().memory.snapshot_bytes = bytes;
+    }
+
+    /// Whether the snapshot worker would skip its pauses.
+    pub(crate) fn is_snapshot_urgent(&mut self) -> bool {
+        self.running().memory.is_snapshot_urgent
     }
 
     /// Stalls the snapshot jobs, but not the WAL, until this time.

@@ -4,16 +4,18 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use raft_core::{Index, Instant, LogId, NodeId, Persist, RoleName, Term, Token};
 use raft_replica::disk::DirLock;
-use raft_replica::driver::{Capacity, ClientRequest, Driver, Environment, Operation, Space};
+use raft_replica::driver::{ClientRequest, Driver, Environment, Limits, Operation, Space};
 use raft_replica::{
     Corruption, Opened, PrepareJob, Replica, ScrubJob, SnapshotJob, SnapshotStore, Wal,
 };
 
 use super::log_length::LogLength;
+use super::memory::Memory;
 use super::requests::{client_request, client_token, operation};
-use crate::agenda::Arrival;
+use crate::agenda::{Arrival, Life};
 use crate::client::Ask;
 use crate::machine::SimStore;
+use crate::rng::Rng;
 use crate::scenario::{Scenario, Workload};
 
 pub(super) struct Process {
@@ -46,6 +48,7 @@ pub(super) struct Process {
     /// Whether the node is transferring leadership because its disk is full.
     pub(super) transfers_for_space: bool,
     pub(super) log_length: LogLength,
+    pub(super) memory: Memory,
 }
 
 /// An input to the driver.
@@ -61,6 +64,8 @@ pub(super) enum Input {
 /// The state of a node before a turn.
 pub(super) struct LogBeforeTurn {
     pub(super) last: LogId,
+    /// The replica's capacity for new entries.
+    pub(super) capacity: u64,
     /// The possibly uncommitted entries, if a snapshot may be about to replace them.
     pub(super) tail: Vec<LogId>,
 }
@@ -68,10 +73,11 @@ pub(super) struct LogBeforeTurn {
 /// What the driver learns about the rest of the process.
 pub(super) struct Facts {
     wall_ms: u64,
-    capacity: Capacity,
+    process_memory: u64,
     cancelled: BTreeSet<Token>,
     workload: Workload,
     snapshot_progress: (u64, Option<u64>),
+    snapshot_bytes_written: Option<u64>,
 }
 
 impl Environment<SimStore> for Facts {
@@ -79,8 +85,8 @@ impl Environment<SimStore> for Facts {
         self.wall_ms
     }
 
-    fn capacity(&self) -> Capacity {
-        self.capacity
+    fn process_memory(&self) -> u64 {
+        self.process_memory
     }
 
     fn is_cancelled(&self, token: Token) -> bool {
@@ -94,13 +100,21 @@ impl Environment<SimStore> for Facts {
     fn snapshot_progress(&self) -> (u64, Option<u64>) {
         self.snapshot_progress
     }
+
+    fn snapshot_bytes_written(&self) -> Option<u64> {
+        self.snapshot_bytes_written
+    }
 }
 
 impl Process {
-    pub(super) fn new(opened: Opened<SimStore>, scenario: &Scenario) -> Self {
+    pub(super) fn new(opened: Opened<SimStore>, scenario: &Scenario, life: Life) -> Self {
         let Opened { replica, wal, snapshots, lock, report: _ } = opened;
+        // Every other process returns one result per turn.
+        let result_bytes = if life.is_multiple_of(2) { 0 } else { usize::MAX };
+        let peaks = format!("memory of {}, life {life}", replica.node().id());
         Self {
-            driver: Driver::new(replica, scenario.driver_limits),
+            driver: Driver::new(replica, Limits { result_bytes, ..scenario.driver_limits }),
+            memory: Memory::new(Rng::stream(scenario.seed, &peaks)),
             corrupt_entries: wal.corrupt_entries(),
             wal,
             snapshots,
@@ -135,7 +149,7 @@ impl Process {
         let end = if staged { node.last().index } else { node.commit_index() };
         let tail = node.commit_index().next().0..=end.0;
         let tail = tail.filter_map(|index| node.id_at(Index(index))).collect();
-        LogBeforeTurn { last: node.last(), tail }
+        LogBeforeTurn { last: node.last(), capacity: self.replica().capacity(), tail }
     }
 
     /// Whether the pending inputs include reads.
@@ -146,16 +160,13 @@ impl Process {
     }
 
     /// The current facts.
-    pub(super) fn facts(&self, wall_ms: u64, scenario: &Scenario) -> Facts {
-        let free = self.replica().capacity();
+    pub(super) fn facts(&mut self, now: Instant, wall_ms: u64, scenario: &Scenario) -> Facts {
         let finished = self.finished_snapshot_jobs;
+        let is_building = self.snapshot_jobs.front().is_some_and(SnapshotJob::is_build);
         Facts {
             wall_ms,
-            capacity: Capacity {
-                small_writes: free,
-                large_writes: free,
-                buffer: scenario.buffer_bytes,
-            },
+            process_memory: self.memory.used(now),
+            snapshot_bytes_written: is_building.then_some(self.memory.snapshot_bytes),
             cancelled: self.cancelled.clone(),
             workload: scenario.workload,
             snapshot_progress: (finished, self.snapshot_jobs.front().map(|_| finished + 1)),

@@ -2,20 +2,17 @@
 //! effects.
 
 use raft_core::{Event as CoreEvent, Index, Instant, NodeId};
-use raft_replica::driver::{Effects, Environment as _};
+use raft_replica::driver::Effects;
 use raft_replica::{Answer, EntryInspection, Turn};
 
-use super::Host;
 use super::process::{Facts, Input, LogBeforeTurn};
 use super::requests::client_responses;
+use super::{Host, memory};
 use crate::agenda::{Arrival, Env, Event};
 use crate::client::Ask;
 use crate::invariants::{View, Violation};
 use crate::machine::SimStore;
 use crate::sometimes::Mark;
-
-/// The memory budget of a node, as a multiple of its quota.
-const BUDGET_IN_QUOTAS: u64 = 4;
 
 impl Host {
     /// Delivers an input to the process. Without a process, the input is lost.
@@ -69,18 +66,19 @@ impl Host {
         let Some(process) = &mut self.process else { return Ok(()) };
         let has_late_reads = self.paused_as_leader_in.take().is_some() && process.has_reads();
         env.witness.sometimes.add(Mark::ReadsAfterPause, u64::from(has_late_reads));
-        let replica = process.driver.replica_mut();
-        replica.set_quota(quota(env));
-        replica.set_memory_budget(env.scenario.quota.saturating_mul(BUDGET_IN_QUOTAS));
+        process.driver.set_memory_limits(memory::limits(env));
+        if env.scenario.has_memory_peaks {
+            process.memory.draw_peak(env);
+        }
 
         let mut before = process.before();
-        let mut facts = process.facts(wall_ms, &env.scenario);
+        let mut facts = process.facts(now, wall_ms, &env.scenario);
         process.drain_inbox(now, &facts, &env.scenario);
         let driver = loop {
             self.turn(env, now, &before, &facts)?;
             let Some(process) = &mut self.process else { return Ok(()) };
             before = process.before();
-            facts = process.facts(wall_ms, &env.scenario);
+            facts = process.facts(now, wall_ms, &env.scenario);
             if !process.driver.resume(now, &facts) {
                 break &mut process.driver;
             }
@@ -107,13 +105,14 @@ impl Host {
         let Some(process) = &mut self.process else { return Ok(()) };
         process.driver.step(now, facts);
         let checked = process.replica().checked();
-        let Effects { rejected, turn, disk_events, repair_events, .. } =
+        let Effects { rejected, turn, disk_events, repair_events, memory, .. } =
             process.driver.take(now, facts);
+        process.memory.record_turn(now, &memory);
         for event in disk_events {
             env.witness.trace.note(env.now_us, format_args!("{} {event:?}", self.id));
         }
         self.check_repairs(env, &repair_events)?;
-        self.check_backpressure(facts, &turn)?;
+        self.check_backpressure(before, &turn)?;
         self.check_turn(env, checked, &turn)?;
 
         let Turn { send, persist, answers, snapshots, events } = turn;
@@ -124,9 +123,13 @@ impl Host {
     }
 
     /// Checks that a node without free memory appends no command, as a leader or as a follower.
-    fn check_backpressure(&self, facts: &Facts, turn: &Turn<SimStore>) -> Result<(), Violation> {
+    fn check_backpressure(
+        &self,
+        before: &LogBeforeTurn,
+        turn: &Turn<SimStore>,
+    ) -> Result<(), Violation> {
         let mut entries = turn.persist.iter().flat_map(|persist| &persist.entries);
-        if facts.capacity().small_writes == 0
+        if before.capacity == 0
             && let Some(entry) = entries.find(|entry| EntryInspection::is_command(entry))
         {
             let description = format!("{} appended {} without free memory", self.id, entry.id);
@@ -150,7 +153,7 @@ impl Host {
             return Err(Violation::named("replicas hold the same state")(description));
         }
         let data = replica.memory_use().state;
-        let quota = quota(env);
+        let quota = memory::limits(env).quota;
         if quota < data {
             let description = format!("{} has {data} bytes of data, more than {quota}", self.id);
             return Err(Violation::named("the data stays within its quota")(description));
@@ -176,9 +179,4 @@ impl Host {
         }
         Ok(())
     }
-}
-
-/// The current quota. After the fault phase, writes of any size must be possible.
-fn quota(env: &Env) -> u64 {
-    if env.faulty { env.scenario.quota } else { u64::MAX }
 }

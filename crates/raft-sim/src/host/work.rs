@@ -214,6 +214,9 @@ impl Host {
         if resumed < process.snapshots.resumed_bytes() {
             env.witness.sometimes.hit(Mark::SnapshotResumed);
         }
+        if is_load {
+            process.memory.heap.fragmented = 0;
+        }
         process.finished_snapshot_jobs += 1;
         let has_more = !process.snapshot_jobs.is_empty();
         let mut delay = self.latency_rng.within(env.scenario.notice_us);

@@ -71,7 +71,7 @@ impl fmt::Display for Finder {
 }
 
 /// The definition files, in the order in which their mutants run.
-pub(super) const FILES: [&str; 11] = [
+pub(super) const FILES: [&str; 12] = [
     "elections",
     "replication",
     "clients",
@@ -81,6 +81,7 @@ pub(super) const FILES: [&str; 11] = [
     "revisions",
     "users",
     "driver",
+    "memory",
     "eviction",
     "repairs",
 ];

@@ -69,6 +69,7 @@ impl Scenario {
         self.delay_us = (1, 1);
         self.driver_limits = Limits::default();
         self.buffer_bytes = usize::MAX;
+        self.has_memory_peaks = false;
         self.quota = u64::MAX;
         self.template.snapshot_entries = SNAPSHOT_ENTRIES;
         let drawn = &self.template.core;

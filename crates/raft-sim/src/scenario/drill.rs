@@ -23,6 +23,8 @@ pub(crate) enum Drill {
     StaleTransfer,
     CorruptSnapshot,
     LostWrites,
+    Pacing,
+    MemoryPressure,
 }
 
 impl Drill {
@@ -43,6 +45,8 @@ impl Drill {
         Self::StaleTransfer,
         Self::CorruptSnapshot,
         Self::LostWrites,
+        Self::Pacing,
+        Self::MemoryPressure,
     ];
 
     /// The drill for a seed. Consecutive seeds cycle through all drills.
@@ -77,6 +81,15 @@ impl Drill {
                 scenario.nodes = 3;
                 // Without trailing entries, the leader evicts those that the follower will lose.
                 scenario.template.core.trailing_entries = rng.pick(&[0, 0, 100]);
+            }
+            Self::Pacing => {
+                scenario.template.snapshot_entries = 10;
+                // Either limit allows the log to grow by about 64 KiB before the first progress.
+                if rng.chance(500) {
+                    scenario.quota = 64 << 10;
+                } else {
+                    scenario.driver_limits.unpaced_bytes = 64 << 10;
+                }
             }
             _ => (),
         }

@@ -90,6 +90,8 @@ impl Scenario {
             ("wal_backlog", &mut self.driver_limits.wal_backlog),
             ("parked_bytes", &mut self.driver_limits.parked_bytes),
             ("buffer_bytes", &mut self.buffer_bytes),
+            ("unpaced_bytes", &mut self.driver_limits.unpaced_bytes),
+            ("memory_peaks", &mut self.has_memory_peaks),
             ("heartbeat", &mut core.heartbeat),
             ("election_timeout", &mut core.election_timeout),
             ("election_jitter", &mut core.election_jitter),

@@ -7,6 +7,7 @@
 mod backpressure;
 mod bulk_data;
 mod leadership;
+mod memory;
 mod pauses;
 mod storage_faults;
 
@@ -57,7 +58,9 @@ fn script(drill: Drill) -> (&'static str, Script) {
         Drill::Isolation => ("an isolated node turns clients away", leadership::isolation),
         Drill::Shutdown => ("a graceful shutdown loses no request", leadership::shutdown),
         Drill::Announcements => ("followers learn of commits", leadership::announcements),
-        Drill::FullMemory => ("writes wait for memory", backpressure::full_memory),
+        Drill::FullMemory => ("writes wait for memory", memory::full_memory),
+        Drill::Pacing => ("writes keep pace with a snapshot", memory::pacing),
+        Drill::MemoryPressure => ("memory pressure ends", memory::pressure),
         Drill::LargeWrites => ("large writes take turns", backpressure::large_writes),
         Drill::WalStall => ("a stalled WAL causes backpressure", backpressure::wal_stall),
         Drill::SnapshotStall => ("a leader can take snapshots", backpressure::snapshot_stall),

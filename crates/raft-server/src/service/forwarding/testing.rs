@@ -122,6 +122,7 @@ fn node_info(listener: &TcpListener) -> NodeInfo {
         stats: Arc::default(),
         counters: Arc::default(),
         stages: Arc::default(),
+        snapshot_worker: Arc::default(),
         budget: Arc::new(MemoryBudget::new(1 << 40, 1 << 40)),
         address_book: Arc::new(address_book),
         services: Services::WithKv,

@@ -1,46 +1,10 @@
-//! Drills in which memory, a link or a disk cannot keep up with the writes.
-
-use std::time::Duration;
+//! Drills in which a link or a disk cannot keep up with the writes.
 
 use raft_core::NodeId;
-use raft_replica::driver::{Operation, STALL_THRESHOLD, Write};
-use raft_replica::{Consistency, PressureLevel, Refused};
+use raft_replica::driver::{Operation, STALL_THRESHOLD};
+use raft_replica::{Consistency, Refused};
 
-use super::{COMMIT_US, Checked, Cluster, MS, SECOND, get, micros, put};
-
-/// The time within which a driver notices free memory, or an expired write.
-const POLL_US: u64 = 15 * MS;
-
-/// First the leader runs out of memory, and then all followers. A write waits, and continues as
-/// soon as there is memory, unless its sender has given up.
-pub(super) fn full_memory(cluster: &mut Cluster<'_>) -> Checked {
-    let leader = cluster.leader;
-    cluster.without_election(|cluster| {
-        for nodes in [vec![leader], cluster.followers.clone()] {
-            set_pressure(cluster, &nodes, PressureLevel::StopWrites);
-            let write = cluster.send(leader, put(1));
-            cluster.sleep(COMMIT_US)?;
-            set_pressure(cluster, &nodes, PressureLevel::None);
-            cluster.expect_success(write, POLL_US)?;
-        }
-
-        set_pressure(cluster, &[leader], PressureLevel::StopWrites);
-        let cancelled = cluster.send(leader, put(1));
-        let delay_max = Duration::from_millis(100);
-        let impatient = cluster.send(leader, Write { delay_max, ..put(1) });
-        let within_us = micros(delay_max) + POLL_US + COMMIT_US;
-        cluster.expect_rejection(impatient, within_us, Refused::Overloaded)?;
-        cluster.host(leader).cancel(cancelled);
-        set_pressure(cluster, &[leader], PressureLevel::None);
-        cluster.expect_rejection(cancelled, POLL_US, Refused::Overloaded)
-    })
-}
-
-fn set_pressure(cluster: &mut Cluster<'_>, nodes: &[NodeId], relief: PressureLevel) {
-    for &id in nodes {
-        cluster.host(id).set_pressure(relief);
-    }
-}
+use super::{COMMIT_US, Checked, Cluster, SECOND, get, micros, put};
 
 /// A burst of large writes fills the links. Another client's small write waits only for the window
 /// of large writes in flight. A small write on the same stream keeps its place.

@@ -6,7 +6,9 @@
 //! node cannot know whether a reload will help. Whatever remains unexplained after a reload is
 //! considered unavoidable, and only growth beyond it triggers another.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use raft_core::Instant;
 
 /// A reload is only worthwhile if it could free at least 1/16 of the memory limit.
 const GAIN_DIVISOR: u64 = 16;
@@ -67,9 +69,11 @@ impl Fragmentation {
         let required_duration = DURATION_MIN + Duration::from_secs(state / STATE_BYTES_PER_SECOND);
         self.phase = match self.phase {
             Phase::Reloading(_) if is_busy => Phase::Reloading(now),
-            Phase::Reloading(busy) if now < busy + STEP_TIMEOUT => self.phase,
+            Phase::Reloading(busy) if now.since(busy) < STEP_TIMEOUT => self.phase,
             Phase::Normal if would_help && drops_history => Phase::Suspected(now),
-            Phase::Suspected(since) if would_help && now < since + required_duration => self.phase,
+            Phase::Suspected(since) if would_help && now.since(since) < required_duration => {
+                self.phase
+            }
             Phase::Suspected(_) if would_help => Phase::Reloading(now),
             _ => Phase::Normal,
         };
