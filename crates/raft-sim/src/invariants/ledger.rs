@@ -146,7 +146,9 @@ impl Ledger {
         let disk = std::mem::take(self.disk(id));
         self.with_new_disk.insert(id);
         self.wiped.insert(id);
-        match self.membership().member_id(id) {
+        // A leader already counts the acknowledgements of a member whose addition is uncommitted.
+        let added = || self.appended.values().rev().find_map(|members| members.member_id(id));
+        match self.membership().member_id(id).or_else(added) {
             Some(member_id) if !self.is_lost(self.membership(), id) => {
                 self.lost.insert(id, (member_id, disk));
             }
