@@ -34,7 +34,6 @@ pub(crate) use self::stream_permissions::StreamPermissions;
 pub use self::tokens::{TokenHash, TokenState, Tokens};
 use crate::caller::Caller;
 use crate::errors::CallError;
-use crate::kv::CALL_BYTES;
 use crate::lease::UNEXPECTED_RESPONSE;
 use crate::{Backend, Freshness, NodeError, WriteDeadline};
 
@@ -100,7 +99,6 @@ impl Backend {
 
     /// Waits until the node has applied all acknowledged auth changes.
     async fn await_auth_state(&self, deadline: Instant) -> Result<(), NodeError> {
-        let _memory = self.try_reserve_memory(CALL_BYTES)?;
         self.run(Freshness::Linearizable, deadline, |_| ()).await
     }
 

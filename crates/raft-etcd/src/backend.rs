@@ -7,10 +7,10 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use bytes::Bytes;
 use raft_kv::auth::{Identity, Rights};
 use raft_kv::messages::ResponseHeader;
-use raft_kv::request::{OPERATIONS_MAX, Request, Response, StoreError};
+use raft_kv::request::{Request, Response, StoreError};
 use raft_kv::{ReadBudget, Store};
 use raft_rpc::{LimitedSemaphore, ResponseBudget};
-use tokio::sync::{Mutex, OwnedSemaphorePermit, SemaphorePermit, oneshot, watch};
+use tokio::sync::{Mutex, OwnedSemaphorePermit, oneshot, watch};
 use tokio::time::{Instant, sleep_until, timeout_at};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -21,7 +21,6 @@ use crate::auth::root::RootState;
 use crate::auth::{KeyPublication, Passwords, StreamPermissions, Tokens};
 use crate::caller::{Caller, DEFAULT_TIMEOUT, requires_leader};
 use crate::errors::{CallError, stream_memory_error};
-use crate::kv::{CALL_BYTES, OPERATION_BYTES};
 use crate::lease::expiry::SharedClock;
 use crate::metrics::CallCounters;
 use crate::services::MESSAGE_SLACK;
@@ -66,8 +65,6 @@ struct BackendState {
     locks_shutdown: CancellationToken,
     /// Tracks the tasks of pending lock calls.
     lock_waiters: TaskTracker,
-    /// The memory budget for `KV` calls.
-    calls: LimitedSemaphore,
     /// The memory budget for streams served by tonic.
     streams: LimitedSemaphore,
     large_responses: ResponseBudget,
@@ -85,22 +82,16 @@ impl Backend {
     pub fn start(node: Arc<dyn Node>, settings: Settings) -> std::io::Result<Self> {
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         let threads = (cores / 2).clamp(1, MEDIUM_THREADS_MAX);
-        let medium_reads = Worker::start("reads", threads, &settings.call_bytes_max)?;
-        let long_reads = Worker::start("long-reads", 1, &settings.call_bytes_max)?;
-        let login_bytes_max = settings.call_bytes_max.map(|bytes| bytes / 2);
-        let passwords = Passwords::start(settings.bcrypt_cost, &login_bytes_max)?;
+        let medium_reads = Worker::start("reads", threads)?;
+        let long_reads = Worker::start("long-reads", 1)?;
+        let passwords = Passwords::start(settings.bcrypt_cost, &settings.login_bytes_max)?;
         let tokens = Tokens::start(&settings)?;
         let root_state = watch::Sender::new(match settings.root_password_file {
             Some(_) => RootState::Awaited,
             None => RootState::Settled,
         });
 
-        // However low the memory limit is, the budget must be able to admit one call of the maximum
-        // size.
         let message_max = settings.request_bytes_max + MESSAGE_SLACK;
-        let call_max = CALL_BYTES + message_max + OPERATIONS_MAX * OPERATION_BYTES;
-        let calls =
-            LimitedSemaphore::new(settings.call_bytes_max.map(move |bytes| bytes.max(call_max)));
         let streams = LimitedSemaphore::new(
             settings.stream_bytes_max.map(move |bytes| 2 * (bytes + message_max)),
         );
@@ -119,7 +110,6 @@ impl Backend {
             lease_clock: SharedClock::new(),
             locks_shutdown: CancellationToken::new(),
             lock_waiters: TaskTracker::new(),
-            calls,
             streams,
             large_responses,
             memory_monitor: Mutex::default(),
@@ -200,15 +190,6 @@ impl Backend {
 
     pub(crate) fn view(&self) -> View {
         *self.node().view().borrow()
-    }
-
-    /// Tries to reserve memory for a call.
-    pub(crate) fn try_reserve_memory(
-        &self,
-        bytes: usize,
-    ) -> Result<SemaphorePermit<'_>, NodeError> {
-        let bytes = u32::try_from(bytes).or(Err(NodeError::Overloaded))?;
-        self.0.calls.current().try_acquire_many(bytes).or(Err(NodeError::Overloaded))
     }
 
     /// Tries to reserve memory for a stream served by tonic.

@@ -16,7 +16,7 @@ use futures_util::stream::{self, Stream, StreamExt as _, TryStreamExt as _};
 use http_body::Frame;
 use http_body_util::{Full, StreamBody};
 use raft_rpc::server::{Handler, HttpRequest, ResponseBody};
-use raft_rpc::{Received, ResponseBudget, timeout_of};
+use raft_rpc::{Overloaded, Permit, Received, ResponseBudget, timeout_of};
 use serde_json::json;
 use tokio::sync::Semaphore;
 use tokio::time::timeout_at;
@@ -99,14 +99,19 @@ impl Backend {
             // Allow twice the message size: Base64 adds a third, and the remainder covers JSON
             // field names.
             let body_max = if method.streams_requests { STREAM_BODY_MAX } else { 2 * message_max };
-            let json = body.read(body_max, body_deadline).await?;
+            let (json, mut permit) = body.read(body_max, body_deadline).await?;
+            let admitted = match handler.unary_route(&method.path) {
+                Some(route) if route.is_exempt => permit.admit_exempt(json.len()),
+                _ => permit.admit(json.len()),
+            };
+            admitted.map_err(|Overloaded| self.overloaded(&method.path))?;
             let body = convert(json.len(), move || request::to_grpc(method, &json)).await;
             let body = body.map_err(|status| redact_password(method, status))?;
             if body.len() > PREFIX_BYTES + message_max {
                 let reason = format!("the request exceeds {message_max} bytes");
                 return Err(Status::resource_exhausted(reason));
             }
-            self.call(method, call.map(|()| body), routes, budget, deadline).await
+            self.call(method, call.map(|()| body), permit, routes, budget, deadline).await
         };
         match with_deadline(deadline, Box::pin(serving)).await {
             Ok(body) => respond(StatusCode::OK, body),
@@ -122,6 +127,7 @@ impl Backend {
         &self,
         method: &'static MethodType,
         call: Request<Bytes>,
+        permit: Permit,
         mut routes: Routes,
         budget: ResponseBudget,
         deadline: Option<Instant>,
@@ -130,7 +136,8 @@ impl Backend {
             let client = call.extensions().get::<Client>().ok_or(NodeError::Stopped)?;
             let response =
                 self.kv_call(kv, call.headers(), &client.identity, client.admission_delay);
-            let response = response.serve(call.into_body().slice(PREFIX_BYTES..), budget).await?;
+            let message = call.into_body().slice(PREFIX_BYTES..);
+            let response = response.serve(message, permit, budget).await?;
             return match response {
                 ResponseBody::Message(message) => {
                     message_body(method.response, message.slice(PREFIX_BYTES..))
@@ -144,6 +151,7 @@ impl Backend {
             };
         }
         let Ok(response) = routes.call(call.map(Full::new)).await;
+        drop(permit);
         let messages = Messages::from_response(response, self.clone(), budget)?;
         if !method.streams_responses {
             return message_body(method.response, messages.into_single().await?);

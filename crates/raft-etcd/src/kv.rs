@@ -17,7 +17,7 @@ use raft_kv::request::{
 };
 use raft_kv::{ReadBudget, Store};
 use raft_rpc::server::{ResponseBody, UnaryHandler, is_ours};
-use raft_rpc::{Reservation, ResponseBudget};
+use raft_rpc::{Permit, Reservation, ResponseBudget};
 use tokio::time::{Instant, timeout_at};
 use tonic::codegen::http::HeaderMap;
 use tonic::{Code, Status};
@@ -27,9 +27,6 @@ use crate::caller::{WriteDeadline, requires_leader, send_timeout, time_limit};
 use crate::errors::CallError;
 use crate::services::MESSAGE_SLACK;
 use crate::{Backend, Freshness, NodeError};
-
-/// The memory overhead of a call, excluding its message.
-pub(crate) const CALL_BYTES: usize = 4 << 10;
 
 /// The memory overhead of a decoded comparison or operation, excluding keys and values.
 pub(crate) const OPERATION_BYTES: usize = 256;
@@ -135,7 +132,8 @@ impl Backend {
     ) -> Option<UnaryHandler> {
         let call = self.kv_call(KvMethod::from_path(path)?, headers, identity, admission_delay);
         let message_max = self.settings().request_bytes_max + MESSAGE_SLACK;
-        Some(UnaryHandler::new(message_max, |message, connection| call.serve(message, connection)))
+        let serve = |message, permit, connection| call.serve(message, permit, connection);
+        Some(UnaryHandler::new(message_max, serve))
     }
 
     pub(crate) fn kv_call(
@@ -168,6 +166,7 @@ impl StartedCall {
     pub(crate) fn serve(
         self,
         message: Bytes,
+        mut permit: Permit,
         connection: ResponseBudget,
     ) -> impl Future<Output = Result<ResponseBody, Status>> {
         let Self {
@@ -184,7 +183,7 @@ impl StartedCall {
         let encoder = Encoder { backend, connection, reserved: None };
         let call = KvCall { encoder, identity, deadline, requires_leader, serializable_freshness };
         async move {
-            let reply = call.serve(method, message).await;
+            let reply = call.serve(method, message, &mut permit).await;
             call.finish(method, started_at, reply)
         }
     }
@@ -213,9 +212,13 @@ impl KvCall {
         response
     }
 
-    async fn serve(&self, method: KvMethod, message: Bytes) -> Result<Reply, CallError> {
+    async fn serve(
+        &self,
+        method: KvMethod,
+        message: Bytes,
+        permit: &mut Permit,
+    ) -> Result<Reply, CallError> {
         let backend = &self.encoder.backend;
-        let mut memory = backend.try_reserve_memory(CALL_BYTES + message.len())?;
         // Box the rare paths, so that they do not enlarge the future of every call.
         if self.requires_leader && backend.view().leader.is_err() {
             Box::pin(backend.require_leader(self.deadline.response)).await?;
@@ -229,7 +232,9 @@ impl KvCall {
             KvMethod::Compact => Request::Compact(decode(message)?),
             KvMethod::Txn => {
                 let txn = decode_txn(message)?;
-                memory.merge(backend.try_reserve_memory(OPERATION_BYTES * operation_count(&txn))?);
+                permit
+                    .grow(OPERATION_BYTES * operation_count(&txn))
+                    .or(Err(NodeError::Overloaded))?;
                 if is_read_only(&txn) {
                     return Box::pin(self.read_txn(txn)).await.map(Reply::Message);
                 }
@@ -237,7 +242,7 @@ impl KvCall {
             }
         };
         let result = backend.write_encoded(&self.identity, &request, self.deadline).await?;
-        self.encode_write_response(result).await.map(Reply::Message)
+        self.encode_write_response(result, permit).await.map(Reply::Message)
     }
 
     async fn read_txn(&self, txn: TxnRequest) -> Result<Bytes, CallError> {
@@ -299,7 +304,11 @@ impl KvCall {
     /// Encodes a write's response. A write cannot be rerun, so its result waits for memory. The
     /// fields after the header keep the store's encoding, because decoding many keys would delay
     /// heartbeats.
-    async fn encode_write_response(&self, result: Bytes) -> Result<Bytes, CallError> {
+    async fn encode_write_response(
+        &self,
+        result: Bytes,
+        permit: &mut Permit,
+    ) -> Result<Bytes, CallError> {
         let (header, other_fields) =
             Response::split_header(&result).ok_or(NodeError::TimedOut)??;
         let header = self.encoder.backend.header(header.revision);
@@ -318,8 +327,7 @@ impl KvCall {
         if let Ok(encoded) = self.encoder.encode(bytes, write) {
             return Ok(encoded);
         }
-        let _memory =
-            self.encoder.backend.try_reserve_memory(bytes).or(Err(NodeError::TimedOut))?;
+        permit.grow(bytes).or(Err(NodeError::TimedOut))?;
         let encoder = Box::pin(self.reserve(self.encoder.budget_for(bytes), bytes)).await?;
         Ok(encoder.encode(bytes, write).expect("the reservation is large enough"))
     }

@@ -29,6 +29,7 @@ use crate::{Backend, Client, Freshness, LeaderQuery, NodeError, WriteDeadline, c
 const STREAM_RENEWALS_MAX: usize = 128;
 
 /// The maximum number of in-flight renewals per node. Additional renewals wait in FIFO order.
+/// They do not depend on the request budget, so that an overload lets no lease expire.
 const RENEWALS_MAX: usize = 4096;
 
 /// The backoff range for retrying a write after an overload.

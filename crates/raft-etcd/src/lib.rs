@@ -46,4 +46,4 @@ pub use self::metrics::{CallCounters, MethodCounts};
 pub use self::node::{
     Freshness, Inspection, Node, NodeError, NodeStatus, QuotaUse, Settings, View,
 };
-pub use self::services::add_services;
+pub use self::services::{add_services, call_bytes_max};

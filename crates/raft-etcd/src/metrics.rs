@@ -102,6 +102,16 @@ impl CallCounters {
         add(&counters.sum_micros, micros);
     }
 
+    /// Counts a call that was rejected before it reached its service.
+    pub(crate) fn count_rejected(&self, path: &str, code: Code) {
+        if let Some(method) = KvMethod::from_path(path) {
+            self.count_kv(method, code, Duration::ZERO);
+        } else if let Some(index) = SCHEMA.position(path) {
+            add(&self.methods[index].started, 1);
+            add(&self.methods[index].codes[code as usize], 1);
+        }
+    }
+
     pub(crate) fn count_failed_write(&self) {
         add(&self.failed_writes, 1);
     }

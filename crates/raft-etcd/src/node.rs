@@ -225,8 +225,8 @@ pub struct Settings {
     pub election_timeout: Duration,
     /// The auto-compaction retention, if enabled.
     pub auto_compaction: Option<Retention>,
-    /// The memory budget for in-flight `KV` calls.
-    pub call_bytes_max: Limit,
+    /// The share of the request budget for calls that wait for bcrypt.
+    pub login_bytes_max: Limit,
     /// The memory budget for the watchers and unsent responses of all streams.
     pub stream_bytes_max: Limit,
     /// The memory limit for one read, and for all unsent large responses combined.

@@ -335,7 +335,7 @@ impl Fixture {
             progress_interval: Duration::from_secs(5),
             election_timeout: Duration::from_secs(1),
             auto_compaction: None,
-            call_bytes_max: (64 << 20).into(),
+            login_bytes_max: (32 << 20).into(),
             stream_bytes_max: (64 << 20).into(),
             response_bytes_max: (64 << 20).into(),
             bcrypt_cost: 4,

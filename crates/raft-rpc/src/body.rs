@@ -1,6 +1,7 @@
 //! Converts HTTP bodies between h2 and tonic.
 
 use std::future::poll_fn;
+use std::mem;
 use std::pin::{Pin, pin};
 use std::task::{Context, Poll, ready};
 
@@ -17,29 +18,67 @@ use crate::response_budget::{Reservation, ResponseBudget};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Disconnected;
 
+/// The most buffered data that a reader gets at once. The sender may refill that much of its
+/// window.
+const CHUNK_BYTES_MAX: usize = 16 << 10;
+
 /// An incoming body that tonic can read.
 #[derive(Debug)]
 pub struct Incoming {
     stream: RecvStream,
     /// Whether all data has arrived, so that only trailers can follow.
     is_data_done: bool,
-    /// Data that was already read from the stream.
-    buffered: Option<Bytes>,
+    /// Data that was read from the stream, but still occupies its flow-control window.
+    buffered: BytesMut,
 }
 
 impl Incoming {
     /// The body of this stream. Internal.
     #[doc(hidden)]
     pub fn new(stream: RecvStream) -> Self {
-        Self { stream, is_data_done: false, buffered: None }
+        Self { stream, is_data_done: false, buffered: BytesMut::new() }
     }
 
-    /// The body of a stream whose only message was already read. Internal.
-    #[doc(hidden)]
-    pub fn of_message(stream: RecvStream, message: &[u8]) -> Self {
-        let mut buffered = BytesMut::new();
-        frame::put_with(message.len(), &mut buffered, |out| out.extend_from_slice(message));
-        Self { stream, is_data_done: true, buffered: Some(buffered.freeze()) }
+    /// Returns the next chunk. A caller that polls for a chunk has space for it, so its
+    /// flow-control capacity is released immediately.
+    pub(crate) fn poll_data(
+        &mut self,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Bytes, h2::Error>>> {
+        let chunk = match self.buffered.len() {
+            0 => ready!(self.stream.poll_data(context)),
+            1..=CHUNK_BYTES_MAX => Some(Ok(mem::take(&mut self.buffered).freeze())),
+            _ => Some(Ok(self.buffered.split_to(CHUNK_BYTES_MAX).freeze())),
+        };
+        if let Some(Ok(chunk)) = &chunk {
+            // Ignore errors: the stream has closed, which the next call reports.
+            drop(self.stream.flow_control().release_capacity(chunk.len()));
+        }
+        Poll::Ready(chunk)
+    }
+
+    pub(crate) fn poll_trailers(
+        &mut self,
+        context: &mut Context<'_>,
+    ) -> Poll<Result<Option<HeaderMap>, h2::Error>> {
+        self.stream.poll_trailers(context)
+    }
+
+    /// Moves the received frames into one buffer, for a reader that is not ready for them. Ready
+    /// when no more data can arrive.
+    ///
+    /// h2 needs about 256 bytes for each queued frame, and closes a connection that has too many.
+    /// In the buffer, a window of tiny messages takes no more memory than the window's size.
+    pub(crate) fn poll_buffer(&mut self, context: &mut Context<'_>) -> Poll<()> {
+        // h2 reports an error again when the reader reaches it.
+        while let Some(Ok(chunk)) = ready!(self.stream.poll_data(context)) {
+            self.buffered.extend_from_slice(&chunk);
+        }
+        Poll::Ready(())
+    }
+
+    pub(crate) fn has_buffered_data(&self) -> bool {
+        !self.buffered.is_empty()
     }
 }
 
@@ -51,11 +90,8 @@ impl Body for Incoming {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, h2::Error>>> {
-        if let Some(buffered) = self.buffered.take() {
-            return Poll::Ready(Some(Ok(Frame::data(buffered))));
-        }
         if !self.is_data_done {
-            if let Some(data) = ready!(poll_data(&mut self.stream, context)) {
+            if let Some(data) = ready!(self.poll_data(context)) {
                 return Poll::Ready(Some(data.map(Frame::data)));
             }
             self.is_data_done = true;
@@ -65,22 +101,8 @@ impl Body for Incoming {
     }
 
     fn is_end_stream(&self) -> bool {
-        self.buffered.is_none() && self.stream.is_end_stream()
+        self.buffered.is_empty() && self.stream.is_end_stream()
     }
-}
-
-/// Returns the next chunk of a body. A caller that polls for a chunk has space for it, so its
-/// flow-control capacity is released immediately.
-pub(crate) fn poll_data(
-    stream: &mut RecvStream,
-    context: &mut Context<'_>,
-) -> Poll<Option<Result<Bytes, h2::Error>>> {
-    let chunk = ready!(stream.poll_data(context));
-    if let Some(Ok(chunk)) = &chunk {
-        // Ignore errors: the stream has closed, which the next call reports.
-        drop(stream.flow_control().release_capacity(chunk.len()));
-    }
-    Poll::Ready(chunk)
 }
 
 /// Sends a body, subject to flow control. Each chunk reserves memory from `response_budget`, if

@@ -19,7 +19,7 @@ use tonic::Status;
 
 use crate::KeepAlive;
 use crate::batching::BatchingSocket;
-use crate::body::{Incoming, poll_data, pump};
+use crate::body::{Incoming, pump};
 use crate::dial::dial;
 use crate::frame::{self, UnaryDecoder};
 use crate::keepalive::Pinger;
@@ -149,6 +149,9 @@ impl Channel {
             // Cancelled calls reset their streams. By default, h2 would close the connection at the
             // 1024th reset.
             .max_local_error_reset_streams(None)
+            // An application may stop reading a stream of small responses. Only flow control may
+            // limit them: by default, h2 would close the connection long before the window is full.
+            .data_frame_budget(usize::MAX)
             .enable_push(false)
             .handshake(socket.clone())
             .await?;
@@ -232,14 +235,16 @@ impl Channel {
             requests.send_request(request, false).map_err(|error| self.classify_error(error))?;
         stream.send_data(body.freeze(), true).map_err(|error| self.classify_error(error))?;
 
-        let (head, mut body) =
-            response.await.map_err(|error| self.classify_error(error))?.into_parts();
+        let response = response.await.map_err(|error| self.classify_error(error))?;
+        let (head, body) = response.into_parts();
+        let mut body = Incoming::new(body);
         check_head(&head)?;
         let mut decoder = UnaryDecoder::default();
-        while let Some(chunk) = poll_fn(|context| poll_data(&mut body, context)).await {
+        while let Some(chunk) = poll_fn(|context| body.poll_data(context)).await {
             decoder.add(chunk.map_err(|error| self.classify_error(error))?, bytes_max)?;
         }
-        let trailers = body.trailers().await.map_err(|error| self.classify_error(error))?;
+        let trailers = poll_fn(|context| body.poll_trailers(context)).await;
+        let trailers = trailers.map_err(|error| self.classify_error(error))?;
         check_trailers(trailers.as_ref())?;
         let message =
             decoder.finish(bytes_max)?.ok_or_else(|| Status::internal("empty response"))?;

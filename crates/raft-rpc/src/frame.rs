@@ -5,7 +5,7 @@ use http::header::{HeaderMap, HeaderName, HeaderValue};
 use prost::Message;
 use tonic::{Code, Status};
 
-use crate::budget::Share;
+use crate::budget::{Permit, SMALL_MESSAGE_BYTES_MAX};
 
 /// The size of the flag and the length before a message.
 pub(crate) const PREFIX_BYTES: usize = 5;
@@ -49,19 +49,21 @@ pub(crate) struct UnaryDecoder {
     first: Bytes,
     /// All chunks in one buffer, if there is more than one chunk.
     rest: BytesMut,
-    /// The memory budget for the incomplete message.
-    share: Share,
+    is_complete: bool,
     /// `None` if the message must not be compressed.
     decompress: Option<Decompress>,
 }
 
 impl UnaryDecoder {
-    pub(crate) fn new(share: Share, decompress: Option<Decompress>) -> Self {
-        Self { share, decompress, ..Self::default() }
+    pub(crate) fn new(decompress: Option<Decompress>) -> Self {
+        Self { decompress, ..Self::default() }
     }
 
-    pub(crate) fn may_be_compressed(&self) -> bool {
-        self.decompress.is_some()
+    /// The memory to charge while waiting for the rest of the body. A small message is free once it
+    /// is complete, because the end of its stream may be in a separate frame.
+    pub(crate) fn pending_bytes(&self) -> usize {
+        let bytes = self.first.len().max(self.rest.len());
+        if self.is_complete && bytes <= SMALL_MESSAGE_BYTES_MAX { 0 } else { bytes }
     }
 
     /// Adds the next chunk. Returns an error as soon as the message is known to be invalid or too
@@ -80,9 +82,10 @@ impl UnaryDecoder {
             Some(length) if length < head.len() => {
                 Err(Status::unimplemented("more than one message for a unary call"))
             }
-            // Only an incomplete message counts against the budget.
-            Some(length) if length == head.len() => self.share.hold(0),
-            Some(_) | None => self.share.hold(head.len()),
+            length => {
+                self.is_complete = length == Some(head.len());
+                Ok(())
+            }
         }
     }
 
@@ -114,15 +117,16 @@ pub(crate) struct StreamDecoder {
     single: Bytes,
     /// The buffered data, if it arrived in several chunks.
     merged: BytesMut,
-    /// The memory budget for the incomplete message.
-    share: Share,
+    /// Covers the incomplete message, and then the complete one until it is released or the next
+    /// one is requested.
+    permit: Permit,
     /// `None` if messages must not be compressed.
     decompress: Option<Decompress>,
 }
 
 impl StreamDecoder {
-    pub(crate) fn new(share: Share, decompress: Option<Decompress>) -> Self {
-        Self { share, decompress, ..Self::default() }
+    pub(crate) fn new(permit: Permit, decompress: Option<Decompress>) -> Self {
+        Self { permit, decompress, ..Self::default() }
     }
 
     /// Adds the next chunk.
@@ -144,11 +148,12 @@ impl StreamDecoder {
         let length = framed_len(head, max, self.decompress.is_some())?
             .filter(|length| *length <= head.len());
         let Some(length) = length else {
-            self.share.hold(head.len())?;
+            self.permit.hold(head.len())?;
             return Ok(None);
         };
-        self.share.hold(0)?;
-        if !self.merged.is_empty() {
+        if self.merged.is_empty() {
+            self.permit.shrink_to(0);
+        } else {
             self.single = std::mem::take(&mut self.merged).freeze();
         }
         let mut message = self.single.split_to(length);
@@ -158,6 +163,11 @@ impl StreamDecoder {
             Some(decompress) if is_compressed => decompress(&message, max).map(Some),
             _ => Ok(Some(message)),
         }
+    }
+
+    /// Releases the memory of the messages that were returned.
+    pub(crate) fn release(&mut self) {
+        self.permit.shrink_to(self.single.len() + self.merged.len());
     }
 
     /// Whether the buffer is empty, so that the body does not end within a message.

@@ -50,6 +50,7 @@ pub use stream::{BidiStream, StreamHandler};
 pub use timeout::{Received, timeout_of};
 #[doc(hidden)]
 pub use {
+    budget::{CALL_BYTES, Overloaded, Permit, RequestBudget},
     call_stream::{CallStream, Loss, StreamedCall},
     frame::{put_prefix, put_with},
     headers::header,

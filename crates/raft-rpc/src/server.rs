@@ -12,12 +12,14 @@ mod memory;
 mod ping_ack;
 mod preface;
 mod read_limit;
+mod shared_body;
 mod threads;
 mod unary;
 mod unary_handler;
 mod wakeups;
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::pin::pin;
 use std::sync::Arc;
 
@@ -50,10 +52,9 @@ pub use self::threads::{ConnectionThread, ConnectionThreads, with_batched_wakeup
 pub use self::unary::is_ours;
 #[doc(hidden)]
 pub use self::unary_handler::{ResponseBody, UnaryHandler};
-use crate::budget::Budget;
 use crate::response_budget::GlobalResponseBudget;
 use crate::stream::StreamHandler;
-use crate::{KeepAlive, Limit};
+use crate::{KeepAlive, Limit, RequestBudget};
 
 /// A non-blocking call handler. It accepts a call, hands it off, and receives the result later.
 pub trait Handler: Send + Unpin + 'static {
@@ -149,6 +150,24 @@ pub trait Handler: Send + Unpin + 'static {
         None
     }
 
+    /// Describes a method with a single request message that `routes` serves. The server receives
+    /// that message under the request budget. Other methods must limit their own memory. Internal.
+    #[doc(hidden)]
+    fn unary_route(&self, _path: &str) -> Option<UnaryRoute> {
+        None
+    }
+
+    /// Returns the small response or the error for a call that the request budget cannot admit.
+    /// Internal.
+    #[doc(hidden)]
+    fn overloaded(&self, _path: &str) -> Result<Bytes, Status> {
+        Err(Status::resource_exhausted("too many requests"))
+    }
+
+    /// Reports why the server is closing the connection against the client's will. Internal.
+    #[doc(hidden)]
+    fn on_close(&self, _reason: &dyn Display) {}
+
     /// Returns the handler for this connection's non-gRPC requests. Without one, the server rejects
     /// them, and serves only HTTP/2. Internal.
     #[doc(hidden)]
@@ -178,6 +197,16 @@ pub trait Handler: Send + Unpin + 'static {
     fn is_read(&self, _method: Self::Method) -> bool {
         false
     }
+}
+
+/// See [`Handler::unary_route`]. Internal.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default)]
+pub struct UnaryRoute {
+    /// The size limit for the message, if it differs from [`Options::message_bytes_max`].
+    pub bytes_max: Option<usize>,
+    /// Whether a small call is served even if the request budget is exhausted.
+    pub is_exempt: bool,
 }
 
 /// Selects the handler that serves a call. Internal.
@@ -263,18 +292,22 @@ pub async fn serve_with_renewals<I, T, D>(
     T: AsyncRead + AsyncWrite + Send + Unpin + 'static,
     D: Handler,
 {
-    serve_with_changing_options(incoming, handlers, routes, move || options, stop, renewals).await;
+    let requests = RequestBudget::for_partial_messages(options.unfinished_bytes_max.into());
+    let options = move || options;
+    serve_with_changing_options(incoming, handlers, routes, requests, options, stop, renewals)
+        .await;
 }
 
-/// Like [`serve_with_renewals`], with dynamic options. Internal.
+/// Like [`serve_with_renewals`], with dynamic options and a budget for whole requests. Internal.
 ///
-/// The global memory budget tracks the current result of `options`. Each connection keeps the other
+/// The response budget tracks the current result of `options`. Each connection keeps the other
 /// options that it started with.
 #[doc(hidden)]
 pub async fn serve_with_changing_options<I, T, D>(
     incoming: I,
     handlers: impl Fn(&T) -> D,
     routes: Routes,
+    requests: RequestBudget,
     options: impl Fn() -> Options + Clone + Send + Sync + 'static,
     stop: impl Future<Output = ()>,
     renewals: impl Stream<Item = ()>,
@@ -289,9 +322,7 @@ pub async fn serve_with_changing_options<I, T, D>(
     let mut tasks = JoinSet::new();
     let mut connections: BTreeMap<Id, ConnectionHandle<D::Ended>> = BTreeMap::new();
     let current = options.clone();
-    let limit = Limit::new(move || current().unfinished_bytes_max);
-    let requests = Budget::new(limit.clone());
-    let responses = GlobalResponseBudget::new(limit);
+    let responses = GlobalResponseBudget::new(Limit::new(move || current().unfinished_bytes_max));
     let mut memory_checks = interval(memory::CHECK_INTERVAL);
 
     loop {

@@ -6,14 +6,14 @@ use std::task::{Context, Poll, ready};
 
 use bytes::{Bytes, BytesMut};
 use futures_util::future::BoxFuture;
+use h2::SendStream;
 use h2::client::ResponseFuture;
-use h2::{RecvStream, SendStream};
 use prost::Message;
 use tonic::Status;
 
 use crate::ResponseBudget;
-use crate::body::{Disconnected, poll_data, poll_send};
-use crate::budget::Share;
+use crate::body::{Disconnected, Incoming, poll_send};
+use crate::budget::Permit;
 use crate::client::{self, Channel};
 use crate::frame::{self, Decompress, StreamDecoder};
 use crate::message_check::MessageCheck;
@@ -56,9 +56,9 @@ pub struct Caller {
 enum Inbound {
     /// The response headers have not arrived.
     Head(ResponseFuture),
-    Body(RecvStream),
+    Body(Incoming),
     /// All messages have arrived, and the status is pending.
-    Trailers(RecvStream),
+    Trailers(Incoming),
     Finished,
 }
 
@@ -97,14 +97,14 @@ impl BidiStream {
     /// Server only: creates the stream for a call. Internal.
     #[doc(hidden)]
     pub fn serving(
-        body: RecvStream,
+        body: Incoming,
         outbound: SendStream<Bytes>,
         bytes_max: usize,
-        share: Share,
+        permit: Permit,
         response_budget: ResponseBudget,
         caller: Caller,
     ) -> Self {
-        let decoder = StreamDecoder::new(share, caller.decompress);
+        let decoder = StreamDecoder::new(permit, caller.decompress);
         let stream = Self::new(Inbound::Body(body), outbound, bytes_max, None);
         Self {
             decoder,
@@ -158,10 +158,10 @@ impl BidiStream {
                         if let Err(status) = client::check_head(&head) {
                             return self.fail(status);
                         }
-                        self.inbound = Inbound::Body(body);
+                        self.inbound = Inbound::Body(Incoming::new(body));
                     }
                 },
-                Inbound::Body(body) => match ready!(poll_data(body, context)) {
+                Inbound::Body(body) => match ready!(body.poll_data(context)) {
                     Some(Ok(chunk)) => self.decoder.add(chunk),
                     Some(Err(error)) => return self.abort(error),
                     None if !self.decoder.is_empty() => return self.fail(frame::truncated()),
@@ -216,6 +216,21 @@ impl BidiStream {
     #[doc(hidden)]
     pub fn response_budget(&self) -> Option<&ResponseBudget> {
         self.response_budget.as_ref()
+    }
+
+    /// Buffers the messages that arrive while the caller applies backpressure. Call this before
+    /// returning `Pending`. Internal.
+    #[doc(hidden)]
+    pub fn buffer_unread(&mut self, context: &mut Context<'_>) {
+        if let Inbound::Body(body) = &mut self.inbound {
+            _ = body.poll_buffer(context);
+        }
+    }
+
+    /// Releases the permit of the last message, which the caller charges from now on. Internal.
+    #[doc(hidden)]
+    pub fn release_message(&mut self) {
+        self.decoder.release();
     }
 
     /// Ready when the other end has cancelled the call. Internal.

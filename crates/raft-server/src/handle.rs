@@ -1,14 +1,12 @@
-//! The actor handle through which the services reach the event loop, with admission control.
+//! The actor handle through which the services reach the event loop.
 //!
 //! Connections run in many tasks, but only the event loop may access the replica. A service
-//! therefore sends its request through a [`Handle`], along with a reply channel. The handle also
-//! sheds load when the node is at capacity.
+//! therefore sends its request through a [`Handle`], along with a reply channel.
 //!
 //! # Invariants
 //!
-//! * Every read and write holds a memory permit from arrival to response. If no permit is available
-//!   or the channel is full, it is rejected as overloaded and has no effect.
-//! * Small requests have a reserved budget, so large requests cannot starve them.
+//! * If the channel is full, a request is rejected as overloaded and has no effect. The caller
+//!   holds the request's memory permit.
 //! * A client stream submits its requests in batches, which stay in order.
 //! * If the event loop exits before responding to a write, the outcome is unknown, never failed.
 
@@ -25,15 +23,13 @@ use std::task::{Context, Poll, ready};
 use bytes::Bytes;
 use futures_util::{TryFutureExt as _, future};
 use raft_core::{Index, MembershipChange, Node, NodeId, RoleName, Term};
-use raft_replica::driver::REQUEST_OVERHEAD_BYTES;
 pub(crate) use raft_replica::driver::{
     DELAY_MAX_DEFAULT, Operation, SMALL_REQUEST_BYTES_MAX, Write,
 };
-use raft_replica::{Backup, Consistency, LEVEL_MAX, Refused, Status};
+use raft_replica::{Backup, Consistency, LEVEL_MAX, Status};
 use raft_rpc::server::Responder;
-use raft_rpc::{Limit, LimitedSemaphore};
 use tokio::sync::mpsc::error::TrySendError;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch};
+use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 
 pub(crate) use self::batch::{BatchReplies, StreamResults};
 pub(crate) use self::inspections::{SharedInspection, StoreSignals};
@@ -50,10 +46,6 @@ pub(crate) struct Handle {
     queries: mpsc::Sender<LoopQuery>,
     view: watch::Receiver<NodeView>,
     signals: Arc<StoreSignals>,
-    /// The memory budget for in-flight commands and queries.
-    bytes: Arc<LimitedSemaphore>,
-    /// The reserve for small requests, used once `bytes` is exhausted.
-    small_bytes: Arc<LimitedSemaphore>,
     /// Bounds the batched requests that have not yet reached the replica, just as the channel
     /// bounds other requests.
     batched: Arc<Semaphore>,
@@ -71,7 +63,6 @@ pub(crate) struct Pending {
     stages: Arc<WriteLatency>,
     responses: Arc<ResponseCounters>,
     kind: OperationKind,
-    _permit: OwnedSemaphorePermit,
 }
 
 /// A request that the event loop serves at the end of a turn, regardless of the node's role.
@@ -123,13 +114,6 @@ const REQUESTS_MAX: usize = 8192;
 
 /// The capacity of the query channel. When it is full, senders wait.
 const QUERIES_MAX: usize = 64;
-
-/// The maximum memory budget for in-flight requests. When it is exhausted, requests are rejected as
-/// overloaded.
-const BYTES_MAX: usize = 240 << 20;
-
-/// Additional memory reserved for small requests, so that large ones cannot starve them.
-const SMALL_RESERVE_BYTES_MAX: usize = 16 << 20;
 
 impl NodeView {
     /// Creates the view of this node.
@@ -183,29 +167,21 @@ impl Future for Pending {
 }
 
 impl Handle {
-    /// Creates a handle and the event loop's ends of its channels. Requests may use `memory` bytes,
-    /// and half as much again is reserved for small ones.
+    /// Creates a handle and the event loop's ends of its channels.
     pub(crate) fn new(
         view: NodeView,
         command_bytes_max: usize,
-        memory: &Limit,
         stages: Arc<WriteLatency>,
     ) -> (Self, LoopChannels) {
         let (requests, requests_receiver) = mpsc::channel(REQUESTS_MAX);
         let (queries, queries_receiver) = mpsc::channel(QUERIES_MAX);
         let signals = Arc::new(StoreSignals::new(view));
         let (view_sender, view) = watch::channel(view);
-        // A single request must always fit.
-        let request_max = command_bytes_max.saturating_add(REQUEST_OVERHEAD_BYTES);
-        let bytes_max = memory.map(move |bytes| bytes.clamp(request_max, BYTES_MAX));
-        let small_max = memory.map(|bytes| SMALL_RESERVE_BYTES_MAX.min(bytes / 2));
         let handle = Self {
             requests,
             queries,
             view,
             signals: Arc::clone(&signals),
-            bytes: Arc::new(LimitedSemaphore::new(bytes_max)),
-            small_bytes: Arc::new(LimitedSemaphore::new(small_max)),
             batched: Arc::new(Semaphore::new(REQUESTS_MAX)),
             command_bytes_max,
             stages,
@@ -226,49 +202,33 @@ impl Handle {
     }
 
     /// Submits a batch to the event loop, or rejects it. Batches from the same stream stay in
-    /// order. Dropping the returned permit releases the batch's memory.
+    /// order.
     pub(crate) fn submit(
         &self,
         batch: Result<Operation, RequestError>,
         replies: BatchReplies,
         stream: u64,
-    ) -> Option<OwnedSemaphorePermit> {
-        let queue_slots = try_acquire(&self.batched, replies.pending_count());
+    ) {
+        let slots = u32::try_from(replies.pending_count()).unwrap_or(u32::MAX);
+        let queue_slots = Arc::clone(&self.batched).try_acquire_many_owned(slots).ok();
         let reply_channel = ReplyChannel::Batch(replies);
-        let enqueued = match batch {
+        match batch {
             Ok(batch) if queue_slots.is_some() => {
                 let request = QueuedRequest::new(batch, reply_channel);
-                self.enqueue(QueuedRequest { stream: Some(stream), queue_slots, ..request })
+                self.enqueue_or_reject(QueuedRequest {
+                    stream: Some(stream),
+                    queue_slots,
+                    ..request
+                });
             }
-            Ok(_) => Err((RequestError::Replica(Refused::Overloaded), reply_channel)),
-            Err(error) => Err((error, reply_channel)),
-        };
-        enqueued.map_err(|(error, reply_channel)| reply_channel.send_reply(Err(error))).ok()
+            Ok(_) => reply_channel.send_reply(Err(RequestError::OVERLOADED)),
+            Err(error) => reply_channel.send_reply(Err(error)),
+        }
     }
 
-    /// Whether there is currently capacity for a batch of this many requests and bytes.
-    pub(crate) fn has_capacity_for(&self, count: usize, bytes: usize) -> bool {
-        let (cost, is_small) = cost(count, bytes);
-        let fits = |bytes: &LimitedSemaphore| cost <= bytes.current().available_permits();
-        let has_bytes = fits(&self.bytes) || (is_small && fits(&self.small_bytes));
-        self.requests.capacity() > 0 && count <= self.batched.available_permits() && has_bytes
-    }
-
-    /// The memory budget for in-flight requests.
-    pub(crate) fn bytes_max(&self) -> Limit {
-        let bytes = Arc::clone(&self.bytes);
-        let small = Arc::clone(&self.small_bytes);
-        Limit::new(move || bytes.max() + small.max())
-    }
-
-    /// The share of [`Handle::bytes_max`] reserved for small requests.
-    pub(crate) fn small_bytes_max(&self) -> usize {
-        self.small_bytes.max()
-    }
-
-    /// The memory used by in-flight requests.
-    pub(crate) fn inflight_bytes(&self) -> usize {
-        self.bytes.held() + self.small_bytes.held()
+    /// Whether the channel has capacity for a batch of this many requests.
+    pub(crate) fn has_capacity_for(&self, count: usize) -> bool {
+        self.requests.capacity() > 0 && count <= self.batched.available_permits()
     }
 
     /// Reads the state machine.
@@ -397,49 +357,34 @@ impl Handle {
             self.enqueue(QueuedRequest { inspection, ..request })
                 .map_err(|(error, _reply_channel)| error)
         });
-        let permit = enqueued.inspect_err(|error| self.responses.count(kind, Some(error)))?;
+        enqueued.inspect_err(|error| self.responses.count(kind, Some(error)))?;
         let stages = Arc::clone(&self.stages);
         let responses = Arc::clone(&self.responses);
-        Ok(Pending { receiver, error_if_lost, stages, responses, kind, _permit: permit })
+        Ok(Pending { receiver, error_if_lost, stages, responses, kind })
     }
 
     /// Submits a call to the event loop. The responder receives the result, even if the call is
-    /// rejected here. Dropping the returned permit releases the call's memory.
-    pub(crate) fn call(
-        &self,
-        operation: Operation,
-        responder: Responder<ReplyMessage>,
-    ) -> Option<OwnedSemaphorePermit> {
-        let bytes = operation.bytes();
+    /// rejected here.
+    pub(crate) fn call(&self, operation: Operation, responder: Responder<ReplyMessage>) {
         let reply_channel = ReplyChannel::Call(responder);
-        let enqueued = match self.check_size(bytes) {
-            Ok(()) => self.enqueue(QueuedRequest::new(operation, reply_channel)),
-            Err(error) => Err((error, reply_channel)),
-        };
-        enqueued.map_err(|(error, reply_channel)| reply_channel.send_reply(Err(error))).ok()
+        match self.check_size(operation.bytes()) {
+            Ok(()) => self.enqueue_or_reject(QueuedRequest::new(operation, reply_channel)),
+            Err(error) => reply_channel.send_reply(Err(error)),
+        }
     }
 
-    /// Reserves memory for a request and queues it for the event loop. On failure, returns the
-    /// reply channel so that the caller can send the error.
-    fn enqueue(
-        &self,
-        request: QueuedRequest,
-    ) -> Result<OwnedSemaphorePermit, (RequestError, ReplyChannel)> {
-        let (cost, is_small) =
-            cost(request.reply_channel.pending_count(), request.operation.bytes());
-        let small = || try_acquire(self.small_bytes.current(), cost).filter(|_| is_small);
-        let Some(permit) = try_acquire(self.bytes.current(), cost).or_else(small) else {
-            return Err((RequestError::Replica(Refused::Overloaded), request.reply_channel));
-        };
-        match self.requests.try_send(request) {
-            Ok(()) => Ok(permit),
-            Err(TrySendError::Full(QueuedRequest { reply_channel, .. })) => {
-                Err((RequestError::Replica(Refused::Overloaded), reply_channel))
-            }
-            Err(TrySendError::Closed(QueuedRequest { reply_channel, .. })) => {
-                Err((RequestError::Stopping, reply_channel))
-            }
+    fn enqueue_or_reject(&self, request: QueuedRequest) {
+        if let Err((error, reply_channel)) = self.enqueue(request) {
+            reply_channel.send_reply(Err(error));
         }
+    }
+
+    /// Queues a request for the event loop. On failure, returns its reply channel.
+    fn enqueue(&self, request: QueuedRequest) -> Result<(), (RequestError, ReplyChannel)> {
+        self.requests.try_send(request).map_err(|error| match error {
+            TrySendError::Full(request) => (RequestError::OVERLOADED, request.reply_channel),
+            TrySendError::Closed(request) => (RequestError::Stopping, request.reply_channel),
+        })
     }
 
     /// Rejects an oversized command or query.
@@ -447,17 +392,6 @@ impl Handle {
         let max = self.command_bytes_max;
         if max < bytes { Err(RequestError::TooLarge { bytes, max }) } else { Ok(()) }
     }
-}
-
-/// Returns the memory cost of these requests, and whether all of them are small.
-fn cost(requests: usize, bytes: usize) -> (usize, bool) {
-    let cost = bytes.saturating_add(requests * REQUEST_OVERHEAD_BYTES);
-    // Only small requests share a batch.
-    (cost, requests > 1 || cost <= SMALL_REQUEST_BYTES_MAX)
-}
-
-fn try_acquire(limit: &Arc<Semaphore>, count: usize) -> Option<OwnedSemaphorePermit> {
-    Arc::clone(limit).try_acquire_many_owned(u32::try_from(count).ok()?).ok()
 }
 
 #[cfg(test)]

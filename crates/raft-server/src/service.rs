@@ -24,6 +24,7 @@ mod leader_channel;
 pub(crate) mod lifecycle;
 pub(crate) mod management;
 pub(crate) mod members;
+pub(crate) mod overload;
 mod owners;
 pub(crate) mod pages;
 pub(crate) mod peer;
@@ -54,6 +55,7 @@ use raft_core::{
 use raft_replica::{
     Consistency, KvStore, Outcome, Owner, Refused, RequestKind, SessionHeader, StateMachine,
 };
+use raft_rpc::RequestBudget;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tonic::Status;
@@ -65,10 +67,11 @@ use crate::event_loop::{Counters, HealthQuery};
 use crate::handle::{Handle, RequestError, RequestResult};
 use crate::identity::ClusterIdentity;
 use crate::latency::WriteLatency;
+use crate::logging::throttle::LogThrottle;
 use crate::memory::budget::MemoryBudget;
 use crate::security::access::Access;
-use crate::storage::writer;
 use crate::storage::writer::Space;
+use crate::storage::{snapshots, writer};
 use crate::transport::address_book::SharedAddressBook;
 use crate::transport::security::{Remote, Security};
 
@@ -92,7 +95,9 @@ pub(crate) struct NodeInfo {
     pub(crate) counters: Arc<Counters>,
     pub(crate) stages: Arc<WriteLatency>,
     pub(crate) budget: Arc<MemoryBudget>,
-    pub(crate) snapshot_worker: Arc<crate::storage::snapshots::Worker>,
+    pub(crate) requests: RequestBudget,
+    pub(crate) snapshot_worker: Arc<snapshots::Worker>,
+    pub(crate) closed_connections: LogThrottle<String>,
     pub(crate) address_book: Arc<SharedAddressBook>,
     pub(crate) services: Services,
     pub(crate) security: Security,
@@ -100,6 +105,16 @@ pub(crate) struct NodeInfo {
     pub(crate) lifecycle: Arc<Lifecycle>,
     pub(crate) forwarding: ForwardingLink,
     pub(crate) health_queries: mpsc::Sender<HealthQuery>,
+}
+
+impl NodeInfo {
+    /// Logs why the node has closed a connection, once a minute for each reason.
+    fn log_closed_connection(&self, remote: &Remote, reason: &dyn std::fmt::Display) {
+        if self.closed_connections.allows(reason.to_string()) {
+            let from = remote.address.map(tracing::field::display);
+            tracing::info!(node = %self.id, from, "closed a connection: {reason}");
+        }
+    }
 }
 
 /// The services that a node offers to clients.

@@ -20,8 +20,9 @@ use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, Shared};
 use parking_lot::Mutex;
-use raft_rpc::Limit;
+use raft_rpc::{CALL_BYTES, Limit, LimitedSemaphore};
 use ring::hmac;
+use tokio::sync::SemaphorePermit;
 
 use self::cache::PasswordCache;
 use crate::NodeError;
@@ -32,6 +33,9 @@ pub(super) const PASSWORD_BYTES_MAX: usize = 72;
 
 pub(crate) struct Passwords {
     worker: Arc<Worker>,
+    /// Limits the calls that wait for the worker. Anyone can send a login, and bcrypt is slow, so
+    /// logins would otherwise fill the request budget.
+    queue_slots: LimitedSemaphore,
     cost: u32,
     cache: Arc<Mutex<PasswordCache>>,
     /// Pending checks, by user name.
@@ -79,14 +83,16 @@ struct WaitingLogin<'a> {
 impl Passwords {
     /// `waiting_bytes_max` bounds the total size of the calls queued for the thread.
     pub(crate) fn start(cost: u32, waiting_bytes_max: &Limit) -> io::Result<Self> {
-        let worker = Arc::new(Worker::start("passwords", 1, waiting_bytes_max)?);
+        let worker = Arc::new(Worker::start("passwords", 1)?);
+        let slots = waiting_bytes_max.map(|bytes| (bytes / CALL_BYTES).max(1));
+        let queue_slots = LimitedSemaphore::new(slots);
         let key = hmac::Key::new(hmac::HMAC_SHA256, &rand::random::<[u8; 32]>());
-        Ok(Self { worker, cost, cache: Arc::default(), queues: Mutex::default(), key })
+        Ok(Self { worker, queue_slots, cost, cache: Arc::default(), queues: Mutex::default(), key })
     }
 
     /// Hashes a new password.
     pub(super) async fn hash(&self, password: &str) -> Result<Bytes, NodeError> {
-        let _memory = self.worker.admit(password.len())?;
+        let _slot = self.queue_slot()?;
         let password = truncate_password(password);
         let cost = self.cost;
         self.worker.run(self.worker.next_permit().await, move || hash(&password, cost)).await
@@ -110,9 +116,13 @@ impl Passwords {
         if !self.is_pending(name, &attempt) && self.cache.lock().accepts(&attempt, Instant::now()) {
             return Ok(true);
         }
-        let _memory = self.worker.admit(2 * name.len() + password.len())?;
+        let _slot = self.queue_slot()?;
         let mut login = self.join(name, password, attempt);
         (&mut login.check).await
+    }
+
+    fn queue_slot(&self) -> Result<SemaphorePermit<'_>, NodeError> {
+        self.queue_slots.current().try_acquire().or(Err(NodeError::Overloaded))
     }
 
     fn is_pending(&self, name: &str, attempt: &Attempt) -> bool {

@@ -13,7 +13,6 @@ use tonic::{Code, Status};
 use super::passwords::PASSWORD_BYTES_MAX;
 use crate::caller::DEFAULT_TIMEOUT;
 use crate::errors::{CallError, etcd_error};
-use crate::kv::CALL_BYTES;
 use crate::{Backend, Freshness};
 
 /// The polling interval.
@@ -95,7 +94,6 @@ impl Backend {
     /// Waits until authentication is enabled, or the root password file is no longer [waiting to be
     /// applied](RootState::Awaited).
     pub async fn require_root(&self, deadline: Instant) -> Result<(), Status> {
-        let _memory = self.try_reserve_memory(CALL_BYTES)?;
         let mut root_state = self.root_state().subscribe();
         let mut auth = self.node().auth().clone();
         let waiting = async {

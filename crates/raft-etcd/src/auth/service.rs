@@ -39,9 +39,6 @@ pub(crate) struct AuthService(pub(crate) Backend);
 type Reply<T> = Result<Response<T>, Status>;
 
 impl AuthService {
-    /// No valid request reaches this size. The limit protects a node from unauthenticated clients.
-    pub(crate) const REQUEST_BYTES_MAX: usize = 16 << 10;
-
     /// Appends a user or role change to the log, and returns the response header. The store checks
     /// permissions.
     async fn change<T: Sync>(

@@ -136,7 +136,7 @@ async fn changed_or_incomplete_token_is_invalid() {
 async fn queue_full_of_wrong_passwords_does_not_stop_the_right_one() {
     let fixture = Fixture::with_root(|settings| {
         settings.bcrypt_cost = 6;
-        settings.call_bytes_max = (256 * CALL_BYTES).into();
+        settings.login_bytes_max = (128 * raft_rpc::CALL_BYTES).into();
     })
     .await;
     fixture.log_in("root", "pw").await.unwrap();

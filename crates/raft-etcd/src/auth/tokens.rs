@@ -142,7 +142,7 @@ impl Tokens {
         Ok(Self {
             key: Arc::clone(&settings.token_key),
             ttl: settings.token_ttl,
-            worker: Worker::start("tokens", 1, &settings.call_bytes_max)?,
+            worker: Worker::start("tokens", 1)?,
             verified: Mutex::default(),
         })
     }

@@ -39,7 +39,9 @@ fn headers(name: &'static str, value: &str) -> HeaderMap {
 /// Sends a message that only has a key, which is valid for a put, a delete and a range.
 async fn serve(call: StartedCall) -> Result<(), tonic::Status> {
     let message = PutRequest { key: "key".into(), ..PutRequest::default() }.encode_to_vec();
-    call.serve(message.into(), ResponseBudget::shared(1 << 20)).await.map(drop)
+    call.serve(message.into(), raft_rpc::Permit::default(), ResponseBudget::shared(1 << 20))
+        .await
+        .map(drop)
 }
 
 #[tokio::test(start_paused = true)]

@@ -133,7 +133,10 @@ async fn chunks_of_large_deletion(free_memory: u64) -> Vec<Bytes> {
     *call.uri_mut() = watch.path.parse().unwrap();
     *call.extensions_mut() = fixture.request(()).into_parts().1;
     let budget = ResponseBudget::shared(1 << 20);
-    let body = fixture.backend.call(watch, call, fixture.routes.clone(), budget, None).await;
+    let body = fixture
+        .backend
+        .call(watch, call, Permit::default(), fixture.routes.clone(), budget, None)
+        .await;
     let mut body = BodyDataStream::new(body.unwrap()).skip(1);
     let mut chunks = Vec::<Bytes>::new();
     while !chunks.last().is_some_and(|chunk| chunk.ends_with(b"\n")) {
@@ -166,7 +169,10 @@ async fn range_beyond_the_response_budget_is_converted_in_chunks() {
     let mut call = Request::new(all);
     *call.extensions_mut() = fixture.request(()).into_parts().1;
     let budget = ResponseBudget::shared(1 << 20);
-    let body = fixture.backend.call(range, call, fixture.routes.clone(), budget, None).await;
+    let body = fixture
+        .backend
+        .call(range, call, Permit::default(), fixture.routes.clone(), budget, None)
+        .await;
     let chunks: Vec<_> = BodyDataStream::new(body.unwrap()).try_collect().await.unwrap();
     assert!(chunks.iter().all(|chunk| chunk.len() < 2 * CHUNK_BYTES));
 

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use futures_util::FutureExt as _;
 use raft_kv::messages::{
     CompactionRequest, Compare, DeleteRangeRequest, PutRequest, PutResponse, RangeRequest,
     RangeResponse, RequestOp, ResponseHeader, TxnResponse,
@@ -34,7 +33,7 @@ fn call(fixture: &Fixture) -> KvCall {
 
 impl KvCall {
     async fn send(&self, method: KvMethod, message: &impl Message) -> Result<Bytes, CallError> {
-        match self.serve(method, message.encode_to_vec().into()).await? {
+        match self.serve(method, message.encode_to_vec().into(), &mut Permit::default()).await? {
             Reply::Message(message) => Ok(message),
             Reply::Scan(_) => panic!("the response is not buffered"),
         }
@@ -126,29 +125,26 @@ async fn request_beyond_a_limit_is_rejected() {
         let rejected = call.send(KvMethod::Txn, &txn(vec![op; 3], vec![])).await;
         assert_eq!(rejected, Err(StoreError::TooManyOperations.into()));
     }
-    let malformed = call.serve(KvMethod::Txn, Bytes::from_static(b"\x12\x7f")).await;
+    let message = Bytes::from_static(b"\x12\x7f");
+    let malformed = call.serve(KvMethod::Txn, message, &mut Permit::default()).await;
     assert_eq!(malformed.map(drop), Err(StoreError::Malformed.into()));
 }
 
 #[tokio::test]
-async fn calls_beyond_their_memory_are_rejected() {
-    let fixture = Fixture::with(|settings| settings.call_bytes_max = 0.into());
-    fixture.node.set_leader(None);
+async fn a_transaction_charges_its_operations_to_its_permit() {
+    let fixture = Fixture::with(|_| ());
     let call = call(&fixture);
-    let large = put("a", 1 << 20);
-    let mut waiting = Vec::new();
-    let rejection = loop {
-        let mut next = Box::pin(call.send(KvMethod::Put, &large));
-        match (&mut next).now_or_never() {
-            Some(result) => break result,
-            None => waiting.push(next),
-        }
-        assert!(waiting.len() < 10);
-    };
-    assert_eq!(rejection, Err(NodeError::Overloaded.into()));
-    fixture.node.set_leader(Some(MEMBER_ID));
-    waiting.remove(0).await.unwrap();
-    call.send(KvMethod::Put, &large).await.unwrap();
+    let max = raft_rpc::CALL_BYTES + 2 * OPERATION_BYTES;
+    let budget = raft_rpc::RequestBudget::new(max.into(), 0.into());
+    for (count, expected) in [(2, Ok(())), (3, Err(NodeError::Overloaded.into()))] {
+        let compare = vec![Compare { key: "a".into(), ..Compare::default() }; count];
+        let message = TxnRequest { compare, ..TxnRequest::default() }.encode_to_vec();
+        let mut permit = budget.admit(0).unwrap();
+        assert_eq!(
+            call.serve(KvMethod::Txn, message.into(), &mut permit).await.map(drop),
+            expected
+        );
+    }
 }
 
 #[tokio::test]

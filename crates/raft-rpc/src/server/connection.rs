@@ -16,7 +16,6 @@ use std::time::{Duration, Instant};
 use bytes::{Bytes, BytesMut};
 use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, OptionFuture};
-use h2::RecvStream;
 use h2::server::SendResponse;
 use http::header::{CONTENT_TYPE, HeaderValue};
 use http::{Request, Response};
@@ -26,6 +25,7 @@ use tokio::task::unconstrained;
 use tonic::Status;
 use tonic::service::Routes;
 
+use self::dispatch::Upload;
 use super::completion_queue::CompletionQueue;
 use super::fallback;
 use super::fallback::{deadline_exceeded, reject};
@@ -33,12 +33,13 @@ use super::frame_filter::{CancelledStreams, FrameFilter};
 use super::http_handler::HttpService;
 use super::memory::ConnectionMemory;
 use super::ping_ack::PingAckDelay;
-use super::read_limit::{MeteredSocket, ReadLimit, yield_task};
+use super::read_limit::{FRAMES_PER_TURN_MAX, MeteredSocket, ReadLimit, yield_task};
 use super::unary_handler::{PendingCall, ReadyResponse};
 use super::wakeups::{FutureSet, MutingWaker};
 use super::{Handler, Options, http1, preface};
 use crate::batching::BatchingSocket;
-use crate::body::send;
+use crate::body::{Incoming, send};
+use crate::budget::Permit;
 use crate::frame;
 use crate::keepalive::Pinger;
 use crate::read_ahead::ReadAhead;
@@ -84,10 +85,11 @@ struct Call<D: Handler> {
     handler: Option<D>,
     /// Dropped together with the call.
     guard: Option<D::Held>,
+    permit: Permit,
     deadline: Option<Instant>,
     /// A read's request, kept so that the read can be re-executed if the response budget is
     /// exhausted.
-    message: Option<Bytes>,
+    request: Option<Bytes>,
     /// The memory reserved for a re-executed read's response.
     reservation: Option<Reservation>,
 }
@@ -98,17 +100,20 @@ type DeferredWork<D> = Pin<Box<dyn Future<Output = Option<Step<D>>> + Send>>;
 
 /// The stage that a call has reached.
 enum Step<D: Handler> {
-    Admitted(D, Box<Request<RecvStream>>, SendResponse<Bytes>, Option<Instant>),
-    Received(ReceivedCall<D>),
+    Admitted(D, Box<Request<Incoming>>, SendResponse<Bytes>, Option<Instant>),
+    Uploaded(Box<Upload<D>>, Result<Bytes, Status>),
+    /// A read must be re-executed.
+    Retried(ReceivedCall<D>),
 }
 
-/// A call whose request message has been received, or could not be read.
+/// A call whose request message has been received.
 struct ReceivedCall<D: Handler> {
     method: D::Method,
     /// The handler that [`Handler::admit`] selected for this call, or `None` to use the
     /// connection's.
     handler: Option<D>,
-    message: Result<Bytes, Status>,
+    message: Bytes,
+    permit: Permit,
     respond: SendResponse<Bytes>,
     /// The caller's deadline.
     deadline: Option<Instant>,
@@ -134,6 +139,9 @@ pub(super) const HEADERS_MAX: u32 = 16 << 10;
 /// How long a connection accepts new calls after GOAWAY. HTTP/2 alone would accept them until the
 /// client acknowledges the shutdown, so a client could keep using revoked permissions.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// What h2 charges for a queued DATA frame, at most.
+const FRAME_OVERHEAD: usize = 256;
 
 const GRPC: HeaderValue = HeaderValue::from_static("application/grpc");
 
@@ -236,6 +244,10 @@ where
         while accepted < ACCEPTS_PER_TURN {
             match self.http.poll_accept(&mut self.http_waker.unmute()) {
                 Poll::Ready(Some(Ok((request, respond)))) => self.accept(context, request, respond),
+                Poll::Ready(Some(Err(error))) if error.is_library() => {
+                    self.handler.on_close(&error);
+                    return Poll::Ready(());
+                }
                 Poll::Ready(Some(Err(_)) | None) => return Poll::Ready(()),
                 Poll::Pending => break,
             }
@@ -254,18 +266,19 @@ where
             match step {
                 Some(Step::Admitted(handler, request, respond, deadline)) => {
                     self.dispatch(context, Some(handler), *request, respond, deadline);
-                    // The call may have added work to a set that this turn has already polled.
-                    context.waker().wake_by_ref();
                 }
-                Some(Step::Received(received)) => self.pass_to_handler(received),
-                None => (),
+                Some(Step::Uploaded(upload, message)) => self.start_call(*upload, message),
+                Some(Step::Retried(read)) => self.pass_to_handler(read),
+                None => continue,
             }
+            // The call may have added work to a set that this turn has already polled.
+            context.waker().wake_by_ref();
         }
         let Some(pinger) = &mut self.pinger else { return Poll::Pending };
         if self.queue.take_ping_request() {
             pinger.ping_now();
         }
-        pinger.poll_timeout(context)
+        pinger.poll_timeout(context).map(|()| self.handler.on_close(&"it did not answer a ping"))
     }
 
     /// Whether a unary call is in flight.
@@ -304,8 +317,7 @@ where
     }
 
     fn send_result(&mut self, call: Call<D>, outcome: Option<D::Ended>) {
-        let Call { respond, method, handler, guard, deadline, message: request, reservation } =
-            call;
+        let Call { respond, method, handler, guard, permit, deadline, request, reservation } = call;
         drop(guard);
         let Some(respond) = respond else { return };
         if outcome.is_none() && deadline.is_some_and(|deadline| deadline <= Instant::now()) {
@@ -330,7 +342,8 @@ where
                         let read = ReceivedCall {
                             method,
                             handler,
-                            message: Ok(request),
+                            message: request,
+                            permit,
                             respond,
                             deadline,
                             reservation: None,
@@ -384,29 +397,12 @@ where
 
     /// Passes a call whose message has arrived to its handler.
     fn pass_to_handler(&mut self, received: ReceivedCall<D>) {
-        let ReceivedCall { method, handler, message, respond, deadline, reservation } = received;
-        let message = match message {
-            Ok(_) if deadline.is_some_and(|deadline| deadline <= Instant::now()) => {
-                reject(respond, deadline_exceeded());
-                return;
-            }
-            Ok(message) => message,
-            Err(status) => {
-                reject(respond, status);
-                return;
-            }
-        };
-        let retry_message = self.handler.is_read(method).then(|| message.clone());
+        let ReceivedCall { method, handler, message, permit, respond, deadline, reservation } =
+            received;
+        let request = self.handler.is_read(method).then(|| message.clone());
         let respond = Some(respond);
-        let call = Call {
-            respond,
-            method,
-            handler,
-            guard: None,
-            deadline,
-            message: retry_message,
-            reservation,
-        };
+        let call =
+            Call { respond, method, handler, guard: None, permit, deadline, request, reservation };
         let slot = self.calls.insert(call);
         let handler = self.calls[slot].handler.as_ref().unwrap_or(&self.handler);
         match handler.take_up(method, message, self.queue.responder(slot, deadline)) {
@@ -455,8 +451,13 @@ async fn negotiate<T: AsyncRead + AsyncWrite + Unpin, E>(
 }
 
 fn h2_builder(options: &Options) -> h2::server::Builder {
+    // A turn buffers the frames of all accepted calls, so h2 only queues those of one turn, and
+    // those of calls that are waiting to be accepted.
+    let frames_max = FRAMES_PER_TURN_MAX + options.streams_max as usize;
+    let frame_budget = frames_max.saturating_mul(FRAME_OVERHEAD);
     let mut builder = h2::server::Builder::new();
     builder
+        .data_frame_budget(frame_budget.max(options.connection_window as usize / 2))
         .initial_window_size(options.stream_window)
         .initial_connection_window_size(options.connection_window)
         .max_frame_size(options.frame_bytes_max)
@@ -510,7 +511,7 @@ async fn retry_read<D: Handler>(
         biased;
         _reset = poll_fn(|context| read.respond.poll_reset(context)) => None,
         reservation = response_budget.take(length) => {
-            Some(Step::Received(ReceivedCall { reservation: Some(reservation), ..read }))
+            Some(Step::Retried(ReceivedCall { reservation: Some(reservation), ..read }))
         }
         () = fallback::expired(read.deadline) => {
             reject(read.respond, deadline_exceeded());

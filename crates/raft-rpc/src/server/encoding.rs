@@ -53,7 +53,7 @@ mod tests {
     use tonic::Code;
 
     use super::*;
-    use crate::budget::Share;
+    use crate::budget::Permit;
     use crate::frame::{PREFIX_BYTES, StreamDecoder, UnaryDecoder};
 
     /// Compressed messages are accepted if the call declares its encoding. The size limit applies
@@ -70,7 +70,7 @@ mod tests {
             body.put_slice(message);
         }
         let first = |encoding: Encoding, max| {
-            let mut chunks = StreamDecoder::new(Share::default(), encoding.decompress());
+            let mut chunks = StreamDecoder::new(Permit::default(), encoding.decompress());
             chunks.add(body.clone().freeze());
             let first = chunks.next(max).map_err(|status| status.code());
             (first, chunks.next(max).map_err(|status| status.code()))
@@ -84,7 +84,7 @@ mod tests {
         assert_eq!(first(Encoding::Identity, 100_000).0, broken);
 
         let only = |encoding: Encoding, max| {
-            let mut decoder = UnaryDecoder::new(Share::default(), encoding.decompress());
+            let mut decoder = UnaryDecoder::new(encoding.decompress());
             decoder.add(body.clone().split_to(PREFIX_BYTES + zipped.len()).freeze(), max)?;
             decoder.finish(max)
         };

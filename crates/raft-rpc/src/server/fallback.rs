@@ -10,13 +10,14 @@ use http::header::{ALLOW, CONTENT_TYPE, HeaderMap, HeaderValue};
 use http::request::Parts;
 use http::{Method, Request, Response, StatusCode};
 use tonic::Status;
+use tonic::body::Body;
 use tonic::metadata::MetadataValue;
 use tonic::service::Routes;
 use tower::Service as _;
 
 use super::encoding::Encoding;
-use crate::Received;
-use crate::body::{Incoming, pump};
+use crate::Permit;
+use crate::body::pump;
 use crate::response_budget::{Reservation, ResponseBudget};
 
 /// Returns the rejection that the gRPC protocol specifies for a non-gRPC request. Without this
@@ -38,11 +39,13 @@ pub(super) fn rejection_if_not_grpc(request: &Request<RecvStream>) -> Option<Res
     Some(response)
 }
 
-/// Passes a call to tonic's services, until the caller's deadline.
+/// Passes a call to tonic's services, until the caller's deadline. The permit is dropped once the
+/// service has responded.
 pub(super) async fn serve(
     mut routes: Routes,
     mut head: Parts,
-    body: impl Future<Output = Result<Incoming, Status>>,
+    body: Body,
+    permit: Permit,
     mut respond: SendResponse<Bytes>,
     response_budget: ResponseBudget,
     deadline: Option<Instant>,
@@ -53,28 +56,19 @@ pub(super) async fn serve(
         head.headers.remove("grpc-accept-encoding");
     }
     head.extensions.insert(response_budget.clone());
-    head.extensions.insert(Received(Instant::now()));
-    let call = async move {
-        let request = Request::from_parts(head, body.await?);
-        Ok::<_, Status>(routes.call(request).await.unwrap_or_else(|never| match never {}))
-    };
+    let call = routes.call(Request::from_parts(head, body));
     let response = tokio::select! {
         biased;
         // As in `pump`, a reset drops the call before it can fail to read its request.
         _reset = poll_fn(|context| respond.poll_reset(context)) => return,
-        response = call => response,
+        Ok(response) = call => response,
         () = expired(deadline) => {
             reject(respond, deadline_exceeded());
             return;
         }
     };
-    let (mut head, body) = match response {
-        Ok(response) => response.into_parts(),
-        Err(status) => {
-            reject(respond, status);
-            return;
-        }
-    };
+    drop(permit);
+    let (mut head, body) = response.into_parts();
     // If the service reserved memory for the response, it stays reserved until the response is
     // sent.
     let reservation = head.extensions.remove::<Reservation>();

@@ -94,6 +94,11 @@ impl<T> FrameFilter<T> {
         std::mem::take(&mut self.frame_count)
     }
 
+    /// The number of bytes until the next frame starts.
+    pub(super) fn rest_of_frame(&self) -> usize {
+        self.bytes_to_pass
+    }
+
     /// The socket itself, for writes.
     pub(super) fn socket(&mut self) -> &mut T {
         &mut self.socket

@@ -22,7 +22,7 @@ use tonic::service::Routes;
 use super::unary_handler::read_timeout;
 use crate::ResponseBudget;
 use crate::body::{Incoming, send};
-use crate::budget::{Budget, Share};
+use crate::budget::{Permit, RequestBudget, SMALL_MESSAGE_BYTES_MAX};
 
 /// Handles a connection's non-gRPC requests. Internal.
 #[doc(hidden)]
@@ -51,14 +51,7 @@ pub struct HttpRequest {
 #[derive(Debug)]
 pub struct HttpBody {
     body: Body,
-    share: Share,
-}
-
-/// A buffered request body. It is charged to the budget for partially received messages until it is
-/// dropped.
-struct CountedBody {
-    data: Vec<u8>,
-    share: Share,
+    permit: Permit,
 }
 
 /// State shared by a connection's requests.
@@ -66,7 +59,7 @@ struct CountedBody {
 pub(super) struct HttpService {
     pub(super) handler: HttpHandler,
     pub(super) routes: Routes,
-    pub(super) budget: Budget,
+    pub(super) budget: RequestBudget,
     pub(super) response_budget: ResponseBudget,
 }
 
@@ -86,12 +79,16 @@ impl HttpHandler {
 }
 
 impl HttpBody {
-    /// Returns the whole body, if it has at most `bytes_max` bytes and arrives before `deadline`. A
-    /// rejected body is drained until then, because most clients do not read the response while
-    /// they are sending.
-    pub async fn read(self, bytes_max: usize, deadline: Instant) -> Result<Bytes, Status> {
-        let Self { mut body, share } = self;
-        let mut collected = Ok(CountedBody { data: Vec::new(), share });
+    /// Returns the whole body and its permit, if it has at most `bytes_max` bytes and arrives
+    /// before `deadline`. A rejected body is drained until then, because most clients do not read
+    /// the response while they are sending.
+    pub async fn read(
+        self,
+        bytes_max: usize,
+        deadline: Instant,
+    ) -> Result<(Bytes, Permit), Status> {
+        let Self { mut body, permit } = self;
+        let mut collected = Ok((Vec::new(), permit));
         let reading = async {
             while let Some(frame) = poll_fn(|context| Pin::new(&mut body).poll_frame(context)).await
             {
@@ -99,8 +96,8 @@ impl HttpBody {
                     Status::invalid_argument("the request body is malformed or incomplete")
                 })?;
                 if let Some(data) = frame.data_ref()
-                    && let Ok(counted) = &mut collected
-                    && let Err(status) = counted.add(data, bytes_max)
+                    && let Ok((buffer, permit)) = &mut collected
+                    && let Err(status) = append(buffer, data, bytes_max, permit)
                 {
                     collected = Err(status);
                 }
@@ -110,34 +107,34 @@ impl HttpBody {
         let timed_out = || Status::deadline_exceeded("timed out reading the request body");
         let outcome =
             timeout_at(deadline.into(), reading).await.unwrap_or_else(|_elapsed| Err(timed_out()));
-        let collected = collected?;
-        outcome.map(|()| Bytes::from_owner(collected))
+        let (buffer, permit) = collected?;
+        outcome.map(|()| (buffer.into(), permit))
     }
 }
 
-impl CountedBody {
-    fn add(&mut self, data: &[u8], bytes_max: usize) -> Result<(), Status> {
-        let length = self.data.len() + data.len();
-        if length > bytes_max {
-            let reason = format!("the request body exceeds {bytes_max} bytes");
-            return Err(Status::resource_exhausted(reason));
-        }
-        self.share.hold(length)?;
-        self.data.extend_from_slice(data);
-        Ok(())
+fn append(
+    buffer: &mut Vec<u8>,
+    data: &[u8],
+    bytes_max: usize,
+    permit: &mut Permit,
+) -> Result<(), Status> {
+    let length = buffer.len() + data.len();
+    if length > bytes_max {
+        let reason = format!("the request body exceeds {bytes_max} bytes");
+        return Err(Status::resource_exhausted(reason));
     }
-}
-
-impl AsRef<[u8]> for CountedBody {
-    fn as_ref(&self) -> &[u8] {
-        &self.data
+    // A small body must get as far as the reserve.
+    if length > SMALL_MESSAGE_BYTES_MAX {
+        permit.hold(length)?;
     }
+    buffer.extend_from_slice(data);
+    Ok(())
 }
 
 impl HttpService {
     pub(super) fn respond(&self, request: Request<Body>) -> BoxFuture<'static, Response<Body>> {
         let (head, body) = request.into_parts();
-        let body = HttpBody { body, share: self.budget.share() };
+        let body = HttpBody { body, permit: self.budget.permit() };
         let routes = self.routes.clone();
         let budget = self.response_budget.clone();
         (self.handler.respond)(HttpRequest { head, body, routes, budget })

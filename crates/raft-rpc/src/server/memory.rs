@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use crate::ResponseBudget;
-use crate::budget::Budget;
+use crate::budget::RequestBudget;
 
 /// How often the server looks for connections to ping.
 pub(super) const CHECK_INTERVAL: Duration = Duration::from_secs(20);
@@ -21,7 +21,7 @@ const BULK_BYTES_MIN: usize = 2 << 20;
 /// The shared memory that one connection holds.
 #[derive(Clone, Debug)]
 pub(super) struct ConnectionMemory {
-    pub(super) requests: Budget,
+    pub(super) requests: RequestBudget,
     pub(super) responses: ResponseBudget,
     /// Each unsent bulk response holds a weak reference.
     bulk_responses: Arc<()>,
@@ -33,7 +33,7 @@ struct BulkResponse {
 }
 
 impl ConnectionMemory {
-    pub(super) fn new(requests: Budget, responses: ResponseBudget) -> Self {
+    pub(super) fn new(requests: RequestBudget, responses: ResponseBudget) -> Self {
         Self { requests, responses, bulk_responses: Arc::default() }
     }
 
@@ -68,18 +68,18 @@ mod tests {
 
     #[test]
     fn only_a_connection_that_holds_scarce_memory_may_starve_others() {
-        let requests = Budget::new(100_000.into());
+        let requests = RequestBudget::for_partial_messages(100_000.into());
         let responses = GlobalResponseBudget::new(100_000.into());
         let connect = || ConnectionMemory::new(requests.connection(), responses.connection());
         let all = [connect(), connect(), connect()];
         let suspects = || all.each_ref().map(ConnectionMemory::may_starve_others);
 
-        let mut request = all[0].requests.share();
+        let mut request = all[0].requests.permit();
         request.hold(10_000).unwrap();
         let _response = all[1].responses.try_take(10_000).unwrap();
         assert_eq!(suspects(), [false; 3]);
 
-        let mut large_request = all[2].requests.share();
+        let mut large_request = all[2].requests.permit();
         large_request.hold(60_000).unwrap();
         assert_eq!(suspects(), [true, false, true]);
         request.hold(0).unwrap();

@@ -12,7 +12,7 @@ use std::task::{Context, Poll};
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use super::frame_filter::FrameFilter;
+use super::frame_filter::{FRAME_HEADER_BYTES, FrameFilter};
 
 /// A socket that limits the bytes read per turn.
 #[derive(Debug)]
@@ -39,6 +39,13 @@ const BYTES_PER_TURN: usize = 128 << 10;
 /// Each frame is charged this many extra bytes to reflect its processing cost. This keeps a turn to
 /// a few milliseconds even if the client sends only tiny frames.
 const FRAME_COST: usize = 40;
+
+/// One read goes at most this far beyond the current frame, however large h2's buffer has grown.
+const READ_BYTES_MAX: usize = 64 << 10;
+
+/// An upper bound on the frames with a gRPC message that a turn can read.
+pub(super) const FRAMES_PER_TURN_MAX: usize = BYTES_PER_TURN / FRAME_COST
+    + READ_BYTES_MAX / (FRAME_HEADER_BYTES + crate::frame::PREFIX_BYTES);
 
 impl<T> MeteredSocket<T> {
     pub(super) fn new(socket: FrameFilter<T>, read_limit: ReadLimit) -> Self {
@@ -76,7 +83,16 @@ impl<T: AsyncRead + Unpin> AsyncRead for MeteredSocket<T> {
             return Poll::Pending;
         }
         let before = buffer.filled().len();
-        let polled = Pin::new(&mut self.socket).poll_read(context, buffer);
+        let bytes_max = self.socket.rest_of_frame() + READ_BYTES_MAX;
+        let polled = if buffer.remaining() <= bytes_max {
+            Pin::new(&mut self.socket).poll_read(context, buffer)
+        } else {
+            let mut part = ReadBuf::new(buffer.initialize_unfilled_to(bytes_max));
+            let polled = Pin::new(&mut self.socket).poll_read(context, &mut part);
+            let count = part.filled().len();
+            buffer.advance(count);
+            polled
+        };
         let read = buffer.filled().len() - before + FRAME_COST * self.socket.take_frame_count();
         let TurnState { remaining_bytes, is_drained } = &*self.read_limit.0;
         let remaining = remaining_bytes.load(Ordering::Relaxed);

@@ -1,69 +1,50 @@
 //! Receives the single message of a unary call.
 
-use std::future::poll_fn;
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll};
 
 use bytes::Bytes;
-use h2::RecvStream;
 use http::HeaderMap;
+use http_body::Body as _;
 use tonic::Status;
 
 use super::MessageCheck;
-use super::encoding::Encoding;
-use crate::body::{Incoming, poll_data};
-use crate::budget::Share;
+use crate::body::Incoming;
+use crate::budget::Permit;
 use crate::frame::{self, UnaryDecoder};
 
 /// The body of a unary call.
 pub(super) struct Unary {
-    body: RecvStream,
-    decoder: UnaryDecoder,
-    bytes_max: usize,
-    is_ours: bool,
-    check: Option<MessageCheck>,
+    pub(super) body: Incoming,
+    pub(super) decoder: UnaryDecoder,
+    pub(super) permit: Permit,
+    pub(super) bytes_max: usize,
+    /// See [`is_ours`].
+    pub(super) expects_tonic_code: bool,
+    pub(super) check: Option<MessageCheck>,
 }
 
 impl Unary {
-    pub(super) fn new(
-        headers: &HeaderMap,
-        body: RecvStream,
-        bytes_max: usize,
-        share: Share,
-        check: Option<MessageCheck>,
-    ) -> Self {
-        let decoder = UnaryDecoder::new(share, Encoding::from_headers(headers).decompress());
-        Self { body, decoder, bytes_max, is_ours: is_ours(headers), check }
-    }
-
-    pub(super) fn may_be_compressed(&self) -> bool {
-        self.decoder.may_be_compressed()
-    }
-
     /// Returns the message when it is complete and has passed the check.
     pub(super) fn poll_message(
         &mut self,
         context: &mut Context<'_>,
     ) -> Poll<Result<Bytes, Status>> {
-        Poll::Ready(match ready!(self.poll_unchecked(context)) {
+        self.poll_unchecked(context).map(|message| match message {
             Ok(message) => MessageCheck::apply(self.check.as_ref(), message),
-            Err(status) if self.is_ours => Err(status),
+            Err(status) if self.expects_tonic_code => Err(status),
             Err(status) => Err(frame::with_standard_code(status)),
         })
     }
 
-    /// Returns a body for tonic that contains only the checked message.
-    pub(super) async fn into_body(mut self) -> Result<Incoming, Status> {
-        let message = poll_fn(|context| self.poll_message(context)).await?;
-        Ok(Incoming::of_message(self.body, &message))
-    }
-
     fn poll_unchecked(&mut self, context: &mut Context<'_>) -> Poll<Result<Bytes, Status>> {
-        while let Some(chunk) = ready!(poll_data(&mut self.body, context)) {
+        while !self.body.is_end_stream() {
+            let Poll::Ready(chunk) = self.body.poll_data(context) else {
+                self.permit.hold(self.decoder.pending_bytes())?;
+                return Poll::Pending;
+            };
+            let Some(chunk) = chunk else { break };
             let chunk = chunk.map_err(|error| Status::from_error(Box::new(error)))?;
             self.decoder.add(chunk, self.bytes_max)?;
-            if self.body.is_end_stream() {
-                break;
-            }
         }
         let message = std::mem::take(&mut self.decoder).finish(self.bytes_max)?;
         Poll::Ready(message.ok_or_else(|| Status::internal("Missing request message.")))

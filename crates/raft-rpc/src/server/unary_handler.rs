@@ -2,7 +2,7 @@
 //! it can wait and retry, yet still bypasses tonic's layers.
 
 use std::fmt;
-use std::future::{poll_fn, ready};
+use std::future::poll_fn;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
@@ -17,11 +17,10 @@ use tonic::Status;
 
 use super::Handler;
 use super::connection::{LargeResponse, respond_with, response_head, until_evicted};
-use super::fallback::{deadline_exceeded, expired, reject};
+use super::fallback::{expired, reject};
 use super::memory::ConnectionMemory;
-use super::unary::Unary;
 use crate::body::send;
-use crate::{ResponseBudget, frame};
+use crate::{Permit, ResponseBudget, frame};
 
 type ResponseFuture = BoxFuture<'static, Result<ResponseBody, Status>>;
 
@@ -29,7 +28,7 @@ type ResponseFuture = BoxFuture<'static, Result<ResponseBody, Status>>;
 #[doc(hidden)]
 pub struct UnaryHandler {
     pub(super) message_bytes_max: usize,
-    handler: Box<dyn FnOnce(Bytes, ResponseBudget) -> ResponseFuture + Send>,
+    handler: Box<dyn FnOnce(Bytes, Permit, ResponseBudget) -> ResponseFuture + Send>,
 }
 
 /// The length-prefixed messages of a response. Internal.
@@ -68,48 +67,30 @@ pub(super) fn read_timeout(bytes: usize) -> Duration {
 
 impl UnaryHandler {
     /// Creates a handler for a request of up to `message_bytes_max` bytes. `handler` receives the
-    /// message and the connection's response budget. Its future must complete by the caller's
-    /// deadline. It is dropped if the call is cancelled.
+    /// message, its permit and the connection's response budget. Its future must complete by the
+    /// caller's deadline. It is dropped if the call is cancelled.
     pub fn new<F>(
         message_bytes_max: usize,
-        handler: impl FnOnce(Bytes, ResponseBudget) -> F + Send + 'static,
+        handler: impl FnOnce(Bytes, Permit, ResponseBudget) -> F + Send + 'static,
     ) -> Self
     where
         F: Future<Output = Result<ResponseBody, Status>> + Send + 'static,
     {
-        let handler = |message, budget| Box::pin(handler(message, budget)) as ResponseFuture;
+        let handler =
+            |message, permit, budget| Box::pin(handler(message, permit, budget)) as ResponseFuture;
         Self { message_bytes_max, handler: Box::new(handler) }
     }
 
-    /// Starts a call whose headers have arrived.
+    /// Starts a call whose message has arrived.
     pub(super) fn serve(
         self,
-        context: &mut Context<'_>,
-        mut unary: Unary,
+        message: Bytes,
+        permit: Permit,
         respond: SendResponse<Bytes>,
         budget: ResponseBudget,
         deadline: Option<Instant>,
     ) -> PendingCall {
-        let handle = move |message| -> ResponseFuture {
-            match message {
-                Ok(_) if deadline.is_some_and(|deadline| deadline <= Instant::now()) => {
-                    Box::pin(ready(Err(deadline_exceeded())))
-                }
-                Ok(message) => (self.handler)(message, budget),
-                Err(status) => Box::pin(ready(Err(status))),
-            }
-        };
-        // The handler reserves memory on its first poll. Until then, a message stays compressed.
-        let message =
-            if unary.may_be_compressed() { Poll::Pending } else { unary.poll_message(context) };
-        let response = match message {
-            Poll::Ready(message) => handle(message),
-            Poll::Pending => Box::pin(async move {
-                let message = poll_fn(|context| unary.poll_message(context)).await;
-                drop(unary);
-                handle(message).await
-            }),
-        };
+        let response = (self.handler)(message, permit, budget);
         PendingCall { respond: Some(respond), response, deadline }
     }
 }

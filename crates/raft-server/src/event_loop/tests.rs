@@ -48,12 +48,8 @@ fn with_log(dir: &Path, bootstrap: Membership) -> (EventLoop<KvStore>, Wal) {
         raft_replica::open(&disk, &dir.join("data"), options, KvStore::default, clock.now());
     let Opened { replica, wal, .. } = opened.unwrap();
     let stages = Arc::new(WriteLatency::default());
-    let (_, channels) = Handle::new(
-        NodeView::from_node(replica.node()),
-        1 << 20,
-        &usize::MAX.into(),
-        Arc::clone(&stages),
-    );
+    let (_, channels) =
+        Handle::new(NodeView::from_node(replica.node()), 1 << 20, Arc::clone(&stages));
     let (_, peers) = mpsc::channel(1);
     let (_, completions) = mpsc::channel(1);
     let (_, peer_exits) = mpsc::channel(1);

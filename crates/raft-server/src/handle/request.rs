@@ -144,6 +144,8 @@ impl From<Rejection> for RequestError {
 }
 
 impl RequestError {
+    pub(crate) const OVERLOADED: Self = Self::Replica(Refused::Overloaded);
+
     /// The error for an operation that the replica has not completed when the node stops.
     pub(crate) fn if_lost(operation: &Operation) -> Self {
         match operation {

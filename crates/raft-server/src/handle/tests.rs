@@ -1,6 +1,6 @@
-//! Tests admission control and result ordering.
+//! Tests the queue limit and result ordering.
 
-use raft_replica::{Outcome, Owner, RequestKind};
+use raft_replica::{Outcome, Owner, Refused, RequestKind};
 
 use super::*;
 
@@ -15,48 +15,7 @@ fn handle() -> (Handle, LoopChannels) {
         has_lost_data: false,
         members_as_of: Index(1),
     };
-    Handle::new(view, 1 << 20, &usize::MAX.into(), Arc::default())
-}
-
-/// A command with this cost in bytes.
-fn command(cost: usize) -> RequestKind {
-    RequestKind::Command { session: None, command: vec![1; cost - REQUEST_OVERHEAD_BYTES].into() }
-}
-
-fn submit(handle: &Handle, kind: RequestKind) -> Result<Pending, RequestError> {
-    handle.send(Operation::write(kind, Owner::ANONYMOUS), OperationKind::Write)
-}
-
-fn is_rejected(request: &Result<Pending, RequestError>) -> bool {
-    matches!(request, Err(RequestError::Replica(Refused::Overloaded)))
-}
-
-/// Small requests are still accepted after large ones have completely exhausted their budget.
-#[test]
-fn large_requests_cannot_starve_small_ones() {
-    let (handle, _ends) = handle();
-    let large = command(1 << 20);
-    let mut in_flight = Vec::new();
-    while let Ok(request) = submit(&handle, large.clone()) {
-        in_flight.push(request);
-    }
-    assert_eq!(in_flight.len(), BYTES_MAX >> 20);
-    assert!(!handle.has_capacity_for(1, (1 << 20) - REQUEST_OVERHEAD_BYTES));
-    assert!(is_rejected(&submit(&handle, command(SMALL_REQUEST_BYTES_MAX + 1))));
-
-    let small = command(SMALL_REQUEST_BYTES_MAX);
-    let small_ones = SMALL_RESERVE_BYTES_MAX / SMALL_REQUEST_BYTES_MAX;
-    let more: Vec<_> = (0..small_ones).map(|_| submit(&handle, small.clone())).collect();
-    assert!(more.iter().all(Result::is_ok));
-    assert!(is_rejected(&submit(&handle, small.clone())));
-    assert!(!handle.has_capacity_for(1, 1));
-
-    // A completed request frees capacity only in the budget that it used.
-    drop(more);
-    assert!(handle.has_capacity_for(1, 1) && submit(&handle, small).is_ok());
-    assert!(is_rejected(&submit(&handle, large.clone())));
-    in_flight.pop();
-    assert!(submit(&handle, large).is_ok());
+    Handle::new(view, 1 << 20, Arc::default())
 }
 
 fn results_of_writes() -> StreamResults {
@@ -64,13 +23,13 @@ fn results_of_writes() -> StreamResults {
 }
 
 /// Submits a stream batch of `count` small writes.
-fn submit_batch(handle: &Handle, results: &StreamResults, count: usize) -> bool {
+fn submit_batch(handle: &Handle, results: &StreamResults, count: usize) {
     let writes = (0..count).map(|_| Write {
         client: Owner::ANONYMOUS,
-        kind: command(300),
+        kind: RequestKind::OpenSession,
         delay_max: DELAY_MAX_DEFAULT,
     });
-    handle.submit(Ok(Operation::Propose(writes.collect())), results.batch(count), 1).is_some()
+    handle.submit(Ok(Operation::Propose(writes.collect())), results.batch(count), 1);
 }
 
 fn taken(results: &StreamResults) -> Vec<RequestResult> {
@@ -87,10 +46,13 @@ fn applied(result: Bytes) -> Outcome {
 fn queue_limit_counts_each_write_in_a_batch() {
     let (handle, mut channels) = handle();
     let results = results_of_writes();
-    assert!((0..REQUESTS_MAX / 128).all(|_| submit_batch(&handle, &results, 128)));
-    assert!(!handle.has_capacity_for(1, 1) && !submit_batch(&handle, &results, 1));
+    (0..REQUESTS_MAX / 128).for_each(|_| submit_batch(&handle, &results, 128));
+    assert!(!handle.has_capacity_for(1) && taken(&results).is_empty());
+    let other = results_of_writes();
+    submit_batch(&handle, &other, 1);
+    assert_eq!(taken(&other), [Err(RequestError::OVERLOADED)]);
     drop(channels.requests.try_recv().unwrap());
-    assert!(handle.has_capacity_for(128, 128) && !handle.has_capacity_for(129, 129));
+    assert!(handle.has_capacity_for(128) && !handle.has_capacity_for(129));
 }
 
 /// The replica rejects a write immediately, before it has applied the preceding ones.

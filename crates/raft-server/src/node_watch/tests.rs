@@ -21,7 +21,7 @@ fn leader() -> (Handle, LoopChannels) {
         removed: false,
         members_as_of: Index(1),
     };
-    Handle::new(view, 1 << 20, &usize::MAX.into(), Arc::default())
+    Handle::new(view, 1 << 20, Arc::default())
 }
 
 #[test]

@@ -56,6 +56,10 @@ impl Calls {
             Decision::Deny(denial) => Admission::Refused(self.status_of(denial, &call)),
             Decision::CatchUp(_) => {
                 let etcd = etcd.expect("without users, the gate decides immediately").clone();
+                // The call's message is read later, under the call's own permit.
+                let Ok(permit) = self.connection.context.node.requests.admit(0) else {
+                    return Admission::Refused(etcd.overloaded(path));
+                };
                 let lacks_leader = etcd.lacks_leader(headers);
                 let received_at = Instant::now();
                 let deadline = self.admission_deadline(&call, headers);
@@ -72,6 +76,7 @@ impl Calls {
                         admitted = admission => admitted,
                         error = lacks_leader => Err(error.into()),
                     }?;
+                    drop(permit);
                     Ok(Self { admission_delay: received_at.elapsed(), ..admitted })
                 }))
             }

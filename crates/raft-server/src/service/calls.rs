@@ -1,6 +1,7 @@
 //! The fast path for the most frequent client calls. It bypasses tonic's server, and produces the
 //! same responses at half the cost.
 
+use std::fmt::Display;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -14,8 +15,8 @@ use raft_replica::{Owner, Refused, RequestKind};
 use raft_rpc::StreamHandler;
 use raft_rpc::server::{
     Admission, ConnectionThread, Handler, HttpHandler, MessageCheck, Responder, UnaryHandler,
+    UnaryRoute,
 };
-use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
@@ -80,8 +81,7 @@ pub(crate) enum Method {
 impl Handler for Calls {
     type Method = Method;
     type Ended = ReplyMessage;
-    /// The request's memory permit, or `None` if the call has already completed.
-    type Held = Option<OwnedSemaphorePermit>;
+    type Held = ();
 
     fn talker(&self, path: &str) -> Option<StreamHandler> {
         match path {
@@ -102,6 +102,18 @@ impl Handler for Calls {
             &self.identity,
             self.admission_delay,
         )
+    }
+
+    fn unary_route(&self, path: &str) -> Option<UnaryRoute> {
+        self.connection.unary_route(path)
+    }
+
+    fn overloaded(&self, path: &str) -> Result<Bytes, Status> {
+        self.connection.overloaded(path)
+    }
+
+    fn on_close(&self, reason: &dyn Display) {
+        self.connection.context.node.log_closed_connection(&self.connection.remote, reason);
     }
 
     fn http_handler(&self) -> Option<HttpHandler> {
@@ -183,7 +195,7 @@ impl Handler for Calls {
         method: Method,
         message: Bytes,
         responder: Responder<ReplyMessage>,
-    ) -> Result<Self::Held, Status> {
+    ) -> Result<(), Status> {
         submit(
             &self.connection.context,
             &self.owner(),
@@ -276,7 +288,7 @@ pub(super) fn submit(
     method: Method,
     message: Bytes,
     responder: Responder<ReplyMessage>,
-) -> Result<Option<OwnedSemaphorePermit>, Status> {
+) -> Result<(), Status> {
     let operation = match method {
         Method::Propose => {
             let request =
@@ -298,14 +310,12 @@ pub(super) fn submit(
                 .map(|Read(query)| Operation::query(query, consistency))
         }
     };
-    Ok(match operation {
+    match operation {
         Ok(operation) => context.handle.call(operation, responder),
         Err(RequestError::Denied(reason, message)) => return Err(denial_status(reason, message)),
-        Err(error) => {
-            responder.tell(ReplyMessage { result: Err(error), applied: None });
-            None
-        }
-    })
+        Err(error) => responder.tell(ReplyMessage { result: Err(error), applied: None }),
+    }
+    Ok(())
 }
 
 /// Encodes the response to a call submitted by [`submit`].

@@ -20,7 +20,7 @@ impl Management {
     pub(crate) fn memory(&self) -> pb::GetMemoryResponse {
         let budget = &self.context.node.budget;
         let [state_bytes, log_bytes, snapshot_bytes] = budget.usage();
-        let request_bytes = self.context.handle.inflight_bytes();
+        let request_bytes = self.context.node.requests.held();
         pb::GetMemoryResponse {
             process_bytes: available::resident(),
             state_bytes,

@@ -102,7 +102,7 @@ fn settings(context: &ServiceContext, token_key: SigningKey) -> Settings {
         progress_interval: config.etcd.progress_interval,
         election_timeout: config.raft.election_timeout.min(),
         auto_compaction: config.etcd.retention,
-        call_bytes_max: context.handle.bytes_max(),
+        login_bytes_max: context.node.requests.max().map(|bytes| bytes / 2),
         stream_bytes_max: budget.buffer_limit().map(|bytes| bytes / 2),
         response_bytes_max: budget.buffer_limit().map(|bytes| RESPONSE_BYTES_MAX.min(2 * bytes)),
         bcrypt_cost: config.auth.bcrypt_cost,

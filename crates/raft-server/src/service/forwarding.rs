@@ -7,9 +7,6 @@
 //! its outcome is known or its deadline expires. All attempts of a write carry the same session and
 //! sequence number, so it is applied once, however many of them reach a leader. No attempt starts
 //! after [`WriteDeadline::send`].
-//!
-//! Each request first reserves memory, and is rejected immediately if none is available. If a busy
-//! leader delays or rejects the request, it keeps its reservation and waits.
 
 mod attempt;
 mod error;
@@ -32,8 +29,7 @@ use raft_api::reason::Reason;
 use raft_core::{Index, NodeId, Term};
 use raft_etcd::WriteDeadline;
 use raft_replica::{Consistency, Outcome, Owner, Refused, RequestKind};
-use raft_rpc::{LimitedSemaphore, Reservation, ResponseBudget};
-use tokio::sync::OwnedSemaphorePermit;
+use raft_rpc::{Reservation, ResponseBudget};
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
 
@@ -44,7 +40,7 @@ use super::leader_channel::LeaderChannel;
 use super::owners::INTERNAL_OWNER;
 use super::session_pool::SessionPool;
 use super::{ServiceContext, command, unexpected_outcome};
-use crate::handle::{NodeView, RequestError, SMALL_REQUEST_BYTES_MAX, Write};
+use crate::handle::{NodeView, RequestError, Write};
 
 /// The grace period for requests during shutdown.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(300);
@@ -57,9 +53,6 @@ const FULL_DISK_TIMEOUT: Duration = Duration::from_secs(2);
 const BACKOFF_MIN: Duration = Duration::from_millis(5);
 const BACKOFF_MAX: Duration = Duration::from_millis(100);
 
-/// The memory overhead per request, on top of its payload.
-const REQUEST_OVERHEAD_BYTES: usize = 1 << 10;
-
 /// Serves requests on this node or on the leader.
 #[derive(Debug)]
 pub(crate) struct Forwarder {
@@ -69,8 +62,6 @@ pub(crate) struct Forwarder {
     /// Concurrent writes need only one new session. They share this future, so one write's deadline
     /// does not cancel it for the others.
     pending_session: Mutex<Option<WeakShared<OpenSessionFuture>>>,
-    /// The memory budget for in-flight requests.
-    budget: LimitedSemaphore,
     pub(super) message_bytes_max: usize,
     stop: CancellationToken,
     /// When shutdown started.
@@ -106,13 +97,11 @@ impl Forwarder {
         message_bytes_max: usize,
         stop: CancellationToken,
     ) -> Self {
-        let budget = LimitedSemaphore::new(context.handle.bytes_max());
         Self {
             context,
             leader: LeaderChannel::default(),
             sessions: SessionPool::default(),
             pending_session: Mutex::default(),
-            budget,
             message_bytes_max,
             stop,
             stopping_since: OnceLock::new(),
@@ -128,11 +117,7 @@ impl Forwarder {
         deadline: WriteDeadline,
     ) -> Result<ServedRequest, ForwardError> {
         let bytes = command.len();
-        let max = self.context.handle.command_bytes_max();
-        if max < bytes {
-            return Err(self.rejection(RequestError::TooLarge { bytes, max }));
-        }
-        let _permit = self.reserve_memory(bytes)?;
+        self.context.handle.check_size(bytes).map_err(|error| self.rejection(error))?;
         if let Some(session) = session {
             return Box::pin(self.execute(&Task::Write { command, session, client }, deadline))
                 .await;
@@ -167,7 +152,6 @@ impl Forwarder {
         deadline: Instant,
         budget: Option<ResponseBudget>,
     ) -> Result<(ServedRequest, Option<Reservation>), ForwardError> {
-        let _permit = self.reserve_memory(query.len())?;
         let task = Task::Read { query, consistency };
         let mut reservation: Option<Reservation> = None;
         loop {
@@ -209,21 +193,6 @@ impl Forwarder {
     pub(super) fn slow_consumer_error(&self) -> ForwardError {
         let message = "the client has not read its earlier responses".to_owned();
         self.failure(pb::Refusal::Overloaded, message)
-    }
-
-    /// Reserves memory for a request. Part of the budget is available only to small requests.
-    fn reserve_memory(&self, bytes: usize) -> Result<OwnedSemaphorePermit, ForwardError> {
-        let budget = self.budget.current();
-        let remaining = budget.available_permits().saturating_sub(bytes);
-        let fits =
-            bytes <= SMALL_REQUEST_BYTES_MAX || self.context.handle.small_bytes_max() <= remaining;
-        if fits
-            && let Ok(cost) = u32::try_from(bytes.saturating_add(REQUEST_OVERHEAD_BYTES))
-            && let Ok(permit) = Arc::clone(budget).try_acquire_many_owned(cost)
-        {
-            return Ok(permit);
-        }
-        Err(self.rejection(RequestError::Replica(Refused::Overloaded)))
     }
 
     /// Retries the request until the outcome is known or the deadline expires.
@@ -364,7 +333,7 @@ impl Forwarder {
         }
     }
 
-    fn rejection(&self, error: RequestError) -> ForwardError {
+    pub(super) fn rejection(&self, error: RequestError) -> ForwardError {
         let maybe_applied = error == RequestError::Replica(Refused::OutcomeUnknown);
         let (header, reason) = self.context.error_header_with_reason(error);
         ForwardError { header, reason, maybe_applied }

@@ -4,14 +4,15 @@
 //! as their counterparts on the client port. The paths differ so that a client on the wrong port
 //! still receives a helpful error.
 
+use std::fmt::Display;
+
 use bytes::{Bytes, BytesMut};
 use prost::Message as _;
 use raft_api::pb;
 use raft_etcd::{Backend, LeaderQuery, time_limit};
 use raft_replica::{Outcome, Owner};
-use raft_rpc::StreamHandler;
 use raft_rpc::server::{Handler, Responder, ResponseBody, UnaryHandler};
-use tokio::sync::OwnedSemaphorePermit;
+use raft_rpc::{Overloaded, Permit, StreamHandler};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
@@ -21,7 +22,7 @@ use super::calls::{self, Method};
 use super::owners::INTERNAL_OWNER;
 use super::request_stream::RequestStream;
 use super::{ServiceContext, members};
-use crate::handle::{ReplyMessage, Write};
+use crate::handle::{ReplyMessage, RequestError, Write};
 use crate::transport::inbound::Inbound;
 use crate::transport::security::Remote;
 
@@ -65,7 +66,7 @@ impl Handler for PeerService {
     type Method = ForwardMethod;
     type Ended = ReplyMessage;
     /// The request's memory permit, or `None` if the call has already completed.
-    type Held = Option<OwnedSemaphorePermit>;
+    type Held = Option<Permit>;
 
     fn talker(&self, path: &str) -> Option<StreamHandler> {
         if path == PROPOSE_STREAM {
@@ -104,7 +105,7 @@ impl Handler for PeerService {
         }
         let etcd = self.etcd.clone()?;
         let deadline = Instant::now() + time_limit(headers);
-        Some(UnaryHandler::new(QUERY_BYTES_MAX, async move |message, _budget| {
+        Some(UnaryHandler::new(QUERY_BYTES_MAX, async move |message, _permit, _budget| {
             let query = LeaderQuery::decode(message)
                 .map_err(|error| Status::internal(error.to_string()))?;
             let response = etcd.answer_as_leader(query, deadline).await?;
@@ -125,6 +126,10 @@ impl Handler for PeerService {
         }
     }
 
+    fn on_close(&self, reason: &dyn Display) {
+        self.context.node.log_closed_connection(&self.remote, reason);
+    }
+
     fn method(&self, path: &str) -> Option<ForwardMethod> {
         match path {
             PROPOSE => Some(ForwardMethod::Write(Method::Propose)),
@@ -140,10 +145,17 @@ impl Handler for PeerService {
         message: Bytes,
         responder: Responder<ReplyMessage>,
     ) -> Result<Self::Held, Status> {
-        if let ForwardMethod::Write(method) = method {
-            return calls::submit(&self.context, &self.sender(), None, method, message, responder);
-        }
-        responder.tell(ReplyMessage { result: Ok(Outcome::Done), applied: None });
+        let result = match method {
+            ForwardMethod::Write(method) => match self.context.node.requests.admit(message.len()) {
+                Ok(permit) => {
+                    calls::submit(&self.context, &self.sender(), None, method, message, responder)?;
+                    return Ok(Some(permit));
+                }
+                Err(Overloaded) => Err(RequestError::OVERLOADED),
+            },
+            ForwardMethod::GetIdentity => Ok(Outcome::Done),
+        };
+        responder.tell(ReplyMessage { result, applied: None });
         Ok(None)
     }
 

@@ -19,9 +19,9 @@ use raft_api::reason::{ProposeAnswer, Reason};
 use raft_core::Index;
 use raft_etcd::{Backend, TokenHash};
 use raft_kv::auth::Identity;
+use raft_replica::driver::REQUEST_OVERHEAD_BYTES;
 use raft_replica::{Outcome, Owner, Refused};
-use raft_rpc::{BidiStream, Disconnected};
-use tokio::sync::OwnedSemaphorePermit;
+use raft_rpc::{BidiStream, Disconnected, Permit};
 use tonic::{Code, Status};
 
 pub(super) use self::kinds::{Read, StreamedRequest};
@@ -70,7 +70,7 @@ pub(super) struct RequestStream<R> {
     /// The number of submitted requests that are awaiting a response.
     in_flight: usize,
     /// The pending request count and memory permit of each in-flight batch.
-    batches: VecDeque<(usize, Option<OwnedSemaphorePermit>)>,
+    batches: VecDeque<(usize, Option<Permit>)>,
     results: StreamResults,
     /// Results that are ready to send, in order.
     unsent: VecDeque<ReplyMessage>,
@@ -116,7 +116,12 @@ impl<R: StreamedRequest> RequestStream<R> {
 
     /// Serves the stream until it ends.
     pub(super) async fn serve(mut self) {
-        if let Ok(result) = poll_fn(|context| self.poll(context)).await {
+        let serving = poll_fn(|context| {
+            let polled = self.poll(context);
+            self.stream.buffer_unread(context);
+            polled
+        });
+        if let Ok(result) = serving.await {
             self.stream.finish(result).await;
         }
     }
@@ -233,17 +238,28 @@ impl<R: StreamedRequest> RequestStream<R> {
                 request.as_ref().is_ok_and(|request| request.bytes() <= SMALL_REQUEST_BYTES_MAX)
             };
             let count = self.received.iter().take_while(is_small).count().max(1);
-            let bytes = self.received.range(..count).flatten().map(R::bytes).sum();
+            let bytes: usize = self.received.range(..count).flatten().map(R::bytes).sum();
+            let memory = bytes + count * REQUEST_OVERHEAD_BYTES;
+            let are_small = count > 1 || bytes <= SMALL_REQUEST_BYTES_MAX;
+            let ServiceContext { handle, node } = &self.context;
             // Earlier requests on this stream free capacity and wake this task when they complete.
-            if self.in_flight != 0 && !self.context.handle.has_capacity_for(count, bytes) {
+            if self.in_flight != 0
+                && !(handle.has_capacity_for(count)
+                    && node.requests.has_capacity(memory, are_small))
+            {
                 return;
             }
             if let Some((etcd, token)) = &self.token {
                 etcd.tokens().prolong(Some(token));
             }
+            self.stream.release_message();
+            let permit = node.requests.acquire(memory, are_small).ok();
             let batch = self.received.drain(..count).collect::<Result<_, _>>().map(R::operation);
-            let memory = self.context.handle.submit(batch, self.results.batch(count), self.id);
-            self.batches.push_back((count, memory));
+            let batch = batch.and_then(|batch| {
+                permit.is_some().then_some(batch).ok_or(RequestError::OVERLOADED)
+            });
+            handle.submit(batch, self.results.batch(count), self.id);
+            self.batches.push_back((count, permit));
             self.in_flight += count;
         }
     }

@@ -40,9 +40,11 @@ use crate::transport::{H2_FRAME_BYTES_MAX, KEEPALIVE, STREAM_WINDOW, inflight_by
 /// slightly oversized command produces a specific error.
 const CLIENT_MESSAGE_MIN: usize = 16 << 20;
 
-/// The default memory budget per port for partially received messages. A call is rejected if its
-/// next chunk would exceed it.
+/// The maximum memory budget per port for unread responses, and for peers' partial messages.
 const UNFINISHED_BYTES_MAX: usize = 256 << 20;
+
+/// The size limit for a reflection request, which contains a name.
+const REFLECTION_MESSAGE_MAX: usize = 16 << 10;
 
 /// The flow-control window for client connections on a low-memory node.
 const WINDOW_MIN: u32 = 1 << 20;
@@ -98,6 +100,7 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
     let message_max = message_max(&context);
     let command_max = context.handle.command_bytes_max();
     let memory = context.node.budget.buffer_limit();
+    let requests = context.node.requests.clone();
     let settings = &context.node.config.etcd;
     let keepalive =
         KeepAlive { interval: settings.keepalive_interval, patience: settings.keepalive_timeout };
@@ -125,6 +128,7 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
         incoming,
         calls,
         routes,
+        requests,
         options,
         stop.cancelled(),
         renewals,
@@ -165,8 +169,11 @@ fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
     /// Enables compression and sets the message size limit for a service.
     macro_rules! limited {
         ($service:expr) => {
+            limited!($service, message_max)
+        };
+        ($service:expr, $request_max:expr) => {
             $service
-                .max_decoding_message_size(message_max)
+                .max_decoding_message_size($request_max)
                 .max_encoding_message_size(message_max)
                 .accept_compressed(CompressionEncoding::Gzip)
                 .send_compressed(CompressionEncoding::Gzip)
@@ -214,10 +221,14 @@ fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
         names.iter().fold(reflection, |reflection, name| reflection.with_service_name(*name))
     };
     let v1 = reflection();
-    routes.add_service(LazyService::new(move || limited!(v1.build_v1().expect(COMPILED))));
+    routes.add_service(LazyService::new(move || {
+        limited!(v1.build_v1().expect(COMPILED), REFLECTION_MESSAGE_MAX)
+    }));
     // Many tools only support the reflection service's older name.
     let alpha = reflection();
-    routes.add_service(LazyService::new(move || limited!(alpha.build_v1alpha().expect(COMPILED))));
+    routes.add_service(LazyService::new(move || {
+        limited!(alpha.build_v1alpha().expect(COMPILED), REFLECTION_MESSAGE_MAX)
+    }));
     routes.routes().prepare()
 }
 

@@ -18,19 +18,21 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use super::disk_threads::DiskThreads;
+use super::disk_threads::{DiskThreads, Queues};
 use super::preflight::token_key;
 use super::{ServerBuilder, rejoin_commands};
 use crate::error::ServerError;
 use crate::event_loop::{Counters, EventLoop, Inbox, Outputs, Requests};
 use crate::handle::{Handle, NodeView};
 use crate::latency::WriteLatency;
+use crate::logging::throttle::LogThrottle;
 use crate::memory::budget::MemoryBudget;
 use crate::monitor::http::HealthQueue;
 use crate::monitor::metrics::Instruments;
 use crate::process::clock::Clock;
 use crate::service::backup::BackupSender;
 use crate::service::lifecycle::Lifecycle;
+use crate::service::overload::request_budget;
 use crate::service::pages::PageQueries;
 use crate::service::routes::{self, ClientServices};
 use crate::service::{ForwardingLink, NodeInfo, ServiceContext, Services};
@@ -121,25 +123,13 @@ impl Running {
         let stages = Arc::new(WriteLatency::default());
         let disk = DiskThreads::start(wal, lock, snapshots, &stages, options, &node)?;
         let view = NodeView::from_node(replica.node());
-        let (handle, channels) =
-            Handle::new(view, command_bytes_max, &budget.buffer_limit(), Arc::clone(&stages));
+        let (handle, channels) = Handle::new(view, command_bytes_max, Arc::clone(&stages));
         let inbox = Inbox {
             channels,
             peers: batches,
             completions: disk.completions,
             peer_exits,
             health_queries: health_queries.receiver,
-        };
-        let outputs = Outputs {
-            requests: Requests::default(),
-            peers: peers.clone(),
-            jobs: Arc::clone(&disk.queues.log),
-            snapshots: Arc::clone(&disk.queues.snapshots),
-            snapshot_worker: Arc::clone(&disk.snapshot_worker),
-            budget: Arc::clone(&budget),
-            address_book: Arc::clone(&address_book),
-            identity: Arc::clone(&identity),
-            stages: Arc::clone(&stages),
         };
         let counters = Arc::new(Counters::default());
         let rejoin = rejoin_commands(config, &node);
@@ -157,6 +147,8 @@ impl Running {
             stats: disk.stats,
             snapshot_worker: disk.snapshot_worker,
             stages,
+            requests: request_budget(&budget, config),
+            closed_connections: LogThrottle::default(),
             budget,
             services: Services::for_state_machine::<S>(),
             security,
@@ -165,6 +157,7 @@ impl Running {
             forwarding: ForwardingLink::default(),
             health_queries: health_queries.sender,
         };
+        let outputs = outputs(&info, &peers, &disk.queues);
         let context = ServiceContext { handle, node: Arc::new(info) };
         let services = ClientServices::start(&context, token_key(config)?, stop_serving.clone())
             .map_err(ServerError::Thread)?;
@@ -293,6 +286,20 @@ async fn serve_clients(
             drained.cancel();
             serving.await;
         }
+    }
+}
+
+fn outputs<S: StateMachine>(node: &NodeInfo, peers: &Peers, queues: &Queues<S>) -> Outputs<S> {
+    Outputs {
+        requests: Requests::default(),
+        peers: peers.clone(),
+        jobs: Arc::clone(&queues.log),
+        snapshots: Arc::clone(&queues.snapshots),
+        snapshot_worker: Arc::clone(&node.snapshot_worker),
+        budget: Arc::clone(&node.budget),
+        address_book: Arc::clone(&node.address_book),
+        identity: Arc::clone(&node.identity),
+        stages: Arc::clone(&node.stages),
     }
 }
 

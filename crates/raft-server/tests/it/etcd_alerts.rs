@@ -144,14 +144,10 @@ async fn abandoned_grpc_stream_counts_as_cancelled() {
 async fn call_abandoned_before_its_response_counts_as_cancelled() {
     let cluster = started().await;
     let name = framed(&LOCK.to_owned());
-    for (path, request, is_complete) in [
-        ("v3lockpb.Lock/Lock", name.slice(..3), false),
-        ("v3lockpb.Lock/Lock", name.clone(), true),
-        ("v3electionpb.Election/Campaign", name.clone(), true),
-    ] {
+    for path in ["v3lockpb.Lock/Lock", "v3electionpb.Election/Campaign"] {
         for departure in DEPARTURES {
             let mut call = Call::start(&cluster, path).await;
-            call.requests.send_data(request.clone(), is_complete).unwrap();
+            call.requests.send_data(name.clone(), true).unwrap();
             assert_cancelled(&cluster, path, call, departure).await;
         }
     }

@@ -54,6 +54,7 @@ mod recover;
 mod rejoin;
 #[path = "generated/released.rs"]
 mod released;
+mod request_budget;
 mod requests;
 mod rolling_update;
 mod scrape;

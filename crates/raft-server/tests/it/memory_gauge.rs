@@ -2,6 +2,7 @@
 //! stay within twice `storage.memory`, and return freed memory after a peak.
 
 use bytes::{BufMut as _, Bytes};
+use futures_util::future::join_all;
 use raft_api::etcd::kv_client::KvClient;
 use raft_api::etcd::maintenance_client::MaintenanceClient;
 use raft_api::etcd::request_op::Request as Op;
@@ -40,27 +41,33 @@ fn assert_within_limit(cluster: &Cluster) {
     assert!(peak <= 128 << 20, "{} MiB", peak >> 20);
 }
 
-/// Each call sends all but the last byte of a 1 MiB message, which tonic buffers.
+/// No budget covers tonic's buffer for a reflection stream. Each stream stalls just before the end
+/// of a 16 KiB message.
 #[tokio::test]
 async fn node_closes_connections_that_fill_its_memory() {
+    const PATH: &str = "http://node:1/grpc.reflection.v1.ServerReflection/ServerReflectionInfo";
     let cluster = started().await;
-    let socket = TcpStream::connect(cluster.client_address(1)).await.unwrap();
-    let (mut requests, connection) = h2::client::handshake(socket).await.unwrap();
     let mut body = vec![0];
-    body.put_u32(1 << 20);
-    body.put_bytes(0, (1 << 20) - 1);
+    body.put_u32(16 << 10);
+    body.put_bytes(0, (16 << 10) - 1);
     let body = Bytes::from(body);
     let mut calls = Vec::new();
-    for _ in 0..300 {
-        let request = Request::post("http://node:1/etcdserverpb.Lease/LeaseGrant");
-        let request = request.version(Version::HTTP_2).header("content-type", "application/grpc");
-        requests = requests.ready().await.unwrap();
-        let (response, mut stream) =
-            requests.send_request(request.body(()).unwrap(), false).unwrap();
-        stream.send_data(body.clone(), false).unwrap();
-        calls.push((response, stream));
+    let mut connections = Vec::new();
+    for _ in 0..3 {
+        let socket = TcpStream::connect(cluster.client_address(1)).await.unwrap();
+        let mut builder = h2::client::Builder::new();
+        let handshake = builder.initial_max_send_streams(4000).handshake(socket);
+        let (mut requests, connection) = handshake.await.unwrap();
+        for _ in 0..4000 {
+            let request = Request::post(PATH).version(Version::HTTP_2);
+            let request = request.header("content-type", "application/grpc").body(()).unwrap();
+            let (response, mut stream) = requests.send_request(request, false).unwrap();
+            stream.send_data(body.clone(), false).unwrap();
+            calls.push((response, stream));
+        }
+        connections.push(connection);
     }
-    drop(timeout(TIME_LIMIT, connection).await.expect("the node closes the connection"));
+    timeout(TIME_LIMIT, join_all(connections)).await.expect("the node closes the connections");
     assert_within_limit(&cluster);
     cluster.put("later", b"").await;
 }

@@ -5,7 +5,7 @@ mod changes;
 mod clients;
 mod decisions;
 mod restarts;
-mod routes;
+pub(crate) mod routes;
 mod streams;
 
 use std::fs;

@@ -8,7 +8,6 @@ use futures_util::stream::FuturesUnordered;
 
 use super::cache::GUESSES_MAX;
 use super::*;
-use crate::kv::CALL_BYTES;
 
 type Login<'a> = BoxFuture<'a, Result<bool, NodeError>>;
 
@@ -60,7 +59,7 @@ async fn identical_logins_share_a_check_that_outlives_the_first() {
 
 #[tokio::test]
 async fn check_without_logins_is_dropped_and_frees_its_memory() {
-    let users = Users::new(3 * CALL_BYTES);
+    let users = Users::new(2 * CALL_BYTES);
     let busy = users.passwords.worker.next_permit().await;
     let logins = [users.waiting("app", "pw"), users.waiting("app", "old")];
     assert_eq!(users.log_in("app", "pw").await, Err(NodeError::Overloaded));

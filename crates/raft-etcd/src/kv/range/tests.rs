@@ -51,10 +51,19 @@ fn expected(fixture: &Fixture, range: &RangeRequest) -> RangeResponse {
 
 async fn open(fixture: &Fixture, method: KvMethod, range: RangeRequest) -> Result<Body, Status> {
     let call = fixture.backend.kv_call(method, &HeaderMap::new(), &Identity::Node, Duration::ZERO);
-    Ok(match call.serve(range.encode_to_vec().into(), ResponseBudget::shared(1 << 20)).await? {
-        ResponseBody::Message(message) => stream::iter([Ok(message)]).boxed(),
-        ResponseBody::Chunks(chunks) => chunks,
-    })
+    Ok(
+        match call
+            .serve(
+                range.encode_to_vec().into(),
+                raft_rpc::Permit::default(),
+                ResponseBudget::shared(1 << 20),
+            )
+            .await?
+        {
+            ResponseBody::Message(message) => stream::iter([Ok(message)]).boxed(),
+            ResponseBody::Chunks(chunks) => chunks,
+        },
+    )
 }
 
 async fn read<M: Message + Default>(body: Body) -> Result<Vec<M>, Status> {

@@ -1,24 +1,51 @@
 //! Request admission and dispatch.
 
-use std::future::{poll_fn, ready};
+use std::convert::Infallible;
+use std::future::poll_fn;
 use std::task::{Context, Poll};
 use std::time::Instant;
 
-use bytes::Bytes;
-use futures_util::FutureExt as _;
+use bytes::{Bytes, BytesMut};
+use futures_util::{FutureExt as _, stream};
 use h2::RecvStream;
 use h2::server::SendResponse;
-use http::{HeaderMap, Request};
+use http::Request;
+use http::request::Parts;
+use http_body::Frame;
+use http_body_util::StreamBody;
 use tokio::io::{AsyncRead, AsyncWrite};
+use tonic::Status;
+use tonic::body::Body;
 
-use super::{Connection, DRAIN_TIMEOUT, ReceivedCall, Step, response_head};
+use super::{Connection, DRAIN_TIMEOUT, ReceivedCall, Step, respond_with, response_head};
 use crate::body::Incoming;
+use crate::frame::{self, UnaryDecoder};
 use crate::server::encoding::Encoding;
-use crate::server::fallback::{self, reject, rejection_if_not_grpc, unknown_encoding};
+use crate::server::fallback::{
+    self, deadline_exceeded, reject, rejection_if_not_grpc, unknown_encoding,
+};
 use crate::server::unary::{Unary, is_ours};
-use crate::server::{Admission, Handler, MessageCheck};
+use crate::server::{Admission, Handler, UnaryHandler, UnaryRoute, shared_body};
 use crate::stream::{BidiStream, Caller, StreamHandler};
-use crate::timeout_of;
+use crate::{Overloaded, Permit, Received, timeout_of};
+
+/// A unary call whose message is arriving.
+pub(super) struct Upload<D: Handler> {
+    head: Parts,
+    unary: Unary,
+    target: Target<D::Method>,
+    /// See [`ReceivedCall::handler`].
+    handler: Option<D>,
+    respond: SendResponse<Bytes>,
+    deadline: Option<Instant>,
+}
+
+/// The code that serves a unary call.
+enum Target<M> {
+    Handler(UnaryHandler),
+    Method(M),
+    Routes(UnaryRoute),
+}
 
 impl<T, D> Connection<T, D>
 where
@@ -48,6 +75,7 @@ where
             return;
         }
 
+        let mut request = request.map(Incoming::new);
         let timeout = timeout_of(request.headers());
         let deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
         match self.handler.admit(request.uri().path(), request.headers()) {
@@ -57,10 +85,14 @@ where
             }
             Admission::Refused(status) => reject(respond, status),
             Admission::Later(admitting) => self.deferred.push(Box::pin(async move {
+                let reset = poll_fn(|context| {
+                    _ = request.body_mut().poll_buffer(context);
+                    respond.poll_reset(context)
+                });
                 let admitted = tokio::select! {
                     biased;
                     admitted = admitting => admitted,
-                    _reset = poll_fn(|context| respond.poll_reset(context)) => return None,
+                    _reset = reset => return None,
                 };
                 match admitted {
                     Ok(call_handler) => {
@@ -85,106 +117,142 @@ where
         &mut self,
         context: &mut Context<'_>,
         call_handler: Option<D>,
-        mut request: Request<RecvStream>,
+        request: Request<Incoming>,
         respond: SendResponse<Bytes>,
         deadline: Option<Instant>,
     ) {
         let active_handler = call_handler.as_ref().unwrap_or(&self.handler);
-        let path = request.uri().path();
+        let (mut head, body) = request.into_parts();
+        let (path, headers) = (head.uri.path(), &head.headers);
         if let Err(status) = active_handler.permit(path) {
             reject(respond, status);
             return;
         }
         let check = active_handler.message_check(path);
-        let headers = request.headers();
         let encoding = Encoding::from_headers(headers);
-        if encoding == Encoding::Other && check.is_some() {
+        let can_decode = encoding != Encoding::Other;
+        let is_ours = is_ours(headers);
+        if can_decode && let Some(handler) = active_handler.talker(path) {
+            let caller = Caller { decompress: encoding.decompress(), is_ours, check };
+            self.start_stream(handler, body, respond, caller, deadline);
+            return;
+        }
+
+        let is_method = |_: &D::Method| can_decode && !active_handler.leaves_to_routes(headers);
+        let target = if let Some(handler) = active_handler.unary_handler(path, headers) {
+            Target::Handler(handler)
+        } else if let Some(method) = active_handler.method(path).filter(is_method) {
+            Target::Method(method)
+        } else {
+            let route = active_handler.unary_route(path);
+            active_handler.describe(&mut head.extensions);
+            head.extensions.insert(Received(Instant::now()));
+            if route.is_none() && check.is_none() {
+                self.route_stream(head, body, respond, deadline);
+                return;
+            }
+            Target::Routes(route.unwrap_or_default())
+        };
+        if !can_decode {
             reject(respond, unknown_encoding());
             return;
         }
 
-        if encoding != Encoding::Other
-            && let Some(handler) = active_handler.talker(path)
-        {
-            let caller =
-                Caller { decompress: encoding.decompress(), is_ours: is_ours(headers), check };
-            self.start_stream(handler, request, respond, caller, deadline);
-            return;
-        }
-
-        if let Some(handler) = active_handler.unary_handler(path, headers) {
-            if encoding == Encoding::Other {
-                reject(respond, unknown_encoding());
-                return;
-            }
-            let (head, body) = request.into_parts();
-            let bytes_max = handler.message_bytes_max;
-            let unary =
-                Unary::new(&head.headers, body, bytes_max, self.memory.requests.share(), check);
-            let budget = self.memory.responses.clone();
-            self.in_flight.push(handler.serve(context, unary, respond, budget, deadline));
-            return;
-        }
-
-        let method = match active_handler.method(path) {
-            Some(method)
-                if !active_handler.leaves_to_routes(headers) && encoding != Encoding::Other =>
-            {
-                method
-            }
-            _ => {
-                active_handler.describe(request.extensions_mut());
-                self.route(request, respond, check, deadline);
-                return;
-            }
+        let (bytes_max, expects_tonic_code) = match &target {
+            Target::Handler(handler) => (handler.message_bytes_max, is_ours),
+            Target::Method(_) => (self.message_bytes_max, is_ours),
+            Target::Routes(route) => (route.bytes_max.unwrap_or(self.message_bytes_max), false),
         };
-
-        let (head, body) = request.into_parts();
-        let mut unary = self.unary(&head.headers, body, check);
-        let received = move |message| ReceivedCall {
-            method,
-            handler: call_handler,
-            message,
-            respond,
-            deadline,
-            reservation: None,
-        };
-        match unary.poll_message(context) {
-            Poll::Ready(message) => self.pass_to_handler(received(message)),
-            Poll::Pending => self.deferred.push(Box::pin(async move {
-                Some(Step::Received(received(poll_fn(|context| unary.poll_message(context)).await)))
-            })),
+        let decoder = UnaryDecoder::new(encoding.decompress());
+        let permit = self.memory.requests.permit();
+        let unary = Unary { body, decoder, permit, bytes_max, expects_tonic_code, check };
+        let mut upload = Upload { head, unary, target, handler: call_handler, respond, deadline };
+        match upload.unary.poll_message(context) {
+            Poll::Ready(message) => self.start_call(upload, message),
+            Poll::Pending => self.deferred.push(Box::pin(Box::new(upload).receive().map(Some))),
         }
     }
 
-    fn unary(&self, headers: &HeaderMap, body: RecvStream, check: Option<MessageCheck>) -> Unary {
-        Unary::new(headers, body, self.message_bytes_max, self.memory.requests.share(), check)
+    /// Admits a unary call whose message has arrived, and passes it on with its permit.
+    pub(super) fn start_call(&mut self, upload: Upload<D>, message: Result<Bytes, Status>) {
+        let Upload { head, unary: Unary { mut permit, .. }, target, handler, respond, deadline } =
+            upload;
+        let message = match message {
+            Ok(_) if deadline.is_some_and(|deadline| deadline <= Instant::now()) => {
+                return reject(respond, deadline_exceeded());
+            }
+            Ok(message) => message,
+            Err(status) => return reject(respond, status),
+        };
+        let admitted = match &target {
+            Target::Routes(route) if route.is_exempt => permit.admit_exempt(message.len()),
+            _ => permit.admit(message.len()),
+        };
+        if let Err(Overloaded) = admitted {
+            match self.handler.overloaded(head.uri.path()) {
+                Ok(response) => drop(respond_with(respond, response)),
+                Err(status) => reject(respond, status),
+            }
+            return;
+        }
+
+        match target {
+            Target::Handler(handler) => {
+                let budget = self.memory.responses.clone();
+                self.in_flight.push(handler.serve(message, permit, respond, budget, deadline));
+            }
+            Target::Method(method) => self.pass_to_handler(ReceivedCall {
+                method,
+                handler,
+                message,
+                permit,
+                respond,
+                deadline,
+                reservation: None,
+            }),
+            Target::Routes(_) => {
+                let serving = self.route(head, body_of(message), permit, respond, deadline);
+                self.deferred.push(Box::pin(serving.map(|()| None)));
+            }
+        }
     }
 
-    /// Passes a call to tonic's services.
-    fn route(
+    /// Passes a call to tonic's services, which read its messages themselves.
+    fn route_stream(
         &mut self,
-        request: Request<RecvStream>,
+        head: Parts,
+        body: Incoming,
         respond: SendResponse<Bytes>,
-        check: Option<MessageCheck>,
         deadline: Option<Instant>,
     ) {
-        let (head, body) = request.into_parts();
-        let body = match check {
-            None => ready(Ok(Incoming::new(body))).left_future(),
-            Some(_) => self.unary(&head.headers, body, check).into_body().right_future(),
-        };
-        let routes = self.routes.clone();
+        let (body, buffering) = shared_body::share(body);
+        let serving = self.route(head, Body::new(body), Permit::default(), respond, deadline);
+        self.deferred.push(Box::pin(async move {
+            tokio::select! {
+                biased;
+                () = buffering => None,
+                () = serving => None,
+            }
+        }));
+    }
+
+    fn route(
+        &self,
+        head: Parts,
+        body: Body,
+        permit: Permit,
+        respond: SendResponse<Bytes>,
+        deadline: Option<Instant>,
+    ) -> impl Future<Output = ()> + use<T, D> {
         let budget = self.memory.responses.clone();
-        let serving = fallback::serve(routes, head, body, respond, budget, deadline);
-        self.deferred.push(Box::pin(serving.map(|()| None)));
+        fallback::serve(self.routes.clone(), head, body, permit, respond, budget, deadline)
     }
 
     /// Passes a bidirectional stream to its handler.
     fn start_stream(
         &mut self,
         handler: StreamHandler,
-        request: Request<RecvStream>,
+        body: Incoming,
         mut respond: SendResponse<Bytes>,
         caller: Caller,
         deadline: Option<Instant>,
@@ -192,10 +260,10 @@ where
         // If this fails, the client has cancelled the call.
         let Ok(outbound) = respond.send_response(response_head(), false) else { return };
         let stream = BidiStream::serving(
-            request.into_body(),
+            body,
             outbound,
             self.message_bytes_max,
-            self.memory.requests.share(),
+            self.memory.requests.permit(),
             self.memory.responses.clone(),
             caller,
         );
@@ -209,4 +277,24 @@ where
             None
         }));
     }
+}
+
+impl<D: Handler> Upload<D> {
+    /// Waits for the message, until the caller's deadline.
+    async fn receive(mut self: Box<Self>) -> Step<D> {
+        let message = tokio::select! {
+            biased;
+            message = poll_fn(|context| self.unary.poll_message(context)) => message,
+            () = fallback::expired(self.deadline) => Err(deadline_exceeded()),
+        };
+        Step::Uploaded(self, message)
+    }
+}
+
+/// Returns a body with a single message, without copying it.
+fn body_of(message: Bytes) -> Body {
+    let mut prefix = BytesMut::new();
+    frame::put_prefix(message.len(), &mut prefix);
+    let frames = [prefix.freeze(), message].map(|data| Ok::<_, Infallible>(Frame::data(data)));
+    Body::new(StreamBody::new(stream::iter(frames)))
 }

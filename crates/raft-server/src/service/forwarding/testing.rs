@@ -60,7 +60,7 @@ impl Fixture {
             removed: false,
             members_as_of: Index(1),
         };
-        let (handle, channels) = Handle::new(view, 1 << 20, &usize::MAX.into(), Arc::default());
+        let (handle, channels) = Handle::new(view, 1 << 20, Arc::default());
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let context = ServiceContext { handle, node: Arc::new(node_info(&listener)) };
         let forwarder = Arc::new(Forwarder::new(context, 1 << 20, CancellationToken::new()));
@@ -122,7 +122,9 @@ fn node_info(listener: &TcpListener) -> NodeInfo {
         stats: Arc::default(),
         counters: Arc::default(),
         stages: Arc::default(),
+        requests: raft_rpc::RequestBudget::new(usize::MAX.into(), 0.into()),
         snapshot_worker: Arc::default(),
+        closed_connections: crate::logging::throttle::LogThrottle::default(),
         budget: Arc::new(MemoryBudget::new(1 << 40, 1 << 40)),
         address_book: Arc::new(address_book),
         services: Services::WithKv,

@@ -29,7 +29,7 @@ const OPEN: [&str; 9] = [
 const WATCH: &str = "/etcdserverpb.Watch/Watch";
 
 /// The paths of the client port's methods.
-fn methods() -> Vec<String> {
+pub(crate) fn methods() -> Vec<String> {
     let sets =
         [pb::FILE_DESCRIPTOR_SET, etcd::FILE_DESCRIPTOR_SET, tonic_health::pb::FILE_DESCRIPTOR_SET];
     let files =
