@@ -5,6 +5,7 @@
 
 use std::error::Error as _;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -110,6 +111,10 @@ pub(crate) struct LeaderHint {
 pub(crate) struct AttemptError {
     pub(crate) fault: NodeFault,
     pub(crate) hint: Option<LeaderHint>,
+    /// The rejecting node, or 0.
+    node: u64,
+    /// Whether a balancer sent the request to a follower, which can forward the next attempt.
+    pub(crate) was_misrouted: bool,
     /// The rejecting node's term.
     pub(crate) term: u64,
     /// The error code, or `Refusal::None` if the node did not reject the request.
@@ -120,7 +125,26 @@ pub(crate) struct AttemptError {
 
 impl<F: Into<NodeFault>> From<F> for AttemptError {
     fn from(fault: F) -> Self {
-        Self { fault: fault.into(), hint: None, term: 0, refusal: Refusal::None, members_as_of: 0 }
+        Self {
+            fault: fault.into(),
+            hint: None,
+            node: 0,
+            was_misrouted: false,
+            term: 0,
+            refusal: Refusal::None,
+            members_as_of: 0,
+        }
+    }
+}
+
+impl AttemptError {
+    /// Detects a balancer that routes each call, from a rejection by another node than the one that
+    /// identified itself on this connection.
+    fn detect_misrouting(mut self, link: &Link, connection: &Connection) -> Self {
+        self.was_misrouted = self.refusal == Refusal::NotLeader
+            && ![0, connection.identity.node].contains(&self.node);
+        link.routes_each_call.fetch_or(self.was_misrouted, Ordering::Relaxed);
+        self
     }
 }
 
@@ -226,7 +250,7 @@ impl<'a> LeaderRequest<'a> {
         let connection = link.connection(self.bytes(link)).await.map_err(into_unsent_fault)?;
         // Check against this connection's node, because each connection through a load balancer may
         // reach a different one.
-        let relay_target = target.filter(|target| target.leader != connection.identity.node);
+        let relay_target = target.filter(|target| !link.leads_to(&connection, target.leader));
         let is_relayed = relay_target.is_some();
         let forward_deadline = relay_target.map(|target| target.relay_deadline);
 
@@ -277,6 +301,9 @@ impl<'a> LeaderRequest<'a> {
                 if self.is_write() { fault_from_status(&status) } else { link.fault(&status) };
             Err(on_call_error(link, &connection, fault))
         });
+        if target.is_some() && !is_relayed && !self.requires_direct_leader() {
+            return response.map_err(|error| error.detect_misrouting(link, &connection));
+        }
         if is_relayed
             && let Err(error) = &mut response
             && error.refusal == Refusal::NotLeader
@@ -379,7 +406,10 @@ pub(crate) fn streamed_reply(
     response: Result<Bytes, Loss>,
 ) -> Result<Reply, AttemptError> {
     let status = match response.map(ProposeAnswer::decode) {
-        Ok(Ok(response)) => return parse_reply(response),
+        Ok(Ok(response)) => {
+            return parse_reply(response)
+                .map_err(|error| error.detect_misrouting(link, connection));
+        }
         Ok(Err(error)) => Status::internal(format!("invalid response: {error}")),
         Err(Loss::NotSent) => return Err(Fault::new(FaultKind::NotTakenUp, "").into()),
         Err(Loss::Broken(status)) => status,
@@ -457,7 +487,8 @@ pub(crate) fn parse_header(header: pb::Header, reason: Reason) -> Result<Receipt
     let fault = Fault::new(FaultKind::from_refusal(refusal, reason), header.message);
     let fault = NodeFault::with_reason(fault, reason);
     let members_as_of = header.members_as_of;
-    Err(AttemptError { fault, hint, term: header.term, refusal, members_as_of })
+    let pb::Header { node_id: node, term, .. } = header;
+    Err(AttemptError { fault, hint, node, was_misrouted: false, term, refusal, members_as_of })
 }
 
 /// Measures the round-trip time with a write that the node rejects: its sequence number is 0, and

@@ -9,7 +9,7 @@ mod dialer;
 mod watches;
 
 use std::panic::resume_unwind;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
@@ -69,6 +69,8 @@ pub(crate) struct Link {
     avoided_until: Mutex<Option<Instant>>,
     /// The last term in which a leader has responded at this address, or 0.
     leader_term: AtomicU64,
+    /// Whether a balancer at this address sends the calls of one connection to different nodes.
+    pub(crate) routes_each_call: AtomicBool,
     slots: Vec<Slot>,
     /// The connections that watches share. Each watch holds a strong reference.
     watch_links: Mutex<Vec<Weak<Self>>>,
@@ -140,6 +142,7 @@ impl Link {
             pipelined: options.pipelined,
             avoided_until: Mutex::default(),
             leader_term: AtomicU64::default(),
+            routes_each_call: AtomicBool::new(false),
             slots: (0..options.connections.max(1)).map(|_| Slot::default()).collect(),
             watch_links: Mutex::default(),
             picker: ConnectionPicker::default(),
@@ -426,6 +429,11 @@ impl Link {
         self.pipelined || bytes <= SHARED_BYTES_MAX
     }
 
+    /// Whether every call on this connection reaches `node`.
+    pub(crate) fn leads_to(&self, connection: &Connection, node: u64) -> bool {
+        connection.identity.node == node && !self.routes_each_call.load(Ordering::Relaxed)
+    }
+
     /// The connection for the fast path, if it is open, is trusted, and leads to `node` itself. The
     /// fast path takes only small requests, and reports nothing to a tracer.
     pub(crate) fn fast_path_connection(&self, bytes: usize, node: u64) -> Option<Connection> {
@@ -434,7 +442,7 @@ impl Link {
         }
         let connection = self.current(SMALL_REQUESTS_SLOT)?;
         let is_ready = connection.trusted_for == Some(self.binding.chosen.cluster_id())
-            && connection.identity.node == node
+            && self.leads_to(&connection, node)
             && self.binding.store.check(&connection.identity).is_ok();
         is_ready.then_some(connection)
     }

@@ -3,9 +3,14 @@
 use std::time::Duration;
 
 use raft_client::{Client, ClientError, Consistency, FailedKind, Options};
-use test_support::{SHORT_TIMEOUT, TIME_LIMIT};
+use test_support::{SHORT_TIMEOUT, TIME_LIMIT, connect};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
+use tonic::body::Body;
+use tonic::codegen::http::Request;
+use tonic::transport::Server;
+use tonic::transport::server::TcpIncoming;
+use tower::{ServiceExt as _, service_fn};
 
 use crate::fake::{Act, Fakes, mute, nobody};
 
@@ -154,4 +159,27 @@ async fn a_load_balancer_serves_all_requests() {
         assert_eq!((nodes.len(), nodes.iter().filter(|node| node.status.is_ok()).count()), (3, 1));
         assert_eq!(client.strange_endpoints(), [] as [&str; 0]);
     }
+}
+
+/// An HTTP/2 proxy routes each call on its own. In the worst case, the leader identifies itself,
+/// and a follower gets every write.
+#[tokio::test]
+async fn a_balancer_that_routes_each_call_serves_writes() {
+    let fakes = forwarding(2);
+    let (_nobody, refusing) = nobody();
+    let leader = connect(&hide(&fakes, 1, &refusing)).await;
+    let follower = connect(&fakes.addr(2)).await;
+    let proxy = service_fn(move |request: Request<Body>| {
+        let node = if request.uri().path().contains("/Get") { &leader } else { &follower };
+        node.clone().oneshot(request)
+    });
+    let incoming = TcpIncoming::bind(([127, 0, 0, 1], 0).into()).unwrap();
+    let client = Client::new(options(incoming.local_addr().unwrap().to_string()));
+    let _proxy = JoinSet::from_iter([Server::builder().serve_with_incoming(proxy, incoming)]);
+
+    for _ in 0..2 {
+        let receipt = client.put("k".into(), "v".into()).await.unwrap().receipt;
+        assert_eq!((receipt.node, receipt.leader), (2, 1));
+    }
+    assert_eq!(fakes.world().applied, 2);
 }

@@ -304,6 +304,7 @@ impl Client {
             directory.record_config_index(error.members_as_of);
         }
         match error.fault.kind {
+            _ if error.was_misrouted => false,
             FaultKind::Superseded => false,
             FaultKind::Overloaded
             | FaultKind::DiskFull
