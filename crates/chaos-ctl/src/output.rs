@@ -90,6 +90,11 @@ pub(crate) fn with_invoked_name(message: &str) -> String {
     message.replace("`chaos-ctl ", &format!("`{} ", invoked_name()))
 }
 
+/// Removes the escape sequences and control characters from a line of another program's output.
+pub(crate) fn printable(line: &str) -> String {
+    anstream::adapter::strip_str(line).to_string().replace(char::is_control, " ")
+}
+
 /// Writes a message to standard error. A stalled reader cannot prevent the process from exiting.
 pub(crate) fn print_stderr(message: &str) {
     let width = TextWidth::of_stderr();

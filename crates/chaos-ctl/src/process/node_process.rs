@@ -20,6 +20,7 @@ use super::log_pipe::BlockablePipe;
 use super::procfs::{NOT_MOUNTED, ProcessIdentity};
 use super::spawner::{Launch, Spawner};
 use crate::NodeId;
+use crate::output::printable;
 
 #[doc(hidden)]
 #[deprecated(note = "renamed to `LaunchSpec`")]
@@ -344,7 +345,7 @@ fn open_log(path: &Path) -> io::Result<File> {
     OpenOptions::new().create(true).append(true).open(path)
 }
 
-/// The last lines of a file after this offset.
+/// The last lines of a file after this offset, ready for a terminal.
 fn tail(path: &Path, start: u64) -> io::Result<Vec<String>> {
     const BYTES_MAX: u64 = 64 << 10;
     let mut file = File::open(path)?;
@@ -355,7 +356,7 @@ fn tail(path: &Path, start: u64) -> io::Result<Vec<String>> {
     let text = String::from_utf8_lossy(&bytes);
     let lines: Vec<&str> = text.lines().collect();
     let skipped = lines.len().saturating_sub(TAIL_LINES);
-    Ok(lines.into_iter().skip(skipped).map(str::to_owned).collect())
+    Ok(lines.into_iter().skip(skipped).map(printable).collect())
 }
 
 #[cfg(test)]
@@ -363,6 +364,13 @@ mod tests {
     use test_support::{skip, until};
 
     use super::*;
+
+    #[test]
+    fn a_log_tail_has_no_terminal_escapes() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, "\x1b[2J\x1b]0;title\x07\x1b[31mfatal\x1b[0m:\rno disk\n").unwrap();
+        assert_eq!(tail(file.path(), 0).unwrap(), ["fatal: no disk"]);
+    }
 
     /// The script creates the same files as libfaketime, which may not be installed.
     #[tokio::test]

@@ -49,9 +49,8 @@ impl LogSearch {
             let line = bytes.strip_suffix(b"\n").unwrap_or(&bytes);
             let line = line.strip_suffix(b"\r").unwrap_or(line);
             if pattern.is_match(line) {
-                let line = String::from_utf8_lossy(line);
-                let printable = line.chars().map(|ch| if ch.is_control() { ' ' } else { ch });
-                return Ok(Some(printable.take(QUOTE_CHARS_MAX).collect()));
+                let line = crate::output::printable(&String::from_utf8_lossy(line));
+                return Ok(Some(line.chars().take(QUOTE_CHARS_MAX).collect()));
             }
             if length < LINE_BYTES_MAX && !bytes.ends_with(b"\n") {
                 return Ok(None);
@@ -104,6 +103,6 @@ mod tests {
         assert_eq!(append(b"no panic: \xff\n"), None);
         assert_eq!(append(&vec![b'x'; 200_000]), None);
         assert_eq!(append(b"\npan"), None);
-        assert_eq!(append(b"ic: \x1bno leader\r\n").unwrap(), "panic:  no leader");
+        assert_eq!(append(b"ic: \x1b[1mno leader\r\n").unwrap(), "panic: no leader");
     }
 }

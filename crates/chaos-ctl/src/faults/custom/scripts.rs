@@ -11,6 +11,7 @@ use tokio::task::JoinSet;
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::faults::FaultInjector;
+use crate::output::printable;
 use crate::process::shell::Completion;
 use crate::system::{fault_log, node_config};
 
@@ -95,9 +96,9 @@ fn report(title: &str, completion: Completion, log: &Path) -> Result<(), Failure
 /// The end of an output, as one printable line.
 fn quote(output: &str) -> String {
     let lines: Vec<&str> = output.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
-    let text = lines[lines.len().saturating_sub(QUOTE_LINES_MAX)..].join(" | ");
+    let text = printable(&lines[lines.len().saturating_sub(QUOTE_LINES_MAX)..].join(" | "));
     let skipped = text.chars().count().saturating_sub(QUOTE_CHARS_MAX);
-    text.chars().skip(skipped).map(|ch| if ch.is_control() { ' ' } else { ch }).collect()
+    text.chars().skip(skipped).collect()
 }
 
 #[cfg(test)]
@@ -106,7 +107,7 @@ mod tests {
 
     #[test]
     fn quote_is_one_short_printable_line() {
-        assert_eq!(quote("a\nb\n\n c\r\n\x1b[1md\n"), "b | c |  [1md");
+        assert_eq!(quote("a\nb\n\n c\r\n\x1b[1md\n"), "b | c | d");
         assert_eq!(quote(&"é".repeat(1000)).chars().count(), QUOTE_CHARS_MAX);
         assert_eq!(quote(" \n"), "");
     }
