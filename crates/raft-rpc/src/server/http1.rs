@@ -4,12 +4,15 @@ use std::convert::Infallible;
 use std::future::poll_fn;
 use std::io::{self, IoSlice};
 use std::pin::{Pin, pin};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
 use bytes::BytesMut;
 use futures_util::FutureExt as _;
 use http::{Request, Version};
+use http_body::Body as _;
 use hyper::server::conn::http1::Builder;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
@@ -67,15 +70,22 @@ pub(super) async fn serve<T, E>(socket: T, service: HttpService, queue: &Complet
 where
     T: AsyncRead + AsyncWrite + Unpin,
 {
+    let socket = TimedSocket::new(BatchingSocket::new(socket), read_timeout);
+    let hides_eof = Arc::clone(&socket.hides_eof);
     let service = service_fn(move |request: Request<hyper::body::Incoming>| {
-        service.respond(request.map(Body::new)).map(Ok::<_, Infallible>)
+        hides_eof
+            .store(request.method().is_safe() && request.body().is_end_stream(), Ordering::Relaxed);
+        let hides_eof = Arc::clone(&hides_eof);
+        service.respond(request.map(Body::new)).map(move |response| {
+            hides_eof.store(false, Ordering::Relaxed);
+            Ok::<_, Infallible>(response)
+        })
     });
     let mut builder = Builder::new();
     builder.timer(TokioTimer::new()).header_read_timeout(IDLE_TIMEOUT);
     // Without vectored writes, hyper would copy a response and free its reservation before it is
     // sent.
     builder.max_buf_size(HEADERS_MAX as usize).writev(true);
-    let socket = TimedSocket::new(BatchingSocket::new(socket), read_timeout);
     let mut connection = pin!(builder.serve_connection(TokioIo::new(socket), service));
     let mut is_draining = false;
     let serving = poll_fn(|context| {
@@ -105,12 +115,22 @@ struct TimedSocket<T> {
     /// response is complete, and then cannot detect that the client has disconnected.
     read_deadline: Option<Instant>,
     timer: Pin<Box<Sleep>>,
+    /// Set while a page is being served, so that a client that half-closes gets its response. For
+    /// other requests, EOF must cancel the call: a watch or a lock would outlive its client.
+    hides_eof: Arc<AtomicBool>,
 }
 
 impl<T> TimedSocket<T> {
     fn new(socket: T, timeout_for: fn(usize) -> Duration) -> Self {
         let timer = Box::pin(sleep(timeout_for(0)));
-        Self { socket, timeout_for, backlog: None, read_deadline: None, timer }
+        Self {
+            socket,
+            timeout_for,
+            backlog: None,
+            read_deadline: None,
+            timer,
+            hides_eof: Arc::default(),
+        }
     }
 
     /// Waits until the socket can accept `bytes`.
@@ -140,7 +160,12 @@ impl<T: AsyncRead + Unpin> AsyncRead for TimedSocket<T> {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let polled = Pin::new(&mut self.socket).poll_read(context, buffer);
+        let before = buffer.filled().len();
+        let mut polled = Pin::new(&mut self.socket).poll_read(context, buffer)?.map(Ok);
+        if buffer.filled().len() == before && self.hides_eof.load(Ordering::Relaxed) {
+            // The response wakes the task.
+            polled = Poll::Pending;
+        }
         self.read_deadline = polled.is_ready().then(|| Instant::now() + (self.timeout_for)(0));
         polled
     }

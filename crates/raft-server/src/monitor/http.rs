@@ -217,7 +217,7 @@ async fn serve_connection_once(stream: TcpStream, slot: &ConnectionSlot, service
     });
     let mut server = http1::Builder::new();
     server.timer(TokioTimer::new()).header_read_timeout(CONNECTION_TIMEOUT);
-    server.keep_alive(false).max_buf_size(REQUEST_BYTES_MAX);
+    server.keep_alive(false).half_close(true).max_buf_size(REQUEST_BYTES_MAX);
     // An error is ignored, because the client notices it too.
     drop(server.serve_connection(TokioIo::new(stream), service).await);
 }

@@ -14,13 +14,15 @@ use crate::handle::NodeView;
 /// Only the leader serves this name, so that a load balancer can send writes to the leader.
 const LEADER_SERVICE: &str = "raft.Leader";
 
-/// Reports all services as serving while the node is a member, has its data and is not shutting
-/// down.
+/// Reports all services as serving while the node is a member, has its data, has caught up and is
+/// not shutting down.
 #[derive(Clone, Debug)]
 pub(crate) struct GrpcHealthService {
     /// The names of the node's services.
     pub(crate) services: Vec<&'static str>,
     pub(crate) view: watch::Receiver<NodeView>,
+    /// Cancelled once the node has caught up since it started.
+    pub(crate) caught_up: CancellationToken,
     pub(crate) stop: CancellationToken,
 }
 
@@ -30,7 +32,7 @@ impl GrpcHealthService {
         let serves = match service {
             LEADER_SERVICE => view.role == RoleName::Leader,
             _ if service.is_empty() || self.services.contains(&service) => {
-                view.is_member && !view.has_lost_data
+                view.is_member && !view.has_lost_data && self.caught_up.is_cancelled()
             }
             _ => return ServingStatus::ServiceUnknown,
         };
@@ -50,13 +52,18 @@ impl GrpcHealthService {
     ) -> Option<ServingStatus> {
         loop {
             let is_last = self.stop.is_cancelled();
+            let is_catching_up = !self.caught_up.is_cancelled();
             let status = self.status(service);
             if reported != Some(status) {
                 return Some(status);
             }
-            let changed = self.stop.run_until_cancelled(self.view.changed()).await;
-            if is_last || changed.is_some_and(|changed| changed.is_err()) {
+            if is_last {
                 return None;
+            }
+            tokio::select! {
+                () = self.stop.cancelled() => (),
+                () = self.caught_up.cancelled(), if is_catching_up => (),
+                changed = self.view.changed() => changed.ok()?,
             }
         }
     }

@@ -13,6 +13,7 @@ use raft_core::NodeId;
 use raft_rpc::dial::dial;
 use tokio::sync::{Notify, watch};
 use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
 
 use super::{ServiceContext, etcd, members};
 
@@ -28,6 +29,8 @@ pub(crate) struct Readiness {
     /// Each waiting connection holds a receiver.
     is_ready: watch::Sender<bool>,
     withdrawn: Arc<Notify>,
+    /// Cancelled once the node has caught up.
+    pub(super) caught_up: CancellationToken,
 }
 
 impl Readiness {
@@ -56,6 +59,7 @@ impl Readiness {
             () = etcd::catch_up(context.handle.clone()) => (),
             () = self.track_outage(&context) => (),
         }
+        self.caught_up.cancel();
         self.is_ready.send_replace(true);
     }
 

@@ -197,12 +197,16 @@ fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
         tasks.spawn(readiness.clone().run(context.clone()));
         tasks.spawn(etcd::warn_of_open_peers(context.clone()));
         descriptors.push(raft_api::etcd::FILE_DESCRIPTOR_SET);
+    } else {
+        // Without the store, the node cannot tell when it has caught up.
+        readiness.caught_up.cancel();
     }
 
     names.extend([REFLECTION, REFLECTION_ALPHA]);
     let health = GrpcHealthService {
         services: names.clone(),
         view: context.handle.watch(),
+        caught_up: readiness.caught_up.clone(),
         stop: stop.clone(),
     };
     routes.add_service(limited!(HealthServer::new(health)));

@@ -1,15 +1,18 @@
 //! Health checks with `/livez` and `/readyz`, as sent by a process manager or a load balancer.
 
 use std::io::{Read as _, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::net::{Shutdown, TcpListener, TcpStream};
 use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use raft_api::pb;
 use serde_json::json;
-use test_support::{Cluster, Permit, until};
+use test_support::{Cluster, Permit, connect, until};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
+use tonic_health::pb::HealthCheckRequest;
+use tonic_health::pb::health_check_response::ServingStatus;
+use tonic_health::pb::health_client::HealthClient;
 
 use crate::fault_injection::{await_control, control, with_simulated_disk};
 
@@ -170,4 +173,37 @@ async fn a_node_serves_while_its_http_port_is_in_use() {
     until("the warning", async || cluster.log(1).contains(warning)).await;
     drop(taken);
     await_response(&cluster, 1, "/readyz", 200, "ok").await;
+}
+
+/// Tools such as `nc` half-close the connection after their request.
+#[tokio::test]
+async fn a_client_that_half_closes_gets_its_response() {
+    let cluster = Cluster::started(1);
+    await_response(&cluster, 1, "/readyz", 200, "ok").await;
+    for address in [cluster.http_address(1), cluster.client_address(1)] {
+        for path in ["/livez", "/metrics"] {
+            let mut stream = TcpStream::connect(&address).unwrap();
+            write!(stream, "GET {path} HTTP/1.1\r\nHost: node\r\n\r\n").unwrap();
+            stream.shutdown(Shutdown::Write).unwrap();
+            let mut response = String::new();
+            stream.read_to_string(&mut response).unwrap();
+            let is_complete = response.starts_with("HTTP/1.1 200") && response.ends_with('\n');
+            assert!(is_complete, "{address}{path}: {response:?}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_restarted_member_is_not_serving_until_it_has_caught_up() {
+    let mut cluster = Cluster::started(2);
+    cluster.put("key", b"value").await;
+    cluster.kill(1);
+    cluster.kill(2);
+    cluster.start(1);
+    cluster.status(1).await;
+    let mut health = HealthClient::new(connect(&cluster.client_address(1)).await);
+    let mut updates = health.watch(HealthCheckRequest::default()).await.unwrap().into_inner();
+    assert_eq!(updates.message().await.unwrap().unwrap().status(), ServingStatus::NotServing);
+    cluster.start(2);
+    assert_eq!(updates.message().await.unwrap().unwrap().status(), ServingStatus::Serving);
 }
