@@ -107,9 +107,9 @@ impl Gauge {
         }
     }
 
-    /// Whether the next sample is due.
-    pub fn is_due(&self, now: Instant) -> bool {
-        self.next_sample_at <= now
+    /// When the next sample is due.
+    pub fn next_sample_at(&self) -> Instant {
+        self.next_sample_at
     }
 
     /// Records the driver's report.

@@ -99,7 +99,7 @@ impl<S: StateMachine> Driver<S> {
     /// Records the replica's usage at the end of a turn.
     pub(super) fn report_memory(&mut self) -> MemoryReport {
         let usage = self.replica.memory_use();
-        self.pacer.record_usage(usage, self.replica.capacity());
+        self.pacer.record_usage(usage, self.replica.capacity_at(usage));
         let level = self.pressure.level();
         let is_loading = self.replica.is_loading();
         if is_loading {

@@ -225,10 +225,14 @@ impl<S: StateMachine> Replica<S> {
     /// a new entry to free memory. Internal.
     #[doc(hidden)]
     pub fn capacity(&self) -> u64 {
+        self.capacity_at(self.memory_use())
+    }
+
+    /// [`Replica::capacity`], for a caller that already has the current usage.
+    pub(crate) fn capacity_at(&self, MemoryUse { log, evicted, snapshot, .. }: MemoryUse) -> u64 {
         if PressureLevel::StopWrites <= self.memory.pressure {
             return 0;
         }
-        let MemoryUse { log, evicted, snapshot, .. } = self.memory_use();
         // While the leader is waiting for a snapshot transfer, the log only grows in step with it.
         let limit = self.catch_up.log_limit().unwrap_or_else(|| self.log_budget());
         match limit.saturating_sub(log + evicted + snapshot) {

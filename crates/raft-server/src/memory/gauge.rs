@@ -4,11 +4,12 @@ use std::future::poll_fn;
 use std::pin::pin;
 use std::thread::{self, ThreadId};
 
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use raft_console::units::ByteSize;
 use raft_replica::PressureLevel;
 use raft_replica::driver::{Gauge, MemoryAction, MemoryReport};
 use tokio::sync::{Notify, watch};
+use tokio::time::Instant;
 
 use super::available::allocated;
 use super::release::{release, release_current_thread};
@@ -21,6 +22,9 @@ use crate::process::clock::Clock;
 #[derive(Debug)]
 pub(crate) struct MemoryGauge {
     gauge: Mutex<Gauge>,
+    /// [`Gauge::next_sample_at`] on the system's clock, which is cheaper to read, and the last
+    /// sample.
+    last_sample: Mutex<(Instant, u64)>,
     clock: Clock,
     /// The thread that performed the last release.
     releaser: watch::Sender<Option<ThreadId>>,
@@ -33,6 +37,7 @@ impl Default for MemoryGauge {
     fn default() -> Self {
         Self {
             gauge: Mutex::default(),
+            last_sample: Mutex::new((Instant::now(), 0)),
             clock: Clock::start(),
             releaser: watch::Sender::default(),
             scavenger: Scavenger::default(),
@@ -45,24 +50,20 @@ impl Default for MemoryGauge {
 impl MemoryGauge {
     /// The memory usage of the process. Takes a sample if one is due.
     pub(crate) fn used(&self) -> u64 {
-        let mut gauge = self.gauge.lock();
-        if gauge.is_due(self.clock.now()) {
-            self.sample(&mut gauge);
-        }
-        gauge.used()
+        let (next_at, used) = *self.last_sample.lock();
+        if Instant::now() < next_at { used } else { self.sample().used() }
     }
 
     /// Measures the headroom for reads and streams, in bytes. 0 under memory pressure.
     pub(crate) fn free(&self) -> u64 {
-        let mut gauge = self.gauge.lock();
-        self.sample(&mut gauge);
-        gauge.free()
+        self.sample().free()
     }
 
     pub(super) fn record_turn(&self, report: &MemoryReport) {
         let mut gauge = self.gauge.lock();
-        let action = gauge.record_turn(report);
-        self.execute(&mut gauge, action);
+        if let action @ Some(_) = gauge.record_turn(report) {
+            self.execute(&mut gauge, action);
+        }
         let consequence = match report.level {
             PressureLevel::None => return,
             PressureLevel::DropHistory => "dropping the history",
@@ -108,9 +109,11 @@ impl MemoryGauge {
         }
     }
 
-    fn sample(&self, gauge: &mut Gauge) {
+    fn sample(&self) -> MutexGuard<'_, Gauge> {
+        let mut gauge = self.gauge.lock();
         let action = gauge.record_sample(self.clock.now(), allocated());
-        self.execute(gauge, action);
+        self.execute(&mut gauge, action);
+        gauge
     }
 
     fn execute(&self, gauge: &mut Gauge, mut action: Option<MemoryAction>) {
@@ -124,6 +127,7 @@ impl MemoryGauge {
             self.eviction.notify_waiters();
             self.warn(gauge, "closing all client connections");
         }
+        *self.last_sample.lock() = (self.clock.timer(gauge.next_sample_at()), gauge.used());
     }
 
     fn warn(&self, gauge: &Gauge, consequence: &'static str) {

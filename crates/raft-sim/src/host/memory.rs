@@ -77,7 +77,7 @@ impl Memory {
 
     /// The usage in bytes. Takes a sample if one is due.
     pub(super) fn used(&mut self, now: Instant) -> u64 {
-        if self.gauge.is_due(now) {
+        if self.gauge.next_sample_at() <= now {
             let action = self.gauge.record_sample(now, self.bytes());
             self.execute(now, action);
         }
