@@ -16,6 +16,9 @@ use crate::security::audit;
 pub(crate) struct StoreGauges {
     pub(crate) revision: u64,
     pub(crate) oldest_revision: u64,
+    /// The revision of the last compaction, or 0.
+    pub(crate) compacted: u64,
+    pub(crate) keys: usize,
     pub(crate) leases: usize,
 }
 
@@ -82,6 +85,8 @@ impl<S: StateMachine> EventLoop<S> {
             self.store_gauges = StoreGauges {
                 revision: store.revision().unsigned_abs(),
                 oldest_revision: store.oldest_revision().max(1).unsigned_abs(),
+                compacted: store.compacted().max(0).unsigned_abs(),
+                keys: store.len(),
                 leases: store.lease_count(),
             };
         }

@@ -224,8 +224,13 @@ async fn serve_connection_once(stream: TcpStream, slot: &ConnectionSlot, service
 
 impl HealthService {
     async fn respond(&self, method: &Method, uri: &Uri) -> Response<String> {
-        let checks = named_checks::for_path(uri.path());
-        let (status, kind, text) = match uri.path() {
+        let path = match uri.path() {
+            // This is HAProxy's default health check.
+            "/" if method == Method::OPTIONS => "/readyz",
+            path => path,
+        };
+        let checks = named_checks::for_path(path);
+        let (status, kind, text) = match path {
             // Some load balancers and monitors use HEAD, and HAProxy uses OPTIONS.
             "/livez" | "/readyz" | "/health" | "/metrics" | "/status"
                 if ![Method::GET, Method::HEAD, Method::OPTIONS].contains(method) =>

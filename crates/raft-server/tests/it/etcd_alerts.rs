@@ -170,3 +170,22 @@ async fn abandoned_json_stream_does_not_count_as_failed() {
         assert!(handled.keys().eq(["Canceled", "OK"]), "{path}: {handled:?}");
     }
 }
+
+/// Pigsty's dashboards and Zabbix's template read these.
+#[tokio::test]
+async fn store_gauges_have_etcds_names() {
+    let cluster = started().await;
+    let mut client = HttpClient::http1(&cluster).await;
+    assert_eq!(client.call("kv/compaction", &json!({ "revision": 2 })).await.0, 200);
+    let scrape = Scrape::of(&cluster, 1).await;
+    let value = |name: &str| &scrape.samples[&(name.to_owned(), BTreeMap::new())];
+    for (name, expected) in [
+        ("keys_total", "2"),
+        ("current_revision", "3"),
+        ("compact_revision", "2"),
+        ("watcher_total", "0"),
+    ] {
+        assert_eq!(value(&format!("etcd_debugging_mvcc_{name}")), expected, "{name}");
+    }
+    assert!(value("process_max_fds").parse::<u64>().unwrap() > 0);
+}

@@ -23,7 +23,7 @@ fn send(cluster: &Cluster, id: u64, request: &str) -> Option<(u16, String)> {
     stream.write_all(request.as_bytes()).ok()?;
     let mut response = String::new();
     stream.read_to_string(&mut response).ok()?;
-    let code = response.strip_prefix("HTTP/1.1 ")?.get(..3)?.parse().ok()?;
+    let code = response.strip_prefix("HTTP/1.")?.get(2..5)?.parse().ok()?;
     let (_, body) = response.split_once("\r\n\r\n")?;
     Some((code, body.trim_end().to_owned()))
 }
@@ -70,6 +70,8 @@ async fn a_node_is_ready_with_a_leader() {
     await_response(&cluster, 1, "/readyz?verbose", 503, listed).await;
     let options = send(&cluster, 1, "OPTIONS /health HTTP/1.1\r\nHost: node\r\n\r\n");
     assert_eq!(options, Some((503, unhealthy.to_owned())));
+    let options = send(&cluster, 1, "OPTIONS / HTTP/1.0\r\n\r\n");
+    assert_eq!(options, Some((503, "no leader is known".to_owned())));
 }
 
 /// A leader takes an election timeout to notice that it has lost quorum. It serves no reads

@@ -79,8 +79,10 @@ async fn alerts_and_dashboard_use_existing_series() {
     if installed("promtool").is_some() {
         let mut check = promtool(&["check", "metrics"]);
         let mut check = check.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-        std::io::Write::write_all(&mut check.stdin.take().unwrap(), scrape.text.as_bytes())
-            .unwrap();
+        // etcd has gauges whose names end in `_total`, and dashboards depend on these names.
+        let lines = scrape.text.split_inclusive('\n');
+        let text: String = lines.filter(|line| !line.contains("etcd_debugging_mvcc_")).collect();
+        std::io::Write::write_all(&mut check.stdin.take().unwrap(), text.as_bytes()).unwrap();
         let output = check.wait_with_output().unwrap();
         let stdout = String::from_utf8_lossy(&output.stdout);
         assert!(output.status.success() && stdout.is_empty(), "{stdout}");

@@ -46,6 +46,7 @@ impl Instruments {
             text.histogram(name, &Labels::default(), stage_buckets(&times), times.sum);
         }
         write_member(text, health);
+        write_store(text, health, read(etcd.watchers()));
         self.write_network(text, health);
         write_calls(text, etcd.counters().methods().collect());
     }
@@ -110,6 +111,18 @@ fn write_member(text: &mut MetricsText, health: &NodeHealth) {
     text.counter("etcd_server_proposals_committed_total", help, status.commit.0);
     let help = "The same as raft_applied_index.";
     text.counter("etcd_server_proposals_applied_total", help, status.applied.0);
+}
+
+fn write_store(text: &mut MetricsText, health: &NodeHealth, watchers: u64) {
+    let store = health.store;
+    for (name, help, value) in [
+        ("keys_total", "The number of keys.", store.keys as u64),
+        ("current_revision", "The same as raft_revision.", store.revision),
+        ("compact_revision", "The revision of the last compaction.", store.compacted),
+        ("watcher_total", "The same as raft_watchers.", watchers),
+    ] {
+        text.gauge(&format!("etcd_debugging_mvcc_{name}"), help, value);
+    }
 }
 
 fn write_calls(text: &mut MetricsText, methods: Vec<MethodCounts>) {

@@ -3,7 +3,7 @@
 use std::fs::read_dir;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use nix::sys::resource::{UsageWho, getrusage};
+use nix::sys::resource::{Resource, UsageWho, getrlimit, getrusage};
 use raft_console::process_stat::ProcessStat;
 
 use super::text::MetricsText;
@@ -46,6 +46,9 @@ pub(super) fn write(text: &mut MetricsText, start_time: f64) {
         // Exclude the descriptor used to read the directory.
         files.saturating_sub(1),
     );
+    if let Ok((limit, _hard)) = getrlimit(Resource::RLIMIT_NOFILE) {
+        text.gauge("process_max_fds", "The limit on open file descriptors.", limit);
+    }
 }
 
 #[cfg(test)]
