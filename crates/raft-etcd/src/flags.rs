@@ -33,6 +33,8 @@ use self::table::Handling;
 /// The environment variables of a process.
 pub type Environment = BTreeMap<OsString, OsString>;
 
+const CLUSTER_STATE: &str = "initial-cluster-state";
+
 const LOG_LEVELS: [&str; 7] = ["info", "debug", "warn", "error", "dpanic", "panic", "fatal"];
 
 /// The action requested on the command line.
@@ -114,6 +116,9 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
 
     let mut flags = Flags::default();
     let mut settings = sources::environment(environment, &mut flags.ignored)?;
+    let must_join = from_command_line
+        .get(CLUSTER_STATE)
+        .is_some_and(|state| state.value.eq_ignore_ascii_case("existing"));
     for (name, flag) in from_command_line {
         let conflicts = |variable: &&sources::Setting| variable.value != flag.value;
         if let Some(variable) = settings.get(&name).filter(conflicts)
@@ -127,16 +132,7 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
 
     let mut errors = flags.add(settings);
     if let Some(path) = flags.values.remove("config-file") {
-        // As in etcd, the file overrides all other sources.
-        for (name, value) in std::mem::take(&mut flags.values) {
-            if table::is_tls_flag(&name) || urls::split_list(&value).any(urls::is_secure) {
-                flags.warn(&format!("--{name}"), "--config-file overrides all flags and variables");
-            } else {
-                flags.ignored.push(format!("--{name} (because of --config-file)"));
-            }
-        }
-        errors = flags.add(sources::file(Path::new(&path))?);
-        flags.ignored.extend(flags.values.remove_entry("config-file").map(|(key, _)| key));
+        errors = flags.replace_with_file(Path::new(&path), must_join)?;
     }
 
     errors.extend(flags.check());
@@ -192,6 +188,37 @@ impl Flags {
 
     fn warn(&mut self, label: &str, reason: &str) {
         self.warnings.push(format!("{label} has no effect: {reason}"));
+    }
+
+    /// As in etcd, the file overrides all other sources, with one exception. A service guards its
+    /// data with `--initial-cluster-state existing` and its own `--data-dir`, so a member that
+    /// `must_join` keeps both.
+    fn replace_with_file(&mut self, path: &Path, must_join: bool) -> Result<Vec<Failure>, Failure> {
+        let mut overridden = std::mem::take(&mut self.values);
+        let errors = self.add(sources::file(path)?);
+        self.ignored.extend(self.values.remove_entry("config-file").map(|(key, _)| key));
+        if must_join {
+            // Older versions used the file's directory, so it may already hold this member's data.
+            let has_data = data_dir::is_node_dir(&self.node_dir());
+            for name in [CLUSTER_STATE].into_iter().chain((!has_data).then_some("data-dir")) {
+                if let Some(value) = overridden.remove(name)
+                    && self
+                        .values
+                        .insert(name.to_owned(), value.clone())
+                        .is_some_and(|old| old != value)
+                {
+                    self.ignored.push(format!("`{name}` in {}", path.display()));
+                }
+            }
+        }
+        for (name, value) in overridden {
+            if table::is_tls_flag(&name) || urls::split_list(&value).any(urls::is_secure) {
+                self.warn(&format!("--{name}"), "--config-file overrides all flags and variables");
+            } else {
+                self.ignored.push(format!("--{name} (because of --config-file)"));
+            }
+        }
+        Ok(errors)
     }
 
     /// Adds the settings from one source and returns any errors.

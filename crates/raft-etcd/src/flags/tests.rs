@@ -464,3 +464,23 @@ fn help_lists_only_known_flags() {
     };
     assert!(text.starts_with("etcd Version: 3.7."), "{text}");
 }
+
+/// These are the last arguments of raft-etcd.service.
+#[test]
+fn a_configuration_file_cannot_disable_the_guards_of_the_service() {
+    let dir = tempfile::tempdir().unwrap();
+    let [file, etcd_dir, own_dir] = ["etcd.yml", "etcd", "own"].map(|name| dir.path().join(name));
+    let text = format!("data-dir: {}\ninitial-cluster-state: new\n", etcd_dir.display());
+    fs::write(&file, text).unwrap();
+    let guards = format!("--data-dir {} --initial-cluster-state existing", own_dir.display());
+    let with_flag = || flags(&format!("--config-file {} {guards}", file.display()), "").unwrap();
+    let with_variable = flags(&guards, &format!("ETCD_CONFIG_FILE={}", file.display())).unwrap();
+    for flags in [with_flag(), with_variable] {
+        assert_eq!((flags.data_dir(), flags.expects_cluster().unwrap()), (own_dir.clone(), true));
+    }
+
+    // A member that an older version has started in the file's directory stays there.
+    fs::create_dir_all(etcd_dir.join("raft")).unwrap();
+    fs::write(etcd_dir.join("raft/IDENTITY"), "").unwrap();
+    assert_eq!((with_flag().data_dir(), with_flag().expects_cluster().unwrap()), (etcd_dir, true));
+}
