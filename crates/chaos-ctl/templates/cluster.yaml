@@ -40,6 +40,7 @@ etcd:
   progress_interval: 5s         # Time between progress notifications on idle watches.
   # keepalive_interval: 2h      # Time between pings to each gRPC client.
   # keepalive_timeout: 20s      # Time to wait for the response.
+  # slow_request: 300ms         # Log requests that take this long.
   # keep_age: 1h                # Auto-compact older revisions. Alternatively, set `keep_revisions`.
 
 runner:

@@ -257,6 +257,7 @@ impl Flags {
             self.auth_section().err(),
             self.keepalive_interval().err(),
             self.keepalive_timeout().err(),
+            self.slow_request().err(),
         ];
         let settings = self.settings().into_iter().filter_map(Result::err);
         let others = self.url_errors().into_iter().chain(self.tls_errors());

@@ -134,8 +134,13 @@ impl Backend {
     ) -> Result<Body, Status> {
         if let Some(kv) = KvMethod::from_path(&method.path) {
             let client = call.extensions().get::<Client>().ok_or(NodeError::Stopped)?;
-            let response =
-                self.kv_call(kv, call.headers(), &client.identity, client.admission_delay);
+            let response = self.kv_call(
+                kv,
+                call.headers(),
+                &client.identity,
+                client.address,
+                client.admission_delay,
+            );
             let message = call.into_body().slice(PREFIX_BYTES..);
             let response = response.serve(message, permit, budget).await?;
             return match response {

@@ -1,9 +1,11 @@
 //! etcd's `KV` service. This is the hot path, so raft-rpc serves it without tonic.
 
 mod range;
+mod slow;
 #[cfg(test)]
 mod tests;
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -23,6 +25,8 @@ use tonic::codegen::http::HeaderMap;
 use tonic::{Code, Status};
 
 use self::range::Scan;
+pub use self::slow::SlowRequest;
+use self::slow::Stopwatch;
 use crate::caller::{WriteDeadline, requires_leader, send_timeout, time_limit};
 use crate::errors::CallError;
 use crate::services::MESSAGE_SLACK;
@@ -58,6 +62,7 @@ pub(crate) struct StartedCall {
     backend: Backend,
     method: KvMethod,
     identity: Identity,
+    client: Option<SocketAddr>,
     started_at: Instant,
     deadline: Instant,
     send_timeout: Option<Duration>,
@@ -104,6 +109,15 @@ struct Shortage {
     bytes: usize,
 }
 
+impl Reply {
+    fn bytes(&self) -> usize {
+        match self {
+            Self::Message(message) => message.len(),
+            Self::Scan(scan) => scan.encoded_len(),
+        }
+    }
+}
+
 impl KvMethod {
     pub(crate) const ALL: [Self; 6] =
         [Self::Range, Self::RangeStream, Self::Put, Self::DeleteRange, Self::Txn, Self::Compact];
@@ -128,9 +142,11 @@ impl Backend {
         path: &str,
         headers: &HeaderMap,
         identity: &Identity,
+        client: Option<SocketAddr>,
         admission_delay: Duration,
     ) -> Option<UnaryHandler> {
-        let call = self.kv_call(KvMethod::from_path(path)?, headers, identity, admission_delay);
+        let method = KvMethod::from_path(path)?;
+        let call = self.kv_call(method, headers, identity, client, admission_delay);
         let message_max = self.settings().request_bytes_max + MESSAGE_SLACK;
         let serve = |message, permit, connection| call.serve(message, permit, connection);
         Some(UnaryHandler::new(message_max, serve))
@@ -141,6 +157,7 @@ impl Backend {
         method: KvMethod,
         headers: &HeaderMap,
         identity: &Identity,
+        client: Option<SocketAddr>,
         admission_delay: Duration,
     ) -> StartedCall {
         let started_at = Instant::now();
@@ -152,6 +169,7 @@ impl Backend {
             backend: self.clone(),
             method,
             identity: identity.clone(),
+            client,
             started_at,
             deadline: started_at + time_limit(headers),
             send_timeout: send_timeout(headers, self.settings().election_timeout, admission_delay),
@@ -173,6 +191,7 @@ impl StartedCall {
             backend,
             method,
             identity,
+            client,
             started_at,
             deadline,
             send_timeout,
@@ -183,8 +202,11 @@ impl StartedCall {
         let encoder = Encoder { backend, connection, reserved: None };
         let call = KvCall { encoder, identity, deadline, requires_leader, serializable_freshness };
         async move {
+            let backend = &call.encoder.backend;
+            let stopwatch = Stopwatch::new(backend, method, message.clone(), client, started_at);
             let reply = call.serve(method, message, &mut permit).await;
-            call.finish(method, started_at, reply)
+            let duration = stopwatch.stop(reply.as_ref().ok().map(Reply::bytes));
+            call.finish(method, duration, reply)
         }
     }
 }
@@ -194,21 +216,19 @@ impl KvCall {
     fn finish(
         self,
         method: KvMethod,
-        started_at: Instant,
+        duration: Duration,
         reply: Result<Reply, CallError>,
     ) -> Result<ResponseBody, Status> {
         let backend = self.encoder.backend;
         let response = match reply {
             Ok(Reply::Message(message)) => Ok(ResponseBody::Message(message)),
             Ok(Reply::Scan(scan)) => {
-                return Ok(ResponseBody::Chunks(Box::pin(
-                    scan.spawn(backend, started_at.elapsed()),
-                )));
+                return Ok(ResponseBody::Chunks(Box::pin(scan.spawn(backend, duration))));
             }
             Err(error) => Err(Status::from(error)),
         };
         let code = response.as_ref().map_or_else(Status::code, |_| Code::Ok);
-        backend.counters().count_kv(method, code, started_at.elapsed());
+        backend.counters().count_kv(method, code, duration);
         response
     }
 

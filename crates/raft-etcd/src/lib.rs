@@ -38,6 +38,7 @@ pub use self::backend::Backend;
 pub use self::caller::{Client, WriteDeadline, send_timeout, time_limit, until_of};
 pub use self::errors::{count_denial, denials, status_of};
 pub use self::json::json_error;
+pub use self::kv::SlowRequest;
 pub use self::leader::{LeaderAnswer, LeaderQuery};
 pub use self::members::{
     ChangeKind, ChangedMembers, ClusterMember, ClusterMembers, MemberChange, MemberError, split_url,

@@ -16,7 +16,8 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use crate::{
-    ChangedMembers, LeaderAnswer, LeaderQuery, MemberChange, MemberError, SigningKey, WriteDeadline,
+    ChangedMembers, LeaderAnswer, LeaderQuery, MemberChange, MemberError, SigningKey, SlowRequest,
+    WriteDeadline,
 };
 
 /// A node of the cluster, with the key-value store as its state machine.
@@ -95,6 +96,9 @@ pub trait Node: Debug + Send + Sync + 'static {
 
     /// Logs that a read failed for lack of memory.
     fn report_failed_read(&self, reason: &str);
+
+    /// Logs a slow request.
+    fn report_slow_request(&self, request: &SlowRequest);
 
     /// Whether `id` is a member, in this node's view.
     fn is_member(&self, id: u64) -> bool;
@@ -221,6 +225,8 @@ pub struct Settings {
     pub operations_max: usize,
     /// The notification interval for an idle watcher with `progress_notify`.
     pub progress_interval: Duration,
+    /// The duration from which a `KV` call is reported as slow.
+    pub slow_request: Duration,
     /// The minimum election timeout.
     pub election_timeout: Duration,
     /// The auto-compaction retention, if enabled.

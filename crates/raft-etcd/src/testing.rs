@@ -266,6 +266,8 @@ impl Node for MemoryNode {
 
     fn report_failed_login(&self, _user: Option<&str>, _from: Option<SocketAddr>) {}
 
+    fn report_slow_request(&self, _request: &crate::SlowRequest) {}
+
     fn report_failed_read(&self, reason: &str) {
         self.failed_reads.lock().push(reason.to_owned());
     }
@@ -335,6 +337,7 @@ impl Fixture {
             progress_interval: Duration::from_secs(5),
             election_timeout: Duration::from_secs(1),
             auto_compaction: None,
+            slow_request: Duration::MAX,
             login_bytes_max: (32 << 20).into(),
             stream_bytes_max: (64 << 20).into(),
             response_bytes_max: (64 << 20).into(),

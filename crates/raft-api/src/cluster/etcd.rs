@@ -23,6 +23,8 @@ pub struct EtcdConfig {
     pub keepalive_interval: Duration,
     /// How long a client may take to respond to a keepalive ping.
     pub keepalive_timeout: Duration,
+    /// The duration from which a key-value request is logged as slow.
+    pub slow_request: Duration,
     /// The auto-compaction retention. With `None`, the history is bounded only by size.
     pub retention: Option<Retention>,
 }
@@ -54,6 +56,7 @@ pub(super) fn check(
         progress_interval: settings::PROGRESS_INTERVAL.value(source, etcd.progress_interval)?.0,
         keepalive_interval: settings::KEEPALIVE_INTERVAL.value(source, etcd.keepalive_interval)?.0,
         keepalive_timeout: settings::KEEPALIVE_TIMEOUT.value(source, etcd.keepalive_timeout)?.0,
+        slow_request: settings::SLOW_REQUEST.value(source, etcd.slow_request)?.0,
         retention: retention(source, etcd)?,
     })
 }

@@ -212,6 +212,9 @@ pub(super) struct Etcd {
     /// How long a node waits for the response to a keepalive ping before it closes the connection.
     #[cfg_attr(test, schemars(transform = &settings::KEEPALIVE_TIMEOUT))]
     pub(super) keepalive_timeout: Option<HumanDuration>,
+    /// A node logs the method, keys and client of a key-value request that takes this long.
+    #[cfg_attr(test, schemars(transform = &settings::SLOW_REQUEST))]
+    pub(super) slow_request: Option<HumanDuration>,
     /// Enables periodic auto-compaction: the leader compacts revisions older than this. The
     /// `storage.history` limit still applies.
     #[cfg_attr(test, schemars(transform = &settings::KEEP_AGE))]

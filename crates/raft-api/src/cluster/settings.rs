@@ -149,6 +149,13 @@ pub const KEEPALIVE_TIMEOUT: Setting<HumanDuration> = Setting {
     max: TEN_YEARS,
 };
 
+pub const SLOW_REQUEST: Setting<HumanDuration> = Setting {
+    key: "etcd.slow_request",
+    default: HumanDuration(Duration::from_millis(300)),
+    min: HumanDuration(Duration::from_millis(1)),
+    max: TEN_YEARS,
+};
+
 pub const KEEP_AGE: Limits<HumanDuration> =
     Limits { key: "etcd.keep_age", min: HumanDuration(Duration::from_millis(100)), max: TEN_YEARS };
 

@@ -56,7 +56,7 @@ async fn headers_determine_how_long_a_call_waits_for_a_leader() {
         (KvMethod::Put, headers("grpc-timeout", "9H"), 3_599_900),
     ] {
         let backend = leaderless().backend;
-        let call = backend.kv_call(method, &headers, &Identity::Node, Duration::ZERO);
+        let call = backend.kv_call(method, &headers, &Identity::Node, None, Duration::ZERO);
         assert_eq!(time_to_fail(serve(call)).await.as_millis(), millis, "{method:?} {headers:?}");
     }
 }
@@ -65,8 +65,13 @@ async fn headers_determine_how_long_a_call_waits_for_a_leader() {
 async fn send_timeout_includes_admission_but_not_the_upload() {
     let fixture = leaderless();
     let admission_delay = 5 * SECOND;
-    let call =
-        fixture.backend.kv_call(KvMethod::Put, &HeaderMap::new(), &Identity::Node, admission_delay);
+    let call = fixture.backend.kv_call(
+        KvMethod::Put,
+        &HeaderMap::new(),
+        &Identity::Node,
+        None,
+        admission_delay,
+    );
     sleep(10 * SECOND).await;
     assert_eq!(time_to_fail(serve(call)).await, 2 * SECOND);
 
@@ -79,7 +84,8 @@ async fn send_timeout_includes_admission_but_not_the_upload() {
 #[tokio::test(start_paused = true)]
 async fn write_to_a_bootstrapping_cluster_times_out_as_in_etcd() {
     let backend = Fixture::bootstrapping(|_| ()).backend;
-    let call = backend.kv_call(KvMethod::Put, &HeaderMap::new(), &Identity::Node, Duration::ZERO);
+    let call =
+        backend.kv_call(KvMethod::Put, &HeaderMap::new(), &Identity::Node, None, Duration::ZERO);
     assert_eq!(time_to_fail(serve(call)).await, 7 * SECOND);
 }
 

@@ -138,6 +138,7 @@ impl Flags {
         // a rollback, and they reject unknown keys.
         config.etcd.keepalive_interval = self.keepalive_interval()?;
         config.etcd.keepalive_timeout = self.keepalive_timeout()?;
+        config.etcd.slow_request = self.slow_request()?;
         Ok((config, text))
     }
 

@@ -2,7 +2,7 @@
 
 use raft_api::cluster::settings::{
     BCRYPT_COST, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, OPERATIONS_MAX, PROGRESS_INTERVAL,
-    TOKEN_TTL,
+    SLOW_REQUEST, TOKEN_TTL,
 };
 
 use super::settings::{ELECTION_TIMEOUT_MS, HEARTBEAT_MS, REQUEST_BYTES};
@@ -18,6 +18,7 @@ pub(super) fn text() -> String {
         operations = OPERATIONS_MAX.default.0,
         keepalive_interval = KEEPALIVE_INTERVAL.default,
         keepalive_timeout = KEEPALIVE_TIMEOUT.default,
+        slow_request = SLOW_REQUEST.default,
         progress_interval = PROGRESS_INTERVAL.default
     )
 }

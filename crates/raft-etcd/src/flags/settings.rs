@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use raft_api::cluster::settings::{
     COMMAND_MAX, HEARTBEATS_PER_ELECTION_MIN, KEEP_AGE, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT,
-    OPERATIONS_MAX, PROGRESS_INTERVAL, QUOTA, Setting,
+    OPERATIONS_MAX, PROGRESS_INTERVAL, QUOTA, SLOW_REQUEST, Setting,
 };
 use raft_console::exit::Failure;
 use raft_console::units::{HumanDuration, parse_duration};
@@ -44,15 +44,30 @@ impl Flags {
     }
 
     pub(super) fn keepalive_interval(&self) -> Result<Duration, Failure> {
-        self.keepalive("grpc-keepalive-interval", &KEEPALIVE_INTERVAL)
+        self.duration_setting("grpc-keepalive-interval", &KEEPALIVE_INTERVAL)
     }
 
     pub(super) fn keepalive_timeout(&self) -> Result<Duration, Failure> {
-        self.keepalive("grpc-keepalive-timeout", &KEEPALIVE_TIMEOUT)
+        self.duration_setting("grpc-keepalive-timeout", &KEEPALIVE_TIMEOUT)
+    }
+
+    /// etcd has separate thresholds for applying a request and for the whole call. Here, the lower
+    /// of the two applies to the whole call.
+    pub(super) fn slow_request(&self) -> Result<Duration, Failure> {
+        let flags = ["warning-apply-duration", "warning-unary-request-duration"];
+        let given = flags.into_iter().filter(|flag| self.value(flag).is_some());
+        let times: Vec<_> = given
+            .map(|flag| self.duration_setting(flag, &SLOW_REQUEST))
+            .collect::<Result<_, _>>()?;
+        Ok(times.into_iter().min().unwrap_or(SLOW_REQUEST.default.0))
     }
 
     /// As in etcd, a zero or negative duration selects the default.
-    fn keepalive(&self, flag: &str, setting: &Setting<HumanDuration>) -> Result<Duration, Failure> {
+    fn duration_setting(
+        &self,
+        flag: &str,
+        setting: &Setting<HumanDuration>,
+    ) -> Result<Duration, Failure> {
         let value = self.value(flag).unwrap_or("0");
         let time = parse_flag_duration(flag, value.strip_prefix('-').unwrap_or(value))?;
         Ok(if time.is_zero() || value.starts_with('-') {

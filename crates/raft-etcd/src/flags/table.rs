@@ -47,6 +47,7 @@ const FLAGS: &[(Handling, &str, &str)] = &[
     ),
     (Handling::Used, "auth-token auth-token-ttl bcrypt-cost", ""),
     (Handling::Used, "grpc-keepalive-interval grpc-keepalive-timeout", ""),
+    (Handling::Used, "warning-apply-duration warning-unary-request-duration", ""),
     (Handling::Used, DISCOVERY, ""),
     (
         Handling::Ignored,
@@ -54,8 +55,8 @@ const FLAGS: &[(Handling, &str, &str)] = &[
          backend-bbolt-freelist-type backend-batch-interval backend-batch-limit \
          bootstrap-defrag-threshold-megabytes compaction-batch-limit compaction-sleep-interval \
          max-concurrent-streams grpc-keepalive-min-time raft-read-timeout raft-write-timeout \
-         corrupt-check-time compact-hash-check-time downgrade-check-time warning-apply-duration \
-         warning-unary-request-duration logger log-outputs log-output log-package-levels \
+         corrupt-check-time compact-hash-check-time downgrade-check-time \
+         logger log-outputs log-output log-package-levels \
          log-rotation-config-json metrics distributed-tracing-address distributed-tracing-service-name \
          distributed-tracing-instance-id distributed-tracing-sampling-rate v2-deprecation \
          discovery-fallback proxy-failure-wait proxy-refresh-interval proxy-dial-timeout \

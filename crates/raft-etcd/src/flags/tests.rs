@@ -484,3 +484,14 @@ fn a_configuration_file_cannot_disable_the_guards_of_the_service() {
     fs::write(etcd_dir.join("raft/IDENTITY"), "").unwrap();
     assert_eq!((with_flag().data_dir(), with_flag().expects_cluster().unwrap()), (etcd_dir, true));
 }
+
+#[test]
+fn the_lower_warning_duration_is_the_threshold_for_slow_requests() {
+    for (line, ms) in [
+        ("", 300),
+        ("--experimental-warning-apply-duration 2s", 2000),
+        ("--warning-apply-duration 2s --warning-unary-request-duration 50ms", 50),
+    ] {
+        assert_eq!(start(line).unwrap().0.etcd.slow_request, Duration::from_millis(ms), "{line}");
+    }
+}

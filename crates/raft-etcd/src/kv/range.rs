@@ -199,9 +199,12 @@ impl Scan {
         chunks
     }
 
+    pub(super) fn encoded_len(&self) -> usize {
+        self.header.as_ref().map_or(0, header_len) + self.keys().encoded_len()
+    }
+
     fn exceeds_message_limit(&self) -> bool {
-        let length = self.header.as_ref().map_or(0, header_len) + self.keys().encoded_len();
-        self.method == KvMethod::Range && length > MESSAGE_BYTES_MAX
+        self.method == KvMethod::Range && self.encoded_len() > MESSAGE_BYTES_MAX
     }
 
     fn keys(&self) -> &RangeScan {

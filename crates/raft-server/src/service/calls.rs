@@ -100,6 +100,7 @@ impl Handler for Calls {
             path,
             headers,
             &self.identity,
+            self.connection.remote.address,
             self.admission_delay,
         )
     }

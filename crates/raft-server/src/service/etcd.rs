@@ -4,7 +4,7 @@
 mod tests;
 
 use std::error::Error;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -15,7 +15,8 @@ use raft_api::pb;
 use raft_core::{NodeId, Term, TransferRefusal};
 use raft_etcd::{
     Backend, ChangedMembers, Freshness, Inspection, LeaderAnswer, LeaderQuery, MemberChange,
-    MemberError, Node, NodeError, NodeStatus, QuotaUse, Settings, SigningKey, View, WriteDeadline,
+    MemberError, Node, NodeError, NodeStatus, QuotaUse, Settings, SigningKey, SlowRequest, View,
+    WriteDeadline,
 };
 use raft_kv::auth::Auth;
 use raft_replica::{Consistency, Outcome, Refused, RequestKind};
@@ -54,6 +55,8 @@ struct EtcdNode {
     view: watch::Receiver<View>,
     auth: watch::Receiver<Arc<Auth>>,
     failed_reads: LogThrottle<String>,
+    /// Keyed by method and client, so that the victims of an overload do not hide its cause.
+    slow_requests: LogThrottle<(String, Option<IpAddr>)>,
 }
 
 /// Starts the backend for the etcd services.
@@ -100,6 +103,7 @@ fn settings(context: &ServiceContext, token_key: SigningKey) -> Settings {
         request_bytes_max: size(request_bytes_max.unwrap_or(config.raft.command_bytes_max)),
         operations_max: size(config.etcd.operations_max),
         progress_interval: config.etcd.progress_interval,
+        slow_request: config.etcd.slow_request,
         election_timeout: config.raft.election_timeout.min(),
         auto_compaction: config.etcd.retention,
         login_bytes_max: context.node.requests.max().map(|bytes| bytes / 2),
@@ -237,6 +241,21 @@ impl Node for EtcdNode {
         }
     }
 
+    fn report_slow_request(&self, request: &SlowRequest) {
+        if self.slow_requests.allows((request.method(), request.client.map(|client| client.ip()))) {
+            tracing::warn!(
+                node = %self.context.node.id,
+                method = %request.method(),
+                keys = request.keys().map(tracing::field::display),
+                request_bytes = request.request_bytes(),
+                response_bytes = request.response_bytes,
+                ms = request.duration.as_millis(),
+                client = request.client.map(tracing::field::display),
+                "slow request"
+            );
+        }
+    }
+
     fn is_member(&self, id: u64) -> bool {
         self.context.node.address_book.members().contains(&NodeId(id))
     }
@@ -309,6 +328,7 @@ impl EtcdNode {
             view: context.handle.signals().view.subscribe(),
             auth: context.handle.signals().auth.subscribe(),
             failed_reads: LogThrottle::default(),
+            slow_requests: LogThrottle::default(),
         }
     }
 

@@ -61,6 +61,7 @@ mod scrape;
 mod scrub;
 mod single;
 mod slow_disk;
+mod slow_requests;
 mod snapshot;
 mod stable_leader;
 mod stages;
