@@ -31,7 +31,7 @@ struct Account {
 struct Pool {
     held: AtomicUsize,
     max: Limit,
-    /// Additional memory for small, complete requests. `None` if only partial messages count.
+    /// Additional memory for small requests. `None` if only partial messages count.
     reserve: Option<Limit>,
 }
 
@@ -40,7 +40,22 @@ struct Pool {
 pub struct Permit {
     budget: Option<RequestBudget>,
     bytes: usize,
-    may_use_reserve: bool,
+    class: Class,
+}
+
+/// How far a request may fill the budget. Each class leaves memory for the later ones, so stalled
+/// uploads cannot block complete requests, nor large requests small ones.
+#[derive(Clone, Copy, Debug, Default)]
+enum Class {
+    /// Two thirds of the limit.
+    #[default]
+    LargeUpload,
+    /// The limit.
+    Large,
+    /// The limit and half of the reserve.
+    SmallUpload,
+    /// The limit and the reserve.
+    Small,
 }
 
 /// The budget has no capacity for a request. Internal.
@@ -48,8 +63,7 @@ pub struct Permit {
 pub struct Overloaded;
 
 impl RequestBudget {
-    /// Creates a budget of `max` bytes. Small requests may exceed it by `reserve`, so that large or
-    /// stalled ones cannot starve them.
+    /// Creates a budget of `max` bytes. Small requests may exceed it by `reserve`.
     pub fn new(max: Limit, reserve: Limit) -> Self {
         Self::account(Arc::new(Pool { held: AtomicUsize::new(0), max, reserve: Some(reserve) }))
     }
@@ -85,7 +99,7 @@ impl RequestBudget {
 
     /// Returns an empty permit.
     pub(crate) fn permit(&self) -> Permit {
-        Permit { budget: Some(self.clone()), bytes: 0, may_use_reserve: false }
+        Permit { budget: Some(self.clone()), bytes: 0, class: Class::default() }
     }
 
     /// Returns the permit for a call whose message is complete.
@@ -97,36 +111,65 @@ impl RequestBudget {
     /// Returns a permit for complete requests that need `bytes` in total.
     pub fn acquire(&self, bytes: usize, are_small: bool) -> Result<Permit, Overloaded> {
         let mut permit = self.permit();
-        permit.may_use_reserve = are_small;
+        permit.class = Class::complete(are_small);
         permit.resize(bytes).map(|()| permit)
     }
 
     /// Whether [`RequestBudget::acquire`] would succeed now.
     pub fn has_capacity(&self, bytes: usize, are_small: bool) -> bool {
-        self.0.pool.allows(self.held().saturating_add(bytes), are_small)
+        self.0.pool.allows(self.held().saturating_add(bytes), Class::complete(are_small))
+    }
+}
+
+impl Class {
+    fn complete(is_small: bool) -> Self {
+        if is_small { Self::Small } else { Self::Large }
     }
 }
 
 impl Pool {
-    fn allows(&self, total: usize, may_use_reserve: bool) -> bool {
-        let reserve = || self.reserve.as_ref().filter(|_| may_use_reserve).map_or(0, Limit::get);
-        total.checked_sub(self.max.get()).is_none_or(|excess| excess <= reserve())
+    fn allows(&self, total: usize, class: Class) -> bool {
+        let max = self.max.get();
+        match (class, &self.reserve) {
+            (Class::LargeUpload, Some(_)) => total <= max - max / 3,
+            _ if total <= max => true,
+            (Class::SmallUpload, Some(reserve)) => total - max <= reserve.get() / 2,
+            (Class::Small, Some(reserve)) => total - max <= reserve.get(),
+            _ => false,
+        }
+    }
+}
+
+impl From<Overloaded> for Status {
+    fn from(Overloaded: Overloaded) -> Self {
+        Self::resource_exhausted("too many large messages at a time")
     }
 }
 
 impl Permit {
     /// Resizes the permit to the received part of a message.
-    pub(crate) fn hold(&mut self, bytes: usize) -> Result<(), Status> {
+    pub(crate) fn hold(&mut self, bytes: usize) -> Result<(), Overloaded> {
+        let is_small = bytes <= SMALL_MESSAGE_BYTES_MAX;
+        self.class = if is_small { Class::SmallUpload } else { Class::LargeUpload };
         self.resize(bytes)
-            .map_err(|Overloaded| Status::resource_exhausted("too many large messages at a time"))
+    }
+
+    /// Like [`Permit::hold`], and charges the call itself.
+    pub(crate) fn hold_call(&mut self, bytes: usize) -> Result<(), Overloaded> {
+        self.hold(bytes)?;
+        if self.charges_calls() { self.grow(CALL_BYTES) } else { Ok(()) }
+    }
+
+    fn charges_calls(&self) -> bool {
+        self.budget.as_ref().is_some_and(|budget| budget.0.pool.reserve.is_some())
     }
 
     /// Resizes the permit for a call whose message is complete.
     pub fn admit(&mut self, message_bytes: usize) -> Result<(), Overloaded> {
-        if self.budget.as_ref().is_none_or(|budget| budget.0.pool.reserve.is_none()) {
+        if !self.charges_calls() {
             return self.resize(0);
         }
-        self.may_use_reserve = message_bytes <= SMALL_MESSAGE_BYTES_MAX;
+        self.class = Class::complete(message_bytes <= SMALL_MESSAGE_BYTES_MAX);
         self.resize(CALL_BYTES + message_bytes)
     }
 
@@ -163,7 +206,7 @@ impl Permit {
             let added = bytes - self.bytes;
             let Account { pool, held } = &**account;
             let add = |total: usize| {
-                total.checked_add(added).filter(|&total| pool.allows(total, self.may_use_reserve))
+                total.checked_add(added).filter(|&total| pool.allows(total, self.class))
             };
             pool.held
                 .fetch_update(Ordering::Relaxed, Ordering::Relaxed, add)
@@ -193,7 +236,7 @@ mod tests {
         let mut other = budget.permit();
         one.hold(60).unwrap();
         other.hold(40).unwrap();
-        assert_eq!(other.hold(41).unwrap_err().code(), tonic::Code::ResourceExhausted);
+        assert_eq!(other.hold(41), Err(Overloaded));
         one.hold(59).unwrap();
         other.hold(41).unwrap();
         drop(one);
@@ -204,18 +247,23 @@ mod tests {
     }
 
     #[test]
-    fn only_small_and_complete_requests_use_the_reserve() {
-        let small_call = CALL_BYTES + SMALL_MESSAGE_BYTES_MAX;
-        let budget = RequestBudget::new((1 << 20).into(), (2 * small_call).into());
-        let mut stalled = budget.permit();
-        stalled.hold(1 << 20).unwrap();
-        budget.permit().hold(1).unwrap_err();
-        budget.admit(SMALL_MESSAGE_BYTES_MAX + 1).unwrap_err();
-
-        let small = [(); 2].map(|()| budget.admit(SMALL_MESSAGE_BYTES_MAX).unwrap());
+    fn each_class_leaves_memory_for_the_later_ones() {
+        const KIB: usize = 1 << 10;
+        let budget = RequestBudget::new((300 * KIB).into(), (16 * KIB).into());
+        let upload = |bytes| {
+            let mut permit = budget.permit();
+            permit.hold_call(bytes).map(|()| permit)
+        };
+        let _stalled = upload(196 * KIB).unwrap();
+        upload(5 * KIB).unwrap_err();
+        let _large = budget.admit(96 * KIB).unwrap();
+        budget.admit(5 * KIB).unwrap_err();
+        let _small_upload = upload(4 * KIB).unwrap();
+        upload(0).unwrap_err();
+        let small = budget.admit(4 * KIB).unwrap();
         assert!(budget.admit(0).is_err() && !budget.has_capacity(1, true));
-        budget.permit().admit_exempt(SMALL_MESSAGE_BYTES_MAX).unwrap();
+        budget.permit().admit_exempt(4 * KIB).unwrap();
         drop(small);
-        assert!(budget.has_capacity(2 * small_call, true) && !budget.has_capacity(1, false));
+        assert!(budget.has_capacity(8 * KIB, true) && !budget.has_capacity(1, false));
     }
 }

@@ -5,7 +5,7 @@ use http::header::{HeaderMap, HeaderName, HeaderValue};
 use prost::Message;
 use tonic::{Code, Status};
 
-use crate::budget::{Permit, SMALL_MESSAGE_BYTES_MAX};
+use crate::budget::Permit;
 
 /// The size of the flag and the length before a message.
 pub(crate) const PREFIX_BYTES: usize = 5;
@@ -49,7 +49,6 @@ pub(crate) struct UnaryDecoder {
     first: Bytes,
     /// All chunks in one buffer, if there is more than one chunk.
     rest: BytesMut,
-    is_complete: bool,
     /// `None` if the message must not be compressed.
     decompress: Option<Decompress>,
 }
@@ -59,11 +58,9 @@ impl UnaryDecoder {
         Self { decompress, ..Self::default() }
     }
 
-    /// The memory to charge while waiting for the rest of the body. A small message is free once it
-    /// is complete, because the end of its stream may be in a separate frame.
-    pub(crate) fn pending_bytes(&self) -> usize {
-        let bytes = self.first.len().max(self.rest.len());
-        if self.is_complete && bytes <= SMALL_MESSAGE_BYTES_MAX { 0 } else { bytes }
+    /// The size of the body so far.
+    pub(crate) fn received_bytes(&self) -> usize {
+        self.first.len().max(self.rest.len())
     }
 
     /// Adds the next chunk. Returns an error as soon as the message is known to be invalid or too
@@ -82,10 +79,7 @@ impl UnaryDecoder {
             Some(length) if length < head.len() => {
                 Err(Status::unimplemented("more than one message for a unary call"))
             }
-            length => {
-                self.is_complete = length == Some(head.len());
-                Ok(())
-            }
+            Some(_) | None => Ok(()),
         }
     }
 

@@ -161,7 +161,7 @@ pub trait Handler: Send + Unpin + 'static {
     /// Internal.
     #[doc(hidden)]
     fn overloaded(&self, _path: &str) -> Result<Bytes, Status> {
-        Err(Status::resource_exhausted("too many requests"))
+        Err(crate::Overloaded.into())
     }
 
     /// Reports why the server is closing the connection against the client's will. Internal.

@@ -34,6 +34,7 @@ use super::http_handler::HttpService;
 use super::memory::ConnectionMemory;
 use super::ping_ack::PingAckDelay;
 use super::read_limit::{FRAMES_PER_TURN_MAX, MeteredSocket, ReadLimit, yield_task};
+use super::unary::Rejection;
 use super::unary_handler::{PendingCall, ReadyResponse};
 use super::wakeups::{FutureSet, MutingWaker};
 use super::{Handler, Options, http1, preface};
@@ -101,7 +102,7 @@ type DeferredWork<D> = Pin<Box<dyn Future<Output = Option<Step<D>>> + Send>>;
 /// The stage that a call has reached.
 enum Step<D: Handler> {
     Admitted(D, Box<Request<Incoming>>, SendResponse<Bytes>, Option<Instant>),
-    Uploaded(Box<Upload<D>>, Result<Bytes, Status>),
+    Uploaded(Box<Upload<D>>, Result<Bytes, Rejection>),
     /// A read must be re-executed.
     Retried(ReceivedCall<D>),
 }

@@ -22,7 +22,7 @@ use tonic::service::Routes;
 use super::unary_handler::read_timeout;
 use crate::ResponseBudget;
 use crate::body::{Incoming, send};
-use crate::budget::{Permit, RequestBudget, SMALL_MESSAGE_BYTES_MAX};
+use crate::budget::{Permit, RequestBudget};
 
 /// Handles a connection's non-gRPC requests. Internal.
 #[doc(hidden)]
@@ -123,10 +123,7 @@ fn append(
         let reason = format!("the request body exceeds {bytes_max} bytes");
         return Err(Status::resource_exhausted(reason));
     }
-    // A small body must get as far as the reserve.
-    if length > SMALL_MESSAGE_BYTES_MAX {
-        permit.hold(length)?;
-    }
+    permit.hold(length)?;
     buffer.extend_from_slice(data);
     Ok(())
 }

@@ -23,12 +23,12 @@ const BYTES_MAX: usize = 384 << 20;
 const RESERVE_BYTES_MAX: usize = 16 << 20;
 
 /// Requests may use 3/16 of `storage.memory`, and small ones another 1/16. The largest valid call
-/// always fits.
+/// always fits, also into the two thirds that uploads may use.
 pub(crate) fn request_budget(memory: &Arc<MemoryBudget>, config: &ClusterSpec) -> RequestBudget {
     let size = |bytes: u64| usize::try_from(bytes).unwrap_or(usize::MAX);
     let command_max = config.raft.command_bytes_max;
     let etcd_max = size(config.etcd.request_bytes_max.unwrap_or(command_max));
-    let min = raft_etcd::call_bytes_max(etcd_max).max(2 * size(command_max));
+    let min = raft_etcd::call_bytes_max(etcd_max).max(3 * size(command_max));
     let buffer = memory.buffer_limit();
     RequestBudget::new(
         buffer.map(move |bytes| (bytes / 2 * 3).min(BYTES_MAX).max(min)),

@@ -10,7 +10,7 @@ use raft_api::pb::cluster_rpc_server::{self, ClusterRpcServer};
 use raft_api::pb::kv_server::{self, KvServer};
 use raft_api::pb::management_rpc_server::{self, ManagementRpcServer};
 use raft_etcd::{Backend, SigningKey};
-use raft_rpc::KeepAlive;
+use raft_rpc::{CALL_BYTES, KeepAlive};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 use tonic::codec::CompressionEncoding;
@@ -147,6 +147,7 @@ fn client_options(
     let unfinished_bytes_max = memory.min(UNFINISHED_BYTES_MAX);
     // A connection can fill its window with requests that the node has not read yet.
     let window = u32::try_from(unfinished_bytes_max / 8).unwrap_or(u32::MAX).max(WINDOW_MIN);
+    let unfinished_bytes_max = unfinished_bytes_max.max(2 * command_max);
     raft_rpc::server::Options {
         stream_window: window / 2,
         connection_window: window,
@@ -154,8 +155,9 @@ fn client_options(
         resets_max: CLIENT_RESETS_MAX,
         pending_resets_max: CLIENT_PENDING_RESETS_MAX,
         frame_bytes_max: H2_FRAME_BYTES_MAX,
-        message_bytes_max: message_max,
-        unfinished_bytes_max: unfinished_bytes_max.max(2 * command_max),
+        // An upload that can never fit is too large, not a sign of overload.
+        message_bytes_max: message_max.min(unfinished_bytes_max.saturating_sub(2 * CALL_BYTES)),
+        unfinished_bytes_max,
         keepalive,
     }
 }

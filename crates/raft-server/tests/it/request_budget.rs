@@ -165,12 +165,13 @@ async fn all_apis_share_one_budget() {
         value: vec![0; bytes].into(),
         ..pb::PutRequest::default()
     };
+    // Each message is a single frame, because uploads cannot fill the whole budget.
     let mut waiting = Vec::new();
-    for (count, path) in (1..=12).zip(["/raft.v1.Kv/Put", "/etcdserverpb.KV/Put"].iter().cycle()) {
+    for (count, path) in (1..=96).zip(["/raft.v1.Kv/Put", "/etcdserverpb.KV/Put"].iter().cycle()) {
         let mut call = connection.open(path, "1H").await;
-        call.body.send_data(framed(&put((1 << 20) - 4200)), true).unwrap();
+        call.body.send_data(framed(&put((128 << 10) - 4105)), true).unwrap();
         waiting.push(call);
-        await_held(&cluster, path, |held| (count << 20) - 2000 <= held).await;
+        await_held(&cluster, path, |held| count << 17 == held).await;
     }
 
     let large = put(5000);
@@ -198,6 +199,28 @@ async fn all_apis_share_one_budget() {
 
     drop(waiting);
     await_held(&cluster, "the cancellations", |held| held == 0).await;
+}
+
+#[tokio::test]
+async fn stalled_uploads_block_no_complete_request() {
+    let cluster = started(1).await;
+    let connection = Connection::to(&cluster, 1).await;
+    let path = "/raft.v1.Kv/Put";
+    let error = connection.stall(path, "", 13 << 20, 0).await.end().await.unwrap_err();
+    assert!(error.message().contains("too large"), "{error:?}");
+
+    let mut stalled = Vec::new();
+    for count in 1..=8 {
+        stalled.push(connection.stall(path, "", 4_000_000, (1 << 20) - 4101).await);
+        await_held(&cluster, "an upload", |held| count << 20 == held).await;
+    }
+    connection.stall(path, "", 4_000_000, 10_000).await.end().await.unwrap_err();
+    let put = pb::PutRequest { key: "key".into(), value: vec![0; 100_000].into(), session: None };
+    connection.call(path, &put).await.end().await.unwrap();
+
+    // A call is charged even before its first byte.
+    stalled.push(connection.open(path, "").await);
+    await_held(&cluster, "an empty upload", |held| (8 << 20) + 4096 == held).await;
 }
 
 /// etcd's Go client sends each renewal in its own frame, and repeats it until it is answered.

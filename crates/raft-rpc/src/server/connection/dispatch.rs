@@ -14,7 +14,6 @@ use http::request::Parts;
 use http_body::Frame;
 use http_body_util::StreamBody;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tonic::Status;
 use tonic::body::Body;
 
 use super::{Connection, DRAIN_TIMEOUT, ReceivedCall, Step, respond_with, response_head};
@@ -24,10 +23,10 @@ use crate::server::encoding::Encoding;
 use crate::server::fallback::{
     self, deadline_exceeded, reject, rejection_if_not_grpc, unknown_encoding,
 };
-use crate::server::unary::{Unary, is_ours};
+use crate::server::unary::{Rejection, Unary, is_ours};
 use crate::server::{Admission, Handler, UnaryHandler, UnaryRoute, shared_body};
 use crate::stream::{BidiStream, Caller, StreamHandler};
-use crate::{Overloaded, Permit, Received, timeout_of};
+use crate::{Permit, Received, timeout_of};
 
 /// A unary call whose message is arriving.
 pub(super) struct Upload<D: Handler> {
@@ -165,7 +164,9 @@ where
         };
         let decoder = UnaryDecoder::new(encoding.decompress());
         let permit = self.memory.requests.permit();
-        let unary = Unary { body, decoder, permit, bytes_max, expects_tonic_code, check };
+        let is_exempt = matches!(target, Target::Routes(UnaryRoute { is_exempt: true, .. }));
+        let unary =
+            Unary { body, decoder, permit, is_exempt, bytes_max, expects_tonic_code, check };
         let mut upload = Upload { head, unary, target, handler: call_handler, respond, deadline };
         match upload.unary.poll_message(context) {
             Poll::Ready(message) => self.start_call(upload, message),
@@ -173,28 +174,23 @@ where
         }
     }
 
-    /// Admits a unary call whose message has arrived, and passes it on with its permit.
-    pub(super) fn start_call(&mut self, upload: Upload<D>, message: Result<Bytes, Status>) {
-        let Upload { head, unary: Unary { mut permit, .. }, target, handler, respond, deadline } =
+    /// Passes a unary call whose message has arrived to its target, with its permit.
+    pub(super) fn start_call(&mut self, upload: Upload<D>, message: Result<Bytes, Rejection>) {
+        let Upload { head, unary: Unary { permit, .. }, target, handler, respond, deadline } =
             upload;
         let message = match message {
             Ok(_) if deadline.is_some_and(|deadline| deadline <= Instant::now()) => {
                 return reject(respond, deadline_exceeded());
             }
             Ok(message) => message,
-            Err(status) => return reject(respond, status),
-        };
-        let admitted = match &target {
-            Target::Routes(route) if route.is_exempt => permit.admit_exempt(message.len()),
-            _ => permit.admit(message.len()),
-        };
-        if let Err(Overloaded) = admitted {
-            match self.handler.overloaded(head.uri.path()) {
-                Ok(response) => drop(respond_with(respond, response)),
-                Err(status) => reject(respond, status),
+            Err(Rejection::Failed(status)) => return reject(respond, status),
+            Err(Rejection::Overloaded) => {
+                return match self.handler.overloaded(head.uri.path()) {
+                    Ok(response) => drop(respond_with(respond, response)),
+                    Err(status) => reject(respond, status),
+                };
             }
-            return;
-        }
+        };
 
         match target {
             Target::Handler(handler) => {
@@ -285,7 +281,7 @@ impl<D: Handler> Upload<D> {
         let message = tokio::select! {
             biased;
             message = poll_fn(|context| self.unary.poll_message(context)) => message,
-            () = fallback::expired(self.deadline) => Err(deadline_exceeded()),
+            () = fallback::expired(self.deadline) => Err(Rejection::Failed(deadline_exceeded())),
         };
         Step::Uploaded(self, message)
     }
