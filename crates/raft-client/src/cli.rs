@@ -44,6 +44,7 @@ mod upgrade;
 mod watch;
 
 use std::ffi::OsString;
+use std::io::IsTerminal as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -295,6 +296,7 @@ fn run_command_line() -> ExitCode {
     tracing_subscriber::fmt()
         .with_env_filter(EnvFilter::from_env("RAFT_LOG"))
         .with_writer(|| output::Stderr)
+        .with_ansi(std::io::stderr().is_terminal())
         // If a log line cannot be written, drop it. Otherwise the library reports this on standard
         // error, and panics if that fails too.
         .log_internal_errors(false)
