@@ -15,6 +15,7 @@
 //! which a new cluster does not inherit.
 
 mod bolt;
+mod etcd_dir;
 mod export;
 mod import;
 mod service;
@@ -29,8 +30,9 @@ use raft_kv::auth::AuthError;
 use raft_kv::{KEY_BYTES_MAX, VALUE_BYTES_MAX};
 
 pub use self::bolt::{ReadAt, is_database};
-pub use self::import::{Imported, Importer};
-pub(crate) use self::import::{RestoredMember, index_and_members};
+pub use self::etcd_dir::{EtcdDir, lock_database};
+pub use self::export::write_snapshot;
+pub use self::import::{EtcdMember, Imported, Importer, Scope, index_and_members};
 pub(crate) use self::service::{SnapshotChunks, SnapshotSender};
 pub use self::users::AuthSummary;
 
@@ -64,6 +66,15 @@ pub enum SnapshotError {
     /// The file is a database from a data directory, or its tail is corrupt.
     #[error("is an etcd database, but does not end with a checksum")]
     NoChecksum,
+    /// etcd has locked the database.
+    #[error("is in use by a running etcd")]
+    InUse,
+    /// The member's WAL may have acknowledged writes that its database lacks.
+    #[error("may have acknowledged writes only in its WAL, because etcd did not shut down cleanly")]
+    Incomplete,
+    /// The data directory has no WAL to compare with the database.
+    #[error("has no WAL in member/wal, so its database cannot be verified")]
+    NoWal,
     /// The database has a format that the importer could misread. Holds the version's prefix.
     #[error("has the unsupported etcd storage version {0}")]
     UnknownVersion(String),
@@ -98,9 +109,15 @@ impl SnapshotError {
             Self::Unreadable(_) => return None,
             Self::Damaged(_) => "use another copy, or run `etcdctl snapshot save` again",
             Self::NoChecksum => {
-                "take a snapshot with `etcdctl snapshot save`. To use member/snap/db from a \
-                 cleanly stopped member, add --skip-hash-check"
+                "pass the data directory of a stopped member, or a file from `etcdctl snapshot \
+                 save`. To use this file anyway, add --skip-hash-check"
             }
+            Self::InUse => "stop etcd on all members first, or use `etcdctl snapshot save`",
+            Self::Incomplete => {
+                "delete member/wal/*.tmp, start etcd on all members, wait until they are healthy, \
+                 and stop them again. To accept the loss instead, add --skip-hash-check"
+            }
+            Self::NoWal => "if etcd has a --wal-dir, create member/wal as a symlink to it",
             Self::UnknownVersion(_) => {
                 "use a snapshot from etcd 3.7 or earlier, or upgrade raft-server"
             }

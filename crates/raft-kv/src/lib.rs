@@ -45,8 +45,8 @@ pub use query::{Answer, Query};
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub use store::{
-    Change, HistoryLimits, KeyInfo, Lease, LongCommands, RULES_MAX, RangeScan, RangeView,
-    ReadBudget, Version, WINDOW_BYTES,
+    Change, HistoryImport, HistoryLimits, KeyInfo, Lease, LongCommands, RULES_MAX, RangeScan,
+    RangeView, ReadBudget, Version, WINDOW_BYTES,
 };
 #[cfg(feature = "store")]
 pub use store::{Store, StoreImage};

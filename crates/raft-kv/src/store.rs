@@ -41,6 +41,7 @@ use bytes::Bytes;
 pub(crate) use self::history::History;
 pub use self::history::{HistoryLimits, WINDOW_BYTES};
 pub use self::image::StoreImage;
+pub use self::import::HistoryImport;
 pub use self::leases::Lease;
 use self::leases::Leases;
 pub use self::long_commands::LongCommands;

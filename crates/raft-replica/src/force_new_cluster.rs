@@ -28,6 +28,11 @@ use crate::state::State;
 use crate::state_machine::StateMachine;
 use crate::wal::Wal;
 
+/// The default revision bump after a restore or recovery. Clients may have seen revisions newer
+/// than the restored data, and those must not be reused for different changes. Internal.
+#[doc(hidden)]
+pub const REVISION_BUMP: i64 = 1_000_000_000;
+
 /// Settings of the new cluster.
 #[derive(Clone, Debug)]
 pub struct NewCluster {
@@ -105,8 +110,32 @@ pub fn force_new_cluster<S: StateMachine>(
         let name = identity.cluster_name.clone();
         return Err(ForceNewClusterError::SameCluster { dir: from.into(), name });
     }
-    machine_name::check_log::<S>(&old.log.entries, from)?;
-    let store = SnapshotStore::read_only(Arc::clone(source_disk), from, identity.cluster);
+    let state = replay(&old, source_disk, from, empty)?;
+    let term = old.log.hard_state.term;
+    create_cluster(state, (disk, into), identity.node, new, BTreeMap::new(), term, REVISION_BUMP)
+}
+
+/// Returns the state machine that [`force_new_cluster`] would start from, and the last entry that
+/// it has applied. Internal.
+#[doc(hidden)]
+pub fn read_final_state<S: StateMachine + Default>(
+    disk: &Arc<dyn Disk>,
+    dir: &Path,
+) -> Result<(S, LogId), ForceNewClusterError> {
+    let state = replay(&read_old(disk, dir)?, disk, dir, S::default)?;
+    Ok((state.machine, state.applied))
+}
+
+/// Applies the whole log, committed or not, to the snapshot.
+fn replay<S: StateMachine>(
+    old: &Inspection,
+    disk: &Arc<dyn Disk>,
+    dir: &Path,
+    empty: impl FnOnce() -> S,
+) -> Result<State<S>, ForceNewClusterError> {
+    let identity = old.identity.as_ref().expect("it has been read");
+    machine_name::check_log::<S>(&old.log.entries, dir)?;
+    let store = SnapshotStore::read_only(Arc::clone(disk), dir, identity.cluster);
     let mut state = match &old.log.snapshot {
         Some(meta) => store.load(meta)?,
         None => State::new(empty()),
@@ -117,10 +146,9 @@ pub fn force_new_cluster<S: StateMachine>(
         }
     }
     if state.applied == LogId::ZERO {
-        return Err(ForceNewClusterError::Nothing { dir: from.into() });
+        return Err(ForceNewClusterError::Nothing { dir: dir.into() });
     }
-    let term = old.log.hard_state.term;
-    create_cluster(state, disk, into, identity.node, new, BTreeMap::new(), term)
+    Ok(state)
 }
 
 /// Creates the data directory `into` for a new cluster with this state and `node` as its only
@@ -128,18 +156,18 @@ pub fn force_new_cluster<S: StateMachine>(
 /// `term`.
 pub(crate) fn create_cluster<S: StateMachine>(
     mut state: State<S>,
-    disk: &Arc<dyn Disk>,
-    into: &Path,
+    (disk, into): (&Arc<dyn Disk>, &Path),
     node: NodeId,
     new: NewCluster,
     learners: BTreeMap<NodeId, Bytes>,
     term: Term,
+    revision_bump: i64,
 ) -> Result<ForcedNewCluster, ForceNewClusterError> {
     // Clear the old cluster ID, so that `set_level` assigns a new one. Otherwise, old clients and
     // nodes would mistake the new cluster for theirs.
     state.cluster_id = 0;
     state.set_level(LEVEL_MAX, mix(new.incarnation.0).max(1));
-    state.machine.on_new_cluster(state.cluster_id);
+    state.machine.on_new_cluster(state.cluster_id, revision_bump);
 
     let member = Member { contact: new.contact.clone(), ..Member::default() };
     // The recorded incarnation binds the member to this data directory. Older directories with the

@@ -31,10 +31,6 @@ const KEY_OVERHEAD: u64 = 160;
 /// Keys are deleted in batches of this size.
 const DELETE_BATCH_KEYS: usize = 256;
 
-/// The revision bump after a restore or recovery. Clients may have seen revisions newer than the
-/// restored data, and those must not be reused for different changes.
-const SKIPPED_REVISIONS: i64 = 1_000_000_000;
-
 /// A frozen copy of the store's state.
 #[derive(Debug)]
 pub struct KvImage(StoreImage);
@@ -146,8 +142,10 @@ impl StateMachine for KvStore {
         self.is_short_of_memory = limits.is_short;
     }
 
-    fn on_new_cluster(&mut self, cluster_id: u64) {
-        self.store.skip_revisions(SKIPPED_REVISIONS);
+    fn on_new_cluster(&mut self, cluster_id: u64, revision_bump: i64) {
+        self.store.skip_revisions(revision_bump);
+        // The first snapshot has all the history that remains. The node then applies its limits.
+        self.history_saved = u64::MAX;
         self.store.end_tokens(cluster_id);
     }
 }

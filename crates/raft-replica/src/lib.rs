@@ -64,6 +64,8 @@ pub use error::{Damage, DiskError, LockError, StorageError};
 pub use force_new_cluster::{
     ForceNewClusterError, ForcedNewCluster, NewCluster, force_new_cluster,
 };
+#[doc(hidden)]
+pub use force_new_cluster::{REVISION_BUMP, read_final_state};
 pub use format_version::LEVEL_MAX;
 pub use identity::Identity;
 pub use inspection::{EntryContent, EntryInspection, Inspection, SnapshotInspection, inspect};
@@ -74,8 +76,6 @@ pub use open::{OpenError, OpenReport, Opened, Options, open, open_at_level, set_
 pub use panic_guard::guarded_method;
 pub use recording::RecordSink;
 #[doc(hidden)]
-pub use replica::PressureLevel;
-#[doc(hidden)]
 pub use replica::Reachability;
 #[doc(hidden)]
 pub use replica::RepairEvent;
@@ -85,8 +85,12 @@ pub use replica::SlowCall;
 pub use replica::is_bootstrap_probe;
 #[doc(hidden)]
 pub use replica::{AppliedCommand, CommandSink};
+#[doc(hidden)]
+pub use replica::{HISTORY_DIVISOR, PressureLevel};
 pub use replica::{MemoryUse, Replica, Turn};
 pub use request::{Answer, Consistency, Outcome, Refused, Request, RequestKind, SessionHeader};
+#[doc(hidden)]
+pub use restore::restore_backup_with_bump;
 #[cfg(feature = "kv")]
 #[doc(hidden)]
 pub use restore::restore_store;

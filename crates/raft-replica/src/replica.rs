@@ -45,7 +45,7 @@ use self::catch_up::CatchUp;
 pub use self::command_sink::{AppliedCommand, CommandSink};
 use self::leader::UnappliedLog;
 use self::memory::Memory;
-pub use self::memory::{MemoryUse, PressureLevel};
+pub use self::memory::{HISTORY_DIVISOR, MemoryUse, PressureLevel};
 use self::pending_reads::{PendingReads, ReadKind};
 use self::permissions::PermissionChanges;
 use self::quota::Quota;

@@ -11,7 +11,7 @@ use raft_core::{ClusterId, NodeId, SnapshotMeta};
 use crate::disk::Disk;
 use crate::error::StorageError;
 use crate::force_new_cluster::{
-    ForceNewClusterError, ForcedNewCluster, NewCluster, create_cluster,
+    ForceNewClusterError, ForcedNewCluster, NewCluster, REVISION_BUMP, create_cluster,
 };
 use crate::jobs::read_state;
 use crate::snapshot::open_copy;
@@ -89,11 +89,22 @@ pub fn restore_backup<S: StateMachine>(
     (disk, into): (&Arc<dyn Disk>, &Path),
     (node, new): (NodeId, NewCluster),
 ) -> Result<ForcedNewCluster, BackupError> {
+    restore_backup_with_bump::<S>((source_disk, backup), (disk, into), (node, new), REVISION_BUMP)
+}
+
+/// Like [`restore_backup`], with another bump than [`REVISION_BUMP`]. Internal.
+#[doc(hidden)]
+pub fn restore_backup_with_bump<S: StateMachine>(
+    (source_disk, backup): (&dyn Disk, &Path),
+    into: (&Arc<dyn Disk>, &Path),
+    (node, new): (NodeId, NewCluster),
+    revision_bump: i64,
+) -> Result<ForcedNewCluster, BackupError> {
     let (cluster, meta, state) = read::<S>(source_disk, backup)?;
     if cluster == new.cluster {
         return Err(BackupError::SameCluster { path: backup.into(), name: new.name });
     }
-    Ok(create_cluster(state, disk, into, node, new, BTreeMap::new(), meta.last.term)?)
+    Ok(create_cluster(state, into, node, new, BTreeMap::new(), meta.last.term, revision_bump)?)
 }
 
 /// Like [`restore_backup`], for a store that was populated directly rather than from a log.
@@ -101,17 +112,16 @@ pub fn restore_backup<S: StateMachine>(
 #[cfg(feature = "kv")]
 pub fn restore_store(
     store: raft_kv::Store,
-    disk: &Arc<dyn Disk>,
-    into: &Path,
-    node: NodeId,
-    new: NewCluster,
+    into: (&Arc<dyn Disk>, &Path),
+    (node, new): (NodeId, NewCluster),
     learners: BTreeMap<NodeId, bytes::Bytes>,
+    revision_bump: i64,
 ) -> Result<ForcedNewCluster, ForceNewClusterError> {
     // A snapshot must cover at least one entry.
     let applied = raft_core::LogId { term: raft_core::Term(1), index: raft_core::Index(1) };
     let rules = store.rules();
     let state = State { applied, rules, ..State::new(crate::KvStore::with_store(store)) };
-    create_cluster(state, disk, into, node, new, learners, applied.term)
+    create_cluster(state, into, node, new, learners, applied.term, revision_bump)
 }
 
 fn read<S: StateMachine>(

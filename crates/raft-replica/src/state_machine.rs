@@ -199,10 +199,11 @@ pub trait StateMachine: Sized + Send + 'static {
     }
 
     /// Prepares a restored or recovered state for its new cluster. Only the first member calls this
-    /// method, and the others receive the result in a snapshot. Internal.
+    /// method, and the others receive the result in a snapshot. A state machine with revisions
+    /// skips `revision_bump` of them. Internal.
     #[doc(hidden)]
-    fn on_new_cluster(&mut self, cluster_id: u64) {
-        let _ = cluster_id;
+    fn on_new_cluster(&mut self, cluster_id: u64, revision_bump: i64) {
+        let _ = (cluster_id, revision_bump);
     }
 }
 

@@ -200,8 +200,8 @@ impl StateMachine for SimStore {
         self.store.limit_memory(limits);
     }
 
-    fn on_new_cluster(&mut self, cluster_id: u64) {
-        self.store.on_new_cluster(cluster_id);
+    fn on_new_cluster(&mut self, cluster_id: u64, revision_bump: i64) {
+        self.store.on_new_cluster(cluster_id, revision_bump);
     }
 }
 

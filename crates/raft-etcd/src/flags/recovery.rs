@@ -14,7 +14,7 @@ use raft_console::exit::Failure;
 use super::data_dir::ETCD_DIR;
 use super::urls::{PEER_PORT, url_to_address};
 use super::{Flags, StoredMember};
-use crate::snapshot::{RestoredMember, SnapshotError, index_and_members};
+use crate::snapshot::{EtcdMember, SnapshotError, index_and_members};
 
 /// A marker file: the previous start used `--force-new-cluster`.
 const FORCED_START_FILE: &str = "force-new-cluster.done";
@@ -95,7 +95,7 @@ impl Flags {
             return Ok(None);
         }
 
-        let record = |RestoredMember { peer_urls, .. }| {
+        let record = |EtcdMember { peer_urls, .. }| {
             let first = peer_urls.first().map_or("", String::as_str);
             let peer = url_to_address("initial-cluster", first, PEER_PORT)?;
             Ok::<_, Failure>(MemberRecord {
@@ -128,7 +128,7 @@ impl Flags {
 
     /// The database and its members, if no server has run in the data directory since the restore.
     /// Once etcd has run, the database may be missing writes that are only in etcd's WAL.
-    fn restored_members(&self) -> Result<Option<(PathBuf, Vec<RestoredMember>)>, Failure> {
+    fn restored_members(&self) -> Result<Option<(PathBuf, Vec<EtcdMember>)>, Failure> {
         let dir = self.data_dir().join(ETCD_DIR).join("snap");
         let database = dir.join("db");
         let Ok(file) = File::open(&database) else { return Ok(None) };

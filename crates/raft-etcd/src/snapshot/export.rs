@@ -28,6 +28,13 @@ struct HashingWriter<'a> {
     checksum: Context,
 }
 
+/// Writes the store as `etcdctl snapshot save` would.
+pub fn write_snapshot(store: &Store, out: &mut dyn Write) -> io::Result<()> {
+    let export = Export::new(store);
+    let checksum = export.write(export.layout(), out)?;
+    out.write_all(&checksum)
+}
+
 impl<'a> Export<'a> {
     pub(super) fn new(store: &'a Store) -> Self {
         let revision = store.revision();

@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 use bytes::{Buf as _, Bytes};
 use prost::Message as _;
 use raft_kv::messages::KeyValue;
-use raft_kv::request::StoreError;
-use raft_kv::{KeyInfo, RULES_MAX, Store};
+use raft_kv::{HistoryImport, KEY_BYTES_MAX, KeyInfo, RULES_MAX, Store, VALUE_BYTES_MAX};
 use ring::digest::{Context, SHA256};
 
 use super::SnapshotError::{self, Damaged};
@@ -34,6 +33,9 @@ const TOMBSTONE_BUDGET_MIN: u64 = 64 << 20;
 /// How many bytes of a key or version an error message shows.
 const EXCERPT_BYTES: usize = 100;
 
+/// The maximum number of oversized keys and values that a dry run reports.
+const PROBLEMS_MAX: usize = 10;
+
 /// The settings for reading a snapshot.
 #[derive(Clone, Copy, Debug)]
 pub struct Importer {
@@ -45,15 +47,33 @@ pub struct Importer {
     pub bytes_max: u64,
     /// The memory overhead of each of [`Store::items`].
     pub item_overhead: u64,
+    /// What to keep.
+    pub scope: Scope,
+}
+
+/// What an import keeps in memory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Scope {
+    /// Keys without their values, so that a dry run needs little memory. It continues after a
+    /// key, value, user or role that the store cannot hold.
+    DryRun,
+    /// The current keys and values.
+    Current,
+    /// Also the newest changes, up to this size.
+    History(u64),
 }
 
 /// The content of a snapshot.
 #[derive(Debug)]
 pub struct Imported {
-    /// The live keys and the leases. The store is at the snapshot's revision, with no history.
+    /// The live keys and the leases, at the snapshot's revision.
     pub store: Store,
     /// The snapshot's users and roles, even if they were discarded.
     pub auth: AuthSummary,
+    /// The size of the values that a dry run has left out of the store.
+    pub omitted_bytes: u64,
+    /// What a dry run has found that would fail a real import.
+    pub problems: Vec<SnapshotError>,
 }
 
 impl Importer {
@@ -73,24 +93,52 @@ impl Importer {
         let (Some(keys), Some(leases)) = (keys, leases) else {
             return Err(Damaged("the `key` or `lease` bucket is missing"));
         };
-        let (table, auth) = users::read(&mut database, auth_buckets, self.drops_auth)?;
+        let (table, auth, auth_problem) =
+            users::read(&mut database, auth_buckets, self.drops_auth)?;
 
         let mut store = Store::new();
         store.use_rules(RULES_MAX);
         store.import_auth(table);
-        self.check_size(&store)?;
-        database.visit_backwards(&leases, |item| self.add_lease(&mut store, item))?;
-        let last_change = self.add_keys(&mut store, &mut database, &keys)?;
+        let mut imported = Imported { store, auth, omitted_bytes: 0, problems: Vec::new() };
+        if let Some(problem) = auth_problem {
+            self.report(&mut imported, problem.into())?;
+        }
+        self.check_size(&imported.store)?;
+        database.visit_backwards(&leases, |item| self.add_lease(&mut imported.store, item))?;
+        let mut history = match self.scope {
+            Scope::History(bytes_max) => Some(HistoryImport::new(meta.compact_revision, bytes_max)),
+            Scope::DryRun | Scope::Current => None,
+        };
+        let last_change = self.add_keys(&mut imported, history.as_mut(), &mut database, &keys)?;
         // Compaction removes tombstones, so the newest change in the file can be older than the
         // compaction revision. Use whichever is later.
         let revision = last_change.max(meta.compact_revision);
-        store.skip_revisions(revision - store.revision());
-        Ok(Imported { store, auth })
+        imported.store.skip_revisions(revision - imported.store.revision());
+        if let Some(history) = history {
+            imported.store.import_history(history);
+        }
+        Ok(imported)
+    }
+
+    /// The quota that the data needs.
+    pub fn quota_for(&self, imported: &Imported) -> u64 {
+        self.bytes_of(&imported.store) + imported.omitted_bytes
     }
 
     /// The size of a store, as counted against the limit.
-    pub fn bytes_of(&self, store: &Store) -> u64 {
+    fn bytes_of(&self, store: &Store) -> u64 {
         store.item_bytes() + store.items() as u64 * self.item_overhead
+    }
+
+    /// Fails the import, unless it is a dry run.
+    fn report(&self, imported: &mut Imported, problem: SnapshotError) -> Result<(), SnapshotError> {
+        if self.scope != Scope::DryRun {
+            return Err(problem);
+        }
+        if imported.problems.len() < PROBLEMS_MAX {
+            imported.problems.push(problem);
+        }
+        Ok(())
     }
 
     fn add_lease(&self, store: &mut Store, item: Item) -> Result<(), SnapshotError> {
@@ -104,37 +152,70 @@ impl Importer {
     }
 
     /// Adds the keys whose last change is a put, and returns the latest revision. Changes are read
-    /// newest first, so older values never use memory and are exempt from the limits.
+    /// newest first, so older values are exempt from the limits, and use memory only in `history`.
     fn add_keys(
         &self,
-        store: &mut Store,
+        imported: &mut Imported,
+        mut history: Option<&mut HistoryImport>,
         database: &mut Database<'_>,
         bucket: &Bytes,
     ) -> Result<i64, SnapshotError> {
         let mut last = 1;
-        let mut deleted = BTreeSet::<Vec<u8>>::new();
-        let mut deleted_bytes = 0;
+        // The keys that have been seen, but are not in the store.
+        let mut absent = BTreeSet::<Vec<u8>>::new();
+        let mut absent_bytes = 0;
         database.visit_backwards(bucket, |Item { key: change_key, value, .. }| {
             let (revision, is_deletion) = parse_revision(&change_key)?;
             let change = KeyValue::decode(value).or(Err(Damaged("a change is unreadable")))?;
             let key = &change.key[..];
             last = last.max(revision);
             // `etcdutl snapshot restore --bump-revision` writes a change without a key.
-            if key.is_empty() || store.get(key).is_some() || deleted.contains(key) {
+            if key.is_empty() {
                 return Ok(());
             }
-            if !is_deletion {
-                add_key(store, &change, revision)?;
-                return self.check_size(store);
+            let put = || key_info(&change, revision).map(|info| (&change.value[..], info));
+            if imported.store.get(key).is_none()
+                && !absent.contains(key)
+                && (is_deletion || !self.add_key(imported, key, put()?)?)
+            {
+                absent_bytes += key.len() as u64 + TOMBSTONE_OVERHEAD;
+                if self.bytes_max.max(TOMBSTONE_BUDGET_MIN) < absent_bytes {
+                    return Err(SnapshotError::TooManyDeletions);
+                }
+                absent.insert(key.to_vec());
             }
-            deleted_bytes += key.len() as u64 + TOMBSTONE_OVERHEAD;
-            if self.bytes_max.max(TOMBSTONE_BUDGET_MIN) < deleted_bytes {
-                return Err(SnapshotError::TooManyDeletions);
+            if let Some(history) = &mut history {
+                history.add(&imported.store, revision, key, (!is_deletion).then(put).transpose()?);
             }
-            deleted.insert(key.to_vec());
             Ok(())
         })?;
         Ok(last)
+    }
+
+    /// Returns whether the key was added.
+    fn add_key(
+        &self,
+        imported: &mut Imported,
+        key: &[u8],
+        (mut value, info): (&[u8], KeyInfo),
+    ) -> Result<bool, SnapshotError> {
+        if KEY_BYTES_MAX < key.len() {
+            self.report(imported, SnapshotError::KeyTooLong(excerpt(key), key.len()))?;
+            return Ok(false);
+        }
+        if VALUE_BYTES_MAX < value.len() {
+            self.report(imported, SnapshotError::ValueTooLong(excerpt(key), value.len()))?;
+            return Ok(false);
+        }
+        if self.scope == Scope::DryRun {
+            imported.omitted_bytes += std::mem::take(&mut value).len() as u64;
+        }
+        let store = &mut imported.store;
+        // If the key's lease is missing, import the key without a lease. In etcd, such a key never
+        // expires either.
+        let lease = store.lease(info.lease).map_or(0, |lease| lease.id);
+        store.import_key(key, value, KeyInfo { lease, ..info }).or(Err(Damaged("invalid key")))?;
+        self.check_size(store).map(|()| true)
     }
 
     fn check_size(&self, store: &Store) -> Result<(), SnapshotError> {
@@ -147,19 +228,24 @@ impl Importer {
 
 /// A member in an etcd database.
 #[derive(Debug, serde::Deserialize)]
-pub(crate) struct RestoredMember {
-    /// The member's name in the `--initial-cluster` passed to `etcdutl snapshot restore`.
+pub struct EtcdMember {
+    /// The member's name. Empty if it has never started.
     #[serde(default)]
-    pub(crate) name: String,
-    /// The member's URLs in the same flag.
+    pub name: String,
+    /// The member's peer URLs.
     #[serde(rename = "peerURLs")]
-    pub(crate) peer_urls: Vec<String>,
+    pub peer_urls: Vec<String>,
+}
+
+/// Reads an etcd database's `meta` bucket.
+pub(super) fn read_meta(read_at: ReadAt<'_>) -> Result<Meta, SnapshotError> {
+    let mut database = Database::open(read_at)?;
+    let [meta] = find_buckets(&mut database, ["meta"])?;
+    Meta::read(&mut database, meta)
 }
 
 /// Returns an etcd database's applied index and members.
-pub(crate) fn index_and_members(
-    read_at: ReadAt<'_>,
-) -> Result<(u64, Vec<RestoredMember>), SnapshotError> {
+pub fn index_and_members(read_at: ReadAt<'_>) -> Result<(u64, Vec<EtcdMember>), SnapshotError> {
     let mut database = Database::open(read_at)?;
     let mut members = Vec::new();
     let [meta, members_bucket] = find_buckets(&mut database, ["meta", "members"])?;
@@ -173,26 +259,16 @@ pub(crate) fn index_and_members(
     Ok((meta.applied_index, members))
 }
 
-fn add_key(store: &mut Store, put: &KeyValue, revision: i64) -> Result<(), SnapshotError> {
-    let &KeyValue { ref key, ref value, create_revision, mod_revision, version, lease } = put;
+/// Validates the metadata of a put at this revision.
+fn key_info(put: &KeyValue, revision: i64) -> Result<KeyInfo, SnapshotError> {
+    let &KeyValue { create_revision, mod_revision, version, lease, .. } = put;
     if mod_revision != revision
         || !(1..=revision).contains(&create_revision)
         || !(1..=NUMBER_MAX).contains(&version)
     {
         return Err(Damaged("a key has impossible revisions"));
     }
-    // If the key's lease is missing, import the key without a lease. In etcd, such a key never
-    // expires either.
-    let lease = store.lease(lease).map_or(0, |lease| lease.id);
-    let info = KeyInfo { create_revision, mod_revision, version, lease };
-    store.import_key(key, value, info).map_err(|error| {
-        let excerpt = excerpt(key);
-        match error {
-            StoreError::KeyTooLong => SnapshotError::KeyTooLong(excerpt, key.len()),
-            StoreError::ValueTooLong => SnapshotError::ValueTooLong(excerpt, value.len()),
-            _ => Damaged("invalid key"),
-        }
-    })
+    Ok(KeyInfo { create_revision, mod_revision, version, lease })
 }
 
 /// Quotes untrusted bytes for an error message.
@@ -252,8 +328,10 @@ fn find_buckets<const COUNT: usize>(
 
 /// The content of the `meta` bucket.
 #[derive(Default)]
-struct Meta {
-    applied_index: u64,
+pub(super) struct Meta {
+    pub(super) applied_index: u64,
+    /// Before etcd 3.5, the applied index advances only with entries that change keys or users.
+    pub(super) counts_all_entries: bool,
     /// The revision of the last compaction, even if it is unfinished.
     compact_revision: i64,
 }
@@ -276,6 +354,8 @@ impl Meta {
                     meta.applied_index =
                         value.try_get_u64().or(Err(Damaged("invalid consistent index")))?;
                 }
+                // etcd 3.5 added this key.
+                b"term" => meta.counts_all_entries = true,
                 _ => (),
             }
             Ok(())

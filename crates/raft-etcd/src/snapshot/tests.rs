@@ -24,13 +24,20 @@ use super::*;
 use crate::flags::{self, Environment, Invocation};
 use crate::testing::Fixture;
 
+mod scopes;
+
 /// An etcd snapshot with authentication, inline buckets, a branch, history, and a bumped revision.
 const REAL: &[u8] = include_bytes!("etcd-3.5.30.db");
 
 const PAGE: usize = 4096;
 
-const IMPORTER: Importer =
-    Importer { skips_checksum: false, drops_auth: false, bytes_max: 64 << 20, item_overhead: 160 };
+const IMPORTER: Importer = Importer {
+    skips_checksum: false,
+    drops_auth: false,
+    bytes_max: 64 << 20,
+    item_overhead: 160,
+    scope: Scope::Current,
+};
 
 type Pair = (Vec<u8>, Vec<u8>);
 
@@ -100,7 +107,7 @@ fn patched(file: &[u8], places: &[usize], bytes: &[u8]) -> Vec<u8> {
 }
 
 /// A snapshot with these changes, this `meta` bucket, and no leases.
-fn with_history(changes: &[Pair], meta: &[Pair]) -> Vec<u8> {
+pub(super) fn with_history(changes: &[Pair], meta: &[Pair]) -> Vec<u8> {
     let buckets = || -> Vec<Bucket<'_>> {
         vec![
             ("key", Box::new(changes.iter().cloned())),

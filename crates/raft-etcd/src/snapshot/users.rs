@@ -2,7 +2,7 @@
 
 use bytes::{Buf as _, Bytes};
 use prost::Message as _;
-use raft_kv::auth::{Auth, User};
+use raft_kv::auth::{Auth, AuthError, User};
 use raft_kv::messages::{self, Role, UserAddOptions};
 
 use super::SnapshotError::{self, Damaged};
@@ -28,12 +28,12 @@ pub struct AuthSummary {
 }
 
 /// Reads the [`BUCKETS`]. With `only_counts`, users and roles are counted but not imported, so the
-/// store's limits on them do not apply.
+/// store's limits on them do not apply. Also returns the first limit that they exceed.
 pub(super) fn read(
     database: &mut Database<'_>,
     [state, users, roles]: [Option<Bytes>; 3],
     only_counts: bool,
-) -> Result<(Auth, AuthSummary), SnapshotError> {
+) -> Result<(Auth, AuthSummary, Option<AuthError>), SnapshotError> {
     let mut summary = AuthSummary::default();
     let mut revision = 0;
     if let Some(state) = state {
@@ -53,20 +53,27 @@ pub(super) fn read(
     } else {
         Auth::at_revision(revision, summary.is_enabled)
     };
-    if let Some(users) = users {
-        database.visit_backwards(&users, |item| {
-            summary.users += 1;
-            if only_counts { Ok(()) } else { add_user(&mut auth, &item.value) }
+    let mut exceeded = None;
+    let buckets: [(_, _, AddItem); 2] =
+        [(users, &mut summary.users, add_user), (roles, &mut summary.roles, add_role)];
+    for (bucket, count, add) in buckets {
+        let Some(bucket) = bucket else { continue };
+        database.visit_backwards(&bucket, |item| {
+            *count += 1;
+            if only_counts || exceeded.is_some() {
+                return Ok(());
+            }
+            match add(&mut auth, &item.value) {
+                Err(SnapshotError::Auth(error)) => exceeded = Some(error),
+                result => result?,
+            }
+            Ok(())
         })?;
     }
-    if let Some(roles) = roles {
-        database.visit_backwards(&roles, |item| {
-            summary.roles += 1;
-            if only_counts { Ok(()) } else { add_role(&mut auth, &item.value) }
-        })?;
-    }
-    Ok((auth, summary))
+    Ok((auth, summary, exceeded))
 }
+
+type AddItem = fn(&mut Auth, &[u8]) -> Result<(), SnapshotError>;
 
 fn add_user(auth: &mut Auth, stored: &[u8]) -> Result<(), SnapshotError> {
     const INVALID: SnapshotError = Damaged("invalid user");

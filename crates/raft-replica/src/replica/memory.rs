@@ -122,8 +122,9 @@ const MIN_LOG_BUDGET_DIVISOR: u64 = 4;
 /// At [`PressureLevel::ShortenLog`] and above, the log gets 1/16 of the memory budget.
 const SHORTENED_LOG_BUDGET_DIVISOR: u64 = 16;
 
-/// The history may use 1/4 of the memory that the state leaves unused.
-const HISTORY_DIVISOR: u64 = 4;
+/// The history may use 1/4 of the memory that the state leaves unused. Internal.
+#[doc(hidden)]
+pub const HISTORY_DIVISOR: u64 = 4;
 
 /// The default limit for the in-memory history.
 const HISTORY_DEFAULT: u64 = 64 << 20;

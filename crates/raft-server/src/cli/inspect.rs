@@ -13,6 +13,7 @@ use std::sync::Arc;
 
 use raft_console::command_line::JsonFlag;
 use raft_core::{Incarnation, NodeId};
+use raft_etcd::snapshot::EtcdDir;
 use raft_replica::disk::DirUser;
 use raft_replica::{Disk, Inspection, ReadOnlyDisk, StateMachine, StorageError, inspect};
 
@@ -31,7 +32,7 @@ use crate::service::Services;
 /// missing or unreadable.
 #[derive(Debug, clap::Args)]
 pub(super) struct Inspect {
-    /// A data directory, backup or etcd snapshot. `-` reads from standard input, and needs space
+    /// A data directory or backup, also one of etcd. `-` reads from standard input, and needs space
     /// for a copy in TMPDIR
     #[arg(value_name = "DATA_DIR|FILE")]
     data_dir: PathBuf,
@@ -78,6 +79,13 @@ impl Inspect {
         }
         let services = Services::for_state_machine::<S>();
         let inner = super::etcd::nested_node_dir(&self.data_dir);
+        if let Some(dir) = EtcdDir::find(&self.data_dir)
+            && inner.is_none()
+            && services == Services::WithKv
+            && !self.entries
+        {
+            return etcd_snapshot::run_on_directory(&dir, &self.data_dir, &self.json);
+        }
         let report = build_report::<S>(inner.as_ref().unwrap_or(&self.data_dir))
             .map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
         if has_no_node_files(&report.inspection) {

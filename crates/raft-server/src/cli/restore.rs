@@ -2,6 +2,7 @@
 
 mod etcd_flags;
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -11,11 +12,11 @@ use raft_console::numbers::counted;
 use raft_core::NodeId;
 use raft_etcd::flags::keep_etcd_out;
 use raft_etcd::snapshot::AuthSummary;
-use raft_replica::{BackupError, StateMachine};
+use raft_replica::{BackupError, REVISION_BUMP, StateMachine};
 
 pub(super) use self::etcd_flags::EtcdFlags;
-use super::Failure;
 use super::recover::{ClusterNotes, next_steps, print};
+use super::{Failure, report};
 use crate::admin::recover::{EtcdSummary, RestoreError, RestoreOptions, RestoredCluster, restore};
 use crate::service::Services;
 
@@ -36,6 +37,9 @@ With etcd's flags:
   raft-server restore etcd.db --name a --data-dir a.data \\
     --initial-advertise-peer-urls http://10.0.0.1:2380";
 
+/// The largest revision bump. It leaves enough headroom that the revision never overflows.
+const REVISION_BUMP_MAX: i64 = 1 << 60;
+
 pub(super) const NEXT_STEPS_WITH_FLAGS: &str = "\
 Next, start this member with etcd's flags, and with the same --name, --data-dir and peer URL.
 Then add each remaining member with `etcdctl member add`, and start it with an empty data directory.
@@ -43,9 +47,9 @@ Then add each remaining member with `etcdctl member add`, and start it with an e
 
 /// Create a new cluster from a backup or an etcd snapshot
 ///
-/// Accepts a file from `raft-client backup` or `etcdctl snapshot save`, or an etcd data directory.
-/// The source is not modified. Fails if a cluster member has already run in the target data
-/// directory.
+/// Accepts a file from `raft-client backup` or `etcdctl snapshot save`, or the data directory of
+/// a stopped etcd member. The source is not modified. Fails if a cluster member has already run in
+/// the target data directory.
 ///
 /// Exit codes: 0 the new cluster was created, 2 it was not. A rejected etcd snapshot leaves nothing
 /// behind. Any other failure prevents the node from starting with an empty store.
@@ -53,7 +57,7 @@ Then add each remaining member with `etcdctl member add`, and start it with an e
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = format!("{AFTER_HELP}\n\n{EXAMPLE_WITH_FLAGS}"))]
 pub(super) struct Restore {
-    /// The backup or snapshot, or `-` for standard input
+    /// The backup, snapshot or etcd data directory, or `-` for standard input
     ///
     /// Piped or gzipped input needs space for a temporary copy on the data directory's disk.
     file: PathBuf,
@@ -72,20 +76,30 @@ pub(super) struct Restore {
     #[arg(long)]
     without_auth: bool,
 
-    /// Do not verify the etcd snapshot's checksum. Needed for member/snap/db from an etcd data
-    /// directory, which has no checksum. That file may be missing the latest writes unless the
-    /// member shut down cleanly
+    /// Skip this many revisions, which cancels all watchers
+    ///
+    /// Clients may have seen later revisions than a backup contains, and these must not be reused.
+    /// Use 0 only if the source has every write, as in a planned migration. The revision and the
+    /// history are then kept, so watchers resume.
+    #[arg(long, value_name = "N", default_value_t = REVISION_BUMP,
+          value_parser = clap::value_parser!(i64).range(0..=REVISION_BUMP_MAX))]
+    bump_revision: i64,
+
+    /// Accept an etcd database without a checksum, or a data directory whose latest writes are only
+    /// in its WAL. Those writes are lost
     #[arg(long, hide_short_help = true, value_name = "BOOL", num_args = 0..=1, require_equals = true,
           default_missing_value = "true", value_parser = BoolishValueParser::new())]
     skip_hash_check: Option<bool>,
 
-    /// These etcdutl flags are either implied or irrelevant here
-    #[arg(long, hide = true, num_args = 0..=1, require_equals = true)]
-    mark_compacted: Option<Vec<String>>,
-    #[arg(long, hide = true, value_parser = clap::value_parser!(u64).range(..=1_000_000_000))]
-    bump_revision: Option<u64>,
-    #[arg(long, hide = true, alias = "initial-memory-map-size", overrides_with = "wal_dir")]
+    /// The remaining etcdutl flags. Every revision bump implies `--mark-compacted`
+    #[arg(long, hide = true, num_args = 0..=1, require_equals = true,
+          default_missing_value = "true", value_parser = BoolishValueParser::new(),
+          overrides_with = "mark_compacted")]
+    mark_compacted: Option<bool>,
+    #[arg(long, hide = true, overrides_with = "wal_dir")]
     wal_dir: Option<String>,
+    #[arg(long, hide = true, overrides_with = "initial_memory_map_size")]
+    initial_memory_map_size: Option<String>,
 
     #[command(flatten)]
     etcd: EtcdFlags,
@@ -107,16 +121,19 @@ impl Restore {
             None => self.etcd.cluster()?,
         };
         let has_etcd_flags = self.id.is_none();
+        if self.wal_dir.as_ref().is_some_and(|dir| !dir.is_empty()) {
+            report("warning", "--wal-dir has no effect: the WAL is always in the data directory");
+        }
+        let revision_bump = self.bump_revision.max((self.mark_compacted == Some(true)).into());
         let options = RestoreOptions {
+            revision_bump,
             skips_checksum: self.skip_hash_check == Some(true),
             drops_auth: self.without_auth,
             has_etcd_flags,
-            ..RestoreOptions::default()
+            learners: BTreeMap::new(),
         };
-        let database = self.file.join("member/snap/db");
-        let file = if database.exists() { database } else { self.file };
 
-        let mut restored = restore::<S>(&file, id, &config, options).map_err(|error| {
+        let mut restored = restore::<S>(&self.file, id, &config, options).map_err(|error| {
             let is_same = matches!(error, RestoreError::Backup(BackupError::SameCluster { .. }));
             if is_same && has_etcd_flags {
                 return Failure::usage(error).hint("use a different --initial-cluster-token");
@@ -130,7 +147,8 @@ impl Restore {
         } else {
             next_steps(id, &config)
         };
-        print(&describe(&restored, self.without_auth, notes, &config, &steps));
+        let content = describe_content(&restored, self.without_auth, revision_bump);
+        print(&describe(&restored, &content, notes, &config, &steps));
         Ok(ExitCode::SUCCESS)
     }
 }
@@ -168,22 +186,36 @@ pub(super) fn without_etcd_flags(command: clap::Command) -> clap::Command {
 
 /// Describes the new cluster and the next steps.
 fn describe(
-    restored: &RestoredCluster,
-    drops_auth: bool,
+    RestoredCluster { state, data_dir, old_dir, .. }: &RestoredCluster,
+    content: &str,
     ClusterNotes { cluster_id, upgrade }: ClusterNotes,
     config: &ClusterSpec,
     steps: &str,
 ) -> String {
-    let RestoredCluster { state, data_dir, from_etcd, old_dir } = restored;
     let old_dir = old_dir.as_ref().map_or_else(String::new, |old_dir| {
         format!(
             "The previous directory, which never served clients, is kept as {}\n",
             old_dir.display()
         )
     });
+    format!(
+        "{node} is now the only member of the new cluster `{name}`{cluster_id}.\n\
+         It has {content}.\n\
+         Its data directory is {dir}\n\
+         {old_dir}\n\
+         {steps}{upgrade}",
+        dir = data_dir.display(),
+        node = state.node,
+        name = config.name,
+    )
+}
+
+/// Describes the restored data, to follow "It has".
+fn describe_content(restored: &RestoredCluster, drops_auth: bool, revision_bump: i64) -> String {
+    let RestoredCluster { state, from_etcd, .. } = restored;
     let items = state.items;
-    let content = match from_etcd {
-        Some(EtcdSummary { revision, leases, auth }) => {
+    match from_etcd {
+        Some(EtcdSummary { revision, oldest_revision, leases, auth }) => {
             let users = match auth {
                 _ if *auth == AuthSummary::default() => String::new(),
                 _ if drops_auth => format!(".\nDropped {}", describe_users(auth)),
@@ -194,7 +226,15 @@ fn describe(
             };
             let keys = counted(items, "key");
             let leases = counted(*leases, "lease");
-            format!("the {keys} and {leases} that etcd had at revision {revision}{users}")
+            let watchers = if revision_bump == 0 {
+                format!("Watchers can resume from revision {oldest_revision} onwards")
+            } else {
+                let bumped = revision + revision_bump;
+                format!("Its revision is now {bumped}, so watchers must reread their keys")
+            };
+            format!(
+                "the {keys} and {leases} that etcd had at revision {revision}{users}.\n{watchers}"
+            )
         }
         None => format!(
             "all writes up to entry {} of the old cluster: {}, {}, state hash {:016x}{}",
@@ -208,17 +248,7 @@ fn describe(
                 ""
             },
         ),
-    };
-    format!(
-        "{node} is now the only member of the new cluster `{name}`{cluster_id}.\n\
-         It has {content}.\n\
-         Its data directory is {dir}\n\
-         {old_dir}\n\
-         {steps}{upgrade}",
-        dir = data_dir.display(),
-        node = state.node,
-        name = config.name,
-    )
+    }
 }
 
 pub(super) fn describe_users(auth: &AuthSummary) -> String {

@@ -2,7 +2,7 @@
 
 use std::any::TypeId;
 
-use raft_etcd::snapshot::{Imported, Importer, SnapshotError, is_database};
+use raft_etcd::snapshot::{Imported, Importer, Scope, SnapshotError, is_database};
 use raft_replica::{Disk as _, DiskFile, KvStore, StateMachine};
 
 use super::BackupSource;
@@ -20,9 +20,9 @@ pub(crate) fn open_etcd_snapshot<S: StateMachine>(
 
 /// An importer with the strictest settings. `bytes_max` limits the state size as counted by the
 /// quota.
-pub(crate) fn importer(bytes_max: u64) -> Importer {
+pub(crate) fn importer(bytes_max: u64, scope: Scope) -> Importer {
     let item_overhead = KvStore::default().item_overhead();
-    Importer { skips_checksum: false, drops_auth: false, bytes_max, item_overhead }
+    Importer { skips_checksum: false, drops_auth: false, bytes_max, item_overhead, scope }
 }
 
 pub(crate) fn read_etcd_snapshot(

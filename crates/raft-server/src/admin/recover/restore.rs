@@ -5,13 +5,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use raft_api::cluster::ClusterSpec;
+use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_core::NodeId;
-use raft_etcd::snapshot::{AuthSummary, Imported, Importer, SnapshotError};
+use raft_etcd::snapshot::{
+    AuthSummary, EtcdDir, Imported, Importer, Scope, SnapshotError, lock_database,
+};
 use raft_replica::disk::UNFINISHED_RECOVERY;
 use raft_replica::{
-    BackupError, Disk, DiskError, ForceNewClusterError, ForcedNewCluster, RealDisk, StateMachine,
-    StorageError, restore_backup, restore_store,
+    BackupError, Disk, DiskError, ForceNewClusterError, ForcedNewCluster, HISTORY_DIVISOR,
+    RealDisk, StateMachine, StorageError, restore_backup_with_bump, restore_store,
 };
 
 use super::etcd_snapshot::{importer, open_etcd_snapshot, read_etcd_snapshot};
@@ -21,9 +23,12 @@ use super::{
 };
 use crate::memory::budget::MemoryBudget;
 
-/// The etcd-specific restore options.
-#[derive(Debug, Default)]
+/// The restore options.
+#[derive(Debug)]
 pub(crate) struct RestoreOptions {
+    /// How many revisions to skip. With 0, the history is kept.
+    pub(crate) revision_bump: i64,
+    /// Whether an etcd database may lack its checksum, or the latest writes in its WAL.
     pub(crate) skips_checksum: bool,
     pub(crate) drops_auth: bool,
     /// Whether the new cluster is configured with etcd flags.
@@ -49,6 +54,8 @@ pub(crate) struct RestoredCluster {
 #[derive(Debug)]
 pub(crate) struct EtcdSummary {
     pub(crate) revision: i64,
+    /// The first revision of the imported history.
+    pub(crate) oldest_revision: i64,
     pub(crate) leases: usize,
     pub(crate) auth: AuthSummary,
 }
@@ -67,8 +74,8 @@ pub(crate) enum RestoreError {
     Etcd(PathBuf, SnapshotError),
 }
 
-/// Restores a backup into the new cluster described by `config`, with node `id` as its only member.
-/// `S` is the state machine type.
+/// Restores a backup, an etcd snapshot or an etcd data directory into the new cluster described by
+/// `config`, with node `id` as its only member. `S` is the state machine type.
 ///
 /// A rejected etcd snapshot leaves nothing behind. After any other failure, either the existing
 /// data directory is unchanged, or a marker prevents the node from starting without data.
@@ -78,24 +85,42 @@ pub(crate) fn restore<S: StateMachine>(
     config: &ClusterSpec,
     options: RestoreOptions,
 ) -> Result<RestoredCluster, RestoreError> {
-    let RestoreOptions { skips_checksum, drops_auth, has_etcd_flags, learners } = options;
+    let RestoreOptions { revision_bump, skips_checksum, drops_auth, has_etcd_flags, learners } =
+        options;
     let member = first_member(config, id).inspect_err(|_| mark_as_failed(config, id))?;
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
+    let etcd_dir = EtcdDir::find(backup);
     let fill = |staging_dir: &Path| {
-        let source = BackupSource::new(backup, staging_dir);
-        let new = new_cluster(config, member);
+        let path = etcd_dir.as_ref().map_or_else(|| backup.to_owned(), EtcdDir::database);
+        let source = BackupSource::new(&path, staging_dir);
+        let into = (&disk, staging_dir);
+        let node = (id, new_cluster(config, member));
         let Some(file) = open_etcd_snapshot::<S>(&source) else {
             let from = (&source as &dyn Disk, source.name());
-            return Ok((restore_backup::<S>(from, (&disk, staging_dir), (id, new))?, None));
+            return Ok((restore_backup_with_bump::<S>(from, into, node, revision_bump)?, None));
         };
-        let budget = MemoryBudget::from_config(config, member);
-        let strict = importer(budget.quota().min(budget.bytes()));
-        let read = read_etcd_snapshot(&Importer { skips_checksum, drops_auth, ..strict }, &*file);
-        let Imported { store, auth } =
-            read.map_err(|error| RestoreError::from_snapshot_error(source.name(), error))?;
-        let summary = EtcdSummary { revision: store.revision(), leases: store.lease_count(), auth };
-        let state = restore_store(store, &disk, staging_dir, id, new, learners)
-            .map_err(BackupError::from)?;
+
+        let name = if etcd_dir.is_some() { backup } else { source.name() };
+        let rejected = |error| RestoreError::from_snapshot_error(name, error);
+        let is_file = !BackupSource::is_pipe(&path);
+        let _lock = is_file.then(|| lock_database(&path)).transpose().map_err(rejected)?;
+        if let Some(dir) = etcd_dir.as_ref().filter(|_| !skips_checksum) {
+            dir.complete_index().map_err(rejected)?;
+        }
+        // A database in a data directory has no checksum.
+        let skips_checksum = skips_checksum || etcd_dir.is_some();
+        let importer =
+            Importer { skips_checksum, drops_auth, ..importer_for(config, member, revision_bump) };
+        let Imported { store, auth, .. } =
+            read_etcd_snapshot(&importer, &*file).map_err(rejected)?;
+        let summary = EtcdSummary {
+            revision: store.revision(),
+            oldest_revision: store.oldest_revision().max(1),
+            leases: store.lease_count(),
+            auth,
+        };
+        let state =
+            restore_store(store, into, node, learners, revision_bump).map_err(BackupError::from)?;
         Ok::<_, RestoreError>((state, Some(summary)))
     };
 
@@ -117,6 +142,14 @@ pub(crate) fn restore<S: StateMachine>(
         }
     })?;
     Ok(RestoredCluster { state, data_dir, from_etcd, old_dir: None })
+}
+
+/// An importer with the member's limits. A revision bump would discard the history.
+pub(crate) fn importer_for(config: &ClusterSpec, member: &NodeConfig, bump: i64) -> Importer {
+    let budget = MemoryBudget::from_config(config, member);
+    let history_max = config.history.bytes_max.min(budget.bytes() / HISTORY_DIVISOR);
+    let scope = if bump == 0 { Scope::History(history_max) } else { Scope::Current };
+    importer(budget.quota().min(budget.bytes()), scope)
 }
 
 /// Prevents the target node of a failed restore from starting without data.

@@ -7,7 +7,7 @@ use raft_api::contact::MemberRecord;
 use raft_console::exit::Failure;
 use raft_core::NodeId;
 use raft_etcd::flags::{Flags, Takeover};
-use raft_replica::{Disk, ReadOnlyDisk, StateMachine, inspect};
+use raft_replica::{Disk, REVISION_BUMP, ReadOnlyDisk, StateMachine, inspect};
 
 use crate::admin::recover::{RestoreError, RestoreOptions, recover, restore};
 use crate::start::query_members;
@@ -67,8 +67,13 @@ pub(super) fn take_over<S: StateMachine>(flags: &Flags, takeover: Takeover) -> R
     let contacts = others.iter().map(|member| member.encode_to_vec().into());
     let learners = (2..).map(NodeId).zip(contacts).collect();
     // `etcdutl` has already verified and stripped the checksum.
-    let options =
-        RestoreOptions { skips_checksum: true, drops_auth: false, has_etcd_flags: true, learners };
+    let options = RestoreOptions {
+        revision_bump: REVISION_BUMP,
+        skips_checksum: true,
+        drops_auth: false,
+        has_etcd_flags: true,
+        learners,
+    };
     let restored = restore::<S>(&database, id, &config, options).map_err(|error| {
         if !matches!(error, RestoreError::Etcd(..)) {
             return error.into();

@@ -1,10 +1,11 @@
-//! Shows the contents of an etcd snapshot.
+//! Shows the contents of an etcd snapshot or data directory.
 
+use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::process::ExitCode;
 
 use raft_console::numbers::counted;
-use raft_etcd::snapshot::{Imported, Importer, SnapshotError};
+use raft_etcd::snapshot::{EtcdDir, Imported, Importer, Scope, SnapshotError, lock_database};
 use raft_replica::DiskFile;
 use serde_json::json;
 
@@ -13,6 +14,20 @@ use crate::admin::recover::{importer, read_etcd_snapshot};
 use crate::memory::available::available;
 use crate::program::with_binary_name;
 
+/// The readable contents, and the first reason why `restore` would reject them.
+#[derive(Default)]
+struct Report {
+    content: Option<Imported>,
+    /// The commit index of a data directory that has all of its member's writes.
+    index: Option<u64>,
+    problem: Option<SnapshotError>,
+}
+
+/// A dry run with the default quota for one node per machine: a third of the memory.
+fn dry_run() -> Importer {
+    importer(available(1) / 3, Scope::DryRun)
+}
+
 /// `path` is the command-line argument, and `name` its display name.
 pub(super) fn run(
     file: &dyn DiskFile,
@@ -20,72 +35,116 @@ pub(super) fn run(
     name: &Path,
     format: &JsonFlag,
 ) -> Result<ExitCode, Failure> {
-    // The default quota with one node per machine: a third of the memory.
-    let strict = importer(available(1) / 3);
-    let mut snapshot = read_etcd_snapshot(&strict, file);
-    let mut problem = None;
-    if matches!(snapshot, Err(SnapshotError::NoChecksum)) {
-        snapshot = read_etcd_snapshot(&Importer { skips_checksum: true, ..strict }, file);
-        problem = Some(SnapshotError::NoChecksum);
+    let mut report = Report::default();
+    let mut content = read_etcd_snapshot(&dry_run(), file);
+    if matches!(content, Err(SnapshotError::NoChecksum)) {
+        content = read_etcd_snapshot(&Importer { skips_checksum: true, ..dry_run() }, file);
+        report.problem = Some(SnapshotError::NoChecksum);
     }
-    let snapshot = match snapshot {
-        Ok(imported) => Some(imported),
-        Err(error) => {
-            problem = Some(error);
-            None
+    report.add_content(content);
+    report.print("snapshot", path, name, format)
+}
+
+pub(super) fn run_on_directory(
+    dir: &EtcdDir,
+    path: &Path,
+    format: &JsonFlag,
+) -> Result<ExitCode, Failure> {
+    let mut report = Report::default();
+    match lock_database(&dir.database()) {
+        Ok(file) => {
+            match dir.complete_index() {
+                Ok(index) => report.index = Some(index),
+                Err(error) => report.problem = Some(error),
+            }
+            let importer = Importer { skips_checksum: true, ..dry_run() };
+            report.add_content(importer.read(&|offset, buffer| file.read_at(buffer, offset)));
         }
-    };
-    let message = problem.as_ref().map(|error| format!("{} {error}", name.display()));
-    if let Some(SnapshotError::Unreadable(_)) = problem {
-        return Err(Failure::usage(message.unwrap_or_default()));
+        Err(error) => report.problem = Some(error),
+    }
+    report.print("data directory", path, path, format)
+}
+
+impl Report {
+    fn add_content(&mut self, content: Result<Imported, SnapshotError>) {
+        let importer = dry_run();
+        let problem = match content {
+            Ok(mut content) => {
+                let is_too_large = importer.bytes_max < importer.quota_for(&content);
+                let too_large =
+                    is_too_large.then_some(SnapshotError::TooMuchData(importer.bytes_max));
+                let first = content.problems.drain(..).next();
+                self.content = Some(content);
+                first.or(too_large)
+            }
+            Err(error) => Some(error),
+        };
+        self.problem = problem.or(self.problem.take());
     }
 
-    let quota = |imported: &Imported| strict.bytes_of(&imported.store);
-    let output = if format.is_set() {
-        let mut json = json!({"backup": path, "format": "etcd", "whole": problem.is_none()});
+    fn print(
+        &self,
+        kind: &str,
+        path: &Path,
+        name: &Path,
+        format: &JsonFlag,
+    ) -> Result<ExitCode, Failure> {
+        let message = self.problem.as_ref().map(|error| format!("{} {error}", name.display()));
+        let hint = self.problem.as_ref().and_then(SnapshotError::hint);
+        if let Some(SnapshotError::Unreadable(_) | SnapshotError::InUse) = self.problem {
+            return Err(Failure::usage(message.unwrap_or_default()).maybe_hint(hint));
+        }
+        let output = if format.is_set() {
+            format!("{:#}\n", self.json(path, message))
+        } else {
+            let heading = format!("{}: an etcd {kind}\n", name.display());
+            let content = self.text().map(|text| heading + &text).unwrap_or_default();
+            let intact =
+                with_binary_name("intact: `raft-server restore` can create a new cluster from it");
+            let hint = hint.map(|hint| format!("hint: {hint}\n")).unwrap_or_default();
+            format!("{content}{}\n{hint}", message.unwrap_or(intact))
+        };
+        super::super::emit(&output)?;
+        Ok(if self.problem.is_some() { ExitCode::FAILURE } else { ExitCode::SUCCESS })
+    }
+
+    fn json(&self, path: &Path, message: Option<String>) -> serde_json::Value {
+        let mut json = json!({"backup": path, "format": "etcd", "whole": message.is_none()});
         if let Some(message) = message {
             json["problem"] = message.into();
         }
-        if let Some(imported) = &snapshot {
-            json["revision"] = imported.store.revision().into();
-            json["items"] = imported.store.len().into();
-            json["leases"] = imported.store.lease_count().into();
-            json["bytes"] = imported.store.bytes().into();
-            json["quota_bytes"] = quota(imported).into();
-            json["auth"] = imported.auth.is_enabled.into();
-            json["users"] = imported.auth.users.into();
-            json["roles"] = imported.auth.roles.into();
+        if let Some(index) = self.index {
+            json["index"] = index.into();
         }
-        format!("{json:#}\n")
-    } else {
-        let content = snapshot
-            .as_ref()
-            .map(|imported| text(name, imported, quota(imported)))
-            .unwrap_or_default();
-        let intact =
-            with_binary_name("intact: `raft-server restore` can create a new cluster from it");
-        let hint = problem.as_ref().and_then(SnapshotError::hint);
-        let hint = hint.map(|hint| format!("hint: {hint}\n")).unwrap_or_default();
-        format!("{content}{}\n{hint}", message.as_deref().unwrap_or(&intact))
-    };
-    super::super::emit(&output)?;
-    Ok(if problem.is_some() { ExitCode::FAILURE } else { ExitCode::SUCCESS })
-}
+        if let Some(content @ Imported { store, auth, omitted_bytes, .. }) = &self.content {
+            json["revision"] = store.revision().into();
+            json["items"] = store.len().into();
+            json["leases"] = store.lease_count().into();
+            json["bytes"] = (store.bytes() + omitted_bytes).into();
+            json["quota_bytes"] = dry_run().quota_for(content).into();
+            json["auth"] = auth.is_enabled.into();
+            json["users"] = auth.users.into();
+            json["roles"] = auth.roles.into();
+        }
+        json
+    }
 
-fn text(name: &Path, Imported { store, auth }: &Imported, quota: u64) -> String {
-    format!(
-        "{name}: an etcd snapshot\n\
-         revision    {revision}\n\
-         state       {keys}, {bytes} bytes, {leases}\n\
-         quota       at least {mib} MiB, and three times as much memory\n\
-         auth        {state}, {users}\n\n",
-        name = name.display(),
-        revision = store.revision(),
-        keys = counted(store.len(), "key"),
-        bytes = store.bytes(),
-        leases = counted(store.lease_count(), "lease"),
-        mib = quota.div_ceil(1 << 20),
-        state = if auth.is_enabled { "enabled" } else { "off" },
-        users = super::super::restore::describe_users(auth),
-    )
+    fn text(&self) -> Option<String> {
+        let content @ Imported { store, auth, omitted_bytes, .. } = self.content.as_ref()?;
+        Some(format!(
+            "{index}\
+             revision    {revision}\n\
+             state       {keys}, {bytes} bytes, {leases}\n\
+             quota       at least {mib} MiB, and three times as much memory\n\
+             auth        {state}, {users}\n\n",
+            index = self.index.map(|index| format!("index       {index}\n")).unwrap_or_default(),
+            revision = store.revision(),
+            keys = counted(store.len(), "key"),
+            bytes = store.bytes() + omitted_bytes,
+            leases = counted(store.lease_count(), "lease"),
+            mib = dry_run().quota_for(content).div_ceil(1 << 20),
+            state = if auth.is_enabled { "enabled" } else { "off" },
+            users = super::super::restore::describe_users(auth),
+        ))
+    }
 }
