@@ -3,6 +3,7 @@
 mod certs;
 mod dev;
 mod etcd;
+mod export;
 mod help;
 mod inspect;
 mod probe;
@@ -33,6 +34,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
 use self::certs::Certs;
+use self::export::Export;
 use self::inspect::Inspect;
 use self::probe::Probe;
 use self::recover::Recover;
@@ -118,6 +120,7 @@ enum Command {
     Recover(Recover),
     Restore(Restore),
     Reset(Reset),
+    Export(Export),
     Completions(Completions),
     Man(ManPages),
 }
@@ -241,6 +244,10 @@ impl Cli {
             Some(Command::Recover(recover)) => recover.run::<S>(),
             Some(Command::Restore(restore)) => restore.run::<S>(),
             Some(Command::Reset(reset)) => reset.run(),
+            Some(Command::Export(_)) if Services::for_state_machine::<S>() != Services::WithKv => {
+                Err(Failure::usage("this binary does not support etcd's data"))
+            }
+            Some(Command::Export(export)) => export.run(),
             Some(Command::Probe(probe)) => probe.run(),
             Some(Command::Completions(completions)) => {
                 emit(&completions.run(Self::definition::<S>())).map(|()| ExitCode::SUCCESS)
