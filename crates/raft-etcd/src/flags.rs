@@ -10,6 +10,7 @@ mod data_dir;
 mod help;
 mod joining;
 mod recovery;
+mod rehearsal;
 mod settings;
 mod sources;
 mod table;
@@ -28,6 +29,7 @@ pub use self::cluster_file::StoredMember;
 pub use self::data_dir::keep_etcd_out;
 pub use self::joining::FirstStart;
 pub use self::recovery::Takeover;
+pub use self::rehearsal::Rehearsal;
 use self::table::Handling;
 
 /// The environment variables of a process.
@@ -114,6 +116,15 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
         return Ok(Invocation::Print(text));
     }
 
+    let (flags, errors) = read_sources(from_command_line, environment)?;
+    combine_errors(errors).map_or(Ok(Invocation::Start(flags)), Err)
+}
+
+/// Returns the settings, and the errors that did not prevent reading them.
+fn read_sources(
+    from_command_line: sources::SettingsByName,
+    environment: &Environment,
+) -> Result<(Flags, Vec<Failure>), Failure> {
     let mut flags = Flags::default();
     let mut settings = sources::environment(environment, &mut flags.ignored)?;
     let must_join = from_command_line
@@ -138,10 +149,7 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
     errors.extend(flags.check());
     flags.warn_about_tls();
     flags.warn_about_auth();
-    match combine_errors(errors) {
-        Some(failure) => Err(failure),
-        None => Ok(Invocation::Start(flags)),
-    }
+    Ok((flags, errors))
 }
 
 /// Combines all errors into one, so that the operator can fix all settings in one pass.
@@ -268,7 +276,8 @@ impl Flags {
         self.values.get(name).map(String::as_str)
     }
 
-    fn name(&self) -> &str {
+    /// The member name.
+    pub fn name(&self) -> &str {
         self.value("name").unwrap_or("default")
     }
 

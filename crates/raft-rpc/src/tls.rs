@@ -262,6 +262,21 @@ impl Credentials {
     }
 }
 
+/// Verifies a PEM certificate and its intermediates as a server with these CAs would verify a
+/// client. Returns the certificate and its DNS names. Internal.
+#[doc(hidden)]
+pub fn verify_client(chain: &[u8], roots: &[u8]) -> Result<(Vec<u8>, Vec<String>), String> {
+    let chain = parse_certificates(chain)?.certificates;
+    let (leaf, intermediates) = chain.split_first().expect("a chain is not empty");
+    let trusted = root_store(&parse_certificates(roots)?.certificates);
+    let trusted = trusted.map_err(|error| error.to_string())?;
+    let verifier = WebPkiClientVerifier::builder_with_provider(trusted, Arc::new(provider()));
+    let verifier = verifier.build().map_err(|error| error.to_string())?;
+    let result = verifier.verify_client_cert(leaf, intermediates, UnixTime::now());
+    result.map_err(|error| messages::handshake_error(&error).cause())?;
+    Ok((leaf.to_vec(), dns_names(leaf)?))
+}
+
 fn root_store(roots: &[CertificateDer<'static>]) -> Result<Arc<RootCertStore>, CredentialsError> {
     let mut trusted = RootCertStore::empty();
     for root in roots {

@@ -8,6 +8,7 @@ mod help;
 mod inspect;
 mod probe;
 mod recover;
+mod rehearse;
 mod replay;
 mod reset;
 mod restore;
@@ -38,6 +39,7 @@ use self::export::Export;
 use self::inspect::Inspect;
 use self::probe::Probe;
 use self::recover::Recover;
+use self::rehearse::Rehearse;
 use self::replay::Replay;
 use self::reset::Reset;
 use self::restore::Restore;
@@ -115,6 +117,7 @@ enum Command {
     Certs(Certs),
     #[command(name = "disk-probe")]
     Probe(Probe),
+    Rehearse(Rehearse),
     Inspect(Inspect),
     Replay(Replay),
     Recover(Recover),
@@ -244,9 +247,12 @@ impl Cli {
             Some(Command::Recover(recover)) => recover.run::<S>(),
             Some(Command::Restore(restore)) => restore.run::<S>(),
             Some(Command::Reset(reset)) => reset.run(),
-            Some(Command::Export(_)) if Services::for_state_machine::<S>() != Services::WithKv => {
+            Some(Command::Rehearse(_) | Command::Export(_))
+                if Services::for_state_machine::<S>() != Services::WithKv =>
+            {
                 Err(Failure::usage("this binary does not support etcd's data"))
             }
+            Some(Command::Rehearse(rehearse)) => rehearse.run(),
             Some(Command::Export(export)) => export.run(),
             Some(Command::Probe(probe)) => probe.run(),
             Some(Command::Completions(completions)) => {

@@ -65,7 +65,7 @@ use self::data_dir::{
     check_and_record_origin, identify, log_wal_truncation, open, open_error, warn_if_slow,
 };
 pub(crate) use self::joining::{first_start, query_members};
-pub(crate) use self::preflight::check_memory;
+pub(crate) use self::preflight::{check_auth, check_memory};
 use self::running::{FLUSH_TIMEOUT, OpenPorts, OpenedNode, Running};
 pub(crate) use self::running::{panic_error, panic_message};
 use crate::error::ServerError;
@@ -94,7 +94,7 @@ pub(crate) async fn run<S: StateMachine + Default>(
 ) -> Result<(), ServerError> {
     crate::config::clamp_durations(&mut options.config);
     preflight::check_settings(&options.config)?;
-    preflight::check_auth(&options.config, Services::for_state_machine::<S>())?;
+    check_auth(&options.config, Services::for_state_machine::<S>())?;
 
     let mut disk = None;
     loop {

@@ -176,6 +176,8 @@ pub(super) fn find_shell_expansion(path: &str) -> Option<&str> {
 pub(super) fn absolute(path: &Path) -> std::io::Result<PathBuf> {
     let path = std::path::absolute(path)?;
     match (path.parent(), path.file_name()) {
+        // A configuration that is not read from its file may precede its directory.
+        (Some(dir), Some(name)) if !dir.exists() => Ok(absolute(dir)?.join(name)),
         (Some(dir), Some(name)) => Ok(dir.canonicalize()?.join(name)),
         _ => Ok(path),
     }

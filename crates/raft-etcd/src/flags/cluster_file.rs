@@ -23,7 +23,7 @@ use super::urls::{
 use super::{Flags, invalid_value};
 use crate::ClusterMembers;
 
-const FILE: &str = "cluster.yaml";
+pub(super) const FILE: &str = "cluster.yaml";
 
 const FIRST_LINE: &str = "# raft-server writes this file from etcd's flags at each start.\n";
 
@@ -122,18 +122,33 @@ impl Flags {
         member: &StoredMember,
         names: &BTreeMap<NodeId, String>,
     ) -> Result<(ClusterSpec, String), Failure> {
+        self.check_data_dir()?;
+        let rendered = self.render(member, names)?;
+        let created = DirBuilder::new().recursive(true).mode(0o700).create(self.data_dir());
+        created.map_err(|error| self.write_error(error))?;
+        Ok(rendered)
+    }
+
+    /// Rejects a data directory with data or settings that the member would ignore.
+    pub(super) fn check_data_dir(&self) -> Result<(), Failure> {
         let dir = self.data_dir();
         if !self.is_restored {
             reject_other_stores(&dir)?;
         }
-        check_overwritable(&dir)?;
+        check_overwritable(&dir)
+    }
+
+    /// Returns the settings and the text of the cluster file, without side effects.
+    pub(super) fn render(
+        &self,
+        member: &StoredMember,
+        names: &BTreeMap<NodeId, String>,
+    ) -> Result<(ClusterSpec, String), Failure> {
         let settings = self.settings().into_iter().collect::<Result<String, _>>()?;
         let security = self.auth_section()? + &self.tls_section()?;
         let nodes = self.nodes(member, names)?;
         let text = [FIRST_LINE, SECOND_LINE, &nodes, &settings, &security].concat();
-        let created = DirBuilder::new().recursive(true).mode(0o700).create(&dir);
-        created.map_err(|error| self.write_error(error))?;
-        let mut config = ClusterSpec::of_text(&dir.join(FILE), &text)?;
+        let mut config = ClusterSpec::of_text(&self.data_dir().join(FILE), &text)?;
         // These settings stay out of the file. Older clients read it, as does an older server after
         // a rollback, and they reject unknown keys.
         config.etcd.keepalive_interval = self.keepalive_interval()?;
@@ -196,7 +211,7 @@ impl Flags {
     }
 
     /// Each member's first peer address, by name.
-    fn initial_cluster(&self) -> Result<BTreeMap<String, String>, Failure> {
+    pub(super) fn initial_cluster(&self) -> Result<BTreeMap<String, String>, Failure> {
         let Some(list) = self.value("initial-cluster") else {
             return Ok([(self.name().to_owned(), self.own_peer_address()?)].into());
         };
@@ -241,7 +256,7 @@ impl Flags {
     }
 
     /// Returns the `cluster` and `nodes` sections.
-    fn nodes(
+    pub(super) fn nodes(
         &self,
         member: &StoredMember,
         names: &BTreeMap<NodeId, String>,

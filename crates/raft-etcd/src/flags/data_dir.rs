@@ -47,10 +47,8 @@ pub(super) fn reject_other_stores(dir: &Path) -> Result<(), Failure> {
     if etcd_dir.is_dir() {
         let error = format!("{dir_display} contains etcd data, which raft-server cannot read");
         return Err(Failure::usage(error).hint(format!(
-            "migrate the data to another --data-dir with `etcdctl snapshot save` and `raft-server \
-             restore`. If etcd is not running, restore {}/snap/db: see \
-             docs/reference/etcd.md#snapshots",
-            etcd_dir.display()
+            "stop etcd, and import the data into another --data-dir with `raft-server restore \
+             {dir_display}`: see docs/guides/replace-etcd.md"
         )));
     }
 

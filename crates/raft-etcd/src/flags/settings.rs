@@ -102,7 +102,7 @@ impl Flags {
         ))
     }
 
-    fn storage(&self) -> Lines {
+    pub(super) fn storage(&self) -> Lines {
         const FLAG: &str = "quota-backend-bytes";
         let value = self.value(FLAG).unwrap_or("0");
         let quota = match parse_int(value).ok_or_else(|| invalid_value(FLAG, value, "a number"))? {

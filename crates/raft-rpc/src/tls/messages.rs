@@ -143,7 +143,7 @@ pub(super) fn describe_path_error(error: &webpki::Error) -> &'static str {
             "its CA may not issue one of its names (nameConstraints)"
         }
         webpki::Error::UnsupportedCertVersion => {
-            "it uses X.509 version 1, so it has no DNS name in subjectAltName"
+            "it uses X.509 version 1, but version 3 is required"
         }
         webpki::Error::UnsupportedCriticalExtension => "it has an unsupported critical extension",
         _ => CORRUPT,

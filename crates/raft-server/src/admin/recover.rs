@@ -25,7 +25,7 @@ pub(crate) use self::install::{missing_dirs, remove_empty};
 pub(crate) use self::piped::BackupSource;
 pub(crate) use self::reset::{PreviousContent, reset};
 pub(crate) use self::restore::{
-    EtcdSummary, RestoreError, RestoreOptions, RestoredCluster, hint_for, restore,
+    EtcdSummary, RestoreError, RestoreOptions, RestoredCluster, hint_for, importer_for, restore,
 };
 
 /// The result of a recovery.

@@ -13,7 +13,7 @@ pub(super) fn adapt(command: Command, services: Services) -> Command {
         "inspect" => inspect::without_etcd(command),
         "restore" => restore::without_etcd(command),
         "recover" => restore::without_etcd_flags(command),
-        "export" => command.hide(true),
+        "rehearse" | "export" => command.hide(true),
         _ => command,
     });
     rename(command).name(program::name()).version(program::version())

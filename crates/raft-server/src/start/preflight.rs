@@ -187,7 +187,7 @@ pub(super) fn check_former_data_dir(
 }
 
 /// Rejects `auth` settings that cannot protect the cluster.
-pub(super) fn check_auth(config: &ClusterSpec, services: Services) -> Result<(), ServerError> {
+pub(crate) fn check_auth(config: &ClusterSpec, services: Services) -> Result<(), ServerError> {
     let Some(file) = &config.auth.root_password_file else { return token_key(config).map(drop) };
     let (reason, hint) = match read_root_password(file) {
         _ if services != Services::WithKv => (

@@ -8,6 +8,7 @@ mod installers;
 mod json;
 mod lost_data;
 mod members;
+mod rehearsal;
 mod requests;
 mod runbooks;
 mod snapshots;

@@ -181,7 +181,10 @@ async fn directory_in_which_etcd_has_run_needs_restore() {
     cluster.signal(1, nix::sys::signal::Signal::SIGTERM);
     cluster.ended(1).await;
     let rejected = restarted_member(raft_server(), &cluster, 1).output().unwrap();
-    assert!(String::from_utf8_lossy(&rejected.stderr).contains("member/snap/db"), "{rejected:?}");
+    assert!(
+        String::from_utf8_lossy(&rejected.stderr).contains("contains etcd data"),
+        "{rejected:?}"
+    );
     // The leftovers of a failed restore do not count as a store.
     fs::create_dir_all(dir.join("raft/recovery-unfinished")).unwrap();
     let mut restore = Command::new(raft_server());

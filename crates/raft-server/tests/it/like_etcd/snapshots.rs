@@ -21,7 +21,7 @@ const PAGE: &str = include_str!("../../../../../docs/guides/replace-etcd.md");
 const UNIT: &str = include_str!("../../../../../deploy/raft-etcd.service");
 
 /// An etcd snapshot with authentication enabled, 54 keys and two leases, at revision 1012.
-const REAL: &[u8] = include_bytes!("../../../../raft-etcd/src/snapshot/etcd-3.5.30.db");
+pub(super) const REAL: &[u8] = include_bytes!("../../../../raft-etcd/src/snapshot/etcd-3.5.30.db");
 
 #[derive(Clone, PartialEq)]
 struct Content {

@@ -24,7 +24,7 @@ use crate::tls::{channel, logged};
 const BOTH: &[ExtendedKeyUsagePurpose] = &[ServerAuth, ClientAuth];
 
 /// Creates the CA `NAME.crt` in the cluster's directory.
-fn create_ca(cluster: &Cluster, name: &str) -> Issuer<'static, KeyPair> {
+pub(super) fn create_ca(cluster: &Cluster, name: &str) -> Issuer<'static, KeyPair> {
     let mut params = CertificateParams::default();
     let key = KeyPair::generate().unwrap();
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
@@ -35,7 +35,7 @@ fn create_ca(cluster: &Cluster, name: &str) -> Issuer<'static, KeyPair> {
 }
 
 /// Writes `NAME.pem` with a certificate that has this common name, and with its key.
-fn issue(
+pub(super) fn issue(
     cluster: &Cluster,
     issuer: &Issuer<'_, KeyPair>,
     name: &str,
@@ -55,7 +55,7 @@ fn issue(
 
 /// A cluster with a single CA, as kubeadm sets it up. Only the `foreign` certificate comes from
 /// another CA.
-fn prepared(size: usize) -> (Cluster, Issuer<'static, KeyPair>) {
+pub(super) fn prepared(size: usize) -> (Cluster, Issuer<'static, KeyPair>) {
     let cluster = Cluster::new(size);
     let issuer = create_ca(&cluster, "ca");
     for id in cluster.ids() {
@@ -75,7 +75,7 @@ fn peer_address(cluster: &Cluster, id: u64) -> String {
 }
 
 /// The command for a member with TLS on both ports. Later flags override earlier ones.
-fn member(cluster: &Cluster, id: u64, more: &str) -> Command {
+pub(super) fn member(cluster: &Cluster, id: u64, more: &str) -> Command {
     let all = cluster.ids().map(|id| format!("m{id}=https://{}", peer_address(cluster, id)));
     let all = all.collect::<Vec<_>>().join(",");
     let peer = peer_address(cluster, id);
