@@ -5,17 +5,22 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
+use futures_util::{StreamExt as _, stream};
 use nix::sys::signal::Signal;
 use raft_api::etcd::kv_client::KvClient;
 use raft_api::etcd::lease_client::LeaseClient;
 use raft_api::etcd::request_op::Request as Op;
+use raft_api::etcd::watch_client::WatchClient;
+use raft_api::etcd::watch_request::RequestUnion;
 use raft_api::etcd::{
-    CompactionRequest, DeleteRangeRequest, KeyValue, LeaseGrantRequest, LeaseLeasesRequest,
-    LeaseTimeToLiveRequest, PutRequest, RangeRequest, RequestOp, TxnRequest,
+    CompactionRequest, DeleteRangeRequest, Event, KeyValue, LeaseGrantRequest, LeaseLeasesRequest,
+    LeaseTimeToLiveRequest, PutRequest, RangeRequest, RequestOp, TxnRequest, WatchCreateRequest,
+    WatchRequest,
 };
 use test_support::{Cluster, connect, until};
 
-use super::{installed, raft_server};
+use super::lost_data::{get, put};
+use super::{installed, raft_server, restarted_member, start};
 
 const PAGE: &str = include_str!("../../../../../docs/guides/replace-etcd.md");
 const UNIT: &str = include_str!("../../../../../deploy/raft-etcd.service");
@@ -65,7 +70,10 @@ impl Hosts {
         let settings = test_support::code_blocks(PAGE, "ini")[0];
         let mut settings = settings.replace(",c=http://10.0.0.3:2380", "");
         let mut line = line.replace("/var/lib", &format!("host{host}"));
+        line = line.replace(",c=http://10.0.0.3:2380", "");
         if host == 2 {
+            let own = "--initial-advertise-peer-urls http://10.0.0";
+            line = line.replace(&format!("--name a {own}.1"), &format!("--name b {own}.2"));
             settings = settings.replace("NAME=a", "NAME=b");
             settings = settings.replace("URLS=http://10.0.0.1", "URLS=http://10.0.0.2");
         }
@@ -102,29 +110,37 @@ impl Hosts {
         let command = |words| command("Migrate from etcd", words);
         let service = "raft-server --data-dir /var/lib/raft/etcd --initial-cluster-state existing";
         assert!(UNIT.contains(&service.replace("raft-server", "raft-server $DAEMON_ARGS")));
-        self.run(1, &command("snapshot save"));
-        self.run(1, &command("inspect"));
+        let early = self.shell(1, &command("raft-server restore")).output().unwrap();
+        assert!(String::from_utf8_lossy(&early.stderr).contains("in use by a running etcd"));
         self.cluster.signal(1, Signal::SIGTERM);
         self.cluster.ended(1).await;
+        assert!(self.run(1, &command("inspect")).contains("\nindex "));
         self.run(1, &command("raft-server restore"));
         self.start(1, service);
         self.run(2, &command("member add"));
         self.start(2, service);
     }
 
-    /// Saves a snapshot and returns the output of `snapshot status`.
+    /// Saves a snapshot of the running cluster, and returns the output of `snapshot status`.
     fn save_for_etcd(&self) -> String {
-        self.run(1, &command("Migrate back to etcd", "snapshot save"));
-        self.run(1, &command("Migrate back to etcd", "snapshot status"))
+        self.run(1, "etcdctl --endpoints http://10.0.0.1:2379 snapshot save live.db");
+        self.run(1, "etcdutl snapshot status live.db")
     }
 
-    fn restore_etcd(&mut self) {
+    /// Host 1 has every write, because a cluster of two members needs both.
+    fn migrate_back(&mut self) {
+        let export = command("Migrate back to etcd", "export");
+        let early = self.shell(1, &export).output().unwrap();
+        assert!(String::from_utf8_lossy(&early.stderr).contains("a node is running"), "{early:?}");
         for host in [1, 2] {
             self.cluster.kill(host);
         }
+        self.run(1, &export);
+        assert!(!self.shell(1, &export).output().unwrap().status.success(), "the file exists");
+        std::fs::remove_dir_all(self.cluster.path("host1/etcd/default")).unwrap();
         for host in [1, 2] {
             self.run(host, &command("Migrate back to etcd", "snapshot restore"));
-            self.start(host, "etcd --data-dir /var/lib/etcd/back");
+            self.start(host, "etcd --data-dir /var/lib/etcd/default");
         }
     }
 }
@@ -144,6 +160,28 @@ async fn content(cluster: &Cluster, id: u64) -> (Content, i64) {
         found.insert((lease.id, lease.granted_ttl, lease.keys.len()));
     }
     (Content { keys: keys.kvs, leases: found }, keys.header.unwrap().revision)
+}
+
+/// The events of all revisions up to this one, with their previous values.
+async fn events(cluster: &Cluster, id: u64, revision: i64) -> Vec<Event> {
+    let create = WatchCreateRequest {
+        key: "\0".into(),
+        range_end: "\0".into(),
+        start_revision: 1,
+        prev_kv: true,
+        ..WatchCreateRequest::default()
+    };
+    let request = WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) };
+    let mut client = WatchClient::new(connect(&cluster.client_address(id)).await);
+    let requests = stream::iter([request]).chain(stream::pending());
+    let mut responses = client.watch(requests).await.unwrap().into_inner();
+    let mut events: Vec<Event> = Vec::new();
+    while events.last().is_none_or(|last| last.kv.as_ref().unwrap().mod_revision < revision) {
+        let response = responses.message().await.unwrap().unwrap();
+        assert!(!response.canceled, "{response:?}");
+        events.extend(response.events);
+    }
+    events
 }
 
 /// Writes enough keys for two levels of branches, with a new lease. The last change is a deletion.
@@ -172,26 +210,30 @@ async fn write(cluster: &Cluster, lease: i64) {
 #[ignore = "long: scripts/check runs it"]
 async fn documented_migration_preserves_keys_revisions_and_leases_both_ways() {
     let Some(mut hosts) = Hosts::new() else { return };
-    hosts.start(1, "env -u ETCD_INITIAL_CLUSTER etcd --data-dir a.etcd");
+    hosts.start(1, "env -u ETCD_INITIAL_CLUSTER etcd --data-dir /var/lib/etcd/default");
     write(&hosts.cluster, 1).await;
     let (before, revision) = content(&hosts.cluster, 1).await;
     assert_eq!((before.keys.len(), before.leases.len()), (122, 1));
+    let changes = events(&hosts.cluster, 1, revision).await;
     hosts.migrate_from_etcd().await;
     for id in [1, 2] {
-        assert!(content(&hosts.cluster, id).await == (before.clone(), revision + 1_000_000_000));
+        assert!(content(&hosts.cluster, id).await == (before.clone(), revision));
+        assert!(events(&hosts.cluster, id, revision).await == changes, "member {id}");
     }
+    let database = "/var/lib/etcd/default/member/snap/db";
     let restored =
-        hosts.run(1, "raft-server restore a.etcd/member/snap/db --skip-hash-check --name c");
+        hosts.run(1, &format!("raft-server restore {database} --skip-hash-check --name c"));
+    assert!(restored.contains(&format!("revision is now {}", revision + 1_000_000_000)));
     let expected = format!("the 122 keys and 1 lease that etcd had at revision {revision}.");
     assert!(restored.contains(&expected), "{restored}");
 
     write(&hosts.cluster, -2).await;
     let (before, revision) = content(&hosts.cluster, 1).await;
     let status = hosts.save_for_etcd();
-    hosts.restore_etcd();
+    hosts.migrate_back();
     assert!(status.contains(&format!(", {revision}, ")), "{status}");
     for id in [1, 2] {
-        assert!(content(&hosts.cluster, id).await == (before.clone(), revision + 1_000_000_000));
+        assert!(content(&hosts.cluster, id).await == (before.clone(), revision));
     }
 
     // etcd can change the trees, and they are still valid afterwards.
@@ -201,6 +243,33 @@ async fn documented_migration_preserves_keys_revisions_and_leases_both_ways() {
     let mut kv = KvClient::new(connect(&hosts.cluster.client_address(1)).await);
     kv.compact(compaction).await.unwrap();
     hosts.save_for_etcd();
+}
+
+/// etcd commits its database only once an hour here, so the write is only in its WAL.
+#[tokio::test]
+#[ignore = "long: scripts/check runs it"]
+async fn directory_of_a_killed_etcd_is_rejected_until_it_has_stopped_cleanly() {
+    let Some(etcd) = installed("etcd") else { return };
+    let mut cluster = start(&etcd, 1, &["--backend-batch-interval=1h"]).await;
+    put(&cluster, 1, "acknowledged").await;
+    cluster.kill(1);
+    let root = cluster.dir.path().to_owned();
+    let source = cluster.data_dir(1).display().to_string();
+    let restore = format!("\"$0\" restore {source} --data-dir new");
+    for (script, expected) in [(&restore, 2), (&format!("\"$0\" inspect {source}"), 1)] {
+        let (code, output) = shell(&root, script);
+        assert!(code == Some(expected) && output.contains("only in its WAL"), "{output}");
+    }
+    assert!(!root.join("new").exists());
+    let (_, output) = shell(&root, &format!("{restore}-anyway --skip-hash-check"));
+    assert!(output.contains("It has the 0 keys"), "{output}");
+
+    cluster.run(1, restarted_member(&etcd, &cluster, 1));
+    assert_eq!(get(&cluster, 1).await, "acknowledged");
+    cluster.signal(1, Signal::SIGTERM);
+    cluster.ended(1).await;
+    let (code, output) = shell(&root, &restore);
+    assert!(code == Some(0) && output.contains("It has the 1 key"), "{output}");
 }
 
 /// Runs a shell command in a directory. `$0` is the server binary.
@@ -307,4 +376,21 @@ fn restore_prints_the_directory_that_the_flags_need() {
     let (code, output) = shell(dir.path(), "\"$0\" restore etcd.db --without-auth --data-dir new");
     assert!(code == Some(0) && output.contains("/new\n"), "{output}");
     assert!(dir.path().join("new/member").is_symlink(), "etcd cannot start there");
+}
+
+#[test]
+fn restore_bumps_the_revision_as_its_flags_say() {
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::write(dir.path().join("etcd.db"), REAL).unwrap();
+    for (flags, expected) in [
+        ("", "Its revision is now 1000001012"),
+        ("--bump-revision 5 --mark-compacted", "Its revision is now 1017"),
+        ("--bump-revision 0 --mark-compacted", "Its revision is now 1013"),
+        ("--bump-revision 0 --wal-dir wal", "--wal-dir has no effect"),
+        ("--bump-revision 0", "Watchers can resume from revision"),
+    ] {
+        let script = format!("rm -rf new; \"$0\" restore etcd.db --data-dir new {flags}");
+        let (code, output) = shell(dir.path(), &script);
+        assert!(code == Some(0) && output.contains(expected), "{flags}: {output}");
+    }
 }
