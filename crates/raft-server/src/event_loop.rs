@@ -22,6 +22,7 @@
 mod environment;
 mod events;
 mod health;
+mod history_loss;
 mod inspections;
 mod requests;
 #[cfg(test)]
@@ -47,6 +48,7 @@ pub(crate) use self::events::Counters;
 use self::events::Reporter;
 use self::health::LeaderCommit;
 pub(crate) use self::health::{HealthQuery, NodeHealth};
+pub(crate) use self::history_loss::HistoryLoss;
 use self::inspections::StoreGauges;
 pub(crate) use self::requests::Requests;
 use self::requests::send_reply;
@@ -82,6 +84,8 @@ pub(crate) struct EventLoop<S: StateMachine> {
     reporter: Reporter,
     counters: Arc<Counters>,
     store_gauges: StoreGauges,
+    /// Set until the first loss, if the history should last until it is compacted.
+    history_loss: Option<HistoryLoss>,
     /// Jobs to submit to the WAL writer after this turn.
     pending_wal_jobs: Vec<(Persist, JobTimes)>,
     /// Whether this turn queued messages, which should be sent before the write starts.
@@ -190,6 +194,7 @@ impl<S: StateMachine> EventLoop<S> {
             reporter: Reporter::new(me, Arc::clone(&counters), rejoin_commands),
             counters,
             store_gauges: StoreGauges::default(),
+            history_loss: None,
             pending_wal_jobs: Vec::new(),
             has_queued_messages: false,
             pending_queries: Vec::new(),

@@ -111,7 +111,7 @@ impl Flags {
             ..=0 => String::new(),
             bytes => format!("  quota: {}\n", bytes.unsigned_abs().clamp(QUOTA.min.0, QUOTA.max.0)),
         };
-        Ok(format!("storage:\n  dir: {NODE_DIR}\n  history: 1GiB\n  history_saved: 64MiB\n{quota}"))
+        Ok(format!("storage:\n  dir: {NODE_DIR}\n  history: 1GiB\n  history_saved: 1GiB\n{quota}"))
     }
 
     /// Returns the auto-compaction line, if enabled.

@@ -83,7 +83,7 @@ fn member_without_flags_has_etcd_defaults() {
     assert_eq!(config.raft.heartbeat, Duration::from_millis(100));
     assert_eq!(config.raft.election_timeout.to_string(), "1-2s");
     assert_eq!((config.etcd.request_bytes_max, config.etcd.retention), (Some(1_572_864), None));
-    assert_eq!((config.history.bytes_max, config.history.saved_bytes_max), (1 << 30, 64 << 20));
+    assert_eq!((config.history.bytes_max, config.history.saved_bytes_max), (1 << 30, 1 << 30));
 }
 
 #[test]

@@ -258,12 +258,23 @@ impl<S: StateMachine> Replica<S> {
         machine.bytes() + machine.item_overhead() * machine.items_in_memory()
     }
 
-    /// Sets how much history the state machine may keep in addition to the current state.
-    pub(super) fn limit_history(&mut self) {
-        let Memory { budget, history, history_saved, unread_from, pressure, .. } = self.memory;
-        let state = self.state_bytes();
+    /// How much history the state machine may keep in addition to the current state. Internal.
+    #[doc(hidden)]
+    pub fn history_bytes_max(&self) -> u64 {
+        self.history_bytes_beside(self.state_bytes())
+    }
+
+    fn history_bytes_beside(&self, state: u64) -> u64 {
+        let Memory { budget, history, pressure, .. } = self.memory;
         let free = if pressure == PressureLevel::None { budget.saturating_sub(state) } else { 0 };
-        let history = history.min(free / HISTORY_DIVISOR);
+        history.min(free / HISTORY_DIVISOR)
+    }
+
+    /// Passes the current limits to the state machine.
+    pub(super) fn limit_history(&mut self) {
+        let Memory { budget, history_saved, unread_from, pressure, .. } = self.memory;
+        let state = self.state_bytes();
+        let history = self.history_bytes_beside(state);
         let is_short_of_memory = PressureLevel::RefuseGrowth <= pressure;
         let all_but_log_budget = budget - budget / MIN_LOG_BUDGET_DIVISOR;
         self.state.machine.limit_memory(MachineLimits {

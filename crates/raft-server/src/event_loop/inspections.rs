@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering;
 use raft_kv::Store;
 use raft_replica::{Answer, KvStore, Outcome, StateMachine};
 
-use super::EventLoop;
+use super::{EventLoop, HistoryLoss};
 use crate::security::audit;
 
 /// Key-value store gauges. All are 0 for other state machines.
@@ -40,6 +40,29 @@ impl<S: StateMachine> EventLoop<S> {
         self.driver.keep_history_from(
             self.inbox.channels.signals.required_revision_min.load(Ordering::Relaxed),
         );
+        if self.history_loss.is_some() {
+            self.log_history_loss();
+        }
+    }
+
+    /// Makes the event loop warn, once, when a limit drops history before its compaction.
+    pub(crate) fn with_history_warning(self, history_loss: Option<HistoryLoss>) -> Self {
+        Self { history_loss, ..self }
+    }
+
+    fn log_history_loss(&mut self) {
+        let Some(mut loss) = self.history_loss.take() else { return };
+        if let Some(store) = self.store()
+            && let Some(setting) = loss.check(store, self.driver.replica().history_bytes_max())
+        {
+            tracing::warn!(
+                node = %self.me, oldest_revision = store.oldest_revision(),
+                "{setting} is too low to retain the history until it is compacted: watchers and \
+                 reads at older revisions get a \"compacted\" error"
+            );
+        } else {
+            self.history_loss = Some(loss);
+        }
     }
 
     /// Publishes the auth state at startup, and whether it is fresh enough for permission checks.

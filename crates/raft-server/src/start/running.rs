@@ -22,7 +22,7 @@ use super::disk_threads::{DiskThreads, Queues};
 use super::preflight::token_key;
 use super::{ServerBuilder, rejoin_commands};
 use crate::error::ServerError;
-use crate::event_loop::{Counters, EventLoop, Inbox, Outputs, Requests};
+use crate::event_loop::{Counters, EventLoop, HistoryLoss, Inbox, Outputs, Requests};
 use crate::handle::{Handle, NodeView};
 use crate::latency::WriteLatency;
 use crate::logging::throttle::LogThrottle;
@@ -162,7 +162,8 @@ impl Running {
         let services = ClientServices::start(&context, token_key(config)?, stop_serving.clone())
             .map_err(ServerError::Thread)?;
         let event_loop =
-            EventLoop::new(replica, inbox, outputs, clock, counters, rejoin, stop_serving);
+            EventLoop::new(replica, inbox, outputs, clock, counters, rejoin, stop_serving)
+                .with_history_warning(history_loss(options));
         Ok(Self {
             services,
             context,
@@ -359,4 +360,10 @@ pub(crate) fn panic_error(payload: &dyn Any) -> ServerError {
 pub(crate) fn panic_message(payload: &dyn Any) -> &str {
     let text = payload.downcast_ref::<String>().map(String::as_str);
     text.or(payload.downcast_ref::<&str>().copied()).unwrap_or("no message")
+}
+
+/// Without a retention or etcd's flags, the size limit is the normal way to bound the history.
+fn history_loss(ServerBuilder { config, etcd_flags, .. }: &ServerBuilder) -> Option<HistoryLoss> {
+    (config.etcd.retention.is_some() || etcd_flags.is_some())
+        .then(|| HistoryLoss::new(config.history.bytes_max, config.history.saved_bytes_max))
 }
