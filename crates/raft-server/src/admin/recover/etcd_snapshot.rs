@@ -1,11 +1,18 @@
 //! Detects and reads etcd snapshots.
 
 use std::any::TypeId;
+use std::fs::File;
+use std::num::NonZeroU64;
 
 use raft_etcd::snapshot::{Imported, Importer, Scope, SnapshotError, is_database};
 use raft_replica::{Disk as _, DiskFile, KvStore, StateMachine};
+use rustix::fs::{Advice, fadvise};
 
 use super::BackupSource;
+use crate::memory::available::available;
+
+/// The kernel limits each readahead request to the device's window, which is at least this large.
+const READAHEAD_BYTES: usize = 128 << 10;
 
 /// Opens the backup if it is an etcd snapshot and `S` is the key-value store.
 pub(crate) fn open_etcd_snapshot<S: StateMachine>(
@@ -30,4 +37,16 @@ pub(crate) fn read_etcd_snapshot(
     file: &dyn DiskFile,
 ) -> Result<Imported, SnapshotError> {
     importer.read(&|offset, buffer| file.read_at(offset, buffer))
+}
+
+/// Loads a database into the page cache, as far as it fits. The importer reads its pages backwards,
+/// which defeats the kernel's readahead.
+pub(super) fn prefetch(database: &File) {
+    let bytes = database.metadata().map_or(0, |metadata| metadata.len()).min(available(1) / 2);
+    for offset in (0..bytes).step_by(READAHEAD_BYTES) {
+        let length = NonZeroU64::new(READAHEAD_BYTES as u64);
+        if fadvise(database, offset, length, Advice::WillNeed).is_err() {
+            return;
+        }
+    }
 }

@@ -16,7 +16,7 @@ use raft_replica::{
     RealDisk, StateMachine, StorageError, restore_backup_with_bump, restore_store,
 };
 
-use super::etcd_snapshot::{importer, open_etcd_snapshot, read_etcd_snapshot};
+use super::etcd_snapshot::{importer, open_etcd_snapshot, prefetch, read_etcd_snapshot};
 use super::{
     BackupSource, RecoveryError, first_member, has_served, install, new_cluster,
     not_first_node_error,
@@ -103,10 +103,11 @@ pub(crate) fn restore<S: StateMachine>(
         let name = if etcd_dir.is_some() { backup } else { source.name() };
         let rejected = |error| RestoreError::from_snapshot_error(name, error);
         let is_file = !BackupSource::is_pipe(&path);
-        let _lock = is_file.then(|| lock_database(&path)).transpose().map_err(rejected)?;
+        let lock = is_file.then(|| lock_database(&path)).transpose().map_err(rejected)?;
         if let Some(dir) = etcd_dir.as_ref().filter(|_| !skips_checksum) {
             dir.complete_index().map_err(rejected)?;
         }
+        lock.iter().for_each(prefetch);
         // A database in a data directory has no checksum.
         let skips_checksum = skips_checksum || etcd_dir.is_some();
         let importer =

@@ -1,6 +1,5 @@
 //! Shows the contents of an etcd snapshot or data directory.
 
-use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -42,27 +41,20 @@ pub(super) fn run(
         report.problem = Some(SnapshotError::NoChecksum);
     }
     report.add_content(content);
-    report.print("snapshot", path, name, format)
+    report.print(path, name, format)
 }
 
+/// Reads only the end of the WAL and the database's header, because the cluster is down meanwhile.
 pub(super) fn run_on_directory(
     dir: &EtcdDir,
     path: &Path,
     format: &JsonFlag,
 ) -> Result<ExitCode, Failure> {
-    let mut report = Report::default();
-    match lock_database(&dir.database()) {
-        Ok(file) => {
-            match dir.complete_index() {
-                Ok(index) => report.index = Some(index),
-                Err(error) => report.problem = Some(error),
-            }
-            let importer = Importer { skips_checksum: true, ..dry_run() };
-            report.add_content(importer.read(&|offset, buffer| file.read_at(buffer, offset)));
-        }
-        Err(error) => report.problem = Some(error),
-    }
-    report.print("data directory", path, path, format)
+    let report = match lock_database(&dir.database()).and_then(|_lock| dir.complete_index()) {
+        Ok(index) => Report { index: Some(index), ..Report::default() },
+        Err(error) => Report { problem: Some(error), ..Report::default() },
+    };
+    report.print(path, path, format)
 }
 
 impl Report {
@@ -82,13 +74,7 @@ impl Report {
         self.problem = problem.or(self.problem.take());
     }
 
-    fn print(
-        &self,
-        kind: &str,
-        path: &Path,
-        name: &Path,
-        format: &JsonFlag,
-    ) -> Result<ExitCode, Failure> {
+    fn print(&self, path: &Path, name: &Path, format: &JsonFlag) -> Result<ExitCode, Failure> {
         let message = self.problem.as_ref().map(|error| format!("{} {error}", name.display()));
         let hint = self.problem.as_ref().and_then(SnapshotError::hint);
         if let Some(SnapshotError::Unreadable(_) | SnapshotError::InUse) = self.problem {
@@ -97,10 +83,17 @@ impl Report {
         let output = if format.is_set() {
             format!("{:#}\n", self.json(path, message))
         } else {
-            let heading = format!("{}: an etcd {kind}\n", name.display());
-            let content = self.text().map(|text| heading + &text).unwrap_or_default();
-            let intact =
-                with_binary_name("intact: `raft-server restore` can create a new cluster from it");
+            let content = self.text(name).unwrap_or_default();
+            let intact = match self.index {
+                Some(index) => format!(
+                    "{}: an etcd data directory\nindex       {index}\n\n\
+                     complete: its database has every write that this member acknowledged",
+                    name.display()
+                ),
+                None => with_binary_name(
+                    "intact: `raft-server restore` can create a new cluster from it",
+                ),
+            };
             let hint = hint.map(|hint| format!("hint: {hint}\n")).unwrap_or_default();
             format!("{content}{}\n{hint}", message.unwrap_or(intact))
         };
@@ -129,15 +122,15 @@ impl Report {
         json
     }
 
-    fn text(&self) -> Option<String> {
+    fn text(&self, name: &Path) -> Option<String> {
         let content @ Imported { store, auth, omitted_bytes, .. } = self.content.as_ref()?;
         Some(format!(
-            "{index}\
+            "{name}: an etcd snapshot\n\
              revision    {revision}\n\
              state       {keys}, {bytes} bytes, {leases}\n\
              quota       at least {mib} MiB, and three times as much memory\n\
              auth        {state}, {users}\n\n",
-            index = self.index.map(|index| format!("index       {index}\n")).unwrap_or_default(),
+            name = name.display(),
             revision = store.revision(),
             keys = counted(store.len(), "key"),
             bytes = store.bytes() + omitted_bytes,
