@@ -384,11 +384,16 @@ impl<S: StateMachine> Replica<S> {
         self.turn.snapshots.push(SnapshotJob(Job::Discard(Box::new(machine))));
     }
 
+    /// The size of the history that a snapshot would include now.
+    pub(super) fn saved_history_bytes(&self) -> u64 {
+        self.state.machine.history_bytes().min(self.memory.history_saved)
+    }
+
     /// Records that a snapshot of the current state is being written.
     pub(super) fn freeze(&mut self) {
         let applied = self.state.applied.index;
         let bytes = self.state_bytes();
-        let history = self.state.machine.history_bytes().min(self.memory.history_saved);
+        let history = self.saved_history_bytes();
         let frozen = FrozenState { applied, bytes, state_peak: bytes, history, extra_items: 0 };
         self.memory.frozen = Some(frozen);
     }

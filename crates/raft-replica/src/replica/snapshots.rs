@@ -28,6 +28,9 @@ const ENTRY_REPLAY_NS: u64 = 2000;
 /// A replay time below this does not justify extra snapshots.
 const REPLAY_NS_MIN: u64 = 500_000_000;
 
+/// A saved history up to this size does not delay snapshots.
+const SHORT_HISTORY_BYTES: u64 = 64 << 20;
+
 /// The steps before the replica writes a snapshot. Each waits for a fixed index, so it completes
 /// even if entries keep arriving.
 pub(super) enum NextSnapshot<S: StateMachine> {
@@ -157,12 +160,15 @@ impl<S: StateMachine> Replica<S> {
 
     /// The log size in bytes that triggers a snapshot. This is twice the size of the last snapshot,
     /// so that snapshots cost half as much as the log itself, unless restart time or the memory
-    /// budget requires more frequent ones.
+    /// budget requires more frequent ones. Restart time does not apply to a long saved history: it
+    /// grows with the write rate, so rewriting it often would cost most when the load is highest.
     fn log_bytes_between_snapshots(&self, last_size: u64) -> u64 {
         // Loading takes about a nanosecond per byte.
         let load_ns = last_size + ITEM_LOAD_NS * self.state.machine.items_in_memory();
         let replayable_bytes = self.entry_bytes_within(load_ns.max(REPLAY_NS_MIN), ENTRY_REPLAY_NS);
-        let target_bytes = replayable_bytes.min(2 * last_size).max(self.policy.snapshot_bytes);
+        let history = self.saved_history_bytes().saturating_sub(SHORT_HISTORY_BYTES);
+        let target_bytes =
+            replayable_bytes.max(2 * history).min(2 * last_size).max(self.policy.snapshot_bytes);
         target_bytes.min(self.bytes_for_peers_max())
     }
 
