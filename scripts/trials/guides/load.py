@@ -1,5 +1,7 @@
 """Writes keys with etcdctl, and verifies them at every node."""
 
+import subprocess
+import tempfile
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -49,6 +51,26 @@ class Load:
         finally:
             stop.set()
             writer.join()
+
+    @contextmanager
+    def watched(self) -> Iterator[None]:
+        """Runs one watcher until the block ends. It must receive each acknowledged write exactly once."""
+        command = [*self.command, f"--endpoints={','.join(self.endpoints)}", "watch", PREFIX, "--prefix", "--rev=1"]
+        with tempfile.NamedTemporaryFile() as output, subprocess.Popen(command, stdout=output, stderr=output) as watcher:
+
+            def keys() -> list[str]:
+                text = Path(output.name).read_text()
+                require(watcher.poll() is None, f"the watcher has exited: {text[-300:]}")
+                return [line for line in text.splitlines() if line.startswith(PREFIX)]
+
+            try:
+                until("the watcher has started", keys)
+                yield
+                self.verify()
+                until("the watcher has every write", lambda: self.acknowledged <= set(keys()))
+                require(len(keys()) == len(set(keys())), "the watcher has received an event twice")
+            finally:
+                watcher.kill()
 
     def go_back_to(self, keys: set[str]) -> None:
         """Expects only these of the acknowledged keys from now on."""

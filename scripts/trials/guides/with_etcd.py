@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable
 
 from .load import Load
-from .machines import Machine, run, until
+from .machines import Machine, require, run, until
 from .pages import Section
 from .site import Site, install
 
@@ -13,69 +13,122 @@ NAMES = "abc"
 
 
 class Etcd:
+    """The example cluster of the guide."""
+
+    scheme = "http"
+    # What the operator adds to the commands of the guide.
+    etcdctl_options = ""
+    rehearsal_options = ""
+
     def __init__(self, site: Site) -> None:
         self.site = site
         self.machines = site.machines[:3]
 
     def procedures(self) -> list[Callable[[], None]]:
-        return [self.deploy, self.move, self.update_etcd, self.purge_etcd, self.restore, self.move_back]
+        return [self.deploy, self.abort, self.move, self.update_etcd, self.purge_etcd, self.restore, self.move_back]
 
     def expect(self, user: str, service: str) -> None:
         self.site.services = dict.fromkeys(self.machines, (user, service))
+
+    def name(self, machine: Machine) -> str:
+        return NAMES[self.machines.index(machine)]
+
+    def follow(self, machine: Machine, script: str) -> str:
+        """Runs commands that the guide shows for `a` with the name and URL of this machine."""
+        own = "--name {} --initial-advertise-peer-urls http://{}:"
+        script = re.sub(" +", " ", script).replace(own.format("a", "10.0.0.1"), own.format(self.name(machine), machine.address))
+        script = script.replace("etcdctl --endpoints", f"etcdctl {self.etcdctl_options} --endpoints")
+        # The guide has a note about etcd 3.4.
+        if "version: 3.4." in run(self.site.etcdctl, "version"):
+            script = script.replace("etcdutl", "etcdctl")
+        return machine.run(script.replace("http://", f"{self.scheme}://"))
 
     def deploy(self) -> None:
         """Debian's etcd"""
         site = self.site
         site.machines[3].kill()
         site.renew(self.machines)
-        site.load = Load(site.lan, site.etcdctl, [])
-        site.load.endpoints = [f"http://{machine.address}:2379" for machine in self.machines]
-        example = Section(PAGE, "Example cluster").blocks("ini")[0]
-        for name, machine in zip(NAMES, self.machines, strict=True):
+        site.load = Load(site.lan, site.etcdctl, self.client_options())
+        site.load.endpoints = [f"{self.scheme}://{machine.address}:2379" for machine in self.machines]
+        for machine in self.machines:
             install(machine, "etcd-client")
             install(machine, "etcd-server")
             # The package has started a cluster of its own.
             machine.run("systemctl stop etcd; rm -r /var/lib/etcd/default")
-            settings = example.replace("NAME=a", f"NAME={name}").replace("URLS=http://10.0.0.1", f"URLS=http://{machine.address}")
-            machine.write("/etc/default/etcd", settings)
+            self.configure(machine)
             machine.run("systemctl start --no-block etcd")
         self.expect("etcd", "etcd.service")
 
-    def move(self) -> None:
-        """the move from etcd"""
-        copy, save, stop, _, _ = Section(PAGE, "Migrate from etcd").scripts()
+    def client_options(self) -> list[str]:
+        return []
+
+    def settings(self, machine: Machine) -> str:
+        example = Section(PAGE, "Example cluster").blocks("ini")[0]
+        return example.replace("NAME=a", f"NAME={self.name(machine)}").replace("URLS=http://10.0.0.1", f"URLS=http://{machine.address}")
+
+    def configure(self, machine: Machine) -> None:
+        machine.write("/etc/default/etcd", self.settings(machine))
+
+    def copy_other_files(self, machine: Machine) -> None:
+        """The example has no files besides its settings."""
+
+    def import_data(self) -> Machine:
+        """Follows the guide up to the start of the first member, and returns its machine."""
+        copy, rehearse, stop, inspect, restore, _ = Section(PAGE, "Migrate from etcd").scripts()
         for machine in self.machines:
             install(machine, "raft-server")
-            machine.run(copy)
-        self.machines[0].run(save)
+            self.follow(machine, copy)
+            self.copy_other_files(machine)
+            self.follow(machine, f"{rehearse} {self.rehearsal_options}")
         for machine in self.machines:
-            machine.run(stop)
-        self.start_from_snapshot()
+            self.follow(machine, stop)
+        first = max(self.machines, key=lambda machine: numbers(r"^index +(\d+)", self.follow(machine, inspect)))
+        self.follow(first, restore.splitlines()[0])
+        return first
+
+    def abort(self) -> None:
+        """an aborted move"""
+        with self.site.load.running():
+            self.import_data()
+            for machine in self.machines:
+                self.follow(machine, Section(PAGE, "Abort the migration").scripts()[0])
+
+    def move(self) -> None:
+        """the move from etcd, with a writer and a watcher"""
+        load = self.site.load
+        with load.watched(), load.running():
+            first = self.import_data()
+            self.follow(first, Section(PAGE, "Migrate from etcd").scripts()[4].splitlines()[1])
+            self.add_members(first)
+
+    def add_members(self, first: Machine) -> None:
+        add = Section(PAGE, "Migrate from etcd").scripts()[5]
+        for machine in self.machines:
+            if machine is not first:
+                addresses = {"10.0.0.1": first.address, "10.0.0.2": machine.address}
+                script = "".join(addresses.get(part, part) for part in re.split(r"(10\.0\.0\.\d)", add))
+                self.follow(machine, script.replace("add b", f"add {self.name(machine)}"))
+                self.wait_until_started(machine, first)
+        self.expect("raft", "raft-etcd.service")
+
+    def wait_until_started(self, machine: Machine, first: Machine) -> None:
+        members = f"etcdctl --endpoints http://{first.address}:2379 member list"
+        until(f"{self.name(machine)} has started", lambda: f", started, {self.name(machine)}," in self.follow(machine, members))
 
     def restore(self) -> None:
         """a snapshot and its restore"""
         load = self.site.load
-        self.machines[0].run(Section(PAGE, "Migrate from etcd").scripts()[1])
+        first = self.machines[0]
+        self.follow(first, f"etcdctl --endpoints http://{first.address}:2379 snapshot save etcd.db")
         saved = set(load.acknowledged)
         load.verify()
+        stop, restore = Section(PAGE, "Restore a snapshot").scripts()
         for machine in self.machines:
-            machine.run(Section(PAGE, "Restore a snapshot").scripts()[0])
+            self.follow(machine, stop)
         load.go_back_to(saved)
-        self.start_from_snapshot()
-
-    def start_from_snapshot(self) -> None:
-        *_, restore, add = Section(PAGE, "Migrate from etcd").scripts()
-        first = self.machines[0]
-        first.run(restore.splitlines()[0])
-        first.run(restore)
-        for name, machine in zip(NAMES[1:], self.machines[1:], strict=True):
-            machine.run(add.replace("add b", f"add {name}").replace("10.0.0.2", machine.address))
-            self.wait_until_started(name, machine)
-        self.expect("raft", "raft-etcd.service")
-
-    def wait_until_started(self, name: str, machine: Machine) -> None:
-        members = "etcdctl --endpoints http://10.0.0.1:2379 member list"
-        until(f"{name} has started", lambda: f", started, {name}," in machine.run(members))
+        self.follow(first, restore.splitlines()[0])
+        self.follow(first, restore)
+        self.add_members(first)
 
     def update_etcd(self) -> None:
         """an update of etcd's package"""
@@ -92,22 +145,81 @@ class Etcd:
                 machine.run(f'before=$(pidof raft-server)\n{script}\ntest "$before" = "$(pidof raft-server)"')
 
     def move_back(self) -> None:
-        """the move back to etcd"""
-        save, restore, start = map(self.for_this_etcd, Section(PAGE, "Migrate back to etcd").scripts())
-        for machine in self.machines:
-            install(machine, "etcd-server")
-        self.machines[0].run(f"cd /share\n{save}")
-        for machine in self.machines:
-            machine.run(f"cp /share/back.db .\n{restore}")
-        for machine in self.machines:
-            machine.run(start)
+        """the move back to etcd, with a writer"""
+        stop, inspect, export, restore, start = Section(PAGE, "Migrate back to etcd").scripts()
+        with self.site.load.running():
+            for machine in self.machines:
+                install(machine, "etcd-server")
+                self.configure(machine)
+            for machine in self.machines:
+                self.follow(machine, stop)
+            # The last entry is printed as INDEX@TERM.
+            first = max(self.machines, key=lambda machine: numbers(r"^log .*\b(\d+)@(\d+)", self.follow(machine, inspect))[::-1])
+            self.follow(first, f"cd /share; rm -f back.db\n{export}")
+            for machine in self.machines:
+                self.follow(machine, f"cp /share/back.db .\n{restore}")
+            for machine in self.machines:
+                self.follow(machine, start)
         self.expect("etcd", "etcd.service")
-
-    def for_this_etcd(self, script: str) -> str:
-        """Follows the note of the guide about etcd 3.4."""
-        if "version: 3.4." not in run(self.site.etcdctl, "version"):
-            return script
-        return re.sub(r" --bump-revision \d+ --mark-compacted", "", script.replace("etcdutl", "etcdctl"))
 
     def check(self) -> None:
         self.site.check()
+
+
+class SecuredEtcd(Etcd):
+    """The same cluster with TLS, users and a configuration file."""
+
+    scheme = "https"
+    etcdctl_options = "--cacert /share/ca.crt --cert /share/app.crt --key /share/app.key --user root:secret"
+    rehearsal_options = "--client-cert /share/app.crt"
+
+    def procedures(self) -> list[Callable[[], None]]:
+        return [self.deploy, self.move, self.move_back]
+
+    def deploy(self) -> None:
+        """Debian's etcd with TLS, users and a configuration file"""
+        self.issue_certificates()
+        super().deploy()
+        first = self.machines[0]
+        etcdctl = f"etcdctl {self.etcdctl_options.removesuffix(' --user root:secret')} --endpoints https://{first.address}:2379"
+        until("etcd serves", lambda: first.run(f"{etcdctl} user list; echo done"))
+        users = ["user add root:secret", "user grant-role root root", "user add app:secret", "role add app", "user grant-role app app"]
+        for command in [*users, "role grant-permission app readwrite load/ --prefix", "auth enable"]:
+            first.run(f"{etcdctl} {command}")
+
+    def issue_certificates(self) -> None:
+        share = self.site.share
+        key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
+        run("openssl", "req", "-x509", *key, "-subj", "/CN=ca", "-keyout", share / "ca.key", "-out", share / "ca.crt")
+        hosts = ",".join(f"IP:{machine.address}" for machine in self.machines)
+        for name, extension in [("member", f"subjectAltName={hosts}"), ("app", "extendedKeyUsage=clientAuth")]:
+            issuer = ["-CA", share / "ca.crt", "-CAkey", share / "ca.key"]
+            extensions = ["-addext", "basicConstraints=CA:false", "-addext", extension]
+            run("openssl", "req", *key, *issuer, *extensions, "-subj", f"/CN={name}", "-keyout", share / f"{name}.key", "-out", share / f"{name}.crt")
+
+    def client_options(self) -> list[str]:
+        share = self.site.share
+        return [f"--cacert={share}/ca.crt", f"--cert={share}/app.crt", f"--key={share}/app.key", "--user=app:secret"]
+
+    def configure(self, machine: Machine) -> None:
+        variables = re.findall(r"^ETCD_(\w+)=(.*)", self.settings(machine).replace("http://", "https://"), re.MULTILINE)
+        lines = [f"{name.lower().replace('_', '-')}: {value}" for name, value in variables]
+        tls = "{cert-file: /etc/etcd/member.crt, key-file: /etc/etcd/member.key, trusted-ca-file: /etc/etcd/ca.crt, client-cert-auth: true}"
+        lines += ["data-dir: /var/lib/etcd/default", "initial-cluster-state: new"]
+        lines += [f"{port}-transport-security: {tls}" for port in ("client", "peer")]
+        machine.run("install -D -o etcd -m 600 -t /etc/etcd /share/ca.crt /share/member.crt /share/member.key")
+        machine.write("/etc/etcd/etcd.yml", "\n".join(lines) + "\n")
+        machine.write("/etc/default/etcd", 'DAEMON_ARGS="--config-file /etc/etcd/etcd.yml"\n')
+
+    def copy_other_files(self, machine: Machine) -> None:
+        """The rehearsal must notice that the service cannot read etcd's files."""
+        report = machine.run("raft-server rehearse /var/lib/etcd/default || true")
+        require("is not ready" in report and "/etc/etcd/member.crt" in report, f"the rehearsal missed a problem:\n{report}")
+        machine.run("install -o raft -m 600 -t /etc/raft /etc/etcd/*; sed -i s,/etc/etcd/,/etc/raft/,g /etc/raft/etcd /etc/raft/etcd.yml")
+
+
+def numbers(pattern: str, output: str) -> list[int]:
+    """The numbers in the line that matches the pattern."""
+    found = re.findall(pattern, output, re.MULTILINE)
+    require(found, f"no line matches {pattern}:\n{output}")
+    return [int(number) for number in ([found[0]] if isinstance(found[0], str) else found[0])]

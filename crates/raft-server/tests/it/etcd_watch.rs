@@ -241,3 +241,16 @@ async fn watch_requires_read_permission_and_closes_on_revocation() {
     let web = tls::channel(dial(&cluster, "web").await).await;
     assert!(Watcher::open(web, "web/", 1).await.1.canceled);
 }
+
+#[tokio::test]
+async fn node_warns_once_when_a_limit_drops_history_within_the_retention() {
+    let mut cluster = Cluster::with(1, "  history: 2MiB\netcd: {keep_age: 1h}\n");
+    cluster.start(1);
+    cluster.leader().await;
+    let channel = connect(&cluster.client_address(1)).await;
+    put(&channel, "key", 100_000, 5).await;
+    assert!(!cluster.log(1).contains("is too low"));
+    put(&channel, "key", 100_000, 30).await;
+    cluster.stop(1);
+    assert_eq!(cluster.log(1).matches("storage.history is too low").count(), 1);
+}
