@@ -3,6 +3,7 @@
 use std::any::TypeId;
 use std::fs::File;
 use std::num::NonZeroU64;
+use std::path::Path;
 
 use raft_etcd::snapshot::{Imported, Importer, Scope, SnapshotError, is_database};
 use raft_replica::{Disk as _, DiskFile, KvStore, StateMachine};
@@ -12,7 +13,7 @@ use super::BackupSource;
 use crate::memory::available::available;
 
 /// The kernel limits each readahead request to the device's window, which is at least this large.
-const READAHEAD_BYTES: usize = 128 << 10;
+const READAHEAD_BYTES: u64 = 128 << 10;
 
 /// Opens the backup if it is an etcd snapshot and `S` is the key-value store.
 pub(crate) fn open_etcd_snapshot<S: StateMachine>(
@@ -39,14 +40,18 @@ pub(crate) fn read_etcd_snapshot(
     importer.read(&|offset, buffer| file.read_at(offset, buffer))
 }
 
-/// Loads a database into the page cache, as far as it fits. The importer reads its pages backwards,
-/// which defeats the kernel's readahead.
-pub(super) fn prefetch(database: &File) {
-    let bytes = database.metadata().map_or(0, |metadata| metadata.len()).min(available(1) / 2);
-    for offset in (0..bytes).step_by(READAHEAD_BYTES) {
-        let length = NonZeroU64::new(READAHEAD_BYTES as u64);
-        if fadvise(database, offset, length, Advice::WillNeed).is_err() {
-            return;
-        }
-    }
+/// Loads a database into the page cache in the background, as far as it fits. The importer reads
+/// the newest changes first, so it goes mostly backwards, which defeats the kernel's readahead.
+pub(super) fn prefetch(path: &Path) {
+    let Ok(database) = File::open(path) else { return };
+    let end = database.metadata().map_or(0, |metadata| metadata.len());
+    let start = end.saturating_sub(available(1) / 2);
+    let load = move || {
+        let mut windows = (start / READAHEAD_BYTES..end.div_ceil(READAHEAD_BYTES)).rev();
+        let length = NonZeroU64::new(READAHEAD_BYTES);
+        windows
+            .try_for_each(|at| fadvise(&database, at * READAHEAD_BYTES, length, Advice::WillNeed))
+    };
+    // The import also works without it.
+    drop(std::thread::Builder::new().spawn(load));
 }

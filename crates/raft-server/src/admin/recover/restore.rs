@@ -103,11 +103,13 @@ pub(crate) fn restore<S: StateMachine>(
         let name = if etcd_dir.is_some() { backup } else { source.name() };
         let rejected = |error| RestoreError::from_snapshot_error(name, error);
         let is_file = !BackupSource::is_pipe(&path);
-        let lock = is_file.then(|| lock_database(&path)).transpose().map_err(rejected)?;
+        let _lock = is_file.then(|| lock_database(&path)).transpose().map_err(rejected)?;
+        if etcd_dir.is_some() {
+            prefetch(&path);
+        }
         if let Some(dir) = etcd_dir.as_ref().filter(|_| !skips_checksum) {
             dir.complete_index().map_err(rejected)?;
         }
-        lock.iter().for_each(prefetch);
         // A database in a data directory has no checksum.
         let skips_checksum = skips_checksum || etcd_dir.is_some();
         let importer =
