@@ -68,36 +68,34 @@ class Writer:
         return max(later - earlier for earlier, later in itertools.pairwise(sorted(self.acknowledged)))
 
 
-def stop_in_turn(cluster: Etcd) -> None:
-    """If all members stop at once, the leader tries to transfer its leadership for 7 s."""
-    for member in cluster.ids():
-        server = cluster.servers.pop(member)
-        server.terminate()
-        server.wait()
+def stop(cluster: Etcd) -> float:
+    """Stops all members at once, and returns how long that took."""
+    started = time.monotonic()
+    cluster.stop()
+    return time.monotonic() - started
 
 
-def source_from_directory(cluster: Etcd, server: Path) -> tuple[int, list[str]]:
-    """Returns the member that imports the data, and the arguments of `restore`."""
-    stop_in_turn(cluster)
+def source_from_directory(cluster: Etcd, server: Path) -> tuple[int, list[str], float]:
+    """Returns the member that imports the data, the arguments of `restore`, and the duration of etcd's shutdown."""
+    shutdown_s = stop(cluster)
     index = {member: json.loads(run_tool(cluster, server, "inspect", f"n{member}", "--json"))["index"] for member in cluster.ids()}
     first = max(index, key=lambda member: index[member])
-    return first, [f"n{first}", "--bump-revision", "0"]
+    return first, [f"n{first}", "--bump-revision", "0"], shutdown_s
 
 
-def source_from_snapshot(cluster: Etcd, server: Path) -> tuple[int, list[str]]:
+def source_from_snapshot(cluster: Etcd, server: Path) -> tuple[int, list[str], float]:
     etcdctl(cluster, 1, "snapshot", "save", "etcd.db")
     run_tool(cluster, server, "inspect", "etcd.db")
-    stop_in_turn(cluster)
-    return 1, ["etcd.db"]
+    return 1, ["etcd.db"], stop(cluster)
 
 
 @contextlib.contextmanager
 def repeating(action: Callable[[], None]) -> Iterator[None]:
     """Repeats the action in the background until the block ends."""
-    stop = threading.Event()
+    done = threading.Event()
 
     def repeat() -> None:
-        while not stop.wait(POLL_INTERVAL_S):
+        while not done.wait(POLL_INTERVAL_S):
             action()
 
     thread = threading.Thread(target=repeat)
@@ -105,12 +103,12 @@ def repeating(action: Callable[[], None]) -> Iterator[None]:
     try:
         yield
     finally:
-        stop.set()
+        done.set()
         thread.join()
 
 
 def migrate(place: Path, client_dir: Path, server: Path, *, uses_snapshot: bool, size: int) -> list[float]:
-    """Returns the database size in MiB, the longest time without a write, and the duration of the whole migration."""
+    """Returns the database size in MiB, the longest time without a write, the same without etcd's shutdown, and the duration of the whole migration."""
     with Etcd(place, client_dir, which("etcd")) as cluster:
         cluster.bench("-n", size // STORED_BYTES, "-c", 100, "--keys", "1000m", "--value-size", VALUE_BYTES, "-w", "0s")
         cluster.settle()
@@ -121,7 +119,7 @@ def migrate(place: Path, client_dir: Path, server: Path, *, uses_snapshot: bool,
         writer.is_paused = uses_snapshot
         started = time.monotonic()
         with repeating(writer.write_anywhere):
-            first, arguments = (source_from_snapshot if uses_snapshot else source_from_directory)(cluster, server)
+            first, arguments, shutdown_s = (source_from_snapshot if uses_snapshot else source_from_directory)(cluster, server)
             url = {member: f"http://127.0.0.1:{cluster.port(member, 0)}" for member in cluster.ids()}
             run_tool(cluster, server, "restore", *arguments, f"--data-dir=new{first}", f"--name=n{first}", f"--initial-advertise-peer-urls={url[first]}")
             cluster.etcd = server
@@ -132,7 +130,7 @@ def migrate(place: Path, client_dir: Path, server: Path, *, uses_snapshot: bool,
                 cluster.server_options = [f"--data-dir=new{member}", "--initial-cluster-state=existing"]
                 cluster.start(member)
                 common.wait_until(f"member {member}", functools.partial(writer.write, member), LIMIT_S)
-        return [database / (1 << 20), writer.longest_gap(), time.monotonic() - started]
+        return [database / (1 << 20), writer.longest_gap(), writer.longest_gap() - shutdown_s, time.monotonic() - started]
 
 
 def sustain(place: Path, client_dir: Path, server: Path, args: argparse.Namespace) -> list[float]:
@@ -188,7 +186,7 @@ def main() -> None:
         print(f"{common.today()}; commit {common.commit()}; {common.machine(place)['cpu']}; {args.rounds} rounds.\n")
         print("| | this build | other build | this / other |\n|---|---|---|---|")
         if args.only != "history":
-            names = ["etcd's database, MiB", "longest time without a write, s", "whole migration, s"]
+            names = ["etcd's database, MiB", "longest time without a write, s", "… excluding etcd's shutdown, s", "whole migration, s"]
             compare(names, args.rounds, lambda is_ours: migrate(place / "stop", bin_dir, server[is_ours], uses_snapshot=not is_ours, size=args.size))
         if args.only != "stop":
             names = ["sustained throughput, puts/s", "p99 latency, ms", "largest snapshot, MiB", "restart of a member, s"]

@@ -70,7 +70,9 @@ pub enum SnapshotError {
     #[error("is in use by a running etcd")]
     InUse,
     /// The member's WAL may have acknowledged writes that its database lacks.
-    #[error("may have acknowledged writes only in its WAL, because etcd did not shut down cleanly")]
+    #[error(
+        "may have acknowledged writes only in its WAL: etcd did not shut down cleanly, or the WAL is corrupt"
+    )]
     Incomplete,
     /// The data directory has no WAL to compare with the database.
     #[error("has no WAL in member/wal, so its database cannot be verified")]
@@ -112,10 +114,10 @@ impl SnapshotError {
                 "pass the data directory of a stopped member, or a file from `etcdctl snapshot \
                  save`. To use this file anyway, add --skip-hash-check"
             }
-            Self::InUse => "stop etcd on all members first, or use `etcdctl snapshot save`",
+            Self::InUse => "stop etcd on all members first",
             Self::Incomplete => {
-                "delete member/wal/*.tmp, start etcd on all members, wait until they are healthy, \
-                 and stop them again. To accept the loss instead, add --skip-hash-check"
+                "start etcd on all members, wait until they are healthy, and stop them again. If \
+                 that does not help, see docs/reference/etcd.md#snapshots"
             }
             Self::NoWal => "if etcd has a --wal-dir, create member/wal as a symlink to it",
             Self::UnknownVersion(_) => {

@@ -2,6 +2,8 @@
 
 import re
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 from .load import Load
 from .machines import Machine, require, run, until
@@ -80,8 +82,8 @@ class Etcd:
             self.follow(machine, copy)
             self.copy_other_files(machine)
             self.follow(machine, f"{rehearse} {self.rehearsal_options}")
-        for machine in self.machines:
-            self.follow(machine, stop)
+        with ThreadPoolExecutor(len(self.machines)) as pool:
+            list(pool.map(lambda machine: self.follow(machine, stop), self.machines))
         first = max(self.machines, key=lambda machine: numbers(r"^index +(\d+)", self.follow(machine, inspect)))
         self.follow(first, restore.splitlines()[0])
         return first
@@ -193,7 +195,7 @@ class SecuredEtcd(Etcd):
         run("openssl", "req", "-x509", *key, "-subj", "/CN=ca", "-keyout", share / "ca.key", "-out", share / "ca.crt")
         hosts = ",".join(f"IP:{machine.address}" for machine in self.machines)
         for name, extension in [("member", f"subjectAltName={hosts}"), ("app", "extendedKeyUsage=clientAuth")]:
-            issuer = ["-CA", share / "ca.crt", "-CAkey", share / "ca.key"]
+            issuer: list[str | Path] = ["-CA", share / "ca.crt", "-CAkey", share / "ca.key"]
             extensions = ["-addext", "basicConstraints=CA:false", "-addext", extension]
             run("openssl", "req", *key, *issuer, *extensions, "-subj", f"/CN={name}", "-keyout", share / f"{name}.key", "-out", share / f"{name}.crt")
 
@@ -214,7 +216,7 @@ class SecuredEtcd(Etcd):
     def copy_other_files(self, machine: Machine) -> None:
         """The rehearsal must notice that the service cannot read etcd's files."""
         report = machine.run("raft-server rehearse /var/lib/etcd/default || true")
-        require("is not ready" in report and "/etc/etcd/member.crt" in report, f"the rehearsal missed a problem:\n{report}")
+        require("is not ready" in report and "cannot read /etc/etcd/" in report, f"the rehearsal missed a problem:\n{report}")
         machine.run("install -o raft -m 600 -t /etc/raft /etc/etcd/*; sed -i s,/etc/etcd/,/etc/raft/,g /etc/raft/etcd /etc/raft/etcd.yml")
 
 

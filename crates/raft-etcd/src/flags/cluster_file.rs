@@ -188,7 +188,9 @@ impl Flags {
         let numbered = || (1..).map(NodeId).zip(&listed);
         let Some((id, (_, peer))) = numbered().find(|(_, (listed, _))| *listed == name) else {
             let error = format!("--initial-cluster has no member named `{name}`");
-            return Err(Failure::usage(error).hint("set --name to the name of this member"));
+            return Err(
+                Failure::usage(error).hint("correct --name, or add this member to the list")
+            );
         };
         let advertised = self.addresses("initial-advertise-peer-urls", PEER_PORT)?;
         if !advertised.is_empty() && !advertised.iter().any(|address| may_be_equal(address, peer)) {

@@ -46,10 +46,9 @@ pub(super) fn reject_other_stores(dir: &Path) -> Result<(), Failure> {
     }
     if etcd_dir.is_dir() {
         let error = format!("{dir_display} contains etcd data, which raft-server cannot read");
-        return Err(Failure::usage(error).hint(format!(
-            "stop etcd, and import the data into another --data-dir with `raft-server restore \
-             {dir_display}`: see docs/guides/replace-etcd.md"
-        )));
+        return Err(Failure::usage(error).hint(
+            "use another --data-dir, and import the data there: see docs/guides/replace-etcd.md",
+        ));
     }
 
     let dir = dir.canonicalize().or_else(|_| absolute(dir)).unwrap_or_default();

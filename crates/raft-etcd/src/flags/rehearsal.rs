@@ -30,7 +30,8 @@ impl Rehearsal {
         environment: &Environment,
         members: &[EtcdMember],
     ) -> Result<Self, Failure> {
-        let (flags, mut problems) = read_sources(sources::command_line(arguments)?, environment)?;
+        let (mut flags, mut problems) =
+            read_sources(sources::command_line(arguments)?, environment)?;
         let are_flags_valid = problems.is_empty();
         let config = match flags.initial_member() {
             Ok((member, names)) => match flags.render(&member, &names) {
@@ -48,6 +49,11 @@ impl Rehearsal {
         };
         problems.extend(flags.check_member_list(members).err());
         problems.extend(flags.check_data_dir().and_then(|()| flags.check_unused()).err());
+        if flags.expects_cluster().is_ok_and(|expects| !expects) {
+            let warning = "without --initial-cluster-state existing, members that have no data yet \
+                           can bootstrap an empty cluster";
+            flags.warnings.push(warning.to_owned());
+        }
         Ok(Self { flags, config, problems })
     }
 }
@@ -84,7 +90,10 @@ impl Flags {
         if !is_node_dir(&self.node_dir()) {
             return Ok(());
         }
-        let error = format!("{} already contains member data", self.data_dir().display());
+        let error = format!(
+            "{} already contains member data, or an unfinished restore",
+            self.data_dir().display()
+        );
         Err(Failure::usage(error).hint("if it is from an aborted migration, move it aside"))
     }
 }

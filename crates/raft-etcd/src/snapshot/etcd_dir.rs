@@ -56,16 +56,22 @@ struct RecordIndex {
 }
 
 /// The indexes at the end of a WAL.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct WalEnd {
     last: u64,
     commit: u64,
 }
 
 impl EtcdDir {
-    /// Returns `None` unless the directory contains etcd's database.
+    /// Returns `None` unless the directory contains etcd's database, or may hide it from this user.
     pub fn find(dir: &Path) -> Option<Self> {
-        dir.join(DATABASE).is_file().then(|| Self(dir.to_owned()))
+        let is_found = match dir.join(DATABASE).metadata() {
+            Ok(database) => database.is_file(),
+            Err(error) => {
+                error.kind() == io::ErrorKind::PermissionDenied && dir.join("member").is_dir()
+            }
+        };
+        is_found.then(|| Self(dir.to_owned()))
     }
 
     /// The path of the database.
@@ -78,14 +84,12 @@ impl EtcdDir {
     pub fn complete_index(&self) -> Result<u64, SnapshotError> {
         let database = File::open(self.database())?;
         let meta = read_meta(&|offset, buffer| database.read_at(buffer, offset))?;
-        let files = self.wal_files()?;
-        let has_extension = |file: &Path, name| file.extension().is_some_and(|found| found == name);
-        let segment = files.iter().filter(|file| has_extension(file, "wal")).max();
-        let segment = segment.ok_or(SnapshotError::NoWal)?;
-        let WalEnd { last, commit } = read_segment(segment)?.ok_or(SnapshotError::Incomplete)?;
+        let (segment, may_have_crashed) = self.last_segment()?;
+        let end =
+            read_segment(&segment)?.filter(|end| meta.applied_index <= end.last.max(end.commit));
+        let WalEnd { last, commit } = end.ok_or(SnapshotError::Incomplete)?;
 
         // After a crash, the WAL's commit index may be stale, so any entry may be acknowledged.
-        let may_have_crashed = files.iter().any(|file| has_extension(file, "tmp"));
         let needed = match may_have_crashed {
             true => last.max(commit),
             false if meta.counts_all_entries => commit,
@@ -97,16 +101,21 @@ impl EtcdDir {
         Ok(commit.max(meta.applied_index))
     }
 
-    /// Fails if the WAL is elsewhere, because of `--wal-dir`.
-    pub fn check_wal_dir(&self) -> Result<(), SnapshotError> {
-        self.wal_files().map(drop)
+    /// Fails if the WAL is unreadable, or elsewhere because of `--wal-dir`. etcd may be running.
+    pub fn check_wal(&self) -> Result<(), SnapshotError> {
+        Ok(File::open(self.last_segment()?.0).map(drop)?)
     }
 
-    fn wal_files(&self) -> Result<Vec<PathBuf>, SnapshotError> {
-        match fs::read_dir(self.0.join(WAL_DIR)) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Err(SnapshotError::NoWal),
-            files => Ok(files?.map(|file| Ok(file?.path())).collect::<io::Result<_>>()?),
-        }
+    /// Also returns whether the next segment is preallocated.
+    fn last_segment(&self) -> Result<(PathBuf, bool), SnapshotError> {
+        let files: Vec<_> = match fs::read_dir(self.0.join(WAL_DIR)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+            files => files?.map(|file| Ok(file?.path())).collect::<io::Result<_>>()?,
+        };
+        let named =
+            |extension| files.iter().filter(move |file| file.extension() == Some(extension));
+        let segment = named("wal".as_ref()).max().ok_or(SnapshotError::NoWal)?;
+        Ok((segment.clone(), named("tmp".as_ref()).next().is_some()))
     }
 }
 
@@ -122,7 +131,7 @@ pub fn lock_database(path: &Path) -> Result<File, SnapshotError> {
 }
 
 /// Reads a segment, which starts with the hard state of the previous one. Returns `None` if a
-/// record is torn or corrupt.
+/// record is torn or corrupt, or if there is no hard state.
 fn read_segment(path: &Path) -> io::Result<Option<WalEnd>> {
     let mut input = BufReader::new(File::open(path)?);
     // The name has the index after the previous segment's last entry.
@@ -130,7 +139,8 @@ fn read_segment(path: &Path) -> io::Result<Option<WalEnd>> {
     let Some(first) = first.and_then(|(_, index)| u64::from_str_radix(index, 16).ok()) else {
         return Ok(None);
     };
-    let mut end = WalEnd { last: first.saturating_sub(1), commit: 0 };
+    let mut last = first.saturating_sub(1);
+    let mut commit = None;
     let mut checksum = 0;
     while let Some(frame) = read_frame(&mut input)? {
         let Ok(record) = Record::decode(frame) else { return Ok(None) };
@@ -141,15 +151,14 @@ fn read_segment(path: &Path) -> io::Result<Option<WalEnd>> {
         if checksum != record.checksum {
             return Ok(None);
         }
-        let field = match record.kind {
-            ENTRY => &mut end.last,
-            HARD_STATE => &mut end.commit,
-            _ => continue,
-        };
-        let Ok(RecordIndex { index }) = RecordIndex::decode(record.data) else { return Ok(None) };
-        *field = index;
+        match (record.kind, RecordIndex::decode(record.data)) {
+            (ENTRY, Ok(entry)) => last = entry.index,
+            (HARD_STATE, Ok(state)) => commit = Some(state.index),
+            (ENTRY | HARD_STATE, Err(_)) => return Ok(None),
+            _ => (),
+        }
     }
-    Ok(Some(end))
+    Ok(commit.map(|commit| WalEnd { last, commit }))
 }
 
 /// Returns the next record, which may be truncated, or `None` at the end of the WAL.

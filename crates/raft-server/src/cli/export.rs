@@ -39,7 +39,7 @@ impl Export {
         let dir = nested_node_dir(&self.data_dir).unwrap_or(self.data_dir);
         if ReadOnlyDisk::user(&dir).map_err(Failure::usage)?.is_some() {
             return Err(Failure::usage(format!("a node is running in {}", dir.display()))
-                .hint("stop all nodes first, or use `etcdctl snapshot save`"));
+                .hint("stop all nodes first"));
         }
         let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
         let (machine, last) = read_final_state::<KvStore>(&disk, &dir).map_err(|error| {
@@ -50,7 +50,8 @@ impl Export {
         write(store, &self.file)
             .map_err(|error| Failure::usage(format!("could not write {file}: {error}")))?;
         emit(&format!(
-            "{file} has the {} and {} of revision {}, with all writes up to entry {last}.\n",
+            "{file} has the {} and {} of revision {}, up to entry {last}.\n\
+             It has every acknowledged write unless another node has a later last entry.\n",
             counted(store.len(), "key"),
             counted(store.lease_count(), "lease"),
             store.revision(),
@@ -63,7 +64,10 @@ impl Export {
 fn write(store: &Store, path: &Path) -> io::Result<()> {
     let path = absolute(path)?;
     let dir = path.parent().unwrap_or(&path);
-    let mut file = tempfile::NamedTempFile::new_in(dir)?;
+    // The name explains the file if a signal leaves it behind.
+    let prefix = path.with_added_extension("part-");
+    let prefix = prefix.file_name().unwrap_or_default();
+    let mut file = tempfile::NamedTempFile::with_prefix_in(prefix, dir)?;
     let mut buffered = BufWriter::new(file.as_file_mut());
     write_snapshot(store, &mut buffered)?;
     buffered.into_inner()?.sync_all()?;

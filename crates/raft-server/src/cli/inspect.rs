@@ -26,6 +26,9 @@ use crate::service::Services;
 /// This command is read-only. Stop the node first: a running node's files change during the check,
 /// and may appear corrupt.
 ///
+/// For an etcd data directory, it checks only that no acknowledged write is missing from the
+/// database. `rehearse` and `restore` verify the contents.
+///
 /// Never start a node on a copy of a data directory. Use `raft-server recover` instead.
 ///
 /// Exit codes: 0 the data is intact, 1 it is corrupt or this binary cannot start from it, 2 it is
@@ -48,7 +51,9 @@ pub(super) struct Inspect {
 
 /// Removes etcd from the help, for a binary that cannot read etcd snapshots.
 pub(super) fn without_etcd(command: clap::Command) -> clap::Command {
-    command.mut_arg("data_dir", |argument| {
+    let about = command.get_long_about().map(ToString::to_string).unwrap_or_default();
+    let paragraphs: Vec<_> = about.split("\n\n").filter(|text| !text.contains("etcd")).collect();
+    command.long_about(paragraphs.join("\n\n")).mut_arg("data_dir", |argument| {
         argument.help(
             "A data directory or backup. `-` reads from standard input, and needs space for a \
              copy in TMPDIR",

@@ -100,6 +100,8 @@ impl Rehearse {
         }
         // systemd creates the service's directory.
         data.check(config.as_ref(), !is_service, &mut report);
+        // Both ports may use the same file.
+        report.problems.dedup_by(|one, other| one.error == other.error);
         emit(&report.render(&member))?;
         Ok(if report.problems.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
     }

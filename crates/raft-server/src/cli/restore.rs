@@ -57,7 +57,7 @@ Then add each remaining member with `etcdctl member add`, and start it with an e
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = format!("{AFTER_HELP}\n\n{EXAMPLE_WITH_FLAGS}"))]
 pub(super) struct Restore {
-    /// The backup, snapshot or etcd data directory, or `-` for standard input
+    /// The backup, snapshot or directory, or `-` for standard input
     ///
     /// Piped or gzipped input needs space for a temporary copy on the data directory's disk.
     file: PathBuf,
@@ -140,6 +140,9 @@ impl Restore {
             }
             error.into()
         })?;
+        if restored.from_etcd.as_ref().is_some_and(|etcd| etcd.may_lack_writes) {
+            report("warning", "acknowledged writes that were only in etcd's WAL may be lost");
+        }
         let notes = ClusterNotes::read::<S>(&restored.data_dir);
         let steps = if has_etcd_flags {
             restored.data_dir = reserve_member_dir(&restored.data_dir);
@@ -215,7 +218,7 @@ fn describe_content(restored: &RestoredCluster, drops_auth: bool, revision_bump:
     let RestoredCluster { state, from_etcd, .. } = restored;
     let items = state.items;
     match from_etcd {
-        Some(EtcdSummary { revision, oldest_revision, leases, auth }) => {
+        Some(EtcdSummary { revision, oldest_revision, leases, auth, .. }) => {
             let users = match auth {
                 _ if *auth == AuthSummary::default() => String::new(),
                 _ if drops_auth => format!(".\nDropped {}", describe_users(auth)),

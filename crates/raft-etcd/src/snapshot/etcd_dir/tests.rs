@@ -92,8 +92,11 @@ fn directory_with_a_corrupt_or_missing_wal_is_rejected() {
     let mut corrupt = segment(STOPPED);
     let index = corrupt.iter().rposition(|&byte| byte == 7).unwrap();
     corrupt[index] = 6;
-    fs::write(root.path().join(SEGMENT), corrupt).unwrap();
-    assert!(matches!(dir.complete_index(), Err(SnapshotError::Incomplete)));
+    let shorter_than_the_database = segment(Member { commit: 6, last: 6, ..STOPPED });
+    for content in [corrupt, shorter_than_the_database, vec![0; 64], Vec::new()] {
+        fs::write(root.path().join(SEGMENT), content).unwrap();
+        assert!(matches!(dir.complete_index(), Err(SnapshotError::Incomplete)));
+    }
     fs::remove_dir_all(root.path().join(WAL_DIR)).unwrap();
     assert!(matches!(dir.complete_index(), Err(SnapshotError::NoWal)));
 }

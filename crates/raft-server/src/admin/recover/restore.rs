@@ -1,6 +1,7 @@
 //! Restores a backup or an etcd snapshot into a new cluster.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -58,6 +59,8 @@ pub(crate) struct EtcdSummary {
     pub(crate) oldest_revision: i64,
     pub(crate) leases: usize,
     pub(crate) auth: AuthSummary,
+    /// Whether the source is a directory whose WAL may have had later writes.
+    pub(crate) may_lack_writes: bool,
 }
 
 /// Why a restore failed.
@@ -107,9 +110,10 @@ pub(crate) fn restore<S: StateMachine>(
         if etcd_dir.is_some() {
             prefetch(&path);
         }
-        if let Some(dir) = etcd_dir.as_ref().filter(|_| !skips_checksum) {
-            dir.complete_index().map_err(rejected)?;
-        }
+        let may_lack_writes = match etcd_dir.as_ref().map(EtcdDir::complete_index) {
+            Some(Err(error)) if !skips_checksum => return Err(rejected(error)),
+            checked => checked.is_some_and(|index| index.is_err()),
+        };
         // A database in a data directory has no checksum.
         let skips_checksum = skips_checksum || etcd_dir.is_some();
         let importer =
@@ -121,6 +125,7 @@ pub(crate) fn restore<S: StateMachine>(
             oldest_revision: store.oldest_revision().max(1),
             leases: store.lease_count(),
             auth,
+            may_lack_writes,
         };
         let state =
             restore_store(store, into, node, learners, revision_bump).map_err(BackupError::from)?;
@@ -222,6 +227,10 @@ pub(crate) fn hint_for(error: &BackupError) -> Option<&'static str> {
         StorageError::Disk(error) if error.is_full() => {
             Some("free some space, then rerun the command")
         }
+        StorageError::Disk(error) if error.source.kind() == io::ErrorKind::IsADirectory => Some(
+            "pass a backup, or the etcd directory that contains member/snap/db. For a node's data \
+             directory, see `raft-server recover`",
+        ),
         _ => None,
     }
 }

@@ -87,7 +87,7 @@ impl Report {
             let intact = match self.index {
                 Some(index) => format!(
                     "{}: an etcd data directory\nindex       {index}\n\n\
-                     complete: its database has every write that this member acknowledged",
+                     complete: no acknowledged write is only in its WAL",
                     name.display()
                 ),
                 None => with_binary_name(

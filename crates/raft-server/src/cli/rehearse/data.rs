@@ -27,6 +27,8 @@ const ATTEMPTS_MAX: usize = 10;
 pub(super) struct EtcdData {
     pub(super) members: Vec<EtcdMember>,
     source: PathBuf,
+    /// The canonical path, if the source is a directory.
+    real_dir: Option<PathBuf>,
     file_bytes: u64,
     /// The number of keys, and the quota that they need.
     size: Option<(usize, u64)>,
@@ -68,12 +70,18 @@ impl EtcdData {
                 .hint("try again, or pass a file from `etcdctl snapshot save`"));
         };
 
+        let wal_problem = match &dir {
+            Some(dir) if is_running => dir.check_wal().err(),
+            Some(dir) if result.is_ok() => dir.complete_index().err(),
+            _ => None,
+        };
         let mut data = Self {
             members: Vec::new(),
             source: source.to_owned(),
+            real_dir: dir.and_then(|_| source.canonicalize().ok()),
             file_bytes: metadata.len(),
             size: None,
-            problems: dir.and_then(|dir| dir.check_wal_dir().err()).into_iter().collect(),
+            problems: wal_problem.into_iter().collect(),
         };
         match result {
             Ok((members, content)) => {
@@ -113,6 +121,12 @@ impl EtcdData {
             )));
         }
 
+        // Using the directory itself has been reported with the settings.
+        let mut outer_dirs = member.data_dir.ancestors().skip(2);
+        if outer_dirs.any(|dir| Some(dir) == self.real_dir.as_deref()) {
+            let error = "--data-dir is inside etcd's data directory, and would be deleted with it";
+            report.problems.push(Failure::usage(error).hint("use a separate directory"));
+        }
         let Some(dir) = member.data_dir.ancestors().find(|dir| dir.exists()) else { return };
         if creates_dir && let Err(error) = access(dir, AccessFlags::W_OK | AccessFlags::X_OK) {
             let error = format!("cannot write to {}: {}", dir.display(), error.desc());

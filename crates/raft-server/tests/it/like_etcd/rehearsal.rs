@@ -115,5 +115,8 @@ async fn rehearsal_reads_the_members_of_a_running_etcd() {
     }
     let mut complete = super::member(&etcd, &cluster, 1);
     let (code, output) = rehearse(&cluster, &source, complete.args(["--data-dir", "new"]));
-    assert_eq!(code, Some(0), "{output}");
+    assert!(code == Some(0) && output.contains("can bootstrap an empty cluster"), "{output}");
+    let (code, output) =
+        rehearse(&cluster, &source, complete.arg(format!("--data-dir={source}/new")));
+    assert!(code == Some(1) && output.contains("inside etcd's data directory"), "{output}");
 }

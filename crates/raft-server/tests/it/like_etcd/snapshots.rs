@@ -262,7 +262,7 @@ async fn directory_of_a_killed_etcd_is_rejected_until_it_has_stopped_cleanly() {
     }
     assert!(!root.join("new").exists());
     let (_, output) = shell(&root, &format!("{restore}-anyway --skip-hash-check"));
-    assert!(output.contains("It has the 0 keys"), "{output}");
+    assert!(output.contains("It has the 0 keys") && output.contains("may be lost"), "{output}");
 
     cluster.run(1, restarted_member(&etcd, &cluster, 1));
     assert_eq!(get(&cluster, 1).await, "acknowledged");
