@@ -169,7 +169,8 @@ fn lock_files(dir: &Path) -> Vec<PathBuf> {
 
 fn is_locked(file: &Path) -> bool {
     let Ok(file) = File::open(file) else { return false };
-    matches!(file.try_lock(), Err(TryLockError::WouldBlock))
+    // Unlock explicitly, because a child that is being spawned may share the descriptor.
+    matches!(file.try_lock().map(|()| file.unlock()), Err(TryLockError::WouldBlock))
 }
 
 /// Describes what a directory contains, for the listing.

@@ -81,7 +81,7 @@ impl RunDir {
         }
         let written = file.set_len(0).and_then(|()| writeln!(file, "{}", std::process::id()));
         written.with_context(|| format!("could not write {}", path.display()))?;
-        Ok(Lock { _file: file })
+        Ok(Lock(file))
     }
 
     fn open_lock(&self, path: &Path) -> io::Result<File> {
@@ -137,8 +137,14 @@ fn already_locked_error(file: &mut File, path: &Path) -> Failure {
 /// Prevents other processes from running the same cluster. The kernel releases the lock however the
 /// process exits.
 #[derive(Debug)]
-pub(crate) struct Lock {
-    _file: File,
+pub(crate) struct Lock(File);
+
+impl Drop for Lock {
+    /// Closing the file is not enough: a child that another thread is spawning holds a copy of the
+    /// descriptor until it calls `exec`, and the lock would last as long.
+    fn drop(&mut self) {
+        self.0.unlock().unwrap_or(());
+    }
 }
 
 /// The state file, which lists the supervisor and node processes.
@@ -186,4 +192,19 @@ pub(crate) fn check_space(dir: &Path) -> Result<(), Failure> {
         ));
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_copy_of_its_descriptor_does_not_prolong_a_lock() {
+        let dir = tempfile::tempdir().unwrap();
+        let run_dir = RunDir::at(dir.path());
+        let lock = run_dir.lock().unwrap();
+        let _inherited = lock.0.try_clone().unwrap();
+        drop(lock);
+        run_dir.lock().unwrap();
+    }
 }
