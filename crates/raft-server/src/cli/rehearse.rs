@@ -23,7 +23,7 @@ Examples:
   Check the settings of raft-etcd.service, as root:
     raft-server rehearse /var/lib/etcd/default --client-cert app.crt
 
-  Check these flags and the ETCD_ variables, as the user who will run the member:
+  Check these flags and the ETCD_ variables, as the member's future user:
     raft-server rehearse a.etcd -- --name a --data-dir a.data";
 
 /// Report what would fail after a migration from etcd
