@@ -78,7 +78,7 @@ impl Node {
     /// commits only by counting replicas.
     pub(crate) fn learn_commit(&mut self, index: Index, term: Term) {
         let last = self.log.last();
-        if !self.failed && !matches!(self.role, Role::Leader(_)) && term <= last.term {
+        if !matches!(self.role, Role::Leader(_)) && term <= last.term {
             self.commit = self.commit.max(index.min(last.index));
         }
     }

@@ -8,18 +8,14 @@
 //! restores the entry from the WAL. Evicting too much therefore costs time, but is never unsafe.
 //!
 //! The leader tells its followers how far to evict, so that any successor still has the entries for
-//! an absent member. The notice is a ReadIndex response with an ID that no request has, which older
-//! versions ignore.
+//! an absent member.
 
 use alloc::vec::Vec;
 
-use crate::message::{Body, Message, ReadId};
+use crate::extension::ExtensionBody;
 use crate::node::Node;
 use crate::role::Role;
 use crate::types::Index;
-
-/// ReadIndex requests are numbered from 1.
-const NOTICE_ID: ReadId = ReadId { start: 0, number: 0 };
 
 /// The trailing entries stay in memory up to this size, so that a young cluster can add members
 /// without a snapshot.
@@ -44,19 +40,6 @@ impl Node {
         (last != Index(0)).then_some(last)
     }
 
-    /// A leader's messages that let its peers evict the entries up to `index`.
-    pub fn eviction_notices(&self, index: Index) -> Vec<Message> {
-        let Role::Leader(leader) = &self.role else { return Vec::new() };
-        let body = Body::ReadIndexReply { id: NOTICE_ID, index };
-        leader.peers.iter().map(|(to, _)| self.message(to, self.term(), body.clone())).collect()
-    }
-
-    /// The index in an eviction notice from the current leader.
-    pub fn eviction_notice_in(&self, message: &Message) -> Option<Index> {
-        let Body::ReadIndexReply { id: NOTICE_ID, index } = message.body else { return None };
-        (self.leader() == Some(message.from) && self.term() == message.term).then_some(index)
-    }
-
     /// Whether a peer cannot catch up until this node builds a snapshot.
     pub fn peer_needs_new_snapshot(&self) -> bool {
         let Role::Leader(leader) = &self.role else { return false };
@@ -66,9 +49,14 @@ impl Node {
 }
 
 impl Node {
-    /// Evicts the entries up to `index`, as far as a snapshot could replace them.
+    /// Evicts the entries up to `index`, as far as a snapshot could replace them. A leader
+    /// notifies its peers.
     pub(crate) fn evict(&mut self, index: Index) {
         self.log.evict(index.min(self.applied).min(self.disk.durable()));
+        let Role::Leader(leader) = &self.role else { return };
+        for to in leader.peers.iter().map(|(id, _)| id).collect::<Vec<_>>() {
+            self.send_extension(to, ExtensionBody::Evict(index));
+        }
     }
 
     /// Whether the entries after the newest snapshot are in memory.

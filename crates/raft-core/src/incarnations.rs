@@ -27,6 +27,13 @@ use crate::types::{Incarnation, LogId, NodeId};
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct VerifiedSenders(Vec<(NodeId, Incarnation)>);
 
+impl VerifiedSenders {
+    /// The recorded incarnation of a peer in the active configuration.
+    pub(crate) fn incarnation(&self, id: NodeId) -> Option<Incarnation> {
+        self.0.iter().find(|(sender, _)| *sender == id).map(|(_, incarnation)| *incarnation)
+    }
+}
+
 impl fmt::Debug for VerifiedSenders {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("VerifiedSenders")

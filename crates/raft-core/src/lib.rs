@@ -126,6 +126,7 @@ mod election;
 mod entries;
 mod error;
 mod eviction;
+mod extension;
 mod failover;
 mod incarnations;
 mod input;
@@ -158,6 +159,8 @@ pub use effects::{
 };
 pub use entries::Entries;
 pub use error::RestoreError;
+#[doc(hidden)]
+pub use extension::{Extension, ExtensionBody, InternalInput};
 pub use input::{Input, MembershipChange, Proposal};
 pub use membership::{MEMBERS_MAX, Member, MemberId, Membership};
 pub use message::{

@@ -26,6 +26,7 @@ use crate::config::{Config, Restored};
 use crate::effects::{DropReason, Effects, Event, Persist, Spare};
 use crate::entries::Entries;
 use crate::error::RestoreError;
+use crate::extension::Extension;
 use crate::incarnations::{VerifiedSenders, is_bootstrap_member};
 use crate::input::Input;
 use crate::log::{Log, RESTORED_BATCH_MAX};
@@ -75,6 +76,8 @@ pub struct Node {
     pub(crate) applied: Index,
     pub(crate) disk: PendingWrites,
     pub(crate) effects: Effects,
+    /// The extensions to send.
+    pub(crate) extensions: Vec<Extension>,
     /// The entries for the next write, in their original batches.
     pub(crate) entries_to_persist: Vec<Entries>,
     /// Buffers recycled from earlier effects.
@@ -160,6 +163,7 @@ impl Node {
             applying: since.index,
             applied: since.index,
             effects: Effects::default(),
+            extensions: Vec::new(),
             entries_to_persist: Vec::new(),
             spare: Spare::default(),
             failed_leader: None,
@@ -473,6 +477,7 @@ impl Node {
         // Nothing that depends on the lost write may be sent. Rejections of client requests are
         // still valid, so they are kept.
         self.effects.send.clear();
+        self.extensions.clear();
         self.effects.persist = None;
         self.entries_to_persist.clear();
         self.effects.apply.clear();

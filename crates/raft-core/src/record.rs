@@ -17,6 +17,7 @@
 //! commit     committed index u64 · term of the reporting node u64
 //! evict      last entry to evict u64
 //! restore    evicted entries that were read from the WAL
+//! extension  cluster u64 · from u64 · incarnation u64 · to u64 · term u64 · kind u64 · fields u64…
 //! turn       digest of the effects u64 · digest of the state summary u64
 //! state      digest of the state without the log's entries u64
 //! end        digest of the state with them u64
@@ -28,6 +29,7 @@
 
 mod digest;
 mod frame;
+mod internal;
 mod player;
 
 use alloc::vec::Vec;
@@ -37,18 +39,19 @@ use core::ops::Deref;
 
 use self::digest::Digest;
 pub use self::player::{Difference, Moment, Player, ReplayError, Summary, replay};
-use crate::codec::{put_config, put_entry, put_input, put_restored};
+use crate::codec::{put_config, put_input, put_restored};
 use crate::config::{Config, Restored};
 use crate::effects::Effects;
 use crate::error::RestoreError;
+use crate::extension::{Extension, InternalInput};
 use crate::input::Input;
-use crate::log::RESTORED_BATCH_MAX;
 use crate::node::Node;
-use crate::types::{Entry, Index, Instant, Term};
+use crate::types::Instant;
 
 /// The recording format version, incremented on every format change. Format 2 added the `keep`
-/// frame, format 3 the `commit` frame, format 4 `evict`, and format 5 `restore`.
-const FORMAT: u32 = 5;
+/// frame, format 3 the `commit` frame, format 4 `evict`, format 5 `restore`, and format 6
+/// `extension`.
+const FORMAT: u32 = 6;
 
 /// The number of turns between full state digests, which exclude the log entries. A turn ends each
 /// time the application takes the node's effects.
@@ -149,14 +152,6 @@ impl<S: Sink> Recorder<S> {
         self.write(frame::END, |out| out.extend_from_slice(&state.to_le_bytes()));
     }
 
-    fn restore(&mut self, entries: &[Entry]) {
-        self.write(frame::RESTORE, |out| {
-            for entry in entries {
-                put_entry(out, entry);
-            }
-        });
-    }
-
     fn write(&mut self, kind: u8, body: impl FnOnce(&mut Vec<u8>)) {
         frame::put(&mut self.frame, self.frames, kind, body);
         self.frames = self.frames.wrapping_add(1);
@@ -190,48 +185,19 @@ impl<S: Sink> Recorded<S> {
         self.node.step(now, input);
     }
 
-    /// Limits the size of the entries retained behind a snapshot for lagging peers. Internal.
+    /// Like [`Node::step_internal`]. Internal.
     #[doc(hidden)]
-    pub fn limit_kept_bytes(&mut self, bytes: u64) {
+    pub fn step_internal(&mut self, input: InternalInput) {
         if let Some(recorder) = &mut self.recorder {
-            recorder.write(frame::KEEP, |out| out.extend_from_slice(&bytes.to_le_bytes()));
+            recorder.write(internal::kind(&input), |out| internal::put(out, &input));
         }
-        self.node.kept_bytes_max = bytes;
+        self.node.step_internal(input);
     }
 
-    /// Tells the node that the log is committed up to `index`, as a node in `term` has reported.
-    /// This has no effect unless the node's log ends with an entry of that term or a later term.
-    /// Internal.
+    /// Like [`Node::take_extensions`]. Internal.
     #[doc(hidden)]
-    pub fn learn_commit(&mut self, index: Index, term: Term) {
-        if let Some(recorder) = &mut self.recorder {
-            recorder.write(frame::COMMIT, |out| {
-                out.extend_from_slice(&index.0.to_le_bytes());
-                out.extend_from_slice(&term.0.to_le_bytes());
-            });
-        }
-        self.node.learn_commit(index, term);
-    }
-
-    /// Frees the applied entries up to `index`. From then on, the application must build a snapshot
-    /// whenever [`Node::peer_needs_new_snapshot`]. Internal.
-    #[doc(hidden)]
-    pub fn evict(&mut self, index: Index) {
-        if let Some(recorder) = &mut self.recorder {
-            recorder.write(frame::EVICT, |out| out.extend_from_slice(&index.0.to_le_bytes()));
-        }
-        self.node.evict(index);
-    }
-
-    /// Puts evicted entries back into memory. Ignores those that do not match the log. Internal.
-    #[doc(hidden)]
-    pub fn restore_evicted(&mut self, entries: &[Entry]) {
-        for entries in entries.rchunks(RESTORED_BATCH_MAX) {
-            if let Some(recorder) = &mut self.recorder {
-                recorder.restore(entries);
-            }
-            self.node.log.restore_evicted(entries);
-        }
+    pub fn take_extensions(&mut self) -> Vec<Extension> {
+        self.node.take_extensions()
     }
 
     /// Like [`Node::take_effects`].

@@ -40,7 +40,7 @@ mod watchdog;
 use std::mem;
 use std::time::Duration;
 
-use raft_core::{Index, Instant, Membership, Message, NodeId, Token};
+use raft_core::{Extension, Index, Instant, Membership, Message, NodeId, Token};
 
 use self::clock::Pauses;
 use self::delayed::DelayedWrites;
@@ -166,6 +166,8 @@ pub struct Effects<S: StateMachine> {
     pub rejected: Vec<(Token, Rejection)>,
     /// The replica's output, including commit announcements.
     pub turn: Turn<S>,
+    /// The extensions to send.
+    pub extensions: Vec<Extension>,
     /// The disks that have stalled or recovered.
     pub disk_events: Vec<DiskEvent>,
     /// The repairs of corrupt files that have started or completed.
@@ -284,11 +286,8 @@ impl<S: StateMachine> Driver<S> {
 
     /// Applies the committed entries, and takes the effects since the last turn.
     pub fn take(&mut self, now: Instant, env: &impl Environment<S>) -> Effects<S> {
-        let notices = self.evict_if_due(now);
+        self.evict_if_due(now);
         let mut turn = self.replica.take();
-        if self.replica.divergence().is_none() {
-            turn.send.extend(notices);
-        }
         self.announce_commit(now, &mut turn.send, env);
         if let Some(persist) = &turn.persist {
             self.wal_watchdog.record_started(self.replica_time(now), persist.seq);
@@ -304,6 +303,7 @@ impl<S: StateMachine> Driver<S> {
             submitted: mem::take(&mut self.submitted),
             rejected: mem::take(&mut self.rejected),
             turn,
+            extensions: self.replica.take_extensions(),
             disk_events: mem::take(&mut self.disk_events),
             repair_events: self.replica.take_repair_events(),
             memory: self.report_memory(),

@@ -34,8 +34,8 @@ use bytes::Bytes;
 use raft_core::pack::BytesArena;
 use raft_core::record::Recorded;
 use raft_core::{
-    Apply, CommitAnnouncer, Effects, Event, Index, Input, Instant, MembershipChange, Message, Node,
-    NodeId, Persist, Refusal, SnapshotMeta, Term, Token,
+    Apply, CommitAnnouncer, Effects, Event, Extension, Index, Input, Instant, InternalInput,
+    MembershipChange, Message, Node, NodeId, Persist, Refusal, SnapshotMeta, Term, Token,
 };
 
 use self::backups::Backups;
@@ -201,6 +201,17 @@ impl<S: StateMachine> Replica<S> {
         self.node.step(now, input);
     }
 
+    /// Passes an internal input to the core.
+    pub(crate) fn step_internal(&mut self, input: InternalInput) {
+        self.node.step_internal(input);
+    }
+
+    /// Takes the extensions to send. Like a turn, they are discarded after the state has diverged.
+    pub(crate) fn take_extensions(&mut self) -> Vec<Extension> {
+        let extensions = self.node.take_extensions();
+        if self.divergence().is_some() { Vec::new() } else { extensions }
+    }
+
     /// Advances the node's clock, so that it can handle timeouts.
     pub fn tick(&mut self, now: Instant) {
         self.node.step(now, Input::Tick);
@@ -223,7 +234,7 @@ impl<S: StateMachine> Replica<S> {
     /// index after the next turn, which is lower if the replica is missing those entries. Internal.
     #[doc(hidden)]
     pub fn learn_commit(&mut self, now: Instant, token: Token, index: Index, term: Term) {
-        self.node.learn_commit(index, term);
+        self.node.step_internal(InternalInput::LearnCommit { index, term });
         self.read(now, token, ReadKind::Applied, Consistency::Stale);
     }
 
@@ -287,7 +298,7 @@ impl<S: StateMachine> Replica<S> {
                 self.reset_state_peak();
                 self.unfreeze();
                 self.failed_snapshots = FailedSnapshots::default();
-                self.node.limit_kept_bytes(self.bytes_for_peers_max());
+                self.node.step_internal(InternalInput::LimitKeptBytes(self.bytes_for_peers_max()));
                 self.node.step(now, Input::SnapshotBuilt(meta));
                 self.on_snapshot_replaced(now);
                 self.restart_stale_transfers(now);
@@ -310,7 +321,7 @@ impl<S: StateMachine> Replica<S> {
                     self.await_snapshot(token, request);
                 }
             }
-            Done::LogRead(entries) => self.node.restore_evicted(&entries),
+            Done::LogRead(entries) => self.restore_evicted(&entries),
             Done::Nothing => (),
             Done::Full { error: _, response: None } => {
                 self.unfreeze();

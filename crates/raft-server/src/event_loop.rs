@@ -336,7 +336,7 @@ impl<S: StateMachine> EventLoop<S> {
 
         // Take the effects, and record the replica's new state.
         let started_at = StdInstant::now();
-        let Effects { submitted, rejected, turn, disk_events, repair_events, memory } =
+        let Effects { submitted, rejected, turn, extensions, disk_events, repair_events, memory } =
             self.driver.take(now, &self.outputs);
         let Turn { send, persist, answers, snapshots, events } = turn;
         let times = self.record_apply_time(started_at);
@@ -361,8 +361,9 @@ impl<S: StateMachine> EventLoop<S> {
         }
 
         // Send the messages, and queue the write.
-        self.has_queued_messages |= !send.is_empty();
+        self.has_queued_messages |= !send.is_empty() || !extensions.is_empty();
         self.outputs.peers.send(send);
+        self.outputs.peers.send_extensions(extensions);
         if let Some(persist) = persist {
             let job_times = JobTimes {
                 requested_at: times.finished_at,
@@ -541,7 +542,12 @@ impl<S: StateMachine> EventLoop<S> {
 
     fn on_peer_input(&mut self, now: Instant, input: PeerInput) {
         match input {
-            PeerInput::Messages(batch) => self.on_messages(now, batch),
+            PeerInput::Messages(batch, extensions) => {
+                self.on_messages(now, batch);
+                for extension in extensions {
+                    self.driver.receive_extension(extension);
+                }
+            }
             PeerInput::Partial(from) => self.driver.receive_partial(now, from),
         }
     }

@@ -54,6 +54,8 @@ struct Peer {
     mismatch: Option<String>,
     /// Whether clients of the node are waiting for entries to be applied.
     has_watchers: bool,
+    /// Whether the node understands extensions, rather than skipping them.
+    reads_extensions: bool,
 }
 
 /// The newest supported format version and state machine version.
@@ -165,9 +167,17 @@ impl ClusterIdentity {
         self.has_watchers.load(Ordering::Relaxed)
     }
 
-    /// Stores whether clients of this peer are waiting for entries to be applied.
-    pub(crate) fn set_peer_has_watchers(&self, peer: NodeId, has_watchers: bool) {
-        self.peers.lock().entry(peer).or_default().has_watchers = has_watchers;
+    /// Stores the flags that a peer has announced.
+    pub(crate) fn set_peer_flags(&self, peer: NodeId, has_watchers: bool, reads_extensions: bool) {
+        let mut peers = self.peers.lock();
+        let peer = peers.entry(peer).or_default();
+        peer.has_watchers = has_watchers;
+        peer.reads_extensions = reads_extensions;
+    }
+
+    /// Whether this peer has announced that it understands extensions.
+    pub(crate) fn peer_reads_extensions(&self, peer: NodeId) -> bool {
+        self.peers.lock().get(&peer).is_some_and(|peer| peer.reads_extensions)
     }
 
     /// Whether clients of this peer are waiting for entries to be applied.

@@ -14,6 +14,7 @@ pub(crate) mod connection_limit;
 pub(crate) mod copies;
 pub(crate) mod empty_port;
 mod exit_probe;
+pub(crate) mod extensions;
 mod fence;
 pub(crate) mod flapping;
 pub(crate) mod greeting;
@@ -35,7 +36,7 @@ use parking_lot::RwLock;
 use raft_api::cluster::ClusterSpec;
 use raft_api::diagnostics::LinkError;
 use raft_api::{NodeAddresses, pb};
-use raft_core::{Body, ClusterId, Incarnation, Message, NodeId};
+use raft_core::{Body, ClusterId, Extension, Incarnation, Message, NodeId};
 use raft_replica::Reachability;
 use raft_replica::driver::INFLIGHT_BYTES_MAX;
 use raft_rpc::KeepAlive;
@@ -209,6 +210,8 @@ impl LocalNode {
             process,
             machine: self.identity.machine.to_owned(),
             has_watchers: self.identity.has_watchers(),
+            reads_extensions: true,
+            extensions: Vec::new(),
         }
     }
 
@@ -281,6 +284,15 @@ impl Peers {
             // Without an outbox, the address of the node is unknown.
             if let Some(outbox) = outboxes.get(&message.to) {
                 outbox.push(message);
+            }
+        }
+    }
+
+    /// Like [`Peers::send`], for extensions.
+    pub(crate) fn send_extensions(&self, extensions: Vec<Extension>) {
+        for extension in extensions {
+            if let Some(outbox) = self.outboxes.read().get(&extension.to) {
+                outbox.push_extension(extension);
             }
         }
     }

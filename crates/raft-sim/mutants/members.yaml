@@ -142,7 +142,7 @@
     - file: crates/raft-sim/src/world/streams.rs
       find: let Some(host) = self.hosts.get(&at) else { return false };
       replace: |
-        self.env.heard_at.insert((at, message.from), by.at);
+        self.env.heard_at.insert((at, node), by.at);
         return true;
         let Some(host) = self.hosts.get(&at) else { return false };
     - file: crates/raft-sim/src/agenda.rs

@@ -3,8 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use raft_core::{Body, Entry, Message, NodeId};
+use raft_core::{Body, Entry, Extension, Message, NodeId};
 
+use crate::agenda::Sender;
 use crate::rng::Rng;
 use crate::scenario::{Fault, Scenario};
 use crate::sometimes::{Mark, Sometimes};
@@ -39,6 +40,8 @@ pub struct Network {
     bandwidth: u64,
     /// When parts of incomplete messages arrive, and on which links.
     partial: BTreeSet<(u64, Path)>,
+    /// The extensions in flight, by arrival time and then in the order of sending.
+    extensions: BTreeMap<u64, Vec<(Sender, Extension)>>,
     loss_permille: u64,
     reorders: bool,
 }
@@ -74,6 +77,7 @@ impl Network {
             latency_us: 0,
             bandwidth: scenario.bandwidth,
             partial: BTreeSet::new(),
+            extensions: BTreeMap::new(),
             loss_permille: if scenario.has(Fault::Loss) { scenario.loss_permille } else { 0 },
             reorders: scenario.has(Fault::Reorder),
         }
@@ -107,6 +111,29 @@ impl Network {
     /// Removes that part, and returns its link.
     pub(crate) fn pop_partial(&mut self) -> Option<Path> {
         self.partial.pop_first().map(|(_, path)| path)
+    }
+
+    /// Sends an extension. As in a server, it does not queue behind bulk data.
+    pub(crate) fn send_extension(
+        &mut self,
+        now_us: u64,
+        by: Sender,
+        extension: Extension,
+        sometimes: &mut Sometimes,
+    ) {
+        for at_us in self.arrivals(now_us, (by.at, extension.to), sometimes) {
+            self.extensions.entry(at_us).or_default().push((by, extension));
+        }
+    }
+
+    /// When the next extension arrives.
+    pub(crate) fn extension_due_us(&self) -> Option<u64> {
+        self.extensions.keys().next().copied()
+    }
+
+    /// Removes the extensions that arrive next.
+    pub(crate) fn pop_extensions(&mut self) -> Vec<(Sender, Extension)> {
+        self.extensions.pop_first().map(|(_, extensions)| extensions).unwrap_or_default()
     }
 
     /// The arrival times of a message sent now: none, one or two.

@@ -157,7 +157,8 @@ impl World {
         while !is_done(self) {
             let partial_us = self.env.network.partial_due_us();
             let applications_us = self.applications.as_ref().and_then(Applications::due_us);
-            let due_us = partial_us.into_iter().chain(applications_us).min();
+            let extension_us = self.env.network.extension_due_us();
+            let due_us = [partial_us, applications_us, extension_us].into_iter().flatten().min();
             let due_us = due_us.filter(|&due_us| due_us <= deadline_us);
             if let Some(event) = self.env.next(due_us.unwrap_or(deadline_us)) {
                 self.handle_event(event)?;
@@ -168,6 +169,8 @@ impl World {
                 }
                 if due_us == applications_us {
                     self.step_applications();
+                } else if due_us == extension_us {
+                    self.deliver_extensions();
                 } else if let Some((from, to)) = self.env.network.pop_partial() {
                     self.on_host(to, |host, env| host.receive_partial(env, from));
                 }
@@ -203,7 +206,7 @@ impl World {
                 self.on_process(id, life, |host, env| host.look_for_space(env, since))
             }
             Event::Deliver(to, by, message) => {
-                if self.accepts_from(to, by, &message) {
+                if self.accepts_from(to, by, message.from, message.incarnation) {
                     self.arrive(to, Arrival::Message(message));
                 }
                 Ok(())
@@ -280,6 +283,15 @@ impl World {
             }
             Some(Requester::Client(client, step)) => {
                 self.reply(client, step, party, token, outcome)
+            }
+        }
+    }
+
+    fn deliver_extensions(&mut self) {
+        for (by, extension) in self.env.network.pop_extensions() {
+            if self.accepts_from(extension.to, by, extension.from, extension.incarnation) {
+                self.env.witness.trace.note(self.env.now_us, format_args!("{extension}"));
+                self.on_host(extension.to, |host, env| host.receive_extension(env, extension));
             }
         }
     }

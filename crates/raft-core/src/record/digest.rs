@@ -110,6 +110,7 @@ impl Digest {
             applied,
             disk,
             effects,
+            extensions: _,
             entries_to_persist,
             spare: _,
             rng,

@@ -15,6 +15,7 @@ pub(super) const KEEP: u8 = 5;
 pub(super) const COMMIT: u8 = 6;
 pub(super) const EVICT: u8 = 7;
 pub(super) const RESTORE: u8 = 8;
+pub(super) const EXTENSION: u8 = 9;
 
 /// Length, inverted length and checksum.
 const HEADER_BYTES: usize = 16;

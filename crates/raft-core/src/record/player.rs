@@ -6,15 +6,15 @@ use core::fmt;
 
 use bytes::{Buf as _, Bytes};
 
-use super::FORMAT;
 use super::digest::Digest;
 use super::frame::{self, NextFrame};
-use crate::codec::{take_config, take_entry, take_input, take_restored};
+use super::{FORMAT, internal};
+use crate::codec::{take_config, take_input, take_restored};
 use crate::effects::Effects;
 use crate::error::RestoreError;
 use crate::input::Input;
 use crate::node::Node;
-use crate::types::{Index, Instant, Term};
+use crate::types::Instant;
 
 /// A replay event.
 #[derive(Debug)]
@@ -205,27 +205,6 @@ impl Player {
             frame::START if self.node.is_none() => self.start(&mut body, observer)?,
             frame::STEP => self.step(&mut body, observer).ok_or_else(|| self.corrupt_error())?,
             frame::TURN => self.turn(&mut body, observer)?,
-            frame::KEEP => {
-                let bytes = body.try_get_u64_le().ok().ok_or_else(|| self.corrupt_error())?;
-                self.node.as_mut().ok_or(ReplayError::Empty)?.kept_bytes_max = bytes;
-            }
-            frame::COMMIT => {
-                let index = body.try_get_u64_le().ok().ok_or_else(|| self.corrupt_error())?;
-                let term = body.try_get_u64_le().ok().ok_or_else(|| self.corrupt_error())?;
-                let node = self.node.as_mut().ok_or(ReplayError::Empty)?;
-                node.learn_commit(Index(index), Term(term));
-            }
-            frame::EVICT => {
-                let index = body.try_get_u64_le().ok().ok_or_else(|| self.corrupt_error())?;
-                self.node.as_mut().ok_or(ReplayError::Empty)?.evict(Index(index));
-            }
-            frame::RESTORE => {
-                let mut entries = Vec::new();
-                while !body.is_empty() {
-                    entries.push(take_entry(&mut body).ok_or_else(|| self.corrupt_error())?);
-                }
-                self.node.as_mut().ok_or(ReplayError::Empty)?.log.restore_evicted(&entries);
-            }
             frame::STATE => {
                 let node = self.node.as_ref().ok_or(ReplayError::Empty)?;
                 let state = self.digest.hash_state(node);
@@ -237,7 +216,10 @@ impl Player {
                 self.compare(&mut body, state, Difference::State)?;
                 self.ended = true;
             }
-            _ => return Err(self.corrupt_error()),
+            _ => {
+                let input = internal::take(kind, &mut body).ok_or_else(|| self.corrupt_error())?;
+                self.node.as_mut().ok_or(ReplayError::Empty)?.step_internal(input);
+            }
         }
         if body.is_empty() { Ok(()) } else { Err(self.corrupt_error()) }
     }
@@ -284,6 +266,7 @@ impl Player {
     ) -> Result<(), ReplayError> {
         let node = self.node.as_mut().ok_or(ReplayError::Empty)?;
         let effects = node.take_effects();
+        node.take_extensions();
         observer(Moment::Turn { node, effects: &effects });
         let summary = Digest::hash_summary(node);
         let effects = self.digest.hash_effects(&effects);

@@ -1,6 +1,6 @@
 //! Decides when the members evict replicated entries from memory.
 
-use raft_core::{Index, Instant, Message};
+use raft_core::{Index, Instant};
 
 use super::Driver;
 use crate::StateMachine;
@@ -16,18 +16,18 @@ pub(super) struct EvictionRound {
 }
 
 impl<S: StateMachine> Driver<S> {
-    /// On a leader, evicts entries if a round is due, and returns the notices for its peers. Rounds
-    /// continue without writes, because a restarted follower has loaded its whole log again.
-    pub(super) fn evict_if_due(&mut self, now: Instant) -> Vec<Message> {
+    /// On a leader, evicts entries and notifies the peers if a round is due. Rounds continue
+    /// without writes, because a restarted follower has loaded its whole log again.
+    pub(super) fn evict_if_due(&mut self, now: Instant) {
         let node = self.replica.node();
         let is_due = node.config().election_timeout <= now.since(self.eviction.at)
             || ROUND_BYTES <= node.log_bytes_after(self.eviction.last);
         if !is_due {
-            return Vec::new();
+            return;
         }
         self.eviction = EvictionRound { at: now, last: node.last().index };
-        let Some(index) = node.evictable_index() else { return Vec::new() };
-        self.replica.evict(index);
-        self.replica.node().eviction_notices(index)
+        if let Some(index) = node.evictable_index() {
+            self.replica.evict(index);
+        }
     }
 }

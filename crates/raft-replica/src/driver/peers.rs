@@ -9,7 +9,7 @@
 
 use std::time::Duration;
 
-use raft_core::{Body, Instant, Message, NodeId};
+use raft_core::{Body, Extension, Instant, InternalInput, Message, NodeId};
 
 use super::Driver;
 use crate::StateMachine;
@@ -26,9 +26,6 @@ impl<S: StateMachine> Driver<S> {
         }
         let may_be_stale = self.pauses.may_be_stale(now);
         let now = self.advance_clock(now);
-        if let Some(index) = self.replica.node().eviction_notice_in(&message) {
-            self.replica.evict(index);
-        }
         match &message.body {
             // The leader may have abandoned this transfer. If not, it repeats the message.
             Body::TimeoutNow if may_be_stale => (),
@@ -53,6 +50,11 @@ impl<S: StateMachine> Driver<S> {
             }
             _ => self.replica.receive(now, message),
         }
+    }
+
+    /// Handles an extension from a peer.
+    pub fn receive_extension(&mut self, extension: Extension) {
+        self.replica.step_internal(InternalInput::Extension(extension));
     }
 
     /// Reports that more bytes of an incomplete message have arrived from a peer.

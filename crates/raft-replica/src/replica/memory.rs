@@ -20,7 +20,7 @@
 //! [`PressureLevel`].
 
 use bytes::Bytes;
-use raft_core::{Apply, Entry, Index};
+use raft_core::{Apply, Entry, Index, InternalInput};
 
 use super::Replica;
 use crate::envelope::Content;
@@ -216,8 +216,14 @@ impl<S: StateMachine> Replica<S> {
     /// Frees the applied entries up to `index`. Internal.
     #[doc(hidden)]
     pub fn evict(&mut self, index: Index) {
-        if self.node.evicted_index() < index {
-            self.node.evict(index);
+        self.node.step_internal(InternalInput::Evict(index));
+    }
+
+    /// Puts evicted entries back into memory, in batches that can be freed independently.
+    pub(super) fn restore_evicted(&mut self, entries: &[Entry]) {
+        const BATCH_ENTRIES_MAX: usize = 1024;
+        for batch in entries.rchunks(BATCH_ENTRIES_MAX) {
+            self.node.step_internal(InternalInput::RestoreEvicted(batch.to_vec()));
         }
     }
 

@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use raft_core::{Index, Input, Instant, LogId, SnapshotCommand, SnapshotMeta};
+use raft_core::{Index, Input, Instant, InternalInput, LogId, SnapshotCommand, SnapshotMeta};
 
 use super::Replica;
 use crate::error::StorageError;
@@ -222,7 +222,8 @@ impl<S: StateMachine> Replica<S> {
         }
         self.repairs.has_compacted = true;
         let intact_bytes = self.node.log_bytes_after(last) - self.node.log_bytes_after(covered);
-        self.node.limit_kept_bytes(intact_bytes.min(self.bytes_for_peers_max()));
+        let kept_bytes = intact_bytes.min(self.bytes_for_peers_max());
+        self.node.step_internal(InternalInput::LimitKeptBytes(kept_bytes));
         self.node.step(self.node.now(), Input::SnapshotBuilt(meta));
     }
 }

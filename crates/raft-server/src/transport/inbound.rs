@@ -12,7 +12,7 @@ use raft_api::convert::from_frame;
 use raft_api::pb;
 use raft_api::reason::Reason;
 use raft_core::pack::BytesArena;
-use raft_core::{Incarnation, Message, NodeId, Place, ProcessId, Speaker, Verdict};
+use raft_core::{Extension, Incarnation, Message, NodeId, Place, ProcessId, Speaker, Verdict};
 use raft_rpc::BidiStream;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
@@ -20,6 +20,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
 use super::address_book::{ObservedAddress, SharedAddressBook};
+use super::extensions::from_legacy;
 use super::fence::{FencedStream, PeerFence};
 use super::greeting::{ProbeResponse, probe};
 use super::security::{PeerProof, Remote, Security};
@@ -38,7 +39,8 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(10);
 /// What a peer's stream passes to the event loop.
 #[derive(Debug)]
 pub(crate) enum PeerInput {
-    Messages(Vec<Message>),
+    /// The contents of a frame.
+    Messages(Vec<Message>, Vec<Extension>),
     /// More bytes of an incomplete frame have arrived from this peer.
     Partial(NodeId),
 }
@@ -155,7 +157,14 @@ impl Inbound {
             let decoded = message.and_then(|message| {
                 WithSender::decode(message).map_err(|error| Status::internal(error.to_string()))
             });
-            let WithSender { message: frame, process, machine, has_watchers } = match decoded {
+            let WithSender {
+                message: frame,
+                process,
+                machine,
+                has_watchers,
+                reads_extensions,
+                extensions,
+            } = match decoded {
                 Ok(received) => received,
                 Err(status) => {
                     self.on_stream_error(&status);
@@ -171,12 +180,17 @@ impl Inbound {
             }
             let from = NodeId(frame.from);
             if describes_sender {
-                self.me.identity.set_peer_has_watchers(from, has_watchers);
+                self.me.identity.set_peer_flags(from, has_watchers, reads_extensions);
             }
+            let mut extensions: Vec<_> =
+                extensions.iter().filter_map(|extension| extension.in_frame(&frame)).collect();
             match from_frame(frame, &mut arena) {
-                Ok(messages) if messages.is_empty() => (),
-                // If the channel is closed, the node is stopping.
-                Ok(messages) => self.event_loop.send(PeerInput::Messages(messages)).await.ok()?,
+                Ok(messages) if messages.is_empty() && extensions.is_empty() => (),
+                Ok(messages) => {
+                    extensions.extend(messages.iter().filter_map(from_legacy));
+                    // If the channel is closed, the node is stopping.
+                    self.event_loop.send(PeerInput::Messages(messages, extensions)).await.ok()?;
+                }
                 Err(error) => {
                     let before = self.counters.unreadable.fetch_add(1, Ordering::Relaxed);
                     if before == 0 {

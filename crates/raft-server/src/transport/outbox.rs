@@ -10,7 +10,7 @@ use std::time::Instant;
 use futures_util::Stream;
 use parking_lot::Mutex;
 use raft_api::diagnostics::{LinkError, LinkState};
-use raft_core::{Body, Message, Term};
+use raft_core::{Body, Extension, Message, Term};
 use raft_replica::Reachability;
 use tokio::sync::Notify;
 
@@ -46,6 +46,8 @@ struct OutboxState {
     messages: VecDeque<Message>,
     /// The size of the entries and snapshot chunks in `messages`.
     bytes: usize,
+    /// They join the next batch, ahead of any queued bulk data.
+    extensions: Vec<Extension>,
     /// The last PreVote request sent while disconnected. A starting node sends it before it has
     /// reached any peer, and would only retry after an election timeout.
     unsent_pre_vote: Option<Message>,
@@ -66,6 +68,7 @@ struct OutboxState {
 /// peer below it.
 const MESSAGES_MAX: usize = 4096;
 const BYTES_MAX: usize = 64 << 20;
+const EXTENSIONS_MAX: usize = 256;
 
 /// The maximum size of a batch, although a single message may be larger. A batch fits in one HTTP/2
 /// frame, so the peer need not reassemble it.
@@ -80,6 +83,13 @@ const MESSAGE_OVERHEAD: usize = 64;
 pub(crate) struct Batches {
     outbox: Arc<Outbox>,
     generation: u64,
+}
+
+/// The contents of one frame.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Batch {
+    pub(super) messages: Vec<Message>,
+    pub(super) extensions: Vec<Extension>,
 }
 
 impl Outbox {
@@ -114,6 +124,20 @@ impl Outbox {
             waker.wake();
         }
         true
+    }
+
+    /// Queues an extension, or drops it. The protocol does not depend on it, so it is not counted.
+    pub(crate) fn push_extension(&self, extension: Extension) {
+        let mut state = self.state.lock();
+        if !state.open || state.extensions.len() >= EXTENSIONS_MAX {
+            return;
+        }
+        state.extensions.push(extension);
+        let waker = state.waker.take();
+        drop(state);
+        if let Some(waker) = waker {
+            waker.wake();
+        }
     }
 
     /// Starts a new connection. Drops the previous connection's messages and accepts none until
@@ -265,7 +289,7 @@ impl Outbox {
 }
 
 impl Stream for Batches {
-    type Item = Vec<Message>;
+    type Item = Batch;
 
     fn poll_next(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         let mut state = self.outbox.state.lock();
@@ -282,12 +306,15 @@ impl Stream for Batches {
             bytes += cost;
             batch.extend(state.messages.pop_front());
         }
-        if batch.is_empty() {
+        if batch.is_empty() && state.extensions.is_empty() {
             state.waker = Some(context.waker().clone());
             return Poll::Pending;
         }
         state.bytes -= bytes;
-        Poll::Ready(Some(batch))
+        Poll::Ready(Some(Batch {
+            messages: batch,
+            extensions: std::mem::take(&mut state.extensions),
+        }))
     }
 }
 
@@ -320,6 +347,10 @@ mod tests {
         }
     }
 
+    fn batch_of(messages: Vec<Message>) -> Batch {
+        Batch { messages, extensions: Vec::new() }
+    }
+
     /// Messages are only queued for a connected peer, and a batch drains the queue. A new
     /// connection closes the old one, and does not inherit its messages.
     #[test]
@@ -332,7 +363,7 @@ mod tests {
         assert!(outbox.push(heartbeat(3)));
         assert!(outbox.push(heartbeat(4)));
         let batch = first.next().now_or_never().flatten();
-        assert_eq!(batch, Some(vec![heartbeat(3), heartbeat(4)]));
+        assert_eq!(batch, Some(batch_of(vec![heartbeat(3), heartbeat(4)])));
         assert_eq!(first.next().now_or_never(), None, "the queue is empty");
 
         assert!(outbox.push(heartbeat(5)));
@@ -340,7 +371,7 @@ mod tests {
         outbox.open();
         assert!(outbox.push(heartbeat(6)));
         assert_eq!(first.next().now_or_never(), Some(None), "the first connection is closed");
-        assert_eq!(second.next().now_or_never().flatten(), Some(vec![heartbeat(6)]));
+        assert_eq!(second.next().now_or_never().flatten(), Some(batch_of(vec![heartbeat(6)])));
         assert_eq!(outbox.dropped(), 2);
     }
 
@@ -363,7 +394,7 @@ mod tests {
         }
         let mut batches = outbox.begin();
         outbox.open();
-        assert_eq!(batches.next().now_or_never().flatten(), Some(vec![pre_vote(2)]));
+        assert_eq!(batches.next().now_or_never().flatten(), Some(batch_of(vec![pre_vote(2)])));
         let mut batches = outbox.begin();
         outbox.open();
         assert_eq!(batches.next().now_or_never(), None, "it is sent only once");
@@ -383,6 +414,21 @@ mod tests {
         let queued = (0..10_000).filter(|&round| outbox.push(heartbeat(round))).count();
         assert_eq!(queued, MESSAGES_MAX);
         assert_eq!(outbox.dropped(), 10_000 - 4096);
+    }
+
+    #[test]
+    fn extensions_are_bounded_and_need_no_message() {
+        let Message { cluster, from, incarnation, to, term, .. } = heartbeat(1);
+        let body = raft_core::ExtensionBody::Evict(Index(1));
+        let extension = Extension { cluster, from, incarnation, to, term, body };
+        let outbox = Arc::new(Outbox::default());
+        let mut batches = outbox.begin();
+        outbox.push_extension(extension);
+        outbox.open();
+        assert_eq!(batches.next().now_or_never(), None, "the peer was not connected");
+        (0..10_000).for_each(|_| outbox.push_extension(extension));
+        let batch = Batch { messages: Vec::new(), extensions: vec![extension; EXTENSIONS_MAX] };
+        assert_eq!(batches.next().now_or_never(), Some(Some(batch)));
     }
 
     /// Otherwise, empty nodes could bootstrap a second cluster while the peer has the data.

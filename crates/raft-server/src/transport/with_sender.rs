@@ -5,6 +5,8 @@ use prost::encoding::{self, DecodeContext, WireType, string};
 use prost::{DecodeError, Message};
 use raft_api::pb;
 
+use super::extensions::PeerExtension;
+
 /// A message and its sender in a single Protobuf encoding. `PeerProcess` uses higher field numbers
 /// than the messages that it is combined with, so a decoder for either one skips the other.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -16,14 +18,29 @@ pub(crate) struct WithSender<M> {
     pub(crate) machine: String,
     /// Whether the sender has watchers, and therefore wants immediate commit notifications.
     pub(crate) has_watchers: bool,
+    /// Whether the sender understands `extensions`.
+    pub(crate) reads_extensions: bool,
+    /// The extensions that accompany a frame.
+    pub(crate) extensions: Vec<PeerExtension>,
 }
 
 /// The first field number of `PeerProcess`.
 const PROCESS_TAG_MIN: u32 = 101;
 
-/// The field numbers of `machine` and `has_watchers`, which `PeerProcess` reserves.
+/// The numbers of the other fields, which `PeerProcess` reserves.
 const MACHINE_TAG: u32 = 106;
 const HAS_WATCHERS_TAG: u32 = 107;
+const READS_EXTENSIONS_TAG: u32 = 108;
+const EXTENSIONS_TAG: u32 = 109;
+
+impl<M> WithSender<M> {
+    /// The field numbers of the flags that are set.
+    fn flags(&self) -> impl Iterator<Item = u32> {
+        [(HAS_WATCHERS_TAG, self.has_watchers), (READS_EXTENSIONS_TAG, self.reads_extensions)]
+            .into_iter()
+            .filter_map(|(tag, is_set)| is_set.then_some(tag))
+    }
+}
 
 impl<M: Message> Message for WithSender<M> {
     fn encode_raw(&self, buffer: &mut impl BufMut) {
@@ -32,9 +49,10 @@ impl<M: Message> Message for WithSender<M> {
         if !self.machine.is_empty() {
             string::encode(MACHINE_TAG, &self.machine, buffer);
         }
-        if self.has_watchers {
-            encoding::bool::encode(HAS_WATCHERS_TAG, &true, buffer);
+        for tag in self.flags() {
+            encoding::bool::encode(tag, &true, buffer);
         }
+        encoding::message::encode_repeated(EXTENSIONS_TAG, &self.extensions, buffer);
     }
 
     fn merge_field(
@@ -44,14 +62,19 @@ impl<M: Message> Message for WithSender<M> {
         buffer: &mut impl Buf,
         context: DecodeContext,
     ) -> Result<(), DecodeError> {
-        if tag < PROCESS_TAG_MIN {
-            self.message.merge_field(tag, wire_type, buffer, context)
-        } else if tag == MACHINE_TAG {
-            string::merge(wire_type, &mut self.machine, buffer, context)
-        } else if tag == HAS_WATCHERS_TAG {
-            encoding::bool::merge(wire_type, &mut self.has_watchers, buffer, context)
-        } else {
-            self.process.merge_field(tag, wire_type, buffer, context)
+        match tag {
+            ..PROCESS_TAG_MIN => self.message.merge_field(tag, wire_type, buffer, context),
+            MACHINE_TAG => string::merge(wire_type, &mut self.machine, buffer, context),
+            HAS_WATCHERS_TAG => {
+                encoding::bool::merge(wire_type, &mut self.has_watchers, buffer, context)
+            }
+            READS_EXTENSIONS_TAG => {
+                encoding::bool::merge(wire_type, &mut self.reads_extensions, buffer, context)
+            }
+            EXTENSIONS_TAG => {
+                encoding::message::merge_repeated(wire_type, &mut self.extensions, buffer, context)
+            }
+            _ => self.process.merge_field(tag, wire_type, buffer, context),
         }
     }
 
@@ -61,12 +84,9 @@ impl<M: Message> Message for WithSender<M> {
         } else {
             string::encoded_len(MACHINE_TAG, &self.machine)
         };
-        let flag = if self.has_watchers {
-            encoding::bool::encoded_len(HAS_WATCHERS_TAG, &true)
-        } else {
-            0
-        };
-        self.message.encoded_len() + self.process.encoded_len() + machine + flag
+        let flags: usize = self.flags().map(|tag| encoding::bool::encoded_len(tag, &true)).sum();
+        let extensions = encoding::message::encoded_len_repeated(EXTENSIONS_TAG, &self.extensions);
+        self.message.encoded_len() + self.process.encoded_len() + machine + flags + extensions
     }
 
     fn clear(&mut self) {
@@ -74,6 +94,8 @@ impl<M: Message> Message for WithSender<M> {
         self.process.clear();
         self.machine.clear();
         self.has_watchers = false;
+        self.reads_extensions = false;
+        self.extensions.clear();
     }
 }
 
@@ -91,6 +113,8 @@ mod tests {
             process,
             machine: "bank".into(),
             has_watchers: true,
+            reads_extensions: true,
+            extensions: vec![PeerExtension::default()],
         };
         let bytes = received.encode_to_vec();
         assert_eq!(WithSender::decode(bytes.as_slice()).unwrap(), received);

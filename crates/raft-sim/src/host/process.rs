@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use raft_core::{Index, Instant, LogId, NodeId, Persist, RoleName, Term, Token};
+use raft_core::{Extension, Index, Instant, LogId, NodeId, Persist, RoleName, Term, Token};
 use raft_replica::disk::DirLock;
 use raft_replica::driver::{ClientRequest, Driver, Environment, Limits, Operation, Space};
 use raft_replica::{
@@ -56,6 +56,7 @@ pub(super) enum Input {
     Arrival(Arrival),
     Request { token: Token, operation: Operation, stream: Option<u64> },
     Partial(NodeId),
+    Extension(Extension),
     Corrupt(Corruption),
     CorruptEntries(Option<Index>),
     Stop,
@@ -184,6 +185,7 @@ impl Process {
                     self.driver.request(now, request, facts);
                 }
                 Input::Partial(from) => self.driver.receive_partial(now, from),
+                Input::Extension(extension) => self.driver.receive_extension(extension),
                 Input::Corrupt(corruption) => self.driver.on_corruption(now, corruption),
                 Input::CorruptEntries(last) => self.driver.set_corrupt_entries(last),
                 Input::Stop => self.driver.stop(now),

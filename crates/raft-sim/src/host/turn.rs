@@ -1,7 +1,7 @@
 //! The simulated event loop: passes inputs to the driver, checks each turn, and executes its
 //! effects.
 
-use raft_core::{Event as CoreEvent, Index, Instant, NodeId};
+use raft_core::{Event as CoreEvent, Extension, Index, Instant, NodeId};
 use raft_replica::driver::Effects;
 use raft_replica::{Answer, EntryInspection, Turn};
 
@@ -32,6 +32,10 @@ impl Host {
     /// Delivers part of a message from another machine.
     pub(crate) fn receive_partial(&mut self, env: &mut Env, from: NodeId) {
         self.push_input(env, Input::Partial(from));
+    }
+
+    pub(crate) fn receive_extension(&mut self, env: &mut Env, extension: Extension) {
+        self.push_input(env, Input::Extension(extension));
     }
 
     pub(super) fn push_input(&mut self, env: &mut Env, input: Input) {
@@ -105,7 +109,7 @@ impl Host {
         let Some(process) = &mut self.process else { return Ok(()) };
         process.driver.step(now, facts);
         let checked = process.replica().checked();
-        let Effects { rejected, turn, disk_events, repair_events, memory, .. } =
+        let Effects { rejected, turn, extensions, disk_events, repair_events, memory, .. } =
             process.driver.take(now, facts);
         process.memory.record_turn(now, &memory);
         for event in disk_events {
@@ -118,6 +122,10 @@ impl Host {
         let Turn { send, persist, answers, snapshots, events } = turn;
         self.record_events(env, before, &events)?;
         env.send(self.sender(), send)?;
+        for extension in extensions {
+            let sometimes = &mut env.witness.sometimes;
+            env.network.send_extension(env.now_us, self.sender(), extension, sometimes);
+        }
         self.queue_work(env, persist, snapshots);
         self.send_responses(env, client_responses(rejected, answers)?)
     }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use raft_core::{Message, NodeId, Opening, Place, ProcessFence, ProcessId, Speaker, Verdict};
+use raft_core::{Incarnation, NodeId, Opening, Place, ProcessFence, ProcessId, Speaker, Verdict};
 
 use super::World;
 use crate::agenda::{Life, Sender};
@@ -21,8 +21,14 @@ pub(super) struct Streams {
 }
 
 impl World {
-    /// Whether a machine accepts messages from the sending process.
-    pub(super) fn accepts_from(&mut self, at: NodeId, by: Sender, message: &Message) -> bool {
+    /// Whether a machine accepts messages from a process that claims this identity.
+    pub(super) fn accepts_from(
+        &mut self,
+        at: NodeId,
+        by: Sender,
+        node: NodeId,
+        incarnation: Incarnation,
+    ) -> bool {
         let Some(host) = self.hosts.get(&at) else { return false };
         let streams = self.streams.entry(at).or_default();
         if streams.life != host.life() {
@@ -41,8 +47,6 @@ impl World {
             is_alive
         });
 
-        let node = message.from;
-        let incarnation = message.incarnation;
         let peer = Speaker { node, incarnation, process: process(by) };
         if open.contains_key(&by) {
             return fence.may_speak(peer);

@@ -3,6 +3,7 @@
 use std::task::{Context, Poll, ready};
 
 use futures_util::StreamExt as _;
+use prost::Message as _;
 use raft_api::convert::OutgoingFrame;
 use raft_api::pb;
 use raft_core::NodeId;
@@ -10,9 +11,10 @@ use raft_rpc::{BidiStream, Disconnected};
 
 use super::{StreamEnd, describe_status};
 use crate::transport::LocalNode;
+use crate::transport::extensions::{PeerExtension, to_legacy};
 use crate::transport::fence::FencedStream;
 use crate::transport::greeting::poll_notice;
-use crate::transport::outbox::Batches;
+use crate::transport::outbox::{Batch, Batches};
 use crate::transport::with_sender::WithSender;
 
 /// The send buffer limit for a peer that is not reading. Further messages wait in the outbox.
@@ -70,8 +72,7 @@ impl OutboundStream {
                 if let Err(broken) = self.check() {
                     return Poll::Ready(broken);
                 }
-                let frame = OutgoingFrame::new(batch);
-                self.stream.put_with(frame.encoded_len(), |out| frame.encode(out));
+                self.put(batch);
             }
             let full = self.stream.unsent() >= UNSENT_BYTES_MAX;
             match self.stream.poll_flush(context) {
@@ -93,6 +94,27 @@ impl OutboundStream {
                 Some(Err(status)) => StreamEnd::Lost(describe_status(&status)),
             });
         }
+    }
+
+    /// Adds a frame to the send buffer.
+    fn put(&mut self, Batch { mut messages, mut extensions }: Batch) {
+        if !extensions.is_empty() && !self.me.identity.peer_reads_extensions(self.peer) {
+            messages.extend(extensions.drain(..).filter_map(to_legacy));
+        }
+        // The encodings of two messages concatenate to that of their union. The first message
+        // provides the frame's header, if there is one.
+        let header = if messages.is_empty() {
+            empty_frame(&self.me, self.peer)
+        } else {
+            pb::PeerFrame::default()
+        };
+        let extensions = extensions.iter().map(PeerExtension::new).collect();
+        let rest = WithSender { message: header, extensions, ..WithSender::default() };
+        let frame = OutgoingFrame::new(messages);
+        self.stream.put_with(frame.encoded_len() + rest.encoded_len(), |out| {
+            frame.encode(out);
+            rest.encode_raw(out);
+        });
     }
 
     /// Checks before each batch that the remote process has not been superseded and supports the
