@@ -13,12 +13,15 @@
 //! * a write becomes durable, which releases the messages waiting for it; the node is notified that
 //!   the write is durable;
 //! * a process crashes, loses all unsynced data, and restarts;
-//! * a client proposes a command or starts a read on a leader.
+//! * a client proposes a command on a leader, or starts a read on any node that knows a leader;
+//! * an operator transfers leadership to any voter, or demotes any voter to a learner.
 //!
 //! The node processes each input separately. The simulator covers batched inputs, as well as
-//! snapshots, disk loss, membership changes and leadership transfers. Reads start only on leaders,
-//! because a network that duplicates every message could make a follower forward the same read
-//! forever.
+//! snapshots, disk loss, and the other membership changes.
+//!
+//! Two restrictions keep the number of heartbeat rounds finite. A leader handles each ReadIndex
+//! request only once, although at any time. With [`Bounds::lapses`], reads start only on leaders,
+//! because a follower would retry its request after every lapse.
 //!
 //! # Time
 //!
@@ -59,7 +62,7 @@
 //! a difference, the doomed disk exposes it.
 //!
 //! A follower or candidate is notified of a durable write immediately, unless the bounds allow
-//! heartbeats or reads, because heartbeat responses carry the durable index. A follower has no
+//! heartbeats, reads or a step of [`Scope`], because heartbeat responses carry the durable index. A follower has no
 //! other use for this information. A candidate may become leader, but learning late that its own
 //! vote is durable is equivalent to receiving the deciding vote late, which is just another message
 //! order. The explorer chooses when a leader is notified of its durable writes.
@@ -90,6 +93,7 @@ mod action;
 mod audit;
 mod bits;
 mod broken_rule;
+mod budget;
 mod dead_messages;
 mod fingerprint;
 mod machine;
@@ -100,6 +104,7 @@ mod trace;
 mod visited;
 
 use std::mem;
+use std::ops::Deref;
 use std::sync::atomic::AtomicU32;
 use std::time::{Duration, Instant};
 
@@ -141,12 +146,44 @@ pub struct Bounds {
     pub states: usize,
 }
 
+/// [`Bounds`], which cannot gain fields, and the limits of further steps. Internal.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Scope {
+    pub bounds: Bounds,
+    /// The number of leadership transfers.
+    pub transfers: u8,
+    /// The number of requests to demote a voter.
+    pub demotions: u8,
+}
+
+impl From<Bounds> for Scope {
+    fn from(bounds: Bounds) -> Self {
+        Self { bounds, transfers: 0, demotions: 0 }
+    }
+}
+
+impl Deref for Scope {
+    type Target = Bounds;
+
+    fn deref(&self) -> &Bounds {
+        &self.bounds
+    }
+}
+
+impl Scope {
+    /// Whether a follower can act without waiting for its disk, or act on its durable index.
+    fn has_active_followers(&self) -> bool {
+        self.heartbeats > 0 || self.reads > 0 || *self != Self::from(self.bounds)
+    }
+}
+
 /// Explores everything within the bounds, and then tests the pruning assumptions in every node
 /// state reached.
 ///
 /// Returns the number of assumptions tested, or one that does not hold.
-pub fn audit(bounds: Bounds) -> Result<u64, Violation> {
-    let mut search = Search::new(bounds);
+pub fn audit(bounds: impl Into<Scope>) -> Result<u64, Violation> {
+    let mut search = Search::new(bounds.into());
     while !search.frontier.is_empty() {
         for waiting in mem::take(&mut search.frontier) {
             search.expand(&waiting).map_err(|(_, found)| found)?;
@@ -231,8 +268,8 @@ impl Exploration {
 pub static LOOKING_AT: AtomicU32 = AtomicU32::new(0);
 
 /// The path by which an exploration within these bounds first reached the state with this number.
-pub fn way(bounds: Bounds, number: u32) -> Vec<String> {
-    let mut search = Search::new(bounds);
+pub fn way(bounds: impl Into<Scope>, number: u32) -> Vec<String> {
+    let mut search = Search::new(bounds.into());
     let wanted = usize::try_from(number).expect("an index fits in usize");
     while search.states() <= wanted && !search.frontier.is_empty() {
         for waiting in mem::take(&mut search.frontier) {
@@ -250,8 +287,9 @@ pub fn way(bounds: Bounds, number: u32) -> Vec<String> {
 
 /// Explores everything within the bounds, stopping at the first violation. Calls `progress`
 /// periodically.
-pub fn explore(bounds: Bounds, mut progress: impl FnMut(Progress)) -> Exploration {
+pub fn explore(bounds: impl Into<Scope>, mut progress: impl FnMut(Progress)) -> Exploration {
     const STATES_PER_PROGRESS: usize = 10_000;
+    let bounds = bounds.into();
     assert!(bounds.nodes > 0 && bounds.nodes <= 5, "{} nodes", bounds.nodes);
     let started = Instant::now();
     let mut search = Search::new(bounds);

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use raft_sim::explore::{
-    Bounds, BrokenRule, Exploration, LOOKING_AT, Progress, Reduction, audit, explore, way,
+    Bounds, BrokenRule, Exploration, LOOKING_AT, Progress, Reduction, Scope, audit, explore, way,
 };
 
 use crate::{VIOLATED, mutants_command};
@@ -48,9 +48,15 @@ pub(crate) struct Explore {
     /// Number of periodic heartbeats that leaders send. A read may need one.
     #[arg(long, default_value_t = 0)]
     heartbeats: u8,
-    /// Number of reads.
+    /// Number of reads, on any node.
     #[arg(long, default_value_t = 0)]
     reads: u8,
+    /// Number of leadership transfers. Each needs a term.
+    #[arg(long, default_value_t = 0)]
+    transfers: u8,
+    /// Number of membership changes that demote a voter to a learner.
+    #[arg(long, default_value_t = 0)]
+    demotions: u8,
     /// Also try followers that wait out an election timeout without campaigning.
     #[arg(long)]
     lapses: bool,
@@ -111,8 +117,8 @@ impl Explore {
         self.print(&report, &mut out)
     }
 
-    fn bounds(&self) -> Bounds {
-        Bounds {
+    fn bounds(&self) -> Scope {
+        let bounds = Bounds {
             nodes: self.nodes,
             terms: self.terms,
             entries: self.entries,
@@ -126,7 +132,8 @@ impl Explore {
             broken_rule: self.sabotage,
             append_entries: self.append_entries.into(),
             states: self.states,
-        }
+        };
+        Scope { bounds, transfers: self.transfers, demotions: self.demotions }
     }
 
     fn print(&self, report: &Exploration, out: &mut impl io::Write) -> io::Result<u8> {

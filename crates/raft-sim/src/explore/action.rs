@@ -1,5 +1,7 @@
 //! State transitions, packed into an integer so that the explorer can store one for every state.
 
+use raft_core::NodeId;
+
 use super::machine::NodeEvent;
 
 /// A transition: its type, its node, and the message or request involved.
@@ -8,7 +10,7 @@ pub(super) struct Action {
     pub(super) kind: ActionKind,
     /// The node's zero-based index.
     pub(super) at: u8,
-    /// The message or request number; otherwise 0.
+    /// The message or request number, or the ID of another node; otherwise 0.
     pub(super) operand: u32,
     /// Whether the node's disk loses all writes from this step until the crash.
     pub(super) loses_writes: bool,
@@ -27,9 +29,11 @@ pub(super) enum ActionKind {
     Crash,
     Propose,
     Read,
+    Transfer,
+    Demote,
 }
 
-const KINDS: [ActionKind; 10] = [
+const KINDS: [ActionKind; 12] = [
     ActionKind::Deliver,
     ActionKind::Timeout,
     ActionKind::Lapse,
@@ -40,6 +44,8 @@ const KINDS: [ActionKind; 10] = [
     ActionKind::Crash,
     ActionKind::Propose,
     ActionKind::Read,
+    ActionKind::Transfer,
+    ActionKind::Demote,
 ];
 
 const NODE_BITS: u32 = 3;
@@ -87,6 +93,8 @@ impl Action {
             ActionKind::Crash => NodeEvent::Crash,
             ActionKind::Propose => NodeEvent::Propose(number()),
             ActionKind::Read => NodeEvent::Read(number()),
+            ActionKind::Transfer => NodeEvent::Transfer(NodeId(self.operand.into())),
+            ActionKind::Demote => NodeEvent::Demote(NodeId(self.operand.into())),
         }
     }
 }

@@ -1,18 +1,18 @@
 //! A single node: the real [`Node`], its disk and its clock.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{
     Apply, Body, ClusterId, Config, Entry, HardState, Incarnation, Index, Input, Instant, LogId,
-    MemberId, Membership, Message, Node, NodeId, Persist, Proposal, Restored, RoleName, Term,
-    Token,
+    MemberId, Membership, MembershipChange, Message, Node, NodeId, Persist, Proposal, Restored,
+    RoleName, Term, Token,
 };
 
 use super::broken_rule::BrokenRule;
 use super::fingerprint::Times;
-use super::{Bounds, Reduction};
+use super::{Reduction, Scope};
 
 // Durations in microseconds. A clock advances by only one microsecond per input, until the explorer
 // fires a timer. Each duration is far longer than any sum of shorter durations within any bounds,
@@ -34,6 +34,8 @@ pub(super) struct Machine {
     pub(super) hears: Option<NodeId>,
     /// The commit index that the node assumes under a broken rule.
     pub(super) claims: Index,
+    /// The ReadIndex requests that this node has handled as a leader: sender, nonce and number.
+    read_requests: BTreeSet<(NodeId, u64, u64)>,
     pub(super) node: Node,
     pub(super) disk: Disk,
 }
@@ -85,6 +87,10 @@ pub(super) enum NodeEvent {
     Propose(u8),
     /// A client starts a read.
     Read(u8),
+    /// An operator transfers leadership to this node.
+    Transfer(NodeId),
+    /// An operator demotes this voter to a learner.
+    Demote(NodeId),
 }
 
 /// A message, and the disk contents when it was sent.
@@ -114,14 +120,15 @@ pub(super) struct StepEffects {
 
 impl Machine {
     /// A node that knows the incarnations of the other nodes, and nothing else.
-    pub(super) fn new(id: NodeId, bounds: &Bounds) -> Self {
+    pub(super) fn new(id: NodeId, bounds: &Scope) -> Self {
         let others = bounds.ids().filter(|&other| other != id);
         let member_id = |node| MemberId { node, since: LogId::ZERO };
         let peers = others.map(|other| (member_id(other), INCARNATION)).collect();
         let disk = Disk { hard: HardState { peers, ..HardState::default() }, ..Disk::default() };
         let now = Instant(0);
         let node = start(config(id, 0, bounds), bounds, now, &disk);
-        Self { id, now, starts: 0, hears: None, claims: Index(0), node, disk }
+        let read_requests = BTreeSet::new();
+        Self { id, now, starts: 0, hears: None, claims: Index(0), read_requests, node, disk }
     }
 
     /// The node's ID.
@@ -139,7 +146,7 @@ impl Machine {
         &mut self,
         node_event: NodeEvent,
         loses_writes: bool,
-        bounds: &Bounds,
+        bounds: &Scope,
     ) -> StepEffects {
         self.disk.doomed |= loses_writes;
         if matches!(
@@ -150,18 +157,7 @@ impl Machine {
         }
         let mut output = StepEffects::default();
         match node_event {
-            NodeEvent::Deliver(message) => {
-                let from = message.from;
-                let term = message.term;
-                let is_from_leader = matches!(message.body, Body::Append(_) | Body::Heartbeat(_));
-                let before = self.node.term();
-                self.step(Input::Message(*message), bounds, &mut output);
-                if is_from_leader && self.node.term() == term {
-                    self.hears = Some(from);
-                } else if self.node.term() != before {
-                    self.hears = None;
-                }
-            }
+            NodeEvent::Deliver(message) => self.deliver(*message, bounds, &mut output),
             NodeEvent::Timeout if !self.is_leader() => {
                 self.advance_to(self.node.next_deadline(), bounds, &mut output);
             }
@@ -194,20 +190,50 @@ impl Machine {
                 self.step(Input::Propose(vec![proposal]), bounds, &mut output);
             }
             NodeEvent::Read(number) => self.step(Input::Read(token(number)), bounds, &mut output),
+            NodeEvent::Transfer(to) => {
+                self.step(Input::Transfer { token: OPERATOR, to: Some(to) }, bounds, &mut output);
+            }
+            NodeEvent::Demote(id) => {
+                let mut target = self.node.membership().clone();
+                target.outgoing.clear();
+                target.voters.remove(&id);
+                target.learners.insert(id);
+                let change = MembershipChange { token: OPERATOR, target, from: None, force: true };
+                self.step(Input::ChangeMembership(change), bounds, &mut output);
+            }
         }
         output
+    }
+
+    fn deliver(&mut self, message: Message, bounds: &Scope, output: &mut StepEffects) {
+        let Message { from, term, .. } = message;
+        let before = self.node.term();
+        if let Body::ReadIndex(id) = message.body
+            && self.is_leader()
+            && term == before
+            && !self.read_requests.insert((from, id.start, id.number))
+        {
+            return;
+        }
+        let is_from_leader = matches!(message.body, Body::Append(_) | Body::Heartbeat(_));
+        self.step(Input::Message(message), bounds, output);
+        if is_from_leader && self.node.term() == term {
+            self.hears = Some(from);
+        } else if self.node.term() != before {
+            self.hears = None;
+        }
     }
 
     fn is_leader(&self) -> bool {
         self.node.role() == RoleName::Leader
     }
 
-    fn advance_to(&mut self, deadline: Instant, bounds: &Bounds, output: &mut StepEffects) {
+    fn advance_to(&mut self, deadline: Instant, bounds: &Scope, output: &mut StepEffects) {
         self.now = self.now.max(deadline);
         self.step(Input::Tick, bounds, output);
     }
 
-    fn step(&mut self, input: Input, bounds: &Bounds, output: &mut StepEffects) {
+    fn step(&mut self, input: Input, bounds: &Scope, output: &mut StepEffects) {
         if let Some(before) = bounds.broken_rule.and_then(|rule| rule.before(&self.node, &input)) {
             self.node.step(self.now, before);
         }
@@ -245,7 +271,7 @@ impl Machine {
     }
 
     /// Starts a write. In a reduced exploration, it becomes durable immediately or never.
-    fn write(&mut self, persist: Persist, bounds: &Bounds, output: &mut StepEffects) {
+    fn write(&mut self, persist: Persist, bounds: &Scope, output: &mut StepEffects) {
         let merged = self.disk.merge(&persist);
         if merged.is_none() && !is_only_messages(&persist) {
             output.wrote = true;
@@ -263,7 +289,7 @@ impl Machine {
     }
 
     /// Handles a write that never becomes durable.
-    fn drop_write(&mut self, persist: Persist, bounds: &Bounds, output: &mut StepEffects) {
+    fn drop_write(&mut self, persist: Persist, bounds: &Scope, output: &mut StepEffects) {
         match bounds.broken_rule {
             Some(BrokenRule::EarlyPromises) => self.send(persist.then_send, output),
             Some(BrokenRule::LyingDisks) => self.disk.synced.push_back(Synced { seq: persist.seq }),
@@ -277,17 +303,16 @@ impl Machine {
         }
     }
 
-    fn notify_persisted(&mut self, bounds: &Bounds, output: &mut StepEffects) {
+    fn notify_persisted(&mut self, bounds: &Scope, output: &mut StepEffects) {
         if let Some(Synced { seq }) = self.disk.synced.pop_front() {
             self.step(Input::Persisted { seq }, bounds, output);
         }
     }
 
     /// Whether the timing of durability notifications is irrelevant: see [`super`].
-    fn is_notified_eagerly(&self, bounds: &Bounds) -> bool {
-        let has_heartbeats = bounds.heartbeats > 0 || bounds.reads > 0;
+    fn is_notified_eagerly(&self, bounds: &Scope) -> bool {
         bounds.reduction != Reduction::Nothing
-            && !has_heartbeats
+            && !bounds.has_active_followers()
             && bounds.nodes > 1
             && !self.is_leader()
     }
@@ -346,11 +371,14 @@ fn is_only_messages(persist: &Persist) -> bool {
 /// interchangeable.
 const INCARNATION: Incarnation = Incarnation(1);
 
+/// The token of every operator request. It is above all request numbers.
+const OPERATOR: Token = Token(1 << 16);
+
 fn token(number: u8) -> Token {
     Token(u64::from(number))
 }
 
-fn config(id: NodeId, seed: u64, bounds: &Bounds) -> Config {
+fn config(id: NodeId, seed: u64, bounds: &Scope) -> Config {
     Config {
         // The seed matters only for forwarded ReadIndex requests: a node must not accept a response
         // meant for its previous process.
@@ -364,7 +392,7 @@ fn config(id: NodeId, seed: u64, bounds: &Bounds) -> Config {
     }
 }
 
-fn start(config: Config, bounds: &Bounds, now: Instant, disk: &Disk) -> Node {
+fn start(config: Config, bounds: &Scope, now: Instant, disk: &Disk) -> Node {
     let restored = Restored {
         hard_state: disk.hard.clone(),
         bootstrap: Membership::of_voters(bounds.ids()),

@@ -1,6 +1,6 @@
 //! The explorer's safety invariants: per node, and across all nodes and their history.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use raft_core::{AppendReply, Body, Entry, Index, LogId, NodeId, RoleName, Term, Token};
 
@@ -16,12 +16,15 @@ pub(super) struct NodeView {
     pub(super) role: RoleName,
     pub(super) term: Term,
     pub(super) commit: Index,
+    pub(super) leader: Option<NodeId>,
     /// The durable term, and the durable vote in it.
     pub(super) durable_term: Term,
     pub(super) durable_vote: Option<NodeId>,
     /// The log in memory and the durable log: term and checksum of each entry.
     log: Vec<(Term, u64)>,
     durable: Vec<(Term, u64)>,
+    /// The voters as of each committed entry. For a joint configuration, the incoming voters.
+    voters: Vec<BTreeSet<NodeId>>,
     /// Whether a write is in flight, and whether a durable write is still unreported.
     pub(super) is_writing: bool,
     pub(super) is_synced: bool,
@@ -47,6 +50,8 @@ struct CommittedEntry {
     check: u64,
     /// The earliest term in which a node knew this.
     in_term: Term,
+    /// A majority of these nodes must have the entry.
+    voters: BTreeSet<NodeId>,
 }
 
 impl CommittedEntry {
@@ -60,11 +65,15 @@ impl NodeView {
         let node = &machine.node;
         let mark = |entry: &Entry| (entry.id.term, checksum(&entry.payload));
         let held = (1..=node.last().index.0).map_while(|index| node.entry(Index(index)));
+        let commit = node.commit_index().max(machine.claims);
+        let voters = |index| node.membership_at(Index(index)).voters.clone();
         Self {
             id: machine.id(),
             role: node.role(),
             term: node.term(),
-            commit: node.commit_index().max(machine.claims),
+            commit,
+            leader: node.leader(),
+            voters: (1..=commit.0).map(voters).collect(),
             durable_term: machine.disk.hard.term,
             durable_vote: machine.disk.hard.vote,
             log: held.map(mark).collect(),
@@ -196,7 +205,11 @@ pub(super) fn check_failover(
                 Body::PreVoteReply(reply) | Body::VoteReply(reply) => reply.granted,
                 _ => false,
             };
-            let is_vote_request = matches!(message.body, Body::PreVote(_) | Body::Vote(_));
+            // A transfer overrides leader stickiness.
+            let is_vote_request = matches!(
+                &message.body,
+                Body::PreVote(request) | Body::Vote(request) if !request.handed_over
+            );
             let helps_candidate =
                 is_vote_request && (new != old || output.sent.iter().any(granted));
             if !helps_candidate {
@@ -247,7 +260,8 @@ impl History {
         }
         for index in self.committed.len()..position(view.commit) {
             let Some(&(term, check)) = view.log.get(index) else { break };
-            self.committed.push(CommittedEntry { term, check, in_term: view.term });
+            let voters = view.voters[index].clone();
+            self.committed.push(CommittedEntry { term, check, in_term: view.term, voters });
         }
         Ok(())
     }
@@ -265,11 +279,13 @@ impl History {
         }
         for (at, committed) in self.committed.iter().enumerate() {
             let entry = Some(&(committed.term, committed.check));
-            let disks = all.iter().filter(|view| view.durable.get(at) == entry).count();
-            if 2 * disks <= all.len() {
+            let voters = &committed.voters;
+            let holders = all.iter().filter(|view| view.durable.get(at) == entry);
+            let disks = holders.filter(|view| voters.contains(&view.id)).count();
+            if 2 * disks <= voters.len() {
                 let id = committed.id(at);
                 let description =
-                    format!("{id} is committed, but only on {disks} of {} disks", all.len());
+                    format!("{id} is committed, but only on {disks} of {} disks", voters.len());
                 return Err(violation("committed entries are durable on a majority", description));
             }
         }

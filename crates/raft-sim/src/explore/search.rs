@@ -14,13 +14,14 @@ use raft_core::RoleName;
 
 use super::action::{Action, ActionKind};
 use super::bits::{BitSet, Sets};
+use super::budget::RemainingSteps;
 use super::dead_messages::{self, Campaigns};
 use super::fingerprint::mix;
 use super::machine::Machine;
 use super::rules::{History, NodeView};
 use super::tables::{BuildMixHasher, Number, Tables};
 use super::visited::{StepBudget, VisitedStates};
-use super::{Bounds, Reduction, Violation};
+use super::{Reduction, Scope, Violation};
 
 /// The maximum number of nodes in an explored cluster.
 pub(super) const NODES_MAX: usize = 5;
@@ -35,17 +36,6 @@ pub(super) struct ClusterState {
     remaining: RemainingSteps,
     /// The set of in-flight messages.
     pub(super) network: Number,
-}
-
-/// The remaining step budget.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct RemainingSteps {
-    timeouts: u8,
-    hints: u8,
-    entries: u8,
-    crashes: u8,
-    heartbeats: u8,
-    reads: u8,
 }
 
 /// The last step before a state: see [`Search::is_canonical_order`].
@@ -88,7 +78,7 @@ struct Identity {
 
 /// The current state of the search.
 pub(super) struct Search {
-    pub(super) bounds: Bounds,
+    pub(super) bounds: Scope,
     pub(super) tables: Tables,
     pub(super) sets: Sets,
     visited: VisitedStates,
@@ -114,7 +104,7 @@ pub(super) struct Search {
 
 impl Search {
     /// Creates a search that contains only the initial state.
-    pub(super) fn new(bounds: Bounds) -> Self {
+    pub(super) fn new(bounds: Scope) -> Self {
         let mut search = Self {
             tables: Tables::new(bounds),
             bounds,
@@ -143,11 +133,10 @@ impl Search {
         for (slot, id) in machines.iter_mut().zip(self.bounds.ids()) {
             *slot = self.tables.add_machine(Machine::new(id, &self.bounds));
         }
-        let Bounds { timeouts, hints, entries, crashes, heartbeats, reads, .. } = self.bounds;
         ClusterState {
             machines,
             history: self.tables.add_history(History::default()),
-            remaining: RemainingSteps { timeouts, hints, entries, crashes, heartbeats, reads },
+            remaining: RemainingSteps::new(&self.bounds),
             network: 0,
         }
     }
@@ -276,35 +265,7 @@ impl Search {
     fn actions(&self, state: &ClusterState) -> Vec<Action> {
         let mut actions = Vec::new();
         for (at, &machine) in (0..).zip(&state.machines[..self.nodes()]) {
-            let view = self.view(machine);
-            let mut push_if = |allowed: bool, kind, operand| {
-                if allowed {
-                    actions.push(Action::new(kind, at, operand));
-                }
-            };
-            let is_leader = view.role == RoleName::Leader;
-            let is_follower = view.role == RoleName::Follower;
-            let campaigns = view.term.0 < self.bounds.terms;
-            push_if(
-                state.remaining.timeouts > 0 && (is_leader || campaigns),
-                ActionKind::Timeout,
-                0,
-            );
-            push_if(self.bounds.lapses && is_follower, ActionKind::Lapse, 0);
-            push_if(state.remaining.hints > 0 && is_follower && campaigns, ActionKind::Hint, 0);
-            push_if(is_leader && state.remaining.heartbeats > 0, ActionKind::Heartbeat, 0);
-            push_if(view.is_writing, ActionKind::Sync, 0);
-            push_if(view.is_synced, ActionKind::Persisted, 0);
-            push_if(state.remaining.crashes > 0 || view.is_doomed, ActionKind::Crash, 0);
-            let entries = u32::from(state.remaining.entries);
-            let reads = u32::from(state.remaining.reads);
-            push_if(is_leader && entries > 0, ActionKind::Propose, entries);
-            // Read numbers and proposal numbers do not overlap.
-            push_if(
-                is_leader && reads > 0,
-                ActionKind::Read,
-                u32::from(self.bounds.entries) + reads,
-            );
+            state.remaining.push_actions(&self.bounds, at, self.view(machine), &mut actions);
         }
         let mut network = BitSet::default();
         network.assign_words(self.sets.words(state.network));
@@ -421,7 +382,7 @@ impl Search {
     /// else that a doomed node does is lost without a trace. It still responds to PreVote requests,
     /// but exactly as it would with an intact disk.
     fn immediate_crash(&self, state: &ClusterState) -> Option<Action> {
-        if state.remaining.timeouts > 0 || self.bounds.heartbeats > 0 || self.bounds.reads > 0 {
+        if state.remaining.timeouts > 0 || self.bounds.has_active_followers() {
             return None;
         }
         if self.bounds.broken_rule.is_some() {
@@ -478,20 +439,7 @@ impl Search {
         }
 
         let is_doomed = self.view(before).is_doomed;
-        let remaining = &mut state.remaining;
-        match action.kind {
-            ActionKind::Timeout => remaining.timeouts -= 1,
-            ActionKind::Hint => remaining.hints -= 1,
-            ActionKind::Heartbeat => remaining.heartbeats -= 1,
-            ActionKind::Crash if is_doomed => (),
-            ActionKind::Crash => remaining.crashes -= 1,
-            ActionKind::Propose => remaining.entries -= 1,
-            ActionKind::Read => remaining.reads -= 1,
-            ActionKind::Deliver | ActionKind::Lapse | ActionKind::Sync | ActionKind::Persisted => {}
-        }
-        if action.loses_writes {
-            remaining.crashes -= 1;
-        }
+        state.remaining.spend(action, is_doomed);
         state.history = self.next_history(state.history, action, number)?;
         Ok(())
     }
@@ -535,10 +483,8 @@ impl Search {
     }
 
     fn identity(&mut self, state: &ClusterState) -> Identity {
-        let RemainingSteps { timeouts, hints, entries, crashes, heartbeats, reads } =
-            state.remaining;
-        let allowed = [timeouts, hints, crashes, heartbeats];
-        let remaining = u64::from_le_bytes([entries, reads, 0, 0, 0, 0, 0, 0]);
+        let allowed = state.remaining.optional();
+        let remaining = state.remaining.exact();
         let key_in = |lane: usize| {
             let history = mix(remaining, self.tables.history(state.history).lanes[lane]);
             let nodes = state.machines[..self.nodes()].iter();

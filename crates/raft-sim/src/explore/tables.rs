@@ -15,7 +15,7 @@ use super::dead_messages::{self, Campaigns};
 use super::fingerprint::{Fingerprints, IDENTITY_LANE, Times, mix};
 use super::machine::{Machine, TIMEOUT_US};
 use super::rules::{self, History, NodeView};
-use super::{Bounds, Violation};
+use super::{Scope, Violation};
 
 /// The ID of an interned item.
 pub(super) type Number = u32;
@@ -67,7 +67,7 @@ struct Table<T> {
 
 /// All tables of an exploration.
 pub(super) struct Tables {
-    bounds: Bounds,
+    bounds: Scope,
     fingerprints: Fingerprints,
     machines: Table<MachineInfo>,
     messages: Table<Message>,
@@ -89,7 +89,7 @@ pub(super) struct Tables {
 
 impl Tables {
     /// Empty tables.
-    pub(super) fn new(bounds: Bounds) -> Self {
+    pub(super) fn new(bounds: Scope) -> Self {
         let fingerprints = Fingerprints::new(bounds.nodes, TIMEOUT_US);
         let none: Vec<BitSet> = bounds.ids().map(|_| BitSet::default()).collect();
         Self {
@@ -330,6 +330,8 @@ impl Tables {
         let sum = |lanes: &[u64]| lanes.iter().fold(0_u64, |sum, &lane| sum.wrapping_add(lane));
         let operand = match action.kind {
             ActionKind::Deliver => sum(&self.message(action.operand).lanes),
+            // The operand is a node ID.
+            ActionKind::Transfer | ActionKind::Demote => 0,
             _ => action.operand.into(),
         };
         let kind = Action { at: 0, operand: 0, ..action }.code();

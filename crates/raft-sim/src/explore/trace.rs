@@ -105,6 +105,8 @@ fn describe_action(search: &Search, action: Action) -> String {
         ActionKind::Crash => format!("n{id} crashes and restarts"),
         ActionKind::Propose => format!("a client proposes {} at n{id}", action.operand),
         ActionKind::Read => format!("a client starts read {} at n{id}", action.operand),
+        ActionKind::Transfer => format!("n{id} is asked to transfer to n{}", action.operand),
+        ActionKind::Demote => format!("n{id} is asked to demote n{}", action.operand),
     };
     let suffix = if action.loses_writes { "; its disk loses all writes from now on" } else { "" };
     description + suffix
