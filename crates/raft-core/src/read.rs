@@ -6,10 +6,13 @@
 //! commit index, and the read waits until that index is applied. A follower requests this index
 //! from the leader, and serves the read locally.
 //!
+//! The request itself shows that its sender was in the leader's term after its reads started. If
+//! the two nodes form a quorum, the leader therefore responds without a round.
+//!
 //! # Invariants
 //!
 //! * Only a heartbeat round that started after a read arrived can confirm it. All pending reads
-//!   share the next round.
+//!   share the next round. A ReadIndex request confirms only the reads that it is for.
 //! * A new leader does not release reads until it has committed an entry in its term. Until then,
 //!   its commit index may be too low.
 //! * A follower read is released only by the response to a ReadIndex request sent after the read
@@ -46,6 +49,10 @@ impl Node {
         let Role::Leader(leader) = &self.role else { return };
         if leader.peers.get(from).is_none() {
             self.drop_message(from, DropReason::NotAMember);
+            return;
+        }
+        if self.forms_quorum_with(from) && leader.term_start_index <= self.commit {
+            self.send(from, Body::ReadIndexReply { id, index: self.commit });
             return;
         }
         self.queue_read(Reader::Peer(from, id));

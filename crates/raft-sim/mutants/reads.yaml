@@ -84,3 +84,58 @@
     - file: crates/raft-core/src/read.rs
       find: index.min(follower.received)
       replace: index.min(self.log.last().index)
+
+- name: a leader responds to ReadIndex at once without a quorum
+  found_by:
+    - simulation
+    - script read/request_without_a_quorum_needs_a_round
+    - script read/request_of_a_learner_needs_a_round
+  places:
+    - file: crates/raft-core/src/read.rs
+      find: self.forms_quorum_with(from) &&
+      replace: ''
+
+- name: two nodes are a quorum with one half of a joint configuration
+  found_by:
+    - script read/request_needs_both_joint_majorities
+  places:
+    - file: crates/raft-core/src/node/view.rs
+      find: crate::quorum::reached(self.members.active(), |id| id == self.config.id || id == peer)
+      replace: |
+        let mut half = self.members.active().clone();
+        if !half.outgoing.is_empty() {
+            half.voters = core::mem::take(&mut half.outgoing);
+        }
+        crate::quorum::reached(&half, |id| id == self.config.id || id == peer)
+
+- name: a new leader responds to ReadIndex before its first commit
+  found_by:
+    - simulation
+    - script read/request_waits_for_the_first_commit
+  places:
+    - file: crates/raft-core/src/read.rs
+      find: '&& leader.term_start_index <= self.commit {'
+      replace: '{'
+
+- name: a ReadIndex request confirms the reads of other nodes
+  found_by:
+    - script read/request_confirms_only_its_own_reads
+  places:
+    - file: crates/raft-core/src/read.rs
+      find: 'self.send(from, Body::ReadIndexReply { id, index: self.commit });'
+      replace: |
+        self.send(from, Body::ReadIndexReply { id, index: self.commit });
+        if let Role::Leader(leader) = &mut self.role
+            && let Some(peer) = leader.peers.get_mut(from)
+        {
+            peer.acked_round = leader.round;
+        }
+        self.release_reads();
+
+- name: a ReadIndex request from any incarnation counts
+  found_by:
+    - script read/request_of_another_incarnation_is_dropped
+  places:
+    - file: crates/raft-core/src/incarnations.rs
+      find: if self.verified_senders.0.contains(&(message.from, message.incarnation)) {
+      replace: if matches!(message.body, Body::ReadIndex(_)) || self.verified_senders.0.contains(&(message.from, message.incarnation)) {

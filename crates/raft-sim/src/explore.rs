@@ -62,10 +62,10 @@
 //! a difference, the doomed disk exposes it.
 //!
 //! A follower or candidate is notified of a durable write immediately, unless the bounds allow
-//! heartbeats, reads or a step of [`Scope`], because heartbeat responses carry the durable index. A follower has no
-//! other use for this information. A candidate may become leader, but learning late that its own
-//! vote is durable is equivalent to receiving the deciding vote late, which is just another message
-//! order. The explorer chooses when a leader is notified of its durable writes.
+//! heartbeats, reads or a step of [`Scope`], because heartbeat responses carry the durable index. A
+//! follower has no other use for this information. A candidate may become leader, but learning late
+//! that its own vote is durable is equivalent to receiving the deciding vote late, which is just
+//! another message order. The explorer chooses when a leader is notified of its durable writes.
 //!
 //! A doomed non-leader that can no longer start an election sends only PreVote responses. It sends
 //! these first, and then crashes immediately. A crash commutes with events on other nodes.

@@ -172,4 +172,10 @@ impl Node {
     pub fn log_bytes_after(&self, index: Index) -> u64 {
         self.log.bytes_between(index, self.log.last().index)
     }
+
+    /// Whether this node and `peer` are a quorum of the active configuration. Internal.
+    #[doc(hidden)]
+    pub fn forms_quorum_with(&self, peer: NodeId) -> bool {
+        crate::quorum::reached(self.members.active(), |id| id == self.config.id || id == peer)
+    }
 }
