@@ -29,7 +29,7 @@ use crate::node::Node;
 use crate::progress::Peer;
 use crate::quorum::{self, VoteResult};
 use crate::role::{Campaign, Follower, Leader, Role};
-use crate::types::{Instant, LogId, NodeId, Payload, Term};
+use crate::types::{Index, Instant, LogId, NodeId, Payload, Term};
 
 /// The number of election timeouts for which a non-voter may campaign after rejecting a candidate
 /// with a less up-to-date log. That candidate retries after one or two timeouts, and this node's
@@ -325,6 +325,7 @@ impl Node {
             round: 0,
             quorum_until: self.now,
             heartbeat_due: self.now.after(self.config.heartbeat),
+            delegated: Index(0),
             reads: VecDeque::new(),
             change: None,
             removed_peers: BTreeSet::new(),

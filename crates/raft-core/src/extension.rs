@@ -8,6 +8,7 @@ use alloc::vec::Vec;
 use core::fmt;
 
 use crate::config::Config;
+use crate::message::ReadId;
 use crate::node::Node;
 use crate::types::{ClusterId, Entry, Incarnation, Index, NodeId, Term};
 
@@ -30,6 +31,23 @@ pub struct Extension {
 pub enum ExtensionBody {
     /// Every member has the entries up to this index, so the follower may evict them.
     Evict(Index),
+    /// The follower may commit the leader's durable entries after its own fsync.
+    Delegate(Delegation),
+    /// Clients of the follower are waiting for commits, so it asks for delegations. The core
+    /// ignores this: its application decides when to delegate.
+    Subscribe,
+}
+
+/// The leader's half of a quorum.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Delegation {
+    /// The leader's log is durable up to this index.
+    pub index: Index,
+    /// The incarnation of the follower that completes the quorum.
+    pub recipient: Incarnation,
+    /// A ReadIndex request whose reads may be served once `index` is committed.
+    pub read: Option<ReadId>,
 }
 
 /// An input that does not advance the node's clock, and that no application needs to provide.
@@ -50,6 +68,8 @@ pub enum InternalInput {
     /// Puts evicted entries back into memory, as one batch. Ignores those that do not match the
     /// log.
     RestoreEvicted(Vec<Entry>),
+    /// Makes a leader delegate the commit of its durable entries to this peer, if that is safe.
+    Delegate(NodeId),
 }
 
 /// Internal.
@@ -66,6 +86,7 @@ impl Node {
             InternalInput::LearnCommit { index, term } => self.learn_commit(index, term),
             InternalInput::Evict(index) => self.evict(index),
             InternalInput::RestoreEvicted(entries) => self.log.restore_evicted(&entries),
+            InternalInput::Delegate(to) => self.delegate(to),
         }
     }
 
@@ -97,6 +118,8 @@ impl Node {
         }
         match extension.body {
             ExtensionBody::Evict(index) => self.evict(index),
+            ExtensionBody::Delegate(delegation) => self.on_delegation(delegation),
+            ExtensionBody::Subscribe => (),
         }
     }
 
@@ -110,6 +133,13 @@ impl fmt::Display for Extension {
         write!(f, "{} → {} term={} ", self.from, self.to, self.term)?;
         match self.body {
             ExtensionBody::Evict(index) => write!(f, "Evict {index}"),
+            ExtensionBody::Delegate(Delegation { index, read: None, .. }) => {
+                write!(f, "Delegate {index}")
+            }
+            ExtensionBody::Delegate(Delegation { index, read: Some(id), .. }) => {
+                write!(f, "Delegate {index} for ReadIndex #{}", id.number)
+            }
+            ExtensionBody::Subscribe => f.write_str("Subscribe"),
         }
     }
 }

@@ -96,8 +96,8 @@
 //! * The log since the last snapshot is kept in memory. An application that never takes snapshots
 //!   runs out of memory.
 //! * If no node detects that the leader's process has exited, failover takes an election timeout.
-//! * Lease-based reads are not supported, because leases depend on clocks. A read takes one
-//!   heartbeat round, which all pending reads share.
+//! * Lease-based reads are not supported, because leases depend on clocks. A read takes at least
+//!   one round trip, which all pending reads share.
 //!
 //! # Stability
 //!
@@ -120,6 +120,7 @@ mod change;
 mod chunk_flow;
 pub mod codec;
 mod config;
+mod delegation;
 mod display;
 mod effects;
 mod election;
@@ -160,7 +161,7 @@ pub use effects::{
 pub use entries::Entries;
 pub use error::RestoreError;
 #[doc(hidden)]
-pub use extension::{Extension, ExtensionBody, InternalInput};
+pub use extension::{Delegation, Extension, ExtensionBody, InternalInput};
 pub use input::{Input, MembershipChange, Proposal};
 pub use membership::{MEMBERS_MAX, Member, MemberId, Membership};
 pub use message::{

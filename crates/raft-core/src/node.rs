@@ -250,6 +250,8 @@ impl Node {
             self.replicate();
             self.start_read_round();
             self.request_read_index();
+            self.commit_delegated();
+            self.release_delegated_reads();
             self.deliver_committed();
             if let Some(persist) = &mut self.effects.persist {
                 persist.entries = Entries::concat(&mut self.entries_to_persist);

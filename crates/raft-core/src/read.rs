@@ -14,7 +14,8 @@
 //! * Only a heartbeat round that started after a read arrived can confirm it. All pending reads
 //!   share the next round. A ReadIndex request confirms only the reads that it is for.
 //! * A new leader does not release reads until it has committed an entry in its term. Until then,
-//!   its commit index may be too low.
+//!   its commit index may be too low. For the same reason, a read waits for the entries that the
+//!   leader has [delegated](crate::delegation).
 //! * A follower read is released only by the response to a ReadIndex request sent after the read
 //!   arrived.
 //! * Safety does not depend on any clock.
@@ -23,7 +24,7 @@ use crate::effects::{DropReason, ReadReady, Refusal};
 use crate::message::{Body, ReadId};
 use crate::node::Node;
 use crate::quorum;
-use crate::role::{Asked, Reader, Role};
+use crate::role::{Asked, PendingRead, Reader, Role};
 use crate::types::{Index, NodeId, Token};
 
 /// While a heartbeat round is in flight, new reads are batched for the next round. This caps their
@@ -52,8 +53,12 @@ impl Node {
             return;
         }
         if self.forms_quorum_with(from) && leader.term_start_index <= self.commit {
-            self.send(from, Body::ReadIndexReply { id, index: self.commit });
-            return;
+            if leader.delegated <= self.commit {
+                self.send(from, Body::ReadIndexReply { id, index: self.commit });
+                return;
+            }
+            // The follower may skip an extension, so it gets an ordinary response later as well.
+            self.delegate_read(from, id);
         }
         self.queue_read(Reader::Peer(from, id));
     }
@@ -62,7 +67,8 @@ impl Node {
     /// round before the read started, which could confirm a deposed leader (etcd #20418).
     fn queue_read(&mut self, reader: Reader) {
         let Role::Leader(leader) = &mut self.role else { return };
-        leader.reads.push_back((leader.round.saturating_add(1), reader));
+        let round = leader.round.saturating_add(1);
+        leader.reads.push_back(PendingRead { reader, round, commit_min: leader.read_commit_min() });
     }
 
     /// Starts a round for pending reads. If an earlier round is still in flight, new reads wait
@@ -70,7 +76,7 @@ impl Node {
     /// cost a second round trip over a WAN.
     pub(crate) fn start_read_round(&mut self) {
         let Role::Leader(leader) = &self.role else { return };
-        let has_round = |(round, _): &(u64, Reader)| *round <= leader.round;
+        let has_round = |read: &PendingRead| read.round <= leader.round;
         if leader.reads.back().is_none_or(has_round) {
             return;
         }
@@ -83,9 +89,8 @@ impl Node {
         }
     }
 
-    /// Releases the confirmed reads at the current commit index, which covers every write
-    /// acknowledged before they started. A new leader knows the commit index only after it has
-    /// committed an entry in its term (§8).
+    /// Releases the confirmed reads at the current commit index, if it covers every write
+    /// acknowledged before they started.
     pub(crate) fn release_reads(&mut self) {
         if !matches!(&self.role, Role::Leader(leader) if !leader.reads.is_empty()) {
             return;
@@ -93,12 +98,9 @@ impl Node {
         let confirmed = self.confirmed_round();
         let index = self.commit;
         let Role::Leader(leader) = &mut self.role else { return };
-        if index < leader.term_start_index {
-            return;
-        }
-        let is_confirmed = |(round, _): &mut (u64, Reader)| *round <= confirmed;
+        let is_ready = |read: &mut PendingRead| read.round <= confirmed && read.commit_min <= index;
         let mut replies = alloc::vec::Vec::new();
-        while let Some((_, reader)) = leader.reads.pop_front_if(is_confirmed) {
+        while let Some(PendingRead { reader, .. }) = leader.reads.pop_front_if(is_ready) {
             match reader {
                 Reader::Here(token) => self.effects.reads.push(ReadReady { token, index }),
                 Reader::Peer(to, id) => replies.push((to, id)),
@@ -133,7 +135,7 @@ impl Node {
         let Some(leader) = follower.leader else { return };
         if !follower.reads.is_empty() {
             let tokens = core::mem::take(&mut follower.reads);
-            follower.asked.push_back(Asked { number, at: self.now, tokens });
+            follower.asked.push_back(Asked { number, at: self.now, tokens, index: None });
             self.send_read_index(leader);
         }
     }
@@ -160,8 +162,9 @@ impl Node {
     /// was sent. The index is the leader's commit index, so the reads need not wait for a heartbeat
     /// to report it.
     pub(crate) fn on_read_index_reply(&mut self, from: NodeId, id: ReadId, index: Index) {
+        let is_own_request = self.is_own_request(id);
         let Role::Follower(follower) = &mut self.role else { return };
-        if follower.leader != Some(from) || id.start != self.start || self.questions < id.number {
+        if follower.leader != Some(from) || !is_own_request {
             return;
         }
         self.commit = self.commit.max(index.min(follower.received));
@@ -169,5 +172,32 @@ impl Node {
             let ready = |token| ReadReady { token, index };
             self.effects.reads.extend(asked.tokens.into_iter().map(ready));
         }
+    }
+
+    /// Like [`Node::on_read_index_reply`], for an index that may not be committed yet.
+    pub(crate) fn on_delegated_read_index(&mut self, id: ReadId, index: Index) {
+        if self.is_own_request(id)
+            && let Role::Follower(follower) = &mut self.role
+        {
+            for asked in follower.asked.iter_mut().take_while(|asked| asked.number <= id.number) {
+                asked.index.get_or_insert(index);
+            }
+        }
+    }
+
+    /// Releases the reads whose delegated index is now committed. The others stay here, so that a
+    /// leader change rejects them: the next leader's log may never reach that index.
+    pub(crate) fn release_delegated_reads(&mut self) {
+        let Role::Follower(follower) = &mut self.role else { return };
+        let index = self.commit;
+        let is_ready = |asked: &mut Asked| asked.index.is_some_and(|wanted| wanted <= index);
+        while let Some(Asked { tokens, .. }) = follower.asked.pop_front_if(is_ready) {
+            self.effects.reads.extend(tokens.into_iter().map(|token| ReadReady { token, index }));
+        }
+    }
+
+    /// Whether this process has sent the request.
+    fn is_own_request(&self, id: ReadId) -> bool {
+        id.start == self.start && id.number <= self.questions
     }
 }

@@ -18,6 +18,7 @@
 //! evict      last entry to evict u64
 //! restore    evicted entries that were read from the WAL
 //! extension  cluster u64 · from u64 · incarnation u64 · to u64 · term u64 · kind u64 · fields u64…
+//! delegate   the peer that may commit u64
 //! turn       digest of the effects u64 · digest of the state summary u64
 //! state      digest of the state without the log's entries u64
 //! end        digest of the state with them u64
@@ -50,7 +51,7 @@ use crate::types::Instant;
 
 /// The recording format version, incremented on every format change. Format 2 added the `keep`
 /// frame, format 3 the `commit` frame, format 4 `evict`, format 5 `restore`, and format 6
-/// `extension`.
+/// `extension` and `delegate`.
 const FORMAT: u32 = 6;
 
 /// The number of turns between full state digests, which exclude the log entries. A turn ends each

@@ -8,7 +8,7 @@
 //!
 //! A follower acknowledges entries once they are durable. When a quorum has an entry from the
 //! leader's term, that entry and all earlier ones are committed, and the nodes deliver them to the
-//! state machine.
+//! state machine. The leader may also [delegate](crate::delegation) this decision to a follower.
 //!
 //! # Invariants
 //!

@@ -35,6 +35,8 @@ pub(crate) struct Follower {
     pub(crate) deadline: Instant,
     /// The last index up to which the log matches the leader's log, durable or not.
     pub(crate) received: Index,
+    /// The last index that the leader has delegated to this node.
+    pub(crate) delegated: Index,
     /// The snapshot that the leader is sending.
     pub(crate) incoming: Option<Incoming>,
     /// Reads for which ReadIndex has not been sent yet.
@@ -59,6 +61,8 @@ pub(crate) struct Asked {
     pub(crate) at: Instant,
     /// The reads that started before the request.
     pub(crate) tokens: Vec<Token>,
+    /// The read index, if a delegation has provided it. It may never be committed.
+    pub(crate) index: Option<Index>,
 }
 
 #[derive(Clone, Debug)]
@@ -84,14 +88,26 @@ pub(crate) struct Leader {
     pub(crate) quorum_until: Instant,
     /// The time at which the next heartbeat round is due.
     pub(crate) heartbeat_due: Instant,
-    /// The pending reads, each with the first round that can confirm it, in round order.
-    pub(crate) reads: VecDeque<(u64, Reader)>,
+    /// The last index that was delegated to any follower, which may have committed it.
+    pub(crate) delegated: Index,
+    /// The pending reads, in arrival order.
+    pub(crate) reads: VecDeque<PendingRead>,
     /// The requested membership change.
     pub(crate) change: Option<Change>,
     /// The removed nodes to notify once their removal is committed.
     pub(crate) removed_peers: BTreeSet<NodeId>,
     /// The leadership transfer in progress.
     pub(crate) transfer: Option<Transfer>,
+}
+
+/// A read that is waiting on the leader.
+#[derive(Clone, Debug)]
+pub(crate) struct PendingRead {
+    pub(crate) reader: Reader,
+    /// The first round that can confirm the read.
+    pub(crate) round: u64,
+    /// The commit index that covers every write acknowledged before the read.
+    pub(crate) commit_min: Index,
 }
 
 /// The origin of a pending read.
@@ -111,10 +127,19 @@ impl Follower {
             heard,
             deadline,
             received: Index(0),
+            delegated: Index(0),
             incoming: None,
             reads: Vec::new(),
             asked: VecDeque::new(),
         }
+    }
+}
+
+impl Leader {
+    /// A commit index that covers all entries committed so far without this leader's knowledge: by
+    /// earlier leaders (§8), or by followers through a delegation.
+    pub(crate) fn read_commit_min(&self) -> Index {
+        self.term_start_index.max(self.delegated)
     }
 }
 

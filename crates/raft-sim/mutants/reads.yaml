@@ -13,9 +13,12 @@
     - script read/read_does_not_join_an_inflight_round
   places:
     - file: crates/raft-core/src/read.rs
-      find: leader.reads.push_back((leader.round.saturating_add(1), reader));
+      find: let round = leader.round.saturating_add(1);
+      replace: let round = leader.round;
+    - file: crates/raft-core/src/read.rs
+      find: 'commit_min: leader.read_commit_min() });'
       replace: |
-        leader.reads.push_back((leader.round, reader));
+        commit_min: leader.read_commit_min() });
         self.release_reads();
 
 - name: a read does not wait until earlier writes are applied
@@ -31,12 +34,9 @@
     - simulation
     - script read/new_leader_reads_only_after_its_own_commit
   places:
-    - file: crates/raft-core/src/read.rs
-      find: |
-        if index < leader.term_start_index {
-            return;
-        }
-      replace: ''
+    - file: crates/raft-core/src/role.rs
+      find: self.term_start_index.max(self.delegated)
+      replace: self.delegated
 
 - name: a follower answers reads without asking the leader
   found_by:
@@ -65,8 +65,8 @@
     - script read/lost_read_index_is_retried
   places:
     - file: crates/raft-core/src/read.rs
-      find: self.questions < id.number
-      replace: self.questions != id.number
+      find: id.number <= self.questions
+      replace: id.number == self.questions
 
 - name: a read waits for the answers to the round under way
   found_by:

@@ -14,6 +14,7 @@
 //!   the write is durable;
 //! * a process crashes, loses all unsynced data, and restarts;
 //! * a client proposes a command on a leader, or starts a read on any node that knows a leader;
+//! * a leader delegates the commit of its durable entries to any peer;
 //! * an operator transfers leadership to any voter, or demotes any voter to a learner.
 //!
 //! The node processes each input separately. The simulator covers batched inputs, as well as
@@ -97,6 +98,7 @@ mod budget;
 mod dead_messages;
 mod fingerprint;
 mod machine;
+mod packet;
 mod rules;
 mod search;
 mod tables;
@@ -151,6 +153,8 @@ pub struct Bounds {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Scope {
     pub bounds: Bounds,
+    /// The number of times that a leader delegates a commit.
+    pub delegations: u8,
     /// The number of leadership transfers.
     pub transfers: u8,
     /// The number of requests to demote a voter.
@@ -159,7 +163,7 @@ pub struct Scope {
 
 impl From<Bounds> for Scope {
     fn from(bounds: Bounds) -> Self {
-        Self { bounds, transfers: 0, demotions: 0 }
+        Self { bounds, delegations: 0, transfers: 0, demotions: 0 }
     }
 }
 

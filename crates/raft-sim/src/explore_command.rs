@@ -51,6 +51,9 @@ pub(crate) struct Explore {
     /// Number of reads, on any node.
     #[arg(long, default_value_t = 0)]
     reads: u8,
+    /// Number of times that a leader lets a follower commit its durable entries.
+    #[arg(long, default_value_t = 0)]
+    delegations: u8,
     /// Number of leadership transfers. Each needs a term.
     #[arg(long, default_value_t = 0)]
     transfers: u8,
@@ -133,7 +136,8 @@ impl Explore {
             append_entries: self.append_entries.into(),
             states: self.states,
         };
-        Scope { bounds, transfers: self.transfers, demotions: self.demotions }
+        let Self { delegations, transfers, demotions, .. } = *self;
+        Scope { bounds, delegations, transfers, demotions }
     }
 
     fn print(&self, report: &Exploration, out: &mut impl io::Write) -> io::Result<u8> {

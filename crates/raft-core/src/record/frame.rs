@@ -16,6 +16,7 @@ pub(super) const COMMIT: u8 = 6;
 pub(super) const EVICT: u8 = 7;
 pub(super) const RESTORE: u8 = 8;
 pub(super) const EXTENSION: u8 = 9;
+pub(super) const DELEGATE: u8 = 10;
 
 /// Length, inverted length and checksum.
 const HEADER_BYTES: usize = 16;

@@ -67,8 +67,8 @@ impl Node {
                 for token in tokens.into_iter().map(|(_, token)| token).chain(change) {
                     self.reject(token, Refusal::Unknown);
                 }
-                for (_, reader) in reads {
-                    if let Reader::Here(token) = reader {
+                for read in reads {
+                    if let Reader::Here(token) = read.reader {
                         self.reject(token, not_leader);
                     }
                 }

@@ -6,9 +6,9 @@ use std::fmt::Write as _;
 
 use bytes::Bytes;
 use raft_core::{
-    Apply, Body, ClusterId, Committed, Config, Entry, Event, HardState, Incarnation, Index, Input,
-    Instant, LogId, Membership, Message, Node, NodeId, Persist, Restored, RoleName,
-    SnapshotCommand, SnapshotMeta, Token,
+    Apply, Body, ClusterId, Committed, Config, Entry, Event, Extension, HardState, Incarnation,
+    Index, Input, Instant, InternalInput, LogId, Membership, Message, Node, NodeId, Persist,
+    Restored, RoleName, SnapshotCommand, SnapshotMeta, Token,
 };
 
 /// A node reports a rejection reason if and only if it rejects the vote request.
@@ -45,6 +45,8 @@ pub(crate) struct Cluster {
     pub(crate) disks: BTreeMap<NodeId, TestDisk>,
     clocks: BTreeMap<NodeId, Instant>,
     pub(crate) wires: VecDeque<Message>,
+    /// The queued extensions. Only an explicit command delivers them.
+    pub(crate) extensions: Vec<Extension>,
     pub(crate) cuts: BTreeSet<(NodeId, NodeId)>,
     /// The entries that each node has applied. Two nodes must never apply different entries at the
     /// same index.
@@ -216,6 +218,20 @@ impl Cluster {
         }
     }
 
+    pub(crate) fn step_internal(&mut self, id: NodeId, input: InternalInput) {
+        let Some(node) = self.nodes.get_mut(&id) else { return };
+        node.step_internal(input);
+        self.settle(id);
+    }
+
+    /// Delivers the matching extensions in order, even across a partition.
+    pub(crate) fn deliver_extensions(&mut self, wanted: impl Fn(&Extension) -> bool) {
+        let due: Vec<_> = self.extensions.extract_if(.., |extension| wanted(extension)).collect();
+        for extension in due {
+            self.step_internal(extension.to, InternalInput::Extension(extension));
+        }
+    }
+
     /// Passes an input to a node. The effects wait for the next turn.
     fn step_only(&mut self, id: NodeId, input: Input) {
         self.nodes.get_mut(&id).expect("the node is running").step(self.clocks[&id], input);
@@ -246,7 +262,12 @@ impl Cluster {
 
     /// Carries out the node's effects in the order of the fields.
     fn settle(&mut self, id: NodeId) {
-        let effects = self.nodes.get_mut(&id).expect("the node is running").take_effects();
+        let node = self.nodes.get_mut(&id).expect("the node is running");
+        let effects = node.take_effects();
+        for extension in node.take_extensions() {
+            self.say_lazily(|| extension.to_string());
+            self.extensions.push(extension);
+        }
         for event in &effects.events {
             let is_notable = !matches!(event, Event::Dropped { .. });
             self.say_if(is_notable, &format!("{id} {event}"));

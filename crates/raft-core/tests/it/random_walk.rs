@@ -7,7 +7,9 @@
 
 use std::collections::BTreeSet;
 
-use raft_core::{Input, Membership, MembershipChange, Node, NodeId, Proposal, RoleName, Token};
+use raft_core::{
+    Input, InternalInput, Membership, MembershipChange, Node, NodeId, Proposal, RoleName, Token,
+};
 
 use crate::cluster::{Cluster, Settings};
 
@@ -97,7 +99,8 @@ impl Walk {
 
     fn step(&mut self) {
         match self.below(100) {
-            0..70 => {
+            0..8 => self.delegate(),
+            8..70 => {
                 for _ in 0..=self.below(6) {
                     self.cluster.deliver_first();
                 }
@@ -113,6 +116,16 @@ impl Walk {
         }
         self.cluster.check();
         self.cluster.take_output();
+    }
+
+    /// Makes a node delegate a commit, and delivers the extensions for some node.
+    fn delegate(&mut self) {
+        if let Some(id) = self.random_running_node() {
+            let to = self.random_node();
+            self.cluster.step_internal(id, InternalInput::Delegate(to));
+        }
+        let to = self.random_node();
+        self.cluster.deliver_extensions(|extension| extension.to == to);
     }
 
     fn disturb_wires(&mut self) {

@@ -6,8 +6,9 @@ use std::error::Error;
 use bytes::Bytes;
 use raft_core::{
     Append, AppendReply, Body, ClusterId, Entry, HardState, Heartbeat, HeartbeatReply, Incarnation,
-    Index, Input, LogId, MemberId, Membership, MembershipChange, Message, NodeId, Payload,
-    Proposal, ReadId, RoleName, SnapshotChunk, SnapshotMeta, Term, Token, VoteReply, VoteRequest,
+    Index, Input, InternalInput, LogId, MemberId, Membership, MembershipChange, Message, NodeId,
+    Payload, Proposal, ReadId, RoleName, SnapshotChunk, SnapshotMeta, Term, Token, VoteReply,
+    VoteRequest,
 };
 
 use crate::cluster::{CHECKSUM, Cluster, Settings};
@@ -172,6 +173,12 @@ impl Script {
         match verb {
             Verb::Deliver { from, to } => {
                 cluster.deliver(matches(from, to));
+            }
+            Verb::Delegate { id, to } => {
+                cluster.step_internal(NodeId(*id), InternalInput::Delegate(NodeId(*to)));
+            }
+            Verb::DeliverExtensions { to } => {
+                cluster.deliver_extensions(|extension| to.is_none_or(|to| extension.to.0 == to));
             }
             Verb::Stabilize => while cluster.deliver(|_| true) > 0 {},
             Verb::Drop { from, to } => {

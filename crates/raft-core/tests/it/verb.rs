@@ -123,6 +123,13 @@ pub(crate) enum Verb {
         #[arg(key, optional)]
         to: Option<u64>,
     },
+    /// Makes a leader delegate the commit of its durable entries to the second node.
+    Delegate { id: u64, to: u64 },
+    /// Delivers the queued extensions, which no other command delivers or drops.
+    DeliverExtensions {
+        #[arg(key, optional)]
+        to: Option<u64>,
+    },
     /// Delivers messages until none is left.
     Stabilize,
     /// Drops the queued messages.

@@ -21,7 +21,7 @@ use raft_etcd::{
 use super::members::ChangeResponse;
 use super::owners::ForwardedRequest;
 use crate::security::access::{is_etcd, requirement_for};
-use crate::transport::extensions::PeerExtension;
+use crate::transport::extensions::{PeerDelegation, PeerExtension};
 use crate::transport::with_sender::WithSender;
 
 const INTERNAL: &[u8] = include_bytes!("../../../raft-api/generated/internal_descriptor.bin");
@@ -208,6 +208,7 @@ fn handwritten_messages_match_their_declarations() {
     assert_message::<ProposeAnswer>(&["ProposeResponse", "ProposeResponseExtension"]);
     assert_message::<WithSender<()>>(&["PeerProcess", "PeerProcessExtension"]);
     assert_message::<PeerExtension>(&["PeerExtension"]);
+    assert_message::<PeerDelegation>(&["PeerDelegation"]);
     assert_message::<MemberRecord>(&["MemberRecord"]);
     assert_message::<MemberChange>(&["MemberChange"]);
     assert_message::<ChangeResponse>(&["ChangeResponse"]);

@@ -2,19 +2,34 @@
 
 use raft_api::pb;
 use raft_core::{
-    Body, ClusterId, Extension, ExtensionBody, Incarnation, Index, Message, NodeId, ReadId, Term,
+    Body, ClusterId, Delegation, Extension, ExtensionBody, Incarnation, Index, Message, NodeId,
+    ReadId, Term,
 };
 
 /// Version 0.1.4 has no extensions. Its eviction notice is a ReadIndex response with this ID.
 const LEGACY_EVICTION_ID: ReadId = ReadId { start: 0, number: 0 };
 
-/// An extension without the header that its frame provides. One of the optional fields is set.
+/// An extension without the header that its frame provides. One field besides `term` is set.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
 pub(crate) struct PeerExtension {
     #[prost(uint64, tag = "1")]
     term: u64,
     #[prost(uint64, optional, tag = "2")]
     evict: Option<u64>,
+    #[prost(message, optional, tag = "3")]
+    delegate: Option<PeerDelegation>,
+    #[prost(bool, tag = "4")]
+    subscribe: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
+pub(crate) struct PeerDelegation {
+    #[prost(uint64, tag = "1")]
+    index: u64,
+    #[prost(fixed64, tag = "2")]
+    recipient: u64,
+    #[prost(message, optional, tag = "3")]
+    read: Option<pb::ReadId>,
 }
 
 impl PeerExtension {
@@ -22,6 +37,12 @@ impl PeerExtension {
         let empty = Self { term: extension.term.0, ..Self::default() };
         match extension.body {
             ExtensionBody::Evict(index) => Self { evict: Some(index.0), ..empty },
+            ExtensionBody::Delegate(Delegation { index, recipient, read }) => {
+                let read = read.map(pb::ReadId::from);
+                let delegation = PeerDelegation { index: index.0, recipient: recipient.0, read };
+                Self { delegate: Some(delegation), ..empty }
+            }
+            ExtensionBody::Subscribe => Self { subscribe: true, ..empty },
         }
     }
 
@@ -33,15 +54,29 @@ impl PeerExtension {
             incarnation: Incarnation(frame.incarnation),
             to: NodeId(frame.to),
             term: Term(self.term),
-            body: ExtensionBody::Evict(Index(self.evict?)),
+            body: self.body()?,
         })
+    }
+
+    fn body(self) -> Option<ExtensionBody> {
+        if let Some(index) = self.evict {
+            Some(ExtensionBody::Evict(Index(index)))
+        } else if let Some(PeerDelegation { index, recipient, read }) = self.delegate {
+            Some(ExtensionBody::Delegate(Delegation {
+                index: Index(index),
+                recipient: Incarnation(recipient),
+                read: read.map(|pb::ReadId { start, number }| ReadId { start, number }),
+            }))
+        } else {
+            self.subscribe.then_some(ExtensionBody::Subscribe)
+        }
     }
 }
 
 /// The message that replaces an extension for a peer without extensions, if there is one.
 pub(super) fn to_legacy(extension: Extension) -> Option<Message> {
     let Extension { cluster, from, incarnation, to, term, body } = extension;
-    let ExtensionBody::Evict(index) = body;
+    let ExtensionBody::Evict(index) = body else { return None };
     let body = Body::ReadIndexReply { id: LEGACY_EVICTION_ID, index };
     Some(Message { cluster, from, incarnation, to, term, body })
 }
@@ -75,8 +110,18 @@ mod tests {
 
     #[test]
     fn extensions_survive_a_round_trip() {
-        let bytes = PeerExtension::new(&EVICT).encode_to_vec();
-        assert_eq!(PeerExtension::decode(&*bytes).unwrap().in_frame(&frame()), Some(EVICT));
+        let read = Some(ReadId { start: 8, number: 9 });
+        let delegation = Delegation { index: Index(6), recipient: Incarnation(7), read };
+        for body in [
+            EVICT.body,
+            ExtensionBody::Delegate(delegation),
+            ExtensionBody::Delegate(Delegation { read: None, ..delegation }),
+            ExtensionBody::Subscribe,
+        ] {
+            let extension = Extension { body, ..EVICT };
+            let bytes = PeerExtension::new(&extension).encode_to_vec();
+            assert_eq!(PeerExtension::decode(&*bytes).unwrap().in_frame(&frame()), Some(extension));
+        }
     }
 
     #[test]

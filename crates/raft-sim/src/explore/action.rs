@@ -3,6 +3,7 @@
 use raft_core::NodeId;
 
 use super::machine::NodeEvent;
+use super::packet::Packet;
 
 /// A transition: its type, its node, and the message or request involved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,11 +30,12 @@ pub(super) enum ActionKind {
     Crash,
     Propose,
     Read,
+    Delegate,
     Transfer,
     Demote,
 }
 
-const KINDS: [ActionKind; 12] = [
+const KINDS: [ActionKind; 13] = [
     ActionKind::Deliver,
     ActionKind::Timeout,
     ActionKind::Lapse,
@@ -44,6 +46,7 @@ const KINDS: [ActionKind; 12] = [
     ActionKind::Crash,
     ActionKind::Propose,
     ActionKind::Read,
+    ActionKind::Delegate,
     ActionKind::Transfer,
     ActionKind::Demote,
 ];
@@ -80,10 +83,13 @@ impl Action {
     }
 
     /// The event that the node sees. `message` finds a message by its number.
-    pub(super) fn node_event(self, message: impl FnOnce(u32) -> raft_core::Message) -> NodeEvent {
+    pub(super) fn node_event(self, message: impl FnOnce(u32) -> Packet) -> NodeEvent {
         let number = || u8::try_from(self.operand).expect("the request number fits in u8");
         match self.kind {
-            ActionKind::Deliver => NodeEvent::Deliver(Box::new(message(self.operand))),
+            ActionKind::Deliver => match message(self.operand) {
+                Packet::Message(message) => NodeEvent::Deliver(Box::new(message)),
+                Packet::Extension(extension) => NodeEvent::DeliverExtension(Box::new(extension)),
+            },
             ActionKind::Timeout => NodeEvent::Timeout,
             ActionKind::Lapse => NodeEvent::Lapse,
             ActionKind::Hint => NodeEvent::Hint,
@@ -93,6 +99,7 @@ impl Action {
             ActionKind::Crash => NodeEvent::Crash,
             ActionKind::Propose => NodeEvent::Propose(number()),
             ActionKind::Read => NodeEvent::Read(number()),
+            ActionKind::Delegate => NodeEvent::Delegate(NodeId(self.operand.into())),
             ActionKind::Transfer => NodeEvent::Transfer(NodeId(self.operand.into())),
             ActionKind::Demote => NodeEvent::Demote(NodeId(self.operand.into())),
         }

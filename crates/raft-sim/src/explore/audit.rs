@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use raft_core::{Body, RoleName};
+use raft_core::RoleName;
 
 use super::Violation;
 use super::action::{Action, ActionKind};
@@ -63,7 +63,7 @@ fn audit_doomed(tables: &mut Tables, machine: Number) -> Result<u64, Violation> 
     }
     let mut tested = 0;
     for message in messages_to(tables, machine).iter() {
-        if matches!(tables.message(message).value.body, Body::PreVote(_)) {
+        if tables.message(message).value.pre_candidate().is_some() {
             continue;
         }
         let (after, sent) = deliver(tables, machine, message)?;

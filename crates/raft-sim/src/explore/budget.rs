@@ -16,15 +16,26 @@ pub(super) struct RemainingSteps {
     pub(super) crashes: u8,
     heartbeats: u8,
     reads: u8,
+    delegations: u8,
     transfers: u8,
     demotions: u8,
 }
 
 impl RemainingSteps {
     pub(super) fn new(scope: &Scope) -> Self {
-        let Scope { bounds, transfers, demotions } = *scope;
+        let Scope { bounds, delegations, transfers, demotions } = *scope;
         let Bounds { timeouts, hints, entries, crashes, heartbeats, reads, .. } = bounds;
-        Self { timeouts, hints, entries, crashes, heartbeats, reads, transfers, demotions }
+        Self {
+            timeouts,
+            hints,
+            entries,
+            crashes,
+            heartbeats,
+            reads,
+            delegations,
+            transfers,
+            demotions,
+        }
     }
 
     /// The budgets in which a state can dominate another.
@@ -34,7 +45,8 @@ impl RemainingSteps {
 
     /// The other budgets, which are part of a state's identity.
     pub(super) fn exact(self) -> u64 {
-        u64::from_le_bytes([self.entries, self.reads, self.transfers, self.demotions, 0, 0, 0, 0])
+        let Self { entries, reads, delegations, transfers, demotions, .. } = self;
+        u64::from_le_bytes([entries, reads, delegations, transfers, demotions, 0, 0, 0])
     }
 
     /// Appends the actions that are enabled on the node at this index, except for deliveries.
@@ -69,6 +81,7 @@ impl RemainingSteps {
         for NodeId(id) in scope.ids().filter(|_| is_leader) {
             let is_peer = NodeId(id) != view.id;
             let id = u32::try_from(id).expect("there are few nodes");
+            push_if(self.delegations > 0 && is_peer, ActionKind::Delegate, id);
             push_if(self.transfers > 0 && is_peer && campaigns, ActionKind::Transfer, id);
             push_if(self.demotions > 0, ActionKind::Demote, id);
         }
@@ -84,6 +97,7 @@ impl RemainingSteps {
             ActionKind::Crash => self.crashes -= 1,
             ActionKind::Propose => self.entries -= 1,
             ActionKind::Read => self.reads -= 1,
+            ActionKind::Delegate => self.delegations -= 1,
             ActionKind::Transfer => self.transfers -= 1,
             ActionKind::Demote => self.demotions -= 1,
             ActionKind::Deliver | ActionKind::Lapse | ActionKind::Sync | ActionKind::Persisted => {}

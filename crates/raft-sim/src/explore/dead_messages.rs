@@ -10,6 +10,7 @@
 
 use raft_core::{AppendReply, Body, Message, NodeId, RoleName};
 
+use super::packet::Packet;
 use super::rules::NodeView;
 
 /// Whether a node that is not a candidate yet may still start an election.
@@ -30,15 +31,13 @@ impl Campaigns {
 }
 
 /// Whether this message can no longer affect its recipient.
-pub(super) fn is_dead(
-    message: &Message,
-    view: &NodeView,
-    campaigns: Campaigns,
-    terms: u64,
-) -> bool {
+pub(super) fn is_dead(message: &Packet, view: &NodeView, campaigns: Campaigns, terms: u64) -> bool {
     let is_request = matches!(
-        message.body,
-        Body::PreVote(_) | Body::Vote(_) | Body::Append(_) | Body::Heartbeat(_)
+        message,
+        Packet::Message(Message {
+            body: Body::PreVote(_) | Body::Vote(_) | Body::Append(_) | Body::Heartbeat(_),
+            ..
+        })
     );
     // A doomed node's writes never become durable. If it has not responded to a request yet, it can
     // do so only after it crashes and restarts.
@@ -47,12 +46,13 @@ pub(super) fn is_dead(
 
 /// Like [`is_dead`], but assumes that the recipient has already sent any required response.
 pub(super) fn is_dead_after_response(
-    message: &Message,
+    packet: &Packet,
     view: &NodeView,
     campaigns: Campaigns,
     terms: u64,
 ) -> bool {
     let durable = view.durable_term;
+    let Packet::Message(message) = packet else { return packet.term() < durable };
     // In the last term, a rejection is final, and resending it yields the same message.
     let is_last_term = durable.0 == terms;
     let is_past = message.term <= durable;
@@ -92,11 +92,12 @@ pub(super) fn is_dead_after_response(
 /// the message is redundant if the recipient has all its entries and its commit index, because a
 /// node never truncates entries from the last term's leader.
 pub(super) fn is_dead_until_crash(
-    message: &Message,
-    reply: &Message,
+    message: &Packet,
+    reply: &Packet,
     view: &NodeView,
     terms: u64,
 ) -> bool {
+    let (Packet::Message(message), Packet::Message(reply)) = (message, reply) else { return false };
     let Body::Append(append) = &message.body else { return false };
     let Body::AppendReply(AppendReply::Matched { index }) = &reply.body else { return false };
     let end = append.entries.last().map_or(append.prev.index, |last| last.id.index);

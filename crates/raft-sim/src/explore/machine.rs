@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{
-    Apply, Body, ClusterId, Config, Entry, HardState, Incarnation, Index, Input, Instant, LogId,
-    MemberId, Membership, MembershipChange, Message, Node, NodeId, Persist, Proposal, Restored,
-    RoleName, Term, Token,
+    Apply, Body, ClusterId, Config, Entry, Extension, HardState, Incarnation, Index, Input,
+    Instant, InternalInput, LogId, MemberId, Membership, MembershipChange, Message, Node, NodeId,
+    Persist, Proposal, Restored, RoleName, Term, Token,
 };
 
 use super::broken_rule::BrokenRule;
@@ -67,6 +67,8 @@ pub(super) struct Synced {
 pub(super) enum NodeEvent {
     /// A message arrives.
     Deliver(Box<Message>),
+    /// An extension arrives.
+    DeliverExtension(Box<Extension>),
     /// A follower or candidate times out, or a leader has not heard from a quorum for an election
     /// timeout.
     Timeout,
@@ -87,6 +89,8 @@ pub(super) enum NodeEvent {
     Propose(u8),
     /// A client starts a read.
     Read(u8),
+    /// A leader delegates a commit to this peer.
+    Delegate(NodeId),
     /// An operator transfers leadership to this node.
     Transfer(NodeId),
     /// An operator demotes this voter to a learner.
@@ -108,6 +112,8 @@ pub(super) struct SentMessage {
 pub(super) struct StepEffects {
     /// The messages sent.
     pub(super) sent: Vec<SentMessage>,
+    /// The extensions sent.
+    pub(super) extensions: Vec<Extension>,
     /// Whether the node started a write with data, rather than just a barrier for messages.
     pub(super) wrote: bool,
     /// The entries that the node delivered to the state machine.
@@ -190,6 +196,14 @@ impl Machine {
                 self.step(Input::Propose(vec![proposal]), bounds, &mut output);
             }
             NodeEvent::Read(number) => self.step(Input::Read(token(number)), bounds, &mut output),
+            NodeEvent::DeliverExtension(extension) => {
+                self.node.step_internal(InternalInput::Extension(*extension));
+                self.step(Input::Tick, bounds, &mut output);
+            }
+            NodeEvent::Delegate(to) => {
+                self.node.step_internal(InternalInput::Delegate(to));
+                self.step(Input::Tick, bounds, &mut output);
+            }
             NodeEvent::Transfer(to) => {
                 self.step(Input::Transfer { token: OPERATOR, to: Some(to) }, bounds, &mut output);
             }
@@ -247,6 +261,7 @@ impl Machine {
             self.claims = self.claims.max(broken_rule.committed(&self.node));
         }
         self.send(effects.send, output);
+        output.extensions.extend(self.node.take_extensions());
         if let Some(persist) = effects.persist {
             self.write(persist, bounds, output);
         }

@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use raft_core::{AppendReply, Body, Entry, Index, LogId, NodeId, RoleName, Term, Token};
+use raft_core::{
+    AppendReply, Body, Entry, ExtensionBody, Index, LogId, NodeId, RoleName, Term, Token,
+};
 
 use super::fingerprint::mix;
 use super::machine::{Machine, NodeEvent, SentMessage, StepEffects};
@@ -106,6 +108,7 @@ impl NodeView {
 pub(super) fn check_single_node(
     before: &Machine,
     after: &Machine,
+    node_event: &NodeEvent,
     output: &StepEffects,
 ) -> Result<(), Violation> {
     let old = &before.disk.hard;
@@ -151,7 +154,8 @@ pub(super) fn check_single_node(
         let description = format!("{id} leads term {}, but its disk has {hard:?}", node.term());
         return Err(violation("a leader's own vote is durable", description));
     }
-    check_commit_term(before, after)?;
+    check_delegations(after, output)?;
+    check_commit_term(before, after, node_event)?;
 
     let mut next = before.node.commit_index();
     for entry in &output.applied {
@@ -164,16 +168,36 @@ pub(super) fn check_single_node(
     Ok(())
 }
 
-/// A leader commits by counting replicas only for entries of its own term (§5.4.2).
-fn check_commit_term(before: &Machine, after: &Machine) -> Result<(), Violation> {
+/// A leader delegates only entries that are on its disk.
+fn check_delegations(after: &Machine, output: &StepEffects) -> Result<(), Violation> {
+    let held = after.disk.entries.len();
+    for extension in &output.extensions {
+        if let ExtensionBody::Delegate(delegation) = extension.body
+            && held < position(delegation.index)
+        {
+            let description = format!("{extension} is sent with only {held} entries on disk");
+            return Err(violation("messages depend only on durable data", description));
+        }
+    }
+    Ok(())
+}
+
+/// A node commits by counting replicas only for entries of its own term (§5.4.2). A follower is
+/// counting unless it has just received a message.
+fn check_commit_term(
+    before: &Machine,
+    after: &Machine,
+    node_event: &NodeEvent,
+) -> Result<(), Violation> {
     let committed = |machine: &Machine| machine.node.commit_index().max(machine.claims);
     let known = committed(before);
     let now = committed(after);
     let node = &after.node;
     let counted = node.id_at(now).map(|id| id.term);
-    if node.role() == RoleName::Leader && known < now && counted != Some(node.term()) {
+    let counts = node.role() == RoleName::Leader || !matches!(node_event, NodeEvent::Deliver(_));
+    if counts && known < now && counted != Some(node.term()) {
         let description = format!(
-            "{} leads term {} and commits {now}, an entry of term {counted:?}",
+            "{} is in term {} and commits {now}, an entry of term {counted:?}",
             node.id(),
             node.term()
         );

@@ -279,7 +279,7 @@ impl Search {
     }
 
     fn delivery(&self, operand: Number) -> Action {
-        let at = dead_messages::node_index(self.tables.message(operand).value.to);
+        let at = dead_messages::node_index(self.tables.message(operand).value.to());
         Action::new(ActionKind::Deliver, u8::try_from(at).expect("there are few nodes"), operand)
     }
 

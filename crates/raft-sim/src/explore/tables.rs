@@ -7,13 +7,14 @@ use std::collections::HashMap;
 use std::hash::{BuildHasherDefault, Hasher};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use raft_core::{Body, Index, Message, Token};
+use raft_core::{Index, Token};
 
 use super::action::{Action, ActionKind};
 use super::bits::BitSet;
 use super::dead_messages::{self, Campaigns};
 use super::fingerprint::{Fingerprints, IDENTITY_LANE, Times, mix};
 use super::machine::{Machine, TIMEOUT_US};
+use super::packet::Packet;
 use super::rules::{self, History, NodeView};
 use super::{Scope, Violation};
 
@@ -70,7 +71,7 @@ pub(super) struct Tables {
     bounds: Scope,
     fingerprints: Fingerprints,
     machines: Table<MachineInfo>,
-    messages: Table<Message>,
+    messages: Table<Packet>,
     /// The messages to each node, by node index.
     to: Vec<BitSet>,
     /// Each node's PreVote requests, by node index.
@@ -135,7 +136,7 @@ impl Tables {
         &self.machines.get(number).value.view
     }
 
-    pub(super) fn message(&self, number: Number) -> &TableItem<Message> {
+    pub(super) fn message(&self, number: Number) -> &TableItem<Packet> {
         self.messages.get(number)
     }
 
@@ -176,7 +177,7 @@ impl Tables {
         self.names[position(message)][lane]
     }
 
-    fn add_message(&mut self, message: Message) -> Number {
+    fn add_message(&mut self, message: Packet) -> Number {
         let lanes = self.fingerprints.take(&message, Times::default(), &[]);
         let mut name = |fingerprint: &u64| {
             let next =
@@ -184,15 +185,14 @@ impl Tables {
             *self.names_by_fingerprint.entry(*fingerprint).or_insert(next)
         };
         let names = lanes.iter().map(&mut name).collect();
-        let from = dead_messages::node_index(message.from);
-        let to = dead_messages::node_index(message.to);
-        let is_pre_vote = matches!(message.body, Body::PreVote(_));
+        let to = dead_messages::node_index(message.to());
+        let pre_candidate = message.pre_candidate();
         let number = self.messages.add(message, lanes);
         if position(number) == self.names.len() {
             self.names.push(names);
             self.to[to].add(number);
-            if is_pre_vote {
-                self.pre_votes[from].add(number);
+            if let Some(from) = pre_candidate {
+                self.pre_votes[dead_messages::node_index(from)].add(number);
             }
         }
         number
@@ -207,7 +207,7 @@ impl Tables {
         let scanned = &mut info.scanned[at];
         while *scanned < known {
             let message = &self.messages.get(*scanned).value;
-            if message.to == info.view.id
+            if message.to() == info.view.id
                 && dead_messages::is_dead(message, &info.view, campaigns, self.bounds.terms)
             {
                 dead.add(*scanned);
@@ -303,7 +303,7 @@ impl Tables {
             machine.handle_event(node_event.clone(), action.loses_writes, bounds)
         }));
         let output = result.map_err(|panic| Violation::from_panic(&*panic))?;
-        rules::check_single_node(old, &machine, &output)?;
+        rules::check_single_node(old, &machine, &node_event, &output)?;
         rules::check_failover(old, &machine, &node_event, &output)?;
 
         let claims = machine.claims;
@@ -314,8 +314,10 @@ impl Tables {
         // A node may campaign for a later term without a timeout. Such a request is dropped if the
         // term is out of bounds.
         let terms = self.bounds.terms;
-        let sent = output.sent.into_iter().map(|sent| sent.message);
-        let sent: Vec<_> = sent.filter(|message| message.term.0 <= terms).flat_map(forge).collect();
+        let messages = output.sent.into_iter().flat_map(|sent| forge(sent.message));
+        let extensions = output.extensions.into_iter().map(Packet::Extension);
+        let mut sent: Vec<_> = messages.map(Packet::Message).chain(extensions).collect();
+        sent.retain(|message| message.term().0 <= terms);
         Ok(StepOutcome {
             rank: self.rank(before, action),
             machine: self.add_machine(machine),
@@ -331,7 +333,7 @@ impl Tables {
         let operand = match action.kind {
             ActionKind::Deliver => sum(&self.message(action.operand).lanes),
             // The operand is a node ID.
-            ActionKind::Transfer | ActionKind::Demote => 0,
+            ActionKind::Delegate | ActionKind::Transfer | ActionKind::Demote => 0,
             _ => action.operand.into(),
         };
         let kind = Action { at: 0, operand: 0, ..action }.code();

@@ -8,7 +8,6 @@ use raft_core::Node;
 use super::action::{Action, ActionKind};
 use super::search::Search;
 use super::tables::Number;
-use crate::message_line::MessageLine;
 
 /// An event on the path.
 #[derive(Clone, Copy)]
@@ -82,7 +81,7 @@ fn describe_step(search: &Search, event: PathEvent) -> String {
     }
     for &message in &outcome.sent {
         let message = &search.tables.message(message).value;
-        write!(line, "; sends {}", MessageLine(message)).expect("writing to a string cannot fail");
+        write!(line, "; sends {message}").expect("writing to a string cannot fail");
     }
     line
 }
@@ -92,7 +91,7 @@ fn describe_action(search: &Search, action: Action) -> String {
     let description = match action.kind {
         ActionKind::Deliver => {
             let message = &search.tables.message(action.operand).value;
-            format!("n{id} receives {}", MessageLine(message))
+            format!("n{id} receives {message}")
         }
         ActionKind::Timeout => format!("n{id} times out"),
         ActionKind::Hint => format!("n{id} is notified that its leader is down"),
@@ -105,6 +104,7 @@ fn describe_action(search: &Search, action: Action) -> String {
         ActionKind::Crash => format!("n{id} crashes and restarts"),
         ActionKind::Propose => format!("a client proposes {} at n{id}", action.operand),
         ActionKind::Read => format!("a client starts read {} at n{id}", action.operand),
+        ActionKind::Delegate => format!("n{id} is asked to delegate to n{}", action.operand),
         ActionKind::Transfer => format!("n{id} is asked to transfer to n{}", action.operand),
         ActionKind::Demote => format!("n{id} is asked to demote n{}", action.operand),
     };

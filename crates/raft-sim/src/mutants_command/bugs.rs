@@ -71,11 +71,12 @@ impl fmt::Display for Finder {
 }
 
 /// The definition files, in the order in which their mutants run.
-pub(super) const FILES: [&str; 12] = [
+pub(super) const FILES: [&str; 13] = [
     "elections",
     "replication",
     "clients",
     "reads",
+    "delegation",
     "members",
     "storage",
     "revisions",
