@@ -35,6 +35,7 @@ mod pressure;
 mod request;
 mod shutdown;
 mod submission;
+mod subscriptions;
 mod watchdog;
 
 use std::mem;
@@ -60,6 +61,7 @@ pub use self::request::{
     SMALL_REQUEST_BYTES_MAX, Write, Writes,
 };
 use self::shutdown::Shutdown;
+use self::subscriptions::Subscriptions;
 use self::watchdog::Watchdog;
 pub use self::watchdog::{DiskEvent, DiskKind, STALL_THRESHOLD, Space, WAL_JOBS_MAX};
 use crate::{
@@ -92,6 +94,9 @@ pub struct Driver<S: StateMachine> {
     heartbeat: Option<(Instant, Message)>,
     /// When to announce the commit index to all followers that have not seen it.
     announce_at: Option<Instant>,
+    subscriptions: Subscriptions,
+    /// When to look for cancelled [`Operation::AwaitWrite`] requests next.
+    cancellation_check_at: Instant,
     eviction: EvictionRound,
     wal_watchdog: Watchdog,
     snapshot_watchdog: Watchdog,
@@ -116,6 +121,9 @@ pub trait Environment<S: StateMachine> {
 
     /// Whether a peer has clients that are waiting for commits.
     fn has_watchers(&self, peer: NodeId) -> bool;
+
+    /// Whether this node has such clients.
+    fn has_local_watchers(&self) -> bool;
 
     /// The numbers of the snapshot worker's last finished step, and of its step in progress.
     fn snapshot_progress(&self) -> (u64, Option<u64>);
@@ -199,6 +207,8 @@ impl<S: StateMachine> Driver<S> {
             pre_vote: None,
             heartbeat: None,
             announce_at: None,
+            subscriptions: Subscriptions::default(),
+            cancellation_check_at: Instant::default(),
             eviction: EvictionRound::default(),
             wal_watchdog: Watchdog::default(),
             snapshot_watchdog: Watchdog::default(),
@@ -269,6 +279,7 @@ impl<S: StateMachine> Driver<S> {
     pub fn step(&mut self, now: Instant, env: &impl Environment<S>) {
         self.update_pressure(now, env);
         self.expire_parked(now);
+        self.cancel_forwarded_writes(now, env);
         let now = self.advance_clock(now);
         self.watch_disks(now, env.snapshot_progress());
         if !self.proposals.is_empty() {
@@ -287,7 +298,10 @@ impl<S: StateMachine> Driver<S> {
     /// Applies the committed entries, and takes the effects since the last turn.
     pub fn take(&mut self, now: Instant, env: &impl Environment<S>) -> Effects<S> {
         self.evict_if_due(now);
+        self.delegate_commits(now);
         let mut turn = self.replica.take();
+        let mut extensions = self.replica.take_extensions();
+        extensions.extend(self.renew_subscription(now, env));
         self.announce_commit(now, &mut turn.send, env);
         if let Some(persist) = &turn.persist {
             self.wal_watchdog.record_started(self.replica_time(now), persist.seq);
@@ -303,7 +317,7 @@ impl<S: StateMachine> Driver<S> {
             submitted: mem::take(&mut self.submitted),
             rejected: mem::take(&mut self.rejected),
             turn,
-            extensions: self.replica.take_extensions(),
+            extensions,
             disk_events: mem::take(&mut self.disk_events),
             repair_events: self.replica.take_repair_events(),
             memory: self.report_memory(),

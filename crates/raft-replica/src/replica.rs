@@ -12,6 +12,7 @@ mod backups;
 mod bootstrap;
 mod catch_up;
 mod command_sink;
+mod forwarded;
 mod leader;
 mod memory;
 mod pending_reads;
@@ -43,6 +44,7 @@ use self::bootstrap::BootstrapGuard;
 pub use self::bootstrap::{Reachability, is_bootstrap_probe};
 use self::catch_up::CatchUp;
 pub use self::command_sink::{AppliedCommand, CommandSink};
+use self::forwarded::ForwardedWrites;
 use self::leader::UnappliedLog;
 use self::memory::Memory;
 pub use self::memory::{HISTORY_DIVISOR, MemoryUse, PressureLevel};
@@ -121,6 +123,7 @@ pub struct Replica<S: StateMachine> {
     unapplied: UnappliedLog,
     announcer: CommitAnnouncer,
     reads: PendingReads,
+    forwarded: ForwardedWrites,
     /// The snapshot that is being loaded. Meanwhile, committed entries wait in `backlog`.
     loading: Option<SnapshotMeta>,
     /// Committed entries that the state machine has not applied, and snapshots to install, in
@@ -174,6 +177,7 @@ impl<S: StateMachine> Replica<S> {
             unapplied: UnappliedLog::default(),
             announcer: CommitAnnouncer::default(),
             reads: PendingReads::default(),
+            forwarded: ForwardedWrites::new(),
             loading: None,
             backlog: VecDeque::new(),
             memory: Memory::default(),

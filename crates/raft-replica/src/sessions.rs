@@ -216,6 +216,11 @@ impl Sessions {
         session.filter(|session| session.owner.is_usable_by(client))?.cached_response(header)
     }
 
+    /// Whether this session is open, and `client` may use it.
+    pub(crate) fn is_usable_by(&self, id: u64, client: &Owner) -> bool {
+        self.table.open.get(&id).is_some_and(|session| session.owner.is_usable_by(client))
+    }
+
     /// Caches a result until the client acknowledges it or it is evicted.
     pub(crate) fn cache_response(&mut self, header: &SessionHeader, at: LogId, result: Bytes) {
         let Some(session) = self.table.open.get_mut(&header.id) else { return };

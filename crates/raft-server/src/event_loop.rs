@@ -545,7 +545,7 @@ impl<S: StateMachine> EventLoop<S> {
             PeerInput::Messages(batch, extensions) => {
                 self.on_messages(now, batch);
                 for extension in extensions {
-                    self.driver.receive_extension(extension);
+                    self.driver.receive_extension(now, extension);
                 }
             }
             PeerInput::Partial(from) => self.driver.receive_partial(now, from),

@@ -26,7 +26,7 @@ use raft_core::{Index, MembershipChange, Node, NodeId, RoleName, Term};
 pub(crate) use raft_replica::driver::{
     DELAY_MAX_DEFAULT, Operation, SMALL_REQUEST_BYTES_MAX, Write,
 };
-use raft_replica::{Backup, Consistency, LEVEL_MAX, Status};
+use raft_replica::{Backup, Consistency, LEVEL_MAX, Owner, SessionHeader, Status};
 use raft_rpc::server::Responder;
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
@@ -96,6 +96,8 @@ pub(crate) struct NodeView {
     pub(crate) is_joining: bool,
     /// Whether this node was a member and no longer is.
     pub(crate) removed: bool,
+    /// Whether this node is a follower that forms a quorum with its leader.
+    pub(crate) may_commit: bool,
     /// The log index of the active configuration.
     pub(crate) members_as_of: Index,
 }
@@ -126,6 +128,7 @@ impl NodeView {
             is_member: false,
             is_joining: false,
             has_lost_data: false,
+            may_commit: false,
             members_as_of: Index(0),
         };
         view.with_membership(node)
@@ -144,7 +147,9 @@ impl NodeView {
         // configuration refers to its data directory.
         let is_replacement = !node.is_own_member() && members.is_voter(node.id());
         let has_lost_data = is_member && (is_replacement || node.has_lost_entries());
-        Self { is_member, has_lost_data, is_joining, removed, members_as_of, ..self }
+        let may_commit =
+            node.leader().is_some_and(|id| id != node.id() && node.forms_quorum_with(id));
+        Self { is_member, has_lost_data, is_joining, removed, may_commit, members_as_of, ..self }
     }
 }
 
@@ -249,6 +254,16 @@ impl Handle {
     /// See [`Operation::LearnCommit`]. The outcome is a read with the applied index.
     pub(crate) async fn learn_commit(&self, index: Index, term: Term) -> RequestResult {
         self.send(Operation::LearnCommit { index, term }, OperationKind::Internal)?.await
+    }
+
+    /// An empty linearizable read. Its applied index covers all writes acknowledged so far.
+    pub(crate) async fn catch_up(&self) -> RequestResult {
+        self.send(Operation::Inspect(Consistency::Linearizable), OperationKind::Internal)?.await
+    }
+
+    /// See [`Operation::AwaitWrite`].
+    pub(crate) async fn await_write(&self, session: SessionHeader, client: Owner) -> RequestResult {
+        self.send(Operation::AwaitWrite { session, client }, OperationKind::Internal)?.await
     }
 
     /// The state that the event loop publishes to the etcd services.

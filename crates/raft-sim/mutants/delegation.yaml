@@ -132,3 +132,43 @@
     - file: crates/raft-core/src/read.rs
       find: if self.is_own_request(id) && let
       replace: if let
+
+- name: a follower with a forwarded write does not subscribe
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/driver/subscriptions.rs
+      find: self.replica.has_forwarded_writes() ||
+      replace: ''
+
+- name: a follower with a stalled disk subscribes
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/driver/subscriptions.rs
+      find: '&& self.replica.has_healthy_disk()'
+      replace: ''
+
+- name: a subscription never expires
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/driver/subscriptions.rs
+      find: is_leader && now < subscriber.expires_at
+      replace: is_leader
+
+- name: a forwarded write gets the result of another client's write
+  found_by:
+    - test raft-replica driver::only_the_owner_of_a_session_gets_a_forwarded_result
+  places:
+    - file: crates/raft-replica/src/replica/forwarded.rs
+      find: sessions.is_usable_by(header.id, client)
+      replace: 'true'
+
+- name: a forwarded write gets the rejection of another client's write
+  found_by:
+    - test raft-replica driver::only_the_owner_of_a_session_gets_a_forwarded_result
+  places:
+    - file: crates/raft-replica/src/replica/forwarded.rs
+      find: '&& let Outcome::Applied { .. } = outcome'
+      replace: ''

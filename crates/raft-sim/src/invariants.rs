@@ -189,6 +189,10 @@ impl Witness {
             self.sometimes.hit_store(StoreMark::EvictedEntryNeeded);
         }
         let newly_committed = &self.ledger.all_committed()[committed..];
+        let is_following = view.node().leader().is_some_and(|leader| leader != view.id);
+        if is_following && newly_committed.iter().any(|new| new.entry.id.term == new.in_term) {
+            self.sometimes.hit_store(StoreMark::CommittedByFollower);
+        }
         let committed_later =
             newly_committed.iter().filter(|new| new.entry.id.term < new.in_term).count();
         self.sometimes.add(Mark::CommittedLater, committed_later as u64);

@@ -209,6 +209,8 @@ pub struct Scenario {
     pub(crate) buffer_bytes: usize,
     /// Whether the processes come under memory pressure during the fault phase.
     pub(crate) has_memory_peaks: bool,
+    /// The nodes that ask their leader for delegations, as if they had watchers.
+    pub(crate) subscribers: BTreeSet<u64>,
     template: Options,
 }
 
@@ -373,6 +375,8 @@ impl Scenario {
         self.buffer_bytes = rng.pick(&[256, self.buffer_bytes]);
         limits.unpaced_bytes = rng.pick(&[1 << 10, limits.unpaced_bytes]);
         self.has_memory_peaks = rng.chance(200);
+        let permille = rng.pick(&[0, 500, 1_000]);
+        self.subscribers = (1..=MACHINES_MAX).filter(|_| rng.chance(permille)).collect();
     }
 
     /// Whether a message can hold more than a few entries. If not, many clients send more requests
@@ -417,6 +421,7 @@ impl Scenario {
             driver_limits: Limits::default(),
             buffer_bytes: usize::MAX,
             has_memory_peaks: false,
+            subscribers: BTreeSet::new(),
             template: options(),
         };
         plain.update_derived();

@@ -9,7 +9,7 @@
 
 use std::time::Duration;
 
-use raft_core::{Body, Extension, Instant, InternalInput, Message, NodeId};
+use raft_core::{Body, Extension, ExtensionBody, Instant, InternalInput, Message, NodeId};
 
 use super::Driver;
 use crate::StateMachine;
@@ -53,8 +53,12 @@ impl<S: StateMachine> Driver<S> {
     }
 
     /// Handles an extension from a peer.
-    pub fn receive_extension(&mut self, extension: Extension) {
-        self.replica.step_internal(InternalInput::Extension(extension));
+    pub fn receive_extension(&mut self, now: Instant, extension: Extension) {
+        if extension.body == ExtensionBody::Subscribe {
+            self.on_subscribe(now, &extension);
+        } else {
+            self.replica.step_internal(InternalInput::Extension(extension));
+        }
     }
 
     /// Reports that more bytes of an incomplete message have arrived from a peer.

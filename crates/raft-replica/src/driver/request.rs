@@ -6,7 +6,7 @@ use bytes::Bytes;
 use raft_core::{Index, Instant, MembershipChange, NodeId, Term, Token};
 use smallvec::{SmallVec, smallvec};
 
-use crate::{Backup, Consistency, Owner, Refused, RequestKind};
+use crate::{Backup, Consistency, Owner, Refused, RequestKind, SessionHeader};
 
 /// How long the leader may delay a write if the sender sets no limit.
 ///
@@ -46,6 +46,9 @@ pub enum Operation {
     /// Applies the locally available entries up to `index`, which the leader of `term` has reported
     /// as committed.
     LearnCommit { index: Index, term: Term },
+    /// Completes with the result of a write that this node is forwarding to the leader, as soon as
+    /// it has applied the write. Otherwise it stays pending until its sender cancels it.
+    AwaitWrite { session: SessionHeader, client: Owner },
     /// Changes the membership. The driver sets the token.
     ChangeMembership(Box<MembershipChange>),
     /// Transfers leadership.
@@ -168,7 +171,7 @@ impl Operation {
             | Self::Transfer { .. }
             | Self::Upgrade { .. }
             | Self::BackUp(_) => true,
-            Self::LearnCommit { .. } => false,
+            Self::LearnCommit { .. } | Self::AwaitWrite { .. } => false,
             Self::Query { consistency, .. } | Self::Inspect(consistency) => {
                 *consistency == Consistency::Linearizable
             }

@@ -1,10 +1,15 @@
 //! Admission control: a client request reaches the replica immediately, once a leader is known, or
 //! once the log has capacity.
 
+use std::time::Duration;
+
 use raft_core::{Index, Instant, MembershipChange, Token};
 
 use super::{Capacity, ClientRequest, Driver, Environment, Operation, Rejection, Write};
 use crate::{Consistency, Refused, Request, StateMachine};
+
+/// How often to look for forwarded writes that nobody is waiting for.
+const CANCELLATION_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 impl<S: StateMachine> Driver<S> {
     /// Handles a client request.
@@ -163,6 +168,9 @@ impl<S: StateMachine> Driver<S> {
             Operation::LearnCommit { index, term } => {
                 self.replica.learn_commit(now, token, index, term);
             }
+            Operation::AwaitWrite { session, client } => {
+                self.replica.await_write(token, &session, client);
+            }
             Operation::ChangeMembership(change) => {
                 let mut change = MembershipChange { token, ..*change };
                 env.complete_contacts(&mut change.target, self.replica.node().membership());
@@ -171,6 +179,15 @@ impl<S: StateMachine> Driver<S> {
             Operation::Transfer { to } => self.replica.transfer(now, token, to),
             Operation::Upgrade { level } => self.replica.upgrade(now, token, level),
             Operation::BackUp(backup) => self.replica.back_up(now, token, &backup),
+        }
+    }
+
+    /// Stops waiting for the forwarded writes whose senders have given up. A shutdown waits for all
+    /// requests, so it checks in every turn.
+    pub(super) fn cancel_forwarded_writes(&mut self, now: Instant, env: &impl Environment<S>) {
+        if self.cancellation_check_at <= now || self.is_stopping() {
+            self.cancellation_check_at = now.after(CANCELLATION_CHECK_INTERVAL);
+            self.replica.cancel_forwarded_writes(|token| env.is_cancelled(token));
         }
     }
 

@@ -43,6 +43,7 @@ impl<S: StateMachine> Replica<S> {
             self.record_copies(entry);
             self.permission_changes.record::<S>(envelope.as_ref(), &outcome);
             self.report_command(envelope.as_ref(), &outcome);
+            self.complete_forwarded(envelope.as_ref(), &outcome);
             if let Outcome::Applied { duplicate: true, .. } = &outcome {
                 self.duplicates += 1;
             }

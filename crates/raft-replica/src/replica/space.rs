@@ -47,6 +47,11 @@ impl<S: StateMachine> Replica<S> {
         self.space.have_snapshots_stalled = have_stalled;
     }
 
+    /// Whether the WAL is neither slow nor short of space.
+    pub(crate) fn has_healthy_disk(&self) -> bool {
+        !self.space.is_low && !self.node.is_disk_slow()
+    }
+
     /// Whether to reject a new entry because the disk is full. Followers, and leaders that are
     /// transferring leadership, redirect to the leader instead.
     pub(super) fn rejects_for_disk_full(&self) -> bool {

@@ -14,15 +14,19 @@ use raft_replica::driver::{
 };
 use raft_replica::{
     Consistency, Disk, KvStore, LEVEL_MAX, Opened, Options, Outcome, Owner, Refused, RequestKind,
-    Wal,
+    SessionHeader, Wal,
 };
 
 use crate::machine::options;
 use crate::mem_disk::MemDisk;
 use crate::support::{root, segment};
 
-/// A process with unlimited memory and patient clients.
-struct Unlimited;
+/// A process with unlimited memory.
+#[derive(Default)]
+struct Unlimited {
+    /// The request whose client has stopped waiting.
+    cancelled: Option<Token>,
+}
 
 impl Environment<KvStore> for Unlimited {
     fn wall_ms(&self) -> u64 {
@@ -33,7 +37,11 @@ impl Environment<KvStore> for Unlimited {
         0
     }
 
-    fn is_cancelled(&self, _token: Token) -> bool {
+    fn is_cancelled(&self, token: Token) -> bool {
+        self.cancelled == Some(token)
+    }
+
+    fn has_local_watchers(&self) -> bool {
         false
     }
 
@@ -53,6 +61,7 @@ impl Environment<KvStore> for Unlimited {
 /// Node 1, and the effects of its turns so far.
 struct Node {
     driver: Driver<KvStore>,
+    env: Unlimited,
     wal: Wal,
     now: Instant,
     last_token: u64,
@@ -72,6 +81,7 @@ impl Node {
             raft_replica::open(&disk, root(), options, KvStore::default, now).unwrap();
         Self {
             driver: Driver::new(replica, Limits::default()),
+            env: Unlimited::default(),
             wal,
             now,
             last_token: 0,
@@ -102,17 +112,17 @@ impl Node {
     }
 
     fn run(&mut self) {
-        self.driver.wake(self.now, &Unlimited);
+        self.driver.wake(self.now, &self.env);
         loop {
-            self.driver.step(self.now, &Unlimited);
-            let Effects { submitted, rejected, turn, .. } = self.driver.take(self.now, &Unlimited);
+            self.driver.step(self.now, &self.env);
+            let Effects { submitted, rejected, turn, .. } = self.driver.take(self.now, &self.env);
             self.submitted.extend(submitted);
             self.results.extend(rejected.into_iter().map(|(token, reason)| (token, Err(reason))));
             self.results
                 .extend(turn.answers.into_iter().map(|answer| (answer.token, Ok(answer.outcome))));
             self.sent.extend(turn.send);
             self.unsynced.extend(turn.persist);
-            if !self.driver.resume(self.now, &Unlimited) {
+            if !self.driver.resume(self.now, &self.env) {
                 return;
             }
         }
@@ -149,7 +159,7 @@ impl Node {
         self.last_token += 1;
         let token = Token(self.last_token);
         let request = ClientRequest { token, operation, arrived_at: self.now, stream: None };
-        self.driver.request(self.now, request, &Unlimited);
+        self.driver.request(self.now, request, &self.env);
         self.run();
         token
     }
@@ -163,7 +173,7 @@ impl Node {
             term: Term(term),
             body,
         };
-        self.driver.wake(self.now, &Unlimited);
+        self.driver.wake(self.now, &self.env);
         self.driver.receive(self.now, message);
         self.run();
     }
@@ -306,4 +316,53 @@ fn a_shutdown_waits_for_a_slow_repair() {
     assert!(!node.driver.is_stopped(node.now));
     node.sleep(Duration::from_secs(1));
     assert!(node.driver.is_stopped(node.now));
+}
+
+fn await_write(session: u64, client: &Owner) -> Operation {
+    let session = SessionHeader { id: session, sequence: 1, first_outstanding: 1 };
+    Operation::AwaitWrite { session, client: client.clone() }
+}
+
+#[test]
+fn only_the_owner_of_a_session_gets_a_forwarded_result() {
+    let mut node = Node::new_leader(&MemDisk::new());
+    let mut commit = |operation| {
+        let token = node.request(operation);
+        while !node.unsynced.is_empty() {
+            node.sync();
+        }
+        (token, node.results.clone())
+    };
+    let [owner, intruder] = ["owner", "intruder"].map(|name| Owner::named(name.into()));
+    commit(put());
+    commit(Operation::Upgrade { level: LEVEL_MAX });
+    let (opened, results) = commit(Operation::write(RequestKind::OpenSession, owner.clone()));
+    let Ok(Outcome::SessionOpened { session: id, .. }) = results[&opened] else { panic!() };
+    let write = |client: &Owner| {
+        let session = Some(SessionHeader { id, sequence: 1, first_outstanding: 1 });
+        let command = raft_kv::Command::Delete { key: "key".into() }.encode();
+        Operation::write(RequestKind::Command { session, command }, client.clone())
+    };
+    let (owners_request, _) = commit(await_write(id, &owner));
+    let (intruders_request, _) = commit(await_write(id, &intruder));
+
+    let (rejected, results) = commit(write(&intruder));
+    assert_eq!(results[&rejected], Ok(Outcome::Refused(Refused::SessionUnknown)));
+    assert!(!results.contains_key(&owners_request));
+    let (applied, results) = commit(write(&owner));
+    assert!(matches!(results[&applied], Ok(Outcome::Applied { duplicate: false, .. })));
+    assert_eq!(results[&owners_request], results[&applied]);
+    assert!(!results.contains_key(&intruders_request));
+}
+
+/// The leader may have rejected the write, so that it never arrives.
+#[test]
+fn a_forwarded_write_is_awaited_until_it_is_cancelled() {
+    let mut node = Node::new_leader(&MemDisk::new());
+    node.sync();
+    let [cancelled, other] = [1, 2].map(|id| node.request(await_write(id, &Owner::ANONYMOUS)));
+    node.env.cancelled = Some(cancelled);
+    node.sleep(Duration::from_millis(200));
+    assert_eq!(node.results[&cancelled], Ok(Outcome::Refused(Refused::OutcomeUnknown)));
+    assert!(!node.results.contains_key(&other));
 }

@@ -26,6 +26,10 @@ impl<S: StateMachine> Environment<S> for Outputs<S> {
         self.identity.peer_has_watchers(peer)
     }
 
+    fn has_local_watchers(&self) -> bool {
+        self.identity.has_watchers()
+    }
+
     fn snapshot_progress(&self) -> (u64, Option<u64>) {
         self.snapshot_worker.progress()
     }

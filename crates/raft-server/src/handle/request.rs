@@ -156,6 +156,7 @@ impl RequestError {
             Operation::Query { .. }
             | Operation::Inspect(_)
             | Operation::LearnCommit { .. }
+            | Operation::AwaitWrite { .. }
             | Operation::BackUp(_) => Self::Stopping,
         }
     }

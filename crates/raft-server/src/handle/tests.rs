@@ -13,6 +13,7 @@ fn handle() -> (Handle, LoopChannels) {
         is_member: true,
         is_joining: false,
         has_lost_data: false,
+        may_commit: false,
         members_as_of: Index(1),
     };
     Handle::new(view, 1 << 20, Arc::default())

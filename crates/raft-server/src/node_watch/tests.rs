@@ -18,6 +18,7 @@ fn leader() -> (Handle, LoopChannels) {
         is_member: true,
         is_joining: false,
         has_lost_data: false,
+        may_commit: false,
         removed: false,
         members_as_of: Index(1),
     };

@@ -80,7 +80,8 @@ enum Task {
 #[derive(Debug, Default)]
 pub(super) struct ServedRequest {
     pub(super) index: Index,
-    /// The term of the leader that acknowledged a forwarded write.
+    /// The term of the leader that acknowledged a forwarded write. `None` if this node has applied
+    /// the write.
     pub(super) leader_term: Option<Term>,
     pub(super) result: Bytes,
     /// Whether an earlier attempt had already applied the write.

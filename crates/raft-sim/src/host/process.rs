@@ -77,6 +77,7 @@ pub(super) struct Facts {
     process_memory: u64,
     cancelled: BTreeSet<Token>,
     workload: Workload,
+    has_local_watchers: bool,
     snapshot_progress: (u64, Option<u64>),
     snapshot_bytes_written: Option<u64>,
 }
@@ -96,6 +97,10 @@ impl Environment<SimStore> for Facts {
 
     fn has_watchers(&self, peer: NodeId) -> bool {
         self.workload.reports_watchers(peer)
+    }
+
+    fn has_local_watchers(&self) -> bool {
+        self.has_local_watchers
     }
 
     fn snapshot_progress(&self) -> (u64, Option<u64>) {
@@ -170,6 +175,7 @@ impl Process {
             snapshot_bytes_written: is_building.then_some(self.memory.snapshot_bytes),
             cancelled: self.cancelled.clone(),
             workload: scenario.workload,
+            has_local_watchers: scenario.subscribers.contains(&self.replica().node().id().0),
             snapshot_progress: (finished, self.snapshot_jobs.front().map(|_| finished + 1)),
         }
     }
@@ -185,7 +191,7 @@ impl Process {
                     self.driver.request(now, request, facts);
                 }
                 Input::Partial(from) => self.driver.receive_partial(now, from),
-                Input::Extension(extension) => self.driver.receive_extension(extension),
+                Input::Extension(extension) => self.driver.receive_extension(now, extension),
                 Input::Corrupt(corruption) => self.driver.on_corruption(now, corruption),
                 Input::CorruptEntries(last) => self.driver.set_corrupt_entries(last),
                 Input::Stop => self.driver.stop(now),

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use raft_core::{Index, Membership, NodeId};
+use raft_core::{Index, Membership, NodeId, RoleName};
 
 use super::ledger::has_quorum;
 use super::{Invariant, Ledger, Life, View};
@@ -36,8 +36,12 @@ impl Invariant for CommitOnQuorum {
             let is_on_quorum = |membership: &Membership| {
                 has_quorum(membership, |id| ledger.has_persisted(membership, id, entry))
             };
-            let is_durable =
-                before.is_some_and(|(_, before)| is_on_quorum(before)) || is_on_quorum(active);
+            // A follower may have received a later membership since the leader's delegation.
+            let is_delegated = view.node().role() != RoleName::Leader
+                && is_on_quorum(view.node().membership_at(entry.index));
+            let is_durable = is_delegated
+                || before.is_some_and(|(_, before)| is_on_quorum(before))
+                || is_on_quorum(active);
             if !is_durable {
                 let disks = ledger.disks.iter();
                 let holders: Vec<_> =

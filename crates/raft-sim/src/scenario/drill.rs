@@ -25,6 +25,8 @@ pub(crate) enum Drill {
     LostWrites,
     Pacing,
     MemoryPressure,
+    OneRoundTrip,
+    StalledSubscriber,
 }
 
 impl Drill {
@@ -47,6 +49,8 @@ impl Drill {
         Self::LostWrites,
         Self::Pacing,
         Self::MemoryPressure,
+        Self::OneRoundTrip,
+        Self::StalledSubscriber,
     ];
 
     /// The drill for a seed. Consecutive seeds cycle through all drills.
@@ -61,7 +65,7 @@ impl Drill {
         let nodes = rng.pick(&[3, 5]);
         let mut scenario = Scenario { seed, nodes, hints_permille: 1_000, ..Scenario::plain() };
         match self {
-            Self::LeaderExit => scenario.nodes = 3,
+            Self::LeaderExit | Self::OneRoundTrip | Self::StalledSubscriber => scenario.nodes = 3,
             Self::Isolation => scenario.driver_limits.parked_bytes = 4 << 10,
             Self::Announcements => scenario.workload.watchers = 1,
             Self::LargeWrites => scenario.buffer_bytes = 16 << 10,

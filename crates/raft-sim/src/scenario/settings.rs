@@ -92,6 +92,7 @@ impl Scenario {
             ("buffer_bytes", &mut self.buffer_bytes),
             ("unpaced_bytes", &mut self.driver_limits.unpaced_bytes),
             ("memory_peaks", &mut self.has_memory_peaks),
+            ("subscribers", &mut self.subscribers),
             ("heartbeat", &mut core.heartbeat),
             ("election_timeout", &mut core.election_timeout),
             ("election_jitter", &mut core.election_jitter),

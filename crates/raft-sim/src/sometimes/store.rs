@@ -1,7 +1,7 @@
-//! Coverage marks for runs with revisions, for log eviction and for repairs.
+//! Coverage marks for runs with revisions, and for later additions to the protocol.
 
 sometimes! {
-    /// A store, log eviction or repair event. The public [`super::Mark`] cannot gain variants.
+    /// A store or protocol event. The public [`super::Mark`] cannot gain variants.
     pub(crate) enum StoreMark;
 
     /// A non-empty store was upgraded to state machine version 2.
@@ -10,6 +10,8 @@ sometimes! {
     HistoryDropped = "turns in which a node dropped history",
     /// A peer waited for a new snapshot, because the leader had evicted its next entry.
     EvictedEntryNeeded = "turns in which a peer needed an evicted entry",
+    /// A follower committed an entry before its leader did.
+    CommittedByFollower = "turns in which a follower committed first",
     /// A running node replaced its corrupt files.
     Repaired = "completed repairs of corrupt files",
     /// A snapshot omitted uncompacted history.

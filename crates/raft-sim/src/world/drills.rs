@@ -6,6 +6,7 @@
 
 mod backpressure;
 mod bulk_data;
+mod distance;
 mod leadership;
 mod memory;
 mod pauses;
@@ -58,6 +59,8 @@ fn script(drill: Drill) -> (&'static str, Script) {
         Drill::Isolation => ("an isolated node turns clients away", leadership::isolation),
         Drill::Shutdown => ("a graceful shutdown loses no request", leadership::shutdown),
         Drill::Announcements => ("followers learn of commits", leadership::announcements),
+        Drill::OneRoundTrip => ("every member needs one round trip", distance::one_round_trip),
+        Drill::StalledSubscriber => ("reads avoid a stalled disk", distance::stalled_subscriber),
         Drill::FullMemory => ("writes wait for memory", memory::full_memory),
         Drill::Pacing => ("writes keep pace with a snapshot", memory::pacing),
         Drill::MemoryPressure => ("memory pressure ends", memory::pressure),

@@ -16,7 +16,7 @@ use super::{Requester, World};
 use crate::agenda::{Arrival, Event};
 use crate::client::Ask;
 use crate::host::{End, Host};
-use crate::invariants::Violation;
+use crate::invariants::{Violation, has_quorum};
 use crate::machine::SimStore;
 use crate::scenario::conditions::SNAPSHOT_ENTRIES;
 
@@ -48,9 +48,13 @@ const WRITE: Bound = Bound { round_trips: 1, syncs: 2, ..IMMEDIATE };
 
 const READ_AT_LEADER: Bound = Bound { round_trips: 1, ..IMMEDIATE };
 
-/// A follower sends ReadIndex to the leader, and must then learn that its copy of the last write is
-/// committed.
+/// A follower sends ReadIndex to the leader, which starts a heartbeat round. The follower must then
+/// learn that its copy of the last write is committed.
 const READ_AT_FOLLOWER: Bound = Bound { round_trips: 2, syncs: 2, heartbeats: 1, ..IMMEDIATE };
+
+/// If the leader and a follower form a quorum, a read on either needs one round trip. It may wait
+/// until the followers have persisted the delegated entries.
+const READ_IN_PAIR: Bound = Bound { round_trips: 1, syncs: 2, ..IMMEDIATE };
 
 /// Elections are randomised, and several may end without a winner.
 const ELECTION: Bound = Bound { round_trips: 40, syncs: 60, election_timeouts: 60, ..IMMEDIATE };
@@ -186,7 +190,7 @@ impl World {
             }
             for &at in members {
                 let token = self.probe(at, read(), delay_us);
-                let bound = if at == leader { READ_AT_LEADER } else { READ_AT_FOLLOWER };
+                let bound = self.read_bound(leader, at);
                 probes.push(Probe { token, at, kind: "read", sent_us, bound });
             }
         }
@@ -210,6 +214,18 @@ impl World {
         // Gives the leader time to write its last snapshot.
         self.run_until(self.env.now_us + 2 * self.duration_us(WRITE), |_| false)?;
         if self.leadership() == leadership { Ok(()) } else { Err(self.needless_election()) }
+    }
+
+    fn read_bound(&self, leader: NodeId, at: NodeId) -> Bound {
+        let membership = self.env.witness.ledger.membership();
+        let is_pair = |peer| has_quorum(membership, |id| id == leader || id == peer);
+        let may_delegate = self.env.scenario.subscribers.iter().any(|&id| is_pair(NodeId(id)));
+        match (at == leader, may_delegate) {
+            (true, false) => READ_AT_LEADER,
+            (true, true) => READ_IN_PAIR,
+            (false, _) if is_pair(at) => READ_IN_PAIR,
+            (false, _) => READ_AT_FOLLOWER,
+        }
     }
 
     pub(super) fn needless_election(&self) -> Violation {

@@ -9,18 +9,18 @@ use futures_util::FutureExt as _;
 use raft_api::pb;
 use raft_api::reason::{ProposeAnswer, Reason};
 use raft_core::{Index, NodeId, Term};
-use raft_replica::Owner;
+use raft_replica::{Outcome, Owner, SessionHeader};
 use raft_rpc::Loss;
 use raft_rpc::client::Broken;
 use tonic::Status;
 
 use super::{Attempt, ForwardError, Forwarder, ServedRequest, Task};
 use crate::service::leader_channel::LeaderConnection;
-use crate::service::owners::ForwardedRequest;
+use crate::service::owners::{ForwardedRequest, INTERNAL_OWNER};
 
 impl Forwarder {
-    /// Sends a write to the leader, and returns its response. If the leader changes in the
-    /// meantime, the write must be resent to the new one.
+    /// Sends a write to the leader, and returns its response, or this node's own result if that
+    /// comes first. If the leader changes in the meantime, the write must be resent to the new one.
     pub(super) async fn forward(
         &self,
         leader: NodeId,
@@ -51,8 +51,10 @@ impl Forwarder {
             connection.map_err(|message| self.failure(pb::Refusal::NotLeader, message))?;
 
         let delay_max = attempt.start_sending().ok_or_else(|| self.not_sent_error())?;
+        let applied_here = self.await_local_result(task);
         let response = tokio::select! {
             biased;
+            Some(served) = applied_here => return Ok(served),
             response = self.send_to_leader(&connection, task, client, delay_max) => response,
             true = leader_changed => return Err(leader_change_error(pb::Refusal::OutcomeUnknown)),
         };
@@ -76,6 +78,28 @@ impl Forwarder {
                 Err(self.failure(refusal, format!("{leader}: {}", status.message())))
             }
         }
+    }
+
+    /// Resolves when this node has applied the write. Returns `None` if only the leader's response
+    /// can tell the result, or if the event loop is overloaded or stopping.
+    async fn await_local_result(&self, task: &Task) -> Option<ServedRequest> {
+        let handle = &self.context.handle;
+        let Task::Write { session, client, .. } = task else { return None };
+        if !handle.view().may_commit {
+            return None;
+        }
+        let pb::Session { id, sequence, first_outstanding } = *session;
+        let session = SessionHeader { id, sequence, first_outstanding };
+        let applied = handle.await_write(session, client.clone());
+        if *client == INTERNAL_OWNER {
+            return self.convert_result(Ok(applied.await.ok()?)).ok();
+        }
+        // A client with its own session is told whether its write was a duplicate. This node may
+        // only now apply an earlier attempt that has already been acknowledged.
+        let (applied, earlier) = tokio::join!(applied, handle.catch_up());
+        let served = self.convert_result(Ok(applied.ok()?)).ok()?;
+        let is_new = matches!(earlier, Ok(Outcome::Read { applied, .. }) if applied < served.index);
+        (is_new || served.duplicate).then_some(served)
     }
 
     /// Sends a write to the leader.

@@ -1,0 +1,77 @@
+//! Decides when a leader delegates commits to a follower.
+//!
+//! A delegation costs a message, and makes later reads wait for its entries. A follower therefore
+//! subscribes only while its clients are waiting for commits, and while its disk is healthy. It
+//! renews the subscription periodically, so a restart or a lost message needs no handling.
+
+use std::collections::BTreeMap;
+
+use raft_core::{Extension, ExtensionBody, Index, Instant, InternalInput, NodeId, Term};
+
+use super::{Driver, Environment};
+use crate::StateMachine;
+
+/// The subscriptions to this node, and its own.
+#[derive(Debug, Default)]
+pub(super) struct Subscriptions {
+    /// Empty unless this node is the leader.
+    subscribers: BTreeMap<NodeId, Subscriber>,
+    /// The term and the time of this node's last renewal.
+    renewed: Option<(Term, Instant)>,
+}
+
+#[derive(Debug, Default)]
+struct Subscriber {
+    expires_at: Instant,
+    /// The leader's durable index at the last delegation.
+    delegated: Index,
+}
+
+impl<S: StateMachine> Driver<S> {
+    /// Starts or renews a follower's subscription, for an election timeout.
+    pub(super) fn on_subscribe(&mut self, now: Instant, extension: &Extension) {
+        let node = self.replica.node();
+        if node.accepts_extension(extension) {
+            let subscriber = self.subscriptions.subscribers.entry(extension.from).or_default();
+            subscriber.expires_at = now.after(node.config().election_timeout);
+        }
+    }
+
+    /// On a leader, delegates the entries that have become durable to the subscribers.
+    pub(super) fn delegate_commits(&mut self, now: Instant) {
+        let subscribers = &mut self.subscriptions.subscribers;
+        if subscribers.is_empty() {
+            return;
+        }
+        let is_leader = self.replica.is_leader();
+        subscribers.retain(|_, subscriber| is_leader && now < subscriber.expires_at);
+        let durable = self.replica.node().durable_index();
+        for (&id, subscriber) in subscribers {
+            if subscriber.delegated < durable {
+                subscriber.delegated = durable;
+                self.replica.step_internal(InternalInput::Delegate(id));
+            }
+        }
+    }
+
+    /// On a follower, returns the renewal of its subscription if that is due.
+    pub(super) fn renew_subscription(
+        &mut self,
+        now: Instant,
+        env: &impl Environment<S>,
+    ) -> Option<Extension> {
+        let node = self.replica.node();
+        let leader = node.leader().filter(|&leader| leader != node.id())?;
+        let is_current = |(term, at): (Term, Instant)| {
+            term == node.term() && now.since(at) < node.config().election_timeout / 2
+        };
+        let is_due = (self.replica.has_forwarded_writes() || env.has_local_watchers())
+            && !self.subscriptions.renewed.is_some_and(is_current)
+            && node.forms_quorum_with(leader)
+            && self.replica.has_healthy_disk();
+        is_due.then(|| {
+            self.subscriptions.renewed = Some((node.term(), now));
+            node.extension(leader, ExtensionBody::Subscribe)
+        })
+    }
+}
