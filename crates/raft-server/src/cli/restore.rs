@@ -71,8 +71,9 @@ pub(super) struct Restore {
     #[arg(short = 'f', long, value_name = "FILE", requires = "id")]
     config: Option<PathBuf>,
 
-    /// Drop an etcd snapshot's users, passwords and roles, so that clients can connect without
-    /// credentials
+    /// Drop etcd's users, passwords and roles
+    ///
+    /// Clients can then connect without credentials.
     #[arg(long)]
     without_auth: bool,
 
