@@ -42,6 +42,7 @@
   found_by:
     - simulation
     - script delegation/leader_delegates_only_to_a_quorum
+    - explore --with-leader --nodes 4 --terms 1 --timeouts 0 --crashes 0 --delegations 1
   places:
     - file: crates/raft-core/src/delegation.rs
       find: is_config_committed && self.forms_quorum_with(peer)
@@ -75,7 +76,7 @@
   found_by:
     - simulation
     - script delegation/leader_read_waits_for_delegated_entries
-    - explore --terms 1 --timeouts 1 --hints 0 --crashes 0 --reads 1 --delegations 1
+    - explore --with-leader --terms 1 --timeouts 0 --crashes 0 --reads 1 --delegations 1
   places:
     - file: crates/raft-core/src/role.rs
       find: self.term_start_index.max(self.delegated)
@@ -85,7 +86,7 @@
   found_by:
     - simulation
     - script delegation/follower_read_waits_for_delegated_entries
-    - explore --terms 1 --timeouts 1 --hints 0 --crashes 0 --reads 1 --delegations 1
+    - explore --with-leader --terms 1 --timeouts 0 --crashes 0 --reads 1 --delegations 1
   places:
     - file: crates/raft-core/src/read.rs
       find: if leader.delegated <= self.commit {

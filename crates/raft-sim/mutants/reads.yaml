@@ -120,6 +120,7 @@
 - name: a ReadIndex request confirms the reads of other nodes
   found_by:
     - script read/request_confirms_only_its_own_reads
+    - explore --with-leader --timeouts 1 --entries 0 --crashes 0 --reads 2
   places:
     - file: crates/raft-core/src/read.rs
       find: 'self.send(from, Body::ReadIndexReply { id, index: self.commit });'

@@ -153,6 +153,9 @@ pub struct Bounds {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Scope {
     pub bounds: Bounds,
+    /// Whether to start from an idle cluster in which n1 leads term 1, and to report each write to
+    /// its node as soon as it is durable. This omits behaviours, but leaves room for more steps.
+    pub starts_with_leader: bool,
     /// The number of times that a leader delegates a commit.
     pub delegations: u8,
     /// The number of leadership transfers.
@@ -163,7 +166,7 @@ pub struct Scope {
 
 impl From<Bounds> for Scope {
     fn from(bounds: Bounds) -> Self {
-        Self { bounds, delegations: 0, transfers: 0, demotions: 0 }
+        Self { bounds, starts_with_leader: false, delegations: 0, transfers: 0, demotions: 0 }
     }
 }
 
@@ -178,7 +181,7 @@ impl Deref for Scope {
 impl Scope {
     /// Whether a follower can act without waiting for its disk, or act on its durable index.
     fn has_active_followers(&self) -> bool {
-        self.heartbeats > 0 || self.reads > 0 || *self != Self::from(self.bounds)
+        [self.heartbeats, self.reads, self.delegations, self.transfers, self.demotions] != [0; 5]
     }
 }
 

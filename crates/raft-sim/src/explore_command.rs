@@ -33,6 +33,10 @@ pub(crate) struct Explore {
     /// Highest term in which a node may start an election.
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u64).range(1..=9))]
     terms: u64,
+    /// Start from an idle cluster in which n1 leads term 1, and report durable writes immediately.
+    /// This leaves room for more of the other steps.
+    #[arg(long)]
+    with_leader: bool,
     /// Number of commands that clients propose. Each term adds one more entry.
     #[arg(long, default_value_t = 1)]
     entries: u8,
@@ -137,7 +141,7 @@ impl Explore {
             states: self.states,
         };
         let Self { delegations, transfers, demotions, .. } = *self;
-        Scope { bounds, delegations, transfers, demotions }
+        Scope { bounds, starts_with_leader: self.with_leader, delegations, transfers, demotions }
     }
 
     fn print(&self, report: &Exploration, out: &mut impl io::Write) -> io::Result<u8> {

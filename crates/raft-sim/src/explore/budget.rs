@@ -23,7 +23,7 @@ pub(super) struct RemainingSteps {
 
 impl RemainingSteps {
     pub(super) fn new(scope: &Scope) -> Self {
-        let Scope { bounds, delegations, transfers, demotions } = *scope;
+        let Scope { bounds, delegations, transfers, demotions, .. } = *scope;
         let Bounds { timeouts, hints, entries, crashes, heartbeats, reads, .. } = bounds;
         Self {
             timeouts,

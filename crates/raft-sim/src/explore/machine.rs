@@ -11,6 +11,7 @@ use raft_core::{
 };
 
 use super::broken_rule::BrokenRule;
+use super::dead_messages::node_index;
 use super::fingerprint::Times;
 use super::{Reduction, Scope};
 
@@ -126,7 +127,7 @@ pub(super) struct StepEffects {
 
 impl Machine {
     /// A node that knows the incarnations of the other nodes, and nothing else.
-    pub(super) fn new(id: NodeId, bounds: &Scope) -> Self {
+    fn new(id: NodeId, bounds: &Scope) -> Self {
         let others = bounds.ids().filter(|&other| other != id);
         let member_id = |node| MemberId { node, since: LogId::ZERO };
         let peers = others.map(|other| (member_id(other), INCARNATION)).collect();
@@ -135,6 +136,35 @@ impl Machine {
         let node = start(config(id, 0, bounds), bounds, now, &disk);
         let read_requests = BTreeSet::new();
         Self { id, now, starts: 0, hears: None, claims: Index(0), read_requests, node, disk }
+    }
+
+    /// The nodes of the initial state.
+    pub(super) fn cluster(bounds: &Scope) -> Vec<Self> {
+        let mut machines: Vec<_> = bounds.ids().map(|id| Self::new(id, bounds)).collect();
+        if bounds.starts_with_leader {
+            // The heartbeat tells the followers that the leader's first entry is committed.
+            for node_event in [NodeEvent::Timeout, NodeEvent::Heartbeat] {
+                Self::run_until_idle(&mut machines, node_event, bounds);
+            }
+        }
+        machines
+    }
+
+    /// Processes an event on the first node, and then all messages and writes that follow from it.
+    fn run_until_idle(machines: &mut [Self], first: NodeEvent, bounds: &Scope) {
+        let mut events = VecDeque::from([(0, first)]);
+        while let Some((at, node_event)) = events.pop_front() {
+            let machine = &mut machines[at];
+            let sent = machine.handle_event(node_event, false, bounds).sent;
+            for SentMessage { message, .. } in sent {
+                events.push_back((node_index(message.to), NodeEvent::Deliver(Box::new(message))));
+            }
+            if !machine.disk.writing.is_empty() {
+                events.push_front((at, NodeEvent::Sync));
+            } else if !machine.disk.synced.is_empty() {
+                events.push_front((at, NodeEvent::Persisted));
+            }
+        }
     }
 
     /// The node's ID.
@@ -324,12 +354,14 @@ impl Machine {
         }
     }
 
-    /// Whether the timing of durability notifications is irrelevant: see [`super`].
+    /// Whether the timing of durability notifications is irrelevant (see [`super`]), or out of
+    /// scope.
     fn is_notified_eagerly(&self, bounds: &Scope) -> bool {
-        bounds.reduction != Reduction::Nothing
+        let is_irrelevant = bounds.reduction != Reduction::Nothing
             && !bounds.has_active_followers()
             && bounds.nodes > 1
-            && !self.is_leader()
+            && !self.is_leader();
+        is_irrelevant || bounds.starts_with_leader
     }
 }
 

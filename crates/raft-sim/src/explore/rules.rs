@@ -262,9 +262,6 @@ impl History {
         view: &NodeView,
         outcome: &StepOutcome,
     ) -> Result<(), Violation> {
-        if view.is_leader() {
-            self.leaders.entry(view.term).or_insert(view.id);
-        }
         for &(token, index) in &outcome.reads {
             if let Some(commit_at_start) = self.reads.remove(&token)
                 && index < commit_at_start
@@ -279,6 +276,15 @@ impl History {
         for token in &outcome.refused {
             self.reads.remove(token);
         }
+        self.record_view(view);
+        Ok(())
+    }
+
+    /// Records a node's leadership, and the entries that it knows to be committed.
+    pub(super) fn record_view(&mut self, view: &NodeView) {
+        if view.is_leader() {
+            self.leaders.entry(view.term).or_insert(view.id);
+        }
         for known in self.committed.iter_mut().take(position(view.commit)) {
             known.in_term = known.in_term.min(view.term);
         }
@@ -287,7 +293,6 @@ impl History {
             let voters = view.voters[index].clone();
             self.committed.push(CommittedEntry { term, check, in_term: view.term, voters });
         }
-        Ok(())
     }
 
     /// Checks the cluster-wide invariants.

@@ -130,12 +130,14 @@ impl Search {
     /// The initial state.
     pub(super) fn first(&mut self) -> ClusterState {
         let mut machines = [0; NODES_MAX];
-        for (slot, id) in machines.iter_mut().zip(self.bounds.ids()) {
-            *slot = self.tables.add_machine(Machine::new(id, &self.bounds));
+        let mut history = History::default();
+        for (slot, machine) in machines.iter_mut().zip(Machine::cluster(&self.bounds)) {
+            *slot = self.tables.add_machine(machine);
+            history.record_view(self.view(*slot));
         }
         ClusterState {
             machines,
-            history: self.tables.add_history(History::default()),
+            history: self.tables.add_history(history),
             remaining: RemainingSteps::new(&self.bounds),
             network: 0,
         }

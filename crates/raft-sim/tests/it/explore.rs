@@ -1,7 +1,7 @@
 //! The explorer finds no violation in any interleaving, within bounds small enough for a debug
 //! build. Its reductions do not change the result, and it finds injected bugs.
 
-use raft_sim::explore::{Bounds, BrokenRule, Exploration, Reduction, audit, explore};
+use raft_sim::explore::{Bounds, BrokenRule, Exploration, Reduction, Scope, audit, explore};
 
 const SMALL: Bounds = Bounds {
     nodes: 3,
@@ -20,7 +20,8 @@ const SMALL: Bounds = Bounds {
 };
 
 /// Explores everything within the bounds, and expects no violation.
-fn explore_all(bounds: Bounds) -> Exploration {
+fn explore_all(bounds: impl Into<Scope>) -> Exploration {
+    let bounds = bounds.into();
     let report = explore(bounds, |_| ());
     if let Some((violation, counterexample)) = &report.violation {
         panic!("{bounds:?} violates {violation}\n{}", counterexample.join("\n"));
@@ -62,6 +63,32 @@ fn a_follower_that_has_waited_for_a_timeout_and_does_not_campaign() {
 fn a_read_and_a_heartbeat() {
     explore_all(Bounds { nodes: 2, heartbeats: 2, ..SMALL });
     explore_all(Bounds { nodes: 2, reads: 1, entries: 1, ..SMALL });
+}
+
+/// A leader delegates a write, and a client reads on any node.
+const DELEGATION: Scope = Scope {
+    bounds: Bounds { timeouts: 0, entries: 1, reads: 1, ..SMALL },
+    starts_with_leader: true,
+    delegations: 1,
+    transfers: 0,
+    demotions: 0,
+};
+
+#[test]
+fn a_read_on_any_node_and_a_delegated_write() {
+    let reduced = explore_all(DELEGATION);
+    let without = explore_all(Scope { delegations: 0, ..DELEGATION });
+    assert!(without.views < reduced.views, "a follower commits first: {reduced:?}");
+    assert!(0 < audit(DELEGATION).unwrap());
+}
+
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn a_delegated_write_and_a_crash_a_transfer_or_a_demotion() {
+    let bounds = DELEGATION.bounds;
+    explore_all(Scope { bounds: Bounds { crashes: 1, ..bounds }, ..DELEGATION });
+    explore_all(Scope { bounds: Bounds { terms: 2, ..bounds }, transfers: 1, ..DELEGATION });
+    explore_all(Scope { bounds: Bounds { nodes: 2, ..bounds }, demotions: 1, ..DELEGATION });
 }
 
 #[test]
