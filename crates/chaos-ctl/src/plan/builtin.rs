@@ -9,7 +9,7 @@ macro_rules! builtins {
 }
 
 /// The name and YAML source of each scenario, in listing order.
-pub(crate) const BUILTINS: [(&str, &str); 40] = builtins![
+pub(crate) const BUILTINS: [(&str, &str); 41] = builtins![
     "failure-modes",
     "kill-leader",
     "kill-random",
@@ -26,6 +26,7 @@ pub(crate) const BUILTINS: [(&str, &str); 40] = builtins![
     "one-way-leader",
     "flaky-link",
     "distant-nodes",
+    "distant-faults",
     "gray-leader",
     "paused-disks",
     "power-loss",
