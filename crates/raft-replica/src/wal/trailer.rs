@@ -84,7 +84,7 @@ pub(super) fn len_with_trailer(end: u64) -> u64 {
 impl Wal {
     /// Whether corruption in the last write would look like a torn write.
     pub fn needs_trailer(&self) -> bool {
-        self.active.needs_trailer && !self.is_corrupt(&self.active.segment_info)
+        self.active.needs_trailer
     }
 
     /// Records that the last write is durable, if that is needed. Call this after the WAL has been
