@@ -297,6 +297,7 @@ impl Host {
         env.witness.on_start(&view, report)?;
         env.witness.on_turn(&view)?;
         self.disk_incarnation = Some(report.incarnation);
+        self.disk.forget_deleted_active_segment();
         self.is_wal_settled = false;
         self.process = Some(Process::new(opened, &env.scenario, self.life));
         self.wake_at = None;

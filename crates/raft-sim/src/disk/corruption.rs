@@ -215,6 +215,14 @@ impl SimDisk {
             && !state.files().iter().any(is_newer)
     }
 
+    /// Makes the deletion of the newest segment final, because a node has started without it. It
+    /// held no acknowledged write, and restoring it would fork the log.
+    pub(crate) fn forget_deleted_active_segment(&self) {
+        if self.is_active_segment_deleted() {
+            self.state().corrupt_file = None;
+        }
+    }
+
     /// Undoes the corruption.
     pub(crate) fn restore(&self) {
         self.state().restore();

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use raft_core::{Incarnation, Index, Node, NodeId};
+use raft_core::{Incarnation, Index, Node, NodeId, Term};
 use raft_replica::OpenReport;
 
 use super::ledger::checksum;
@@ -29,11 +29,13 @@ impl Invariant for Durability {
         view: &View<'_>,
         report: &OpenReport,
     ) -> Result<(), String> {
-        let known = *self.incarnations.entry(view.id).or_insert(report.incarnation);
-        if known != report.incarnation {
+        let disk = ledger.disk(view.id);
+        let known = self.incarnations.insert(view.id, report.incarnation);
+        // A directory without any data is as good as new.
+        let is_empty = disk.term == Term(0) && disk.peers.is_empty();
+        if !is_empty && known.is_some_and(|known| known != report.incarnation) {
             return Err(format!("{} restarted with a different incarnation", view.id));
         }
-        let disk = ledger.disk(view.id);
         let if_completed = disk.perhaps.take();
         match (describe_difference(disk, view.node()), if_completed) {
             (None, _) => Ok(()),
