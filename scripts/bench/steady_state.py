@@ -7,12 +7,15 @@ import base64
 import contextlib
 import http.client
 import math
+import os
 import re
 import signal
 import statistics
 import subprocess
+import threading
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -40,6 +43,8 @@ EXTENSION_MAX = 3
 # Compacting by time instead would make the faster system retain more history.
 SUSTAINED_WRITES_PER_COMPACTION = 50_000
 SAMPLE_INTERVAL_S = 0.5
+# The fsync probe is light enough not to slow the systems down, but sees every stall of the disk or the machine.
+PROBE_INTERVAL_S = 0.02
 
 # The position of the HTTP port among a node's ports.
 HTTP = 2
@@ -80,6 +85,7 @@ SUSTAINED_METRICS = {
     "p99_9_ms": "p99.9 latency, ms",
     "max_ms": "maximum latency, ms",
     "longest_pause_ms": "longest gap between writes, ms",
+    "longest_probe_ms": "longest fsync of an independent probe, ms",
     "memory_mib": "median memory of the largest member, MiB",
     "peak_memory_mib": "peak memory of the largest member, MiB",
     "disk_bytes_per_write": "disk bytes per write and member",
@@ -312,6 +318,31 @@ SUSTAINED_PARTS = ["sustained", "sustained-native"]
 PARTS = [*MEMBER_PARTS, *SUSTAINED_PARTS]
 
 
+@contextlib.contextmanager
+def fsync_probe(file: Path) -> Iterator[Future[float]]:
+    """Overwrites and syncs one block periodically. After the `with` block, the result is the longest delay, in milliseconds."""
+    stop = threading.Event()
+
+    def probe() -> float:
+        longest_s = 0.0
+        with file.open("wb", buffering=0) as block:
+            due = time.monotonic()
+            while not stop.is_set():
+                os.pwrite(block.fileno(), bytes(4 * KIB), 0)
+                os.fdatasync(block.fileno())
+                # A late wakeup counts too, because it shows a pause of the whole machine.
+                longest_s = max(longest_s, time.monotonic() - due)
+                due = time.monotonic() + PROBE_INTERVAL_S
+                stop.wait(PROBE_INTERVAL_S)
+        return longest_s * 1000
+
+    with ThreadPoolExecutor(1) as thread:
+        try:
+            yield thread.submit(probe)
+        finally:
+            stop.set()
+
+
 def sustain(cluster: Cluster, load: list[object], min_s: float, max_s: float) -> Metrics:
     """Writes continuously, and samples the memory. With etcd's flags, it also compacts the history, as Kubernetes does."""
     written_before = written_bytes(cluster)
@@ -325,7 +356,10 @@ def sustain(cluster: Cluster, load: list[object], min_s: float, max_s: float) ->
         return max(memory_mib(cluster, member) for member in cluster.servers)
 
     samples = []
-    with Cluster.start_bench(cluster, "--put", *load, "-z", f"{max_s:.3f}s", "-w", "0s", "--seed", 1) as bench:
+    with (
+        fsync_probe(cluster.place / "fsync-probe") as longest_probe_ms,
+        Cluster.start_bench(cluster, "--put", *load, "-z", f"{max_s:.3f}s", "-w", "0s", "--seed", 1) as bench,
+    ):
         # The extra interval covers the client's startup.
         earliest_stop = time.monotonic() + min_s + SAMPLE_INTERVAL_S
         while not has_finished(bench):
@@ -345,6 +379,7 @@ def sustain(cluster: Cluster, load: list[object], min_s: float, max_s: float) ->
         "per_s": result["ops_per_s"],
         **{f"{name}_ms": result["latency_us"][name] / 1000 for name in ("p99", "p99_9", "max")},
         "longest_pause_ms": result["writes"]["longest_gap_us"] / 1000,
+        "longest_probe_ms": longest_probe_ms.result(),
         "memory_mib": statistics.median(samples),
         "peak_memory_mib": max(samples),
         "snapshots": snapshots(),
