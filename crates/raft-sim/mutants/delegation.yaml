@@ -173,3 +173,11 @@
     - file: crates/raft-replica/src/replica/forwarded.rs
       find: '&& let Outcome::Applied { .. } = outcome'
       replace: ''
+
+- name: a follower acknowledges a permission change before its leader applies it
+  found_by:
+    - test raft-replica driver::only_the_leader_acknowledges_a_permission_change
+  places:
+    - file: crates/raft-replica/src/replica/forwarded.rs
+      find: '&& !S::changes_permissions(command)'
+      replace: ''

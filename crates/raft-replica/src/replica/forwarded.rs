@@ -2,7 +2,8 @@
 //! leader does, and can then respond without waiting for the leader's response.
 //!
 //! The session and the sequence number identify a write, so the result is the one that a retry
-//! would get. Only an applied write is reported here. Every rejection comes from the leader.
+//! would get. Only an applied write is reported here. Every rejection comes from the leader. So
+//! does the response to a permission change, which must be in force there once it is acknowledged.
 
 use std::collections::BTreeMap;
 
@@ -41,7 +42,8 @@ impl<S: StateMachine> Replica<S> {
         if self.has_forwarded_writes()
             && let Outcome::Applied { .. } = outcome
             && let Some(Envelope { content, .. }) = envelope
-            && let Content::Command { session: Some(header), .. } = content
+            && let Content::Command { session: Some(header), command, .. } = content
+            && !S::changes_permissions(command)
         {
             let key = |token| (header.id, header.sequence, Token(token));
             let sessions = &self.state.sessions;

@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use raft_core::{
     Body, Heartbeat, Incarnation, Index, Instant, LogId, Membership, Message, NodeId, Persist,
     Term, Token, VoteRequest,
 };
+use raft_kv::auth::{AuthChange, ChangeKind, Identity};
 use raft_replica::driver::{
     ClientRequest, Driver, Effects, Environment, Limits, MemoryLimits, Operation, Rejection,
     STALL_THRESHOLD,
@@ -162,6 +164,15 @@ impl Node {
         self.driver.request(self.now, request, &self.env);
         self.run();
         token
+    }
+
+    /// Sends a request to a single voter, and completes its writes.
+    fn commit(&mut self, operation: Operation) -> Result<Outcome, Rejection> {
+        let token = self.request(operation);
+        while !self.unsynced.is_empty() {
+            self.sync();
+        }
+        self.results[&token].clone()
     }
 
     fn receive(&mut self, from: u64, term: u64, body: Body) {
@@ -323,36 +334,47 @@ fn await_write(session: u64, client: &Owner) -> Operation {
     Operation::AwaitWrite { session, client: client.clone() }
 }
 
+/// A single node at the latest format version, and a session of `owner`.
+fn leader_with_session(owner: &Owner) -> (Node, u64) {
+    let mut node = Node::new_leader(&MemDisk::new());
+    node.commit(put());
+    node.commit(Operation::Upgrade { level: LEVEL_MAX });
+    let opened = node.commit(Operation::write(RequestKind::OpenSession, owner.clone()));
+    let Ok(Outcome::SessionOpened { session, .. }) = opened else { panic!("{opened:?}") };
+    (node, session)
+}
+
+fn first_write(session: u64, client: &Owner, command: Bytes) -> Operation {
+    let session = Some(SessionHeader { id: session, sequence: 1, first_outstanding: 1 });
+    Operation::write(RequestKind::Command { session, command }, client.clone())
+}
+
 #[test]
 fn only_the_owner_of_a_session_gets_a_forwarded_result() {
-    let mut node = Node::new_leader(&MemDisk::new());
-    let mut commit = |operation| {
-        let token = node.request(operation);
-        while !node.unsynced.is_empty() {
-            node.sync();
-        }
-        (token, node.results.clone())
-    };
     let [owner, intruder] = ["owner", "intruder"].map(|name| Owner::named(name.into()));
-    commit(put());
-    commit(Operation::Upgrade { level: LEVEL_MAX });
-    let (opened, results) = commit(Operation::write(RequestKind::OpenSession, owner.clone()));
-    let Ok(Outcome::SessionOpened { session: id, .. }) = results[&opened] else { panic!() };
-    let write = |client: &Owner| {
-        let session = Some(SessionHeader { id, sequence: 1, first_outstanding: 1 });
-        let command = raft_kv::Command::Delete { key: "key".into() }.encode();
-        Operation::write(RequestKind::Command { session, command }, client.clone())
-    };
-    let (owners_request, _) = commit(await_write(id, &owner));
-    let (intruders_request, _) = commit(await_write(id, &intruder));
+    let (mut node, session) = leader_with_session(&owner);
+    let owners_request = node.request(await_write(session, &owner));
+    let intruders_request = node.request(await_write(session, &intruder));
+    let delete = raft_kv::Command::Delete { key: "key".into() }.encode();
 
-    let (rejected, results) = commit(write(&intruder));
-    assert_eq!(results[&rejected], Ok(Outcome::Refused(Refused::SessionUnknown)));
-    assert!(!results.contains_key(&owners_request));
-    let (applied, results) = commit(write(&owner));
-    assert!(matches!(results[&applied], Ok(Outcome::Applied { duplicate: false, .. })));
-    assert_eq!(results[&owners_request], results[&applied]);
-    assert!(!results.contains_key(&intruders_request));
+    let rejected = node.commit(first_write(session, &intruder, delete.clone()));
+    assert_eq!(rejected, Ok(Outcome::Refused(Refused::SessionUnknown)));
+    assert!(!node.results.contains_key(&owners_request));
+    let applied = node.commit(first_write(session, &owner, delete));
+    assert!(matches!(applied, Ok(Outcome::Applied { duplicate: false, .. })));
+    assert_eq!(node.results[&owners_request], applied);
+    assert!(!node.results.contains_key(&intruders_request));
+}
+
+#[test]
+fn only_the_leader_acknowledges_a_permission_change() {
+    let client = Owner::ANONYMOUS;
+    let (mut node, session) = leader_with_session(&client);
+    let forwarded = node.request(await_write(session, &client));
+    let change = Identity::Node.change(&AuthChange::new(ChangeKind::AddRole, "role", ""));
+    let applied = node.commit(first_write(session, &client, change));
+    assert!(matches!(applied, Ok(Outcome::Applied { .. })), "{applied:?}");
+    assert!(!node.results.contains_key(&forwarded));
 }
 
 /// The leader may have rejected the write, so that it never arrives.
