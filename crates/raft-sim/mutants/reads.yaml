@@ -87,7 +87,6 @@
 
 - name: a leader responds to ReadIndex at once without a quorum
   found_by:
-    - simulation
     - script read/request_without_a_quorum_needs_a_round
     - script read/request_of_a_learner_needs_a_round
   places:
