@@ -337,8 +337,8 @@ fn await_write(session: u64, client: &Owner) -> Operation {
 /// A single node at the latest format version, and a session of `owner`.
 fn leader_with_session(owner: &Owner) -> (Node, u64) {
     let mut node = Node::new_leader(&MemDisk::new());
-    node.commit(put());
-    node.commit(Operation::Upgrade { level: LEVEL_MAX });
+    node.commit(put()).unwrap();
+    node.commit(Operation::Upgrade { level: LEVEL_MAX }).unwrap();
     let opened = node.commit(Operation::write(RequestKind::OpenSession, owner.clone()));
     let Ok(Outcome::SessionOpened { session, .. }) = opened else { panic!("{opened:?}") };
     (node, session)
