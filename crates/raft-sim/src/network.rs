@@ -113,7 +113,8 @@ impl Network {
         self.partial.pop_first().map(|(_, path)| path)
     }
 
-    /// Sends an extension. As in a server, it does not queue behind bulk data.
+    /// Sends an extension. It bypasses all queued bulk data, whereas in a server it still waits for
+    /// the bytes that are already in the socket.
     pub(crate) fn send_extension(
         &mut self,
         now_us: u64,

@@ -37,7 +37,8 @@ pub(super) fn one_round_trip(cluster: &mut Cluster<'_>) -> Checked {
 /// the leader do not depend on the other follower's disk either.
 pub(super) fn stalled_subscriber(cluster: &mut Cluster<'_>) -> Checked {
     let mut session = open_session(cluster)?;
-    let (stalled, other) = (cluster.followers[0], cluster.followers[1]);
+    let stalled = cluster.followers[0];
+    let other = cluster.followers[1];
     let until_us = cluster.now_us() + 10 * SECOND;
     cluster.host(stalled).stall(until_us);
     // The stall is detected after an election timeout, and the subscription lasts for another.
