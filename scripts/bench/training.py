@@ -5,6 +5,7 @@ snapshots and restarts. It repeats no load of the benchmarks, whose figures woul
 """
 
 import contextlib
+import copy
 import os
 import shlex
 import subprocess
@@ -26,6 +27,9 @@ LOADS = [
     ("etcd", "-c 60 -n 60k --connections 60 --mix put=4,get=4,cas=2 --value-size 16-900 --key-dist zipf"),
     ("etcd", "-c 300 -n 80k --keys 50k --connections 5 --mix put=4,get=4,cas=2 --value-size 16-3k"),
 ]
+
+# Each member gets this load alone, so that the followers forward writes and serve reads.
+MEMBER_LOAD = ("etcd", "-c 24 -n 24k --connections 3 --mix put=4,get=4,cas=1 --value-size 16-900")
 
 # The commands that run after the loads.
 COMMANDS = ["range", "range --keys-only", "range --count", "get --prefix '' --limit 2000", "hash", "status", "backup backup.raft"]
@@ -62,6 +66,10 @@ def watching(cluster: Cluster) -> Iterator[None]:
 def train(cluster: Cluster) -> None:
     for system, options in LOADS:
         load(cluster, system, options)
+    for endpoint in cluster.endpoints.split(","):
+        member = copy.copy(cluster)
+        member.endpoints = endpoint
+        load(member, *MEMBER_LOAD)
     with watching(cluster):
         load(cluster, "etcd", "-c 20 -n 30k --mix put --value-size 16-900")
     for command in COMMANDS:
