@@ -15,8 +15,8 @@ from typing import Any
 import common
 import etcd_json
 import large_store
-from common import Cluster, Refused, say
-from tables import KILLED, TUNED_WITH_CLIENT, counted
+from common import Cluster, Etcd, Refused, say
+from tables import API, ETCD, KILLED, NATIVE, TUNED, TUNED_WITH_CLIENT, counted
 
 # The figures of the outages of one system.
 Outages = dict[str, Any]
@@ -25,19 +25,18 @@ NewCluster = Callable[[], Cluster]
 Fault = Callable[[Cluster, int], contextlib.AbstractContextManager[None]]
 
 # These settings give etcd the election timeout of this project.
-HEARTBEAT_MS, ELECTION_TIMEOUT_MS = 30, 300
-TUNED = ["--env", f"ETCD_HEARTBEAT_INTERVAL={HEARTBEAT_MS}", "--env", f"ETCD_ELECTION_TIMEOUT={ELECTION_TIMEOUT_MS}"]
+TUNING = ["--heartbeat-interval=30", "--election-timeout=300"]
 
-# A client of etcd stays at a frozen leader until its timeout. With the default, each outage lasts a whole number of seconds.
+# Without a leader, a write blocks until the client's timeout. With the default of 1 s, each outage would last whole seconds.
 SHORT_TIMEOUT = ["--attempt-timeout", "100ms"]
 
-# The clients of the parts `freezes` and `large-kills`, and how long they write before and after each fault.
+# The number of clients, and how long they write before and after each fault.
 CLIENTS, CALM_S = 10, 1
 # The time limit for a killed member to serve again.
 RESTART_S = 300
 
 # Estimated duration of a kill or a freeze in all systems, and of the part `large-kills` for each GiB.
-KILL_S, FREEZE_S, LARGE_KILL_S, FILL_S = 7, 12, 16, 60
+KILL_S, FREEZE_S, LARGE_KILL_S, FILL_S = 11, 13, 22, 80
 
 # The steps that nodes log, each with the words of its line.
 LOGGED = {
@@ -49,23 +48,47 @@ LOGGED = {
 ACKNOWLEDGED = "a client gets the first acknowledgement"
 
 
-def kill_leaders(chaos_ctl: Path, etcd: str, rounds: int, place: Path) -> dict[str, Outages]:
-    systems = {
-        "ours": ["--system", "raft"],
-        "etcd": ["--system", "etcd", "--bin", etcd],
-        "etcd, tuned": ["--system", "etcd", "--bin", etcd, *TUNED],
-    }
+def kill_leaders(chaos_ctl: Path, ours: NewCluster, etcd: NewCluster, rounds: int, place: Path) -> dict[str, Outages]:
+    """The native row comes from chaos-ctl, which also checks the responses."""
+    say(f"{counted(rounds, 'failover')} of a killed leader: {KILLED[NATIVE]}")
+    native = run_scenario([str(chaos_ctl), "run", "kill-leader", "--rounds", str(rounds), "--seed", "7", "--json", "--dir", str(place)])
+    native["timeline_ms"] = {step: [round(ms, 3) for ms in after] for step, after in timeline(place).items()}
+    return {NATIVE: native, **fail_leaders({API: ours, ETCD: etcd, TUNED: tuned(etcd)}, killed, rounds)}
+
+
+def freeze_leaders(ours: NewCluster, etcd: NewCluster, rounds: int) -> dict[str, Outages]:
+    return fail_leaders({NATIVE: ours, API: ours, ETCD: etcd, TUNED_WITH_CLIENT: tuned(etcd)}, frozen, rounds)
+
+
+def kill_large_leaders(ours: NewCluster, etcd: NewCluster, total_bytes: int, rounds: int) -> dict[str, Outages]:
+    return fail_leaders({NATIVE: ours, API: ours, ETCD: etcd}, killed, rounds, total_bytes)
+
+
+def tuned(etcd: NewCluster) -> NewCluster:
+    def new_cluster() -> Cluster:
+        cluster = etcd()
+        cluster.server_options = TUNING
+        return cluster
+
+    return new_cluster
+
+
+def fail_leaders(systems: dict[str, NewCluster], fault: Fault, rounds: int, total_bytes: int = 0) -> dict[str, Outages]:
+    """Fails one leader after another in each system. All but the native row use the same client, API and timeout."""
     outages = {}
-    for name, options in systems.items():
-        say(f"killing {counted(rounds, 'leader')}: {KILLED[name]}")
-        command = [str(chaos_ctl), "run", "kill-leader", "--rounds", str(rounds), "--seed", "7", "--json"]
-        command += ["--dir", str(place / name.replace(", ", "-")), *options]
-        outages[name] = run_scenario(command, name)
-    outages["ours"]["timeline_ms"] = {step: [round(ms, 3) for ms in after] for step, after in timeline(place / "ours").items()}
+    for name, new_cluster in systems.items():
+        say(f"{counted(rounds, 'failover')} of a {fault.__name__} leader: {KILLED[name]}")
+        with new_cluster() as cluster:
+            if total_bytes:
+                large_store.fill(cluster, total_bytes)
+            options = []
+            if name != NATIVE:
+                cluster.system, options = Etcd.system, SHORT_TIMEOUT
+            outages[name] = summarize([fail_under_load(cluster, fault, *options) for _ in range(rounds)])
     return outages
 
 
-def run_scenario(command: list[str], name: str) -> Outages:
+def run_scenario(command: list[str]) -> Outages:
     done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
     try:
         found = json.loads(done.stdout)
@@ -73,9 +96,9 @@ def run_scenario(command: list[str], name: str) -> Outages:
         writes = [load for load in (found["registers"], found["lists"]) if load]
     except (ValueError, KeyError):
         words = " / ".join(done.stderr.strip().splitlines()[-3:])
-        raise Refused(f"chaos-ctl failed on {name} (exit code {done.returncode}): {words}") from None
+        raise Refused(f"chaos-ctl failed (exit code {done.returncode}): {words}") from None
     if not gaps:
-        raise Refused(f"no fault of chaos-ctl reached a leader of {name}: {found['why']}")
+        raise Refused(f"no fault of chaos-ctl reached a leader: {found['why']}")
     if done.returncode:
         say(f"warning: {found['verdict']}: {found['why']}")
     return {
@@ -89,32 +112,6 @@ def run_scenario(command: list[str], name: str) -> Outages:
     }
 
 
-def freeze_leaders(ours: NewCluster, etcd: NewCluster, rounds: int) -> dict[str, Outages]:
-    def tuned_etcd() -> Cluster:
-        cluster = etcd()
-        cluster.server_options = [f"--heartbeat-interval={HEARTBEAT_MS}", f"--election-timeout={ELECTION_TIMEOUT_MS}"]
-        return cluster
-
-    systems = [("ours", ours, []), ("etcd", etcd, []), (TUNED_WITH_CLIENT, tuned_etcd, SHORT_TIMEOUT)]
-    outages = {}
-    for name, new_cluster, bench_options in systems:
-        say(f"freezing {counted(rounds, 'leader')}: {KILLED[name]}")
-        with new_cluster() as cluster:
-            outages[name] = summarize([fail_under_load(cluster, frozen, *bench_options) for _ in range(rounds)])
-    return outages
-
-
-def kill_large_leaders(ours: NewCluster, etcd: NewCluster, total_bytes: int, rounds: int) -> dict[str, Outages]:
-    """Fills a cluster, and kills one leader after another. chaos-ctl cannot fill a cluster before its faults."""
-    outages = {}
-    for name, new_cluster in (("ours", ours), ("etcd", etcd)):
-        say(f"killing {counted(rounds, 'leader')} with {common.bytes_in_words(total_bytes)}: {KILLED[name]}")
-        with new_cluster() as cluster:
-            large_store.fill(cluster, total_bytes)
-            outages[name] = summarize([fail_under_load(cluster, killed) for _ in range(rounds)])
-    return outages
-
-
 def summarize(reports: list[dict[str, Any]]) -> Outages:
     """Each report has one outage. The percentiles are defined as in chaos-ctl."""
     each_ms = [report["writes"]["longest_gap_us"] / 1000 for report in reports]
@@ -125,6 +122,7 @@ def summarize(reports: list[dict[str, Any]]) -> Outages:
         "worst_ms": max(each_ms),
         "each_ms": each_ms,
         "unknown": sum(report["unknown"] for report in reports),
+        "verdict": None,
     }
 
 

@@ -32,12 +32,14 @@ METRICS = {
     "servers_cpu_s": "CPU time per request, all three servers, ms",
     "client_cpu_s": "client CPU time per request, ms",
 }
-TUNED_WITH_CLIENT = "etcd and client, tuned"
+# The further systems of the failover parts. The data of kills and of freezes have different names for the tuned etcd.
+NATIVE, TUNED, TUNED_WITH_CLIENT = "ours", "etcd, tuned", "etcd and client, tuned"
 KILLED = {
-    "ours": "this project",
-    "etcd": "etcd, default settings",
-    "etcd, tuned": "etcd, heartbeat 30 ms, election timeout 300 ms",
-    TUNED_WITH_CLIENT: "etcd, heartbeat 30 ms, election timeout 300 ms, client timeout 100 ms",
+    NATIVE: "this project, native API",
+    API: "this project",
+    ETCD: "etcd",
+    TUNED: "etcd, tuned",
+    TUNED_WITH_CLIENT: "etcd, tuned",
 }
 # The load in the README.
 HEADLINE = Key("writes", 256, clients=100, connections=100)

@@ -48,10 +48,10 @@ parts, for --only:
   large      puts of 64 KiB by 100 clients
   long       memory of a server of this project after ten minutes of such puts without a pause
   memory     memory of a server after its first write. The other parts report the memory under load
-  kills      SIGKILL to one leader after another, with `chaos-ctl run kill-leader`. etcd also runs with a
-             heartbeat of 30 ms and an election timeout of 300 ms
-  freezes    SIGSTOP to one leader after another. etcd also runs with these settings, and a timeout of 100 ms in its client
-  large-kills  SIGKILL to one leader after another, in clusters with --join-size of data
+  kills      SIGKILL to one leader after another. Both systems get etcd's API and a client timeout of 100 ms. This project
+             also runs with its native client, and etcd also with a heartbeat of 30 ms and an election timeout of 300 ms
+  freezes    the same with SIGSTOP
+  large-kills  the same with SIGKILL, in clusters with --join-size of data
   distance   puts and linearizable gets at the leader and at a follower, by 1 and 100 clients of etcd's API, with a
              delay between the members
   join       time until a new member serves, with a round trip of 60 ms between the members
@@ -218,7 +218,7 @@ def run():
         if "long" in args.only:
             long_run(args, systems[OURS](), results)
         if "kills" in args.only:
-            results.kills = failover.kill_leaders(chaos_ctl, etcd, args.kills, place / "kills")
+            results.kills = failover.kill_leaders(chaos_ctl, systems[OURS], systems[ETCD], args.kills, place / "kills")
         if "freezes" in args.only:
             results.freezes = failover.freeze_leaders(systems[OURS], systems[ETCD], args.kills)
         if "large-kills" in args.only:

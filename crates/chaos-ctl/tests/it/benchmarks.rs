@@ -228,13 +228,13 @@ fn leaders_are_paused_and_killed_with_data_in_both_systems() {
     let mut args = vec!["--only", "freezes large-kills", "--kills", "1", "--join-size", "64k"];
     args.extend(["--dir", work_dir.to_str().unwrap()]);
     let shown = printed("bench-vs-etcd.sh", &args);
-    for system in ["this project", "etcd, default settings"] {
+    for system in ["this project, native API", "this project", "etcd"] {
         let row = format!("\n| SIGKILL, with 64 KiB of data | {system} | 1 | ");
         assert!(shown.contains(&row), "{shown}");
     }
     // No system can replace a paused leader in much less than 300 ms.
     let freezes: Vec<&str> = shown.lines().filter(|line| line.starts_with("| SIGSTOP")).collect();
-    assert_eq!(freezes.len(), 3, "{shown}");
+    assert_eq!(freezes.len(), 4, "{shown}");
     for row in freezes {
         let median_ms = row.split(" | ").nth(3).unwrap().replace(' ', "");
         assert!(median_ms.parse::<f64>().unwrap() >= 100.0, "{row}");
