@@ -5,9 +5,9 @@ import itertools
 import json
 import subprocess
 import time
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import common
 import distant_cluster
@@ -17,7 +17,7 @@ import large_store
 import tables
 from common import Refused, Spread, figure, say
 from distant_cluster import DistantCluster
-from tables import ETCD, OURS
+from tables import ETCD, OURS, Run
 
 PARTS = ["distance", "join"]
 
@@ -121,23 +121,6 @@ def measure_rates(options: Options, programs: Programs, place: Path) -> dict[Cel
     return figures
 
 
-def rate_row(cell: Cell, ours: Rounds, theirs: Rounds) -> list[object]:
-    values = [one / other for one, other in zip(ours.per_s, theirs.per_s, strict=True) if other]
-    ratios = Spread(values) if values else None
-    errors = f"{ours.errors} / {theirs.errors}"
-    return [cell, Spread(ours.per_s), Spread(theirs.per_s), tables.times(ratios), errors]
-
-
-def rates(options: Options, programs: Programs, place: Path) -> str:
-    real_ms = [figure(distant_cluster.measured_round_trip_ms(programs.relay, it)) for it in options.round_trips_ms]
-    rows = [rate_row(cell, it[OURS], it[ETCD]) for cell, it in measure_rates(options, programs, place).items()]
-    return tables.paragraphs(
-        f"{tables.counted(options.rounds, 'round')} of {options.measured_s:g} s, with 256 B values and one connection. An idle round "
-        f"trip through the relay took {', '.join(real_ms)} ms.",
-        tables.table(["throughput by RTT, requests/s", "this project", "etcd", "this project / etcd", "errors (this project / etcd)"], rows),
-    )
-
-
 def measure_join(options: Options, programs: Programs, place: Path, name: str) -> float | None:
     """The seconds from the start of a new member until it answers a linearizable get. Nothing after the time limit."""
     server = programs.servers[name]
@@ -158,23 +141,57 @@ def measure_join(options: Options, programs: Programs, place: Path, name: str) -
     return took_s
 
 
-def join(options: Options, programs: Programs, place: Path) -> str:
-    ours, theirs = (measure_join(options, programs, place, name) for name in (OURS, ETCD))
-    ratio = ours / theirs if ours and theirs else None
+def measure(options: Options, programs: Programs, place: Path) -> dict[str, Any]:
+    """Returns the data of the requested parts."""
+    data: dict[str, Any] = {}
+    if "distance" in options.parts:
+        data["relay_ms"] = [round(distant_cluster.measured_round_trip_ms(programs.relay, it), 3) for it in options.round_trips_ms]
+        data["cells"] = [
+            {**cell._asdict(), "figures": {name: asdict(rounds) for name, rounds in systems.items()}}
+            for cell, systems in measure_rates(options, programs, place).items()
+        ]
+    if "join" in options.parts:
+        data["join_s"] = {name: measure_join(options, programs, place, name) for name in programs.servers}
+    return data
+
+
+def cells_in(run: Run) -> dict[Cell, dict[str, Rounds]]:
+    return {
+        Cell(*(cell[name] for name in Cell._fields)): {name: Rounds(**rounds) for name, rounds in cell["figures"].items()}
+        for cell in run.distance.get("cells", [])
+    }
+
+
+def ratios(systems: dict[str, Rounds]) -> Spread | None:
+    values = [ours / theirs for ours, theirs in zip(systems[OURS].per_s, systems[ETCD].per_s, strict=True) if theirs]
+    return Spread(values) if values else None
+
+
+def rates(run: Run) -> str:
+    rows: list[list[object]] = [
+        [cell, Spread(it[OURS].per_s), Spread(it[ETCD].per_s), tables.times(ratios(it)), f"{it[OURS].errors} / {it[ETCD].errors}"]
+        for cell, it in cells_in(run).items()
+    ]
+    if not rows:
+        return ""
+    return tables.paragraphs(
+        f"An idle round trip through the relay took {', '.join(figure(ms) for ms in run.distance['relay_ms'])} ms.",
+        tables.table(["throughput by RTT, requests/s", "this project", "etcd", "this project / etcd", "errors (this project / etcd)"], rows),
+    )
+
+
+def join(run: Run) -> str:
+    if "join_s" not in run.distance:
+        return ""
+    ours, theirs = (run.distance["join_s"][name] for name in (OURS, ETCD))
+    data = f"{common.bytes_in_words(run.about['large_bytes'])} in {common.bytes_in_words(large_store.VALUE_BYTES)} values"
     row: list[object] = [
-        f"{JOIN_ROUND_TRIP_MS} ms, {common.bytes_in_words(options.join_bytes)} in {common.bytes_in_words(large_store.VALUE_BYTES)} values",
+        f"{JOIN_ROUND_TRIP_MS} ms, {data}",
         *(figure(took_s) if took_s else f"more than {JOIN_LIMIT_S}" for took_s in (ours, theirs)),
-        tables.times(Spread([ratio])) if ratio else None,
+        tables.times(Spread([ours / theirs])) if ours and theirs else None,
     ]
     return tables.table(["time until a new member serves reads, s", "this project", "etcd", "this project / etcd"], [row])
 
 
-def report(options: Options, programs: Programs, place: Path, command: str, etcd_version: str) -> str:
-    """Measures the parts, and returns their tables in the form that the page on performance shows."""
-    machine = common.machine(place)
-    setup = (
-        f"Command: `{command}`, {common.today()}; commit {common.commit()}, profile `{programs.bin_dir.name}`; etcd {etcd_version}; "
-        f"{tables.counted(machine['cores'], 'core')} ({machine['cpu']}), initial load average {common.load()}."
-    )
-    measure = {"distance": rates, "join": join}
-    return tables.paragraphs(setup, *(measure[part](options, programs, place) for part in options.parts))
+def report(run: Run) -> str:
+    return tables.paragraphs(rates(run), join(run))

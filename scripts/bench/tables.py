@@ -58,6 +58,7 @@ class Run:
         self.long: dict[str, float] = data["long"]
         self.costs: costs.Costs = data.get("costs", {})
         self.steady_state: dict[str, dict[str, dict[str, float]]] = data.get("steady_state", {})
+        self.distance: dict[str, Any] = data.get("distance", {})
         self.cells: dict[Key, dict[str, dict[str, list[float]]]] = {
             Key(cell["what"], cell["value_bytes"], cell["clients"], cell["connections"]): cell["figures"] for cell in data["cells"]
         }
@@ -115,7 +116,7 @@ def setup(run: Run) -> str:
         (f"* Machine: {counted(host['cores'], 'core')} ({host['cpu']}), {host['memory_gib']} GiB, Linux {host['kernel']}, "
          f"{host['filesystem']}. Initial load average: {about['load'][0]}."),
     ]
-    if run.cells:
+    if run.cells or "cells" in run.distance:
         lines.append(f"* Workloads: {counted(about['rounds'], 'round')} of {about['measured_s']:g} s each, on up to {figure(about['keys'])} keys.")
     return "\n".join(lines)
 

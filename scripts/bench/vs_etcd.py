@@ -140,7 +140,7 @@ def parsed():
     add("--other-build", type=Path, metavar="DIR", help="also measure the rates and the steady state with the programs in DIR, such as target/release")
     add("--dir", default=common.ROOT / ".raft/vs-etcd", metavar="DIR",
         help="directory for the data of the clusters, on a real disk [.raft/vs-etcd in the project]")
-    add("--out", type=Path, metavar="FILE", help="write the figures of every round to this file, as JSON, except those of `distance` and `join`")
+    add("--out", type=Path, metavar="FILE", help="write the figures of every round to this file, as JSON")
     args = parser.parse_args()
     if max(args.separate or [0]) > CONNECTIONS_MAX:
         parser.error(f"--separate: the client has at most {CONNECTIONS_MAX} connections")
@@ -162,6 +162,7 @@ class Results:
         self.long = {}
         self.costs = {}
         self.steady_state = {}
+        self.distance = {}
 
     def add(self, key, system, figures):
         for metric, value in figures.items():
@@ -223,7 +224,7 @@ def run():
             results.freezes = failover.freeze_leaders(systems[OURS], systems[ETCD], args.kills)
         if "large-kills" in args.only:
             results.large_kills = failover.kill_large_leaders(systems[OURS], systems[ETCD], args.join_size, args.kills)
-        far_report = distance.report(far, far_programs, place, command, etcd_version) if far.parts else ""
+        results.distance = distance.measure(far, far_programs, place)
     about = {
         "command": command,
         "date": common.today(), "machine": machine, "load": [before, common.load()],
@@ -237,15 +238,14 @@ def run():
     told = data(about, results)
     if args.out:
         write(args.out, told)
-    near_report = "" if set(args.only) == set(far.parts) else tables.report(tables.Run(told))
-    print(tables.paragraphs(near_report, steady_state.report(tables.Run(told)), far_report), flush=True)
+    print(tables.paragraphs(*(part.report(tables.Run(told)) for part in (tables, steady_state, distance))), flush=True)
     if publishes:
-        publish(told, far_report, bin_dir)
+        publish(told, bin_dir)
 
 
-def publish(told, far_report, bin_dir):
+def publish(told, bin_dir):
     """Runs the other scripts with the same programs, and writes all figures into the pages."""
-    outputs = {"distance": far_report + "\n"}
+    outputs = {}
     for name, script in OTHER_SCRIPTS.items():
         say(f"running {script}")
         done = subprocess.run([common.ROOT / script], env={**os.environ, "RAFT_BIN": str(bin_dir)}, stdout=subprocess.PIPE, text=True)
@@ -401,7 +401,7 @@ def data(about, results):
     return {
         "about": about, "floors": results.floors, "rest_mib": results.rest_mib, "cells": cells, "kills": results.kills,
         "freezes": results.freezes, "large_kills": results.large_kills, "long": results.long, "costs": results.costs,
-        "steady_state": results.steady_state,
+        "steady_state": results.steady_state, "distance": results.distance,
     }
 
 

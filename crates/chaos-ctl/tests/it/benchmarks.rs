@@ -242,10 +242,9 @@ fn leaders_are_paused_and_killed_with_data_in_both_systems() {
     assert!(!work_dir.exists());
 }
 
-/// A page embeds this output, so it must not contain any other part of the benchmark.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn the_cross_region_benchmark_runs_alone() {
+fn the_cross_region_benchmark_delays_both_systems() {
     if !can_measure() || installed("etcd").is_none() {
         return;
     }
@@ -255,8 +254,6 @@ fn the_cross_region_benchmark_runs_alone() {
     let mut args = vec!["--only", "distance join", "--round-trips", "20", "--join-size", "64k"];
     args.extend(["-z", "10ms", "--rounds", "1", "--dir", work_dir.to_str().unwrap()]);
     let shown = printed("bench-vs-etcd.sh", &args);
-    assert!(shown.starts_with("Command: ") && !shown.contains("###"), "{shown}");
-    assert!(!shown.contains("goal") && !shown.contains("minimum"), "{shown}");
     assert_eq!(shown.matches("\n| 20 ms, ").count(), 8, "{shown}");
     assert!(shown.contains("\n| 60 ms, 64 KiB in 4 KiB values | "), "{shown}");
     // Each put needs a round trip. A busy machine only lowers the throughput.
