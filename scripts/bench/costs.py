@@ -19,6 +19,8 @@ OPERATIONS = {
     "update": "Kubernetes-style compare-and-swap, 4 KB",
     "idle": "one idle second with 5 000 watch streams",
 }
+# These operations run after all rounds of the others. Their writes would otherwise push the old revisions out of the history.
+WRITES = ["put", "put-beside-watchers", "update"]
 # Estimated duration of the preparation, and of a round.
 PREPARE_S, ROUND_S = 60, 20
 
@@ -44,9 +46,11 @@ def prepare(client: Path, member: Etcd) -> Etcd:
 def measure(client: Path, members: dict[str, Etcd], rounds: int) -> Costs:
     """The members take turns at each operation."""
     costs: Costs = {operation: {name: [] for name in members} for operation in OPERATIONS}
-    for number in range(1, rounds + 1):
-        say(f"round {number} of {rounds}: costs on a large store")
-        for operation, figures in costs.items():
-            for name in members if number % 2 else reversed(members):
-                figures[name].append(run(client, members[name], operation))
+    reads = [operation for operation in OPERATIONS if operation not in WRITES]
+    for kind, operations in (("reads", reads), ("writes", WRITES)):
+        for number in range(1, rounds + 1):
+            say(f"round {number} of {rounds}: cost of {kind} on a large store")
+            for operation in operations:
+                for name in members if number % 2 else reversed(members):
+                    costs[operation][name].append(run(client, members[name], operation))
     return costs
