@@ -6,27 +6,28 @@ from collections.abc import Callable
 from pathlib import Path
 
 import common
+import distance
 import plot
 import steady_state
+import summary
 import tables
 from common import Refused
 from tables import Run
 
 DATA = "docs/measured/etcd.json"
 
-# The saved output of other scripts, which the page on performance shows.
+# The saved output of other scripts.
 OUTPUTS = {
-    "distance": "docs/measured/distance.txt",
     "large states": "docs/measured/large-states.txt",
     "watches": "docs/measured/watches.txt",
 }
 
 PERFORMANCE = "docs/reference/performance.md"
-BENCHMARKS = "docs/dev/running-benchmarks.md"
+DETAILS = "docs/dev/benchmark-results.md"
 CHART = "docs/reference/throughput.svg"
 
 ABOUT = f"""\
-Writes the results in docs/measured into README.md, {PERFORMANCE} and {BENCHMARKS},
+Writes the results in docs/measured into README.md, {PERFORMANCE} and {DETAILS},
 between the lines `<!-- figures: NAME -->` and `<!-- end of figures -->`. Also draws {CHART}.
 To measure new results, run `scripts/bench-vs-etcd.sh`.
 """
@@ -35,26 +36,32 @@ Parts = dict[str, Callable[[Run], str]]
 
 # The generated parts of each page, by their names.
 PAGES: dict[str, Parts] = {
-    "README.md": {"headline": lambda run: tables.headline(run, with_outages=False)},
+    "README.md": {"headline": lambda run: summary.headline(run, with_outages=False)},
     PERFORMANCE: {
-        "headline": tables.headline,
+        "headline": summary.headline,
         "setup": tables.setup,
-        "rates": tables.rates,
+        "throughput": summary.throughput,
+        "distance": summary.latency_by_distance,
+        "outages": summary.outages,
+        "memory": lambda run: steady_state.member_table(run, "memory_mib"),
+    },
+    DETAILS: {
+        "sustained": steady_state.sustained_tables,
         "api": tables.api,
         "benchmark": tables.etcd_benchmark,
+        "rates": tables.rates,
         "latency": lambda run: tables.compared(run, "p99_ms"),
-        "sustained": steady_state.sustained_tables,
-        "steady state": steady_state.member_tables,
-        "memory": tables.memory,
-        "failover": tables.failover,
         "keys": tables.many_keys,
-        "costs": tables.cpu_costs,
-    },
-    BENCHMARKS: {
         "threads": tables.connection_threads,
-        "cpu": lambda run: tables.compared(run, "servers_cpu_s"),
-        "failover steps": tables.failover_steps,
         "limits": tables.limits,
+        "distance": distance.report,
+        "failover": tables.failover,
+        "failover steps": tables.failover_steps,
+        "cpu": lambda run: tables.compared(run, "servers_cpu_s"),
+        "costs": tables.cpu_costs,
+        "memory": tables.memory,
+        "disk writes": lambda run: steady_state.member_table(run, "disk_bytes_per_write"),
+        "disk reads": lambda run: steady_state.member_table(run, "read_mib"),
         "machine": tables.machine,
     },
 }
@@ -87,9 +94,9 @@ def generate(root: Path, figures: Run, page: str, text: str) -> str:
     """Returns the text of a page with the figures of a run."""
     parts = {name: (DATA, write(figures)) for name, write in PAGES[page].items()}
     if page == PERFORMANCE:
-        outputs = {name: read(root / file).strip() for name, file in OUTPUTS.items()}
-        outputs["large states"] = large_states(outputs["large states"])
-        parts |= {name: (OUTPUTS[name], output) for name, output in outputs.items()}
+        parts["large states"] = (OUTPUTS["large states"], large_states(read(root / OUTPUTS["large states"]).strip()))
+    if page == DETAILS:
+        parts["watches"] = (OUTPUTS["watches"], read(root / OUTPUTS["watches"]).strip())
     for name in re.findall("<!-- figures: (.*?) -->", text):
         if name not in parts:
             raise Refused(f"{page} has the unknown part `{name}`, whose figures nothing would update")

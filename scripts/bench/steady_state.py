@@ -466,10 +466,9 @@ def comparison(title: str, rows: list[tuple[str, dict[str, Metrics], str]]) -> s
     return tables.table([title, "this project", *baselines, *(f"this project / {system}" for system in baselines)], lines)
 
 
-def member_tables(run: tables.Run) -> str:
-    results = [(name, run.steady_state[workload]) for workload, name in MEMBER_WORKLOADS.items() if workload in run.steady_state]
-    parts = [comparison(title, [(name, systems, metric) for name, systems in results]) for metric, title in MEMBER_METRICS.items()]
-    return tables.paragraphs(*parts)
+def member_table(run: tables.Run, metric: str) -> str:
+    rows = [(name, run.steady_state[workload], metric) for workload, name in MEMBER_WORKLOADS.items() if workload in run.steady_state]
+    return comparison(MEMBER_METRICS[metric], rows)
 
 
 def sustained_tables(run: tables.Run) -> str:
@@ -489,6 +488,6 @@ def report(run: tables.Run) -> str:
     return tables.paragraphs(
         "Each steady-state result is a single run. Memory is anonymous memory, plus the whole database file for etcd.",
         f"**The single-member workloads ran at 1/{shrink} of the stated size.**" if shrink > 1 else "",
-        member_tables(run),
+        *(member_table(run, metric) for metric in MEMBER_METRICS),
         sustained_tables(run),
     )

@@ -1,4 +1,4 @@
-"""Markdown tables from the data of one run of scripts/bench-vs-etcd.sh: its report, and the parts of the pages."""
+"""Markdown tables from the data of one run of scripts/bench-vs-etcd.sh: its report, and the detailed results."""
 
 from collections.abc import Iterable
 from typing import Any
@@ -227,14 +227,18 @@ def memory(run: Run) -> str:
     return table(["highest RSS of any node, MiB", "this project", "etcd", "this project / etcd"], rows)
 
 
-def failover(run: Run) -> str:
-    faults = {
+def faults(run: Run) -> dict[str, dict[str, dict[str, Any]]]:
+    """The outages by signal and system."""
+    return {
         "SIGKILL": run.kills,
         f"SIGKILL, with {common.bytes_in_words(run.about['large_bytes'])} of data": run.large_kills,
         "SIGSTOP": run.freezes,
     }
+
+
+def failover(run: Run) -> str:
     rows: list[list[object]] = []
-    for fault, systems in faults.items():
+    for fault, systems in faults(run).items():
         for name, it in systems.items():
             outages = [figure(it[key]) for key in ("median_ms", "p90_ms", "worst_ms")]
             rows.append([fault, KILLED[name], it["count"], *outages, it["unknown"], it.get("verdict")])
@@ -261,31 +265,6 @@ def machine(run: Run) -> str:
     ]
     rows.append(["lowest possible write latency: two round trips and an fsync", Spread([it["floor_us"] for it in run.floors]), None])
     return table(["idle machine", "median, µs", "p99, µs"], rows)
-
-
-def headline(run: Run, with_outages: bool = True) -> str:
-    if not ("sustained" in run.steady_state and run.kills and run.large_kills and run.freezes):
-        return ""
-
-    def sustained(metric: str, unit: str) -> list[str]:
-        return [figure(run.steady_state["sustained"][system][metric]) + unit for system in (OURS, ETCD)]
-
-    def outages(systems: dict[str, dict[str, Any]], etcd: str = "etcd") -> list[str]:
-        return [f"{figure(systems[name]['median_ms'])} ms" for name in ("ours", etcd)]
-
-    rows: list[list[object]] = [
-        [f"sustained write throughput, {HEADLINE.clients} clients on separate connections, etcd API", *sustained("per_s", "/s")],
-        ["p99 latency under this load", *sustained("p99_ms", " ms")],
-        ["peak memory of a node under this load", *sustained("peak_memory_mib", " MiB")],
-    ]
-    outage_rows: list[list[object]] = [
-        ["write outage after the leader is killed", *outages(run.kills)],
-        [f"… with {common.bytes_in_words(run.about['large_bytes'])} of data", *outages(run.large_kills)],
-        ["write outage after the leader is paused", *outages(run.freezes)],
-        ["… with etcd tuned to our 300 ms election timeout and a 100 ms client timeout", *outages(run.freezes, TUNED_WITH_CLIENT)],
-    ]
-    where = f"three nodes and their clients on one {run.about['machine']['cores']}-core machine"
-    return table([where, "this project", f"etcd {run.about['etcd']}"], rows + outage_rows if with_outages else rows)
 
 
 def report(run: Run) -> str:

@@ -36,16 +36,12 @@ fn rejected(name: &str, args: &[&str]) -> String {
 const DATA: &str = "docs/measured/etcd.json";
 const CHART: &str = "docs/reference/throughput.svg";
 const PAGES: [&str; 4] =
-    ["README.md", "docs/reference/performance.md", "docs/dev/running-benchmarks.md", CHART];
+    ["README.md", "docs/reference/performance.md", "docs/dev/benchmark-results.md", CHART];
 
 /// Copies the pages and their data into a new directory. Also returns the parsed data.
 fn copy_of_pages() -> (tempfile::TempDir, Value) {
     let dir = tempfile::tempdir().unwrap();
-    let outputs = [
-        "docs/measured/distance.txt",
-        "docs/measured/large-states.txt",
-        "docs/measured/watches.txt",
-    ];
+    let outputs = ["docs/measured/large-states.txt", "docs/measured/watches.txt"];
     for file in PAGES.into_iter().chain([DATA]).chain(outputs) {
         fs::create_dir_all(dir.path().join(file).parent().unwrap()).unwrap();
         fs::copy(root().join(file), dir.path().join(file)).unwrap();
@@ -107,10 +103,11 @@ fn new_results_update_the_pages_with_per_round_ratios() {
 
     printed("bench-pages", &["--root", copy]);
     printed("bench-pages", &["--root", copy, "--check"]);
-    let [readme, page, ..] = pages(dir.path());
-    assert!(readme.contains("etcd API | 7 000/s | 5 000/s |"), "{readme}");
+    let [readme, summary, details, _] = pages(dir.path());
+    assert!(readme.contains("connections | 7 000/s | 5 000/s |"), "{readme}");
+    assert!(summary.contains("| 4 000 (**3.00×**) |"), "{summary}");
     let row = "| 4 000 (3 000–20 000) | 2 000 (1 000–4 000) | **3.00×** (1.00–10.0) |";
-    assert!(page.contains(row), "{page}");
+    assert!(details.contains(row), "{details}");
 }
 
 #[test]
