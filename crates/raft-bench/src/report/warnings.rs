@@ -121,7 +121,7 @@ fn forwarding_warning(summary: &Summary) -> String {
         "a follower may have forwarded each request, because etcd reports the leader only to \
          root; log in as root, or list only the leader shown by `etcdctl endpoint status`"
     } else {
-        "a follower forwarded each request, which adds latency; list all members in --endpoints"
+        "a follower forwarded each request, which can add latency; list all members in --endpoints"
     };
     text.to_owned()
 }
