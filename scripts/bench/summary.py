@@ -7,7 +7,18 @@ import tables
 from common import figure
 from distance import Cell, Rounds
 from goals import Key
-from tables import API, ETCD, HEADLINE, KILLED, NATIVE, OURS, TUNED, TUNED_WITH_CLIENT, Run, table
+from tables import (
+    API,
+    ETCD,
+    HEADLINE,
+    KILLED,
+    NATIVE,
+    OURS,
+    TUNED,
+    TUNED_WITH_CLIENT,
+    Run,
+    table,
+)
 
 HEADLINE_ROUND_TRIP_MS = 60
 
@@ -50,7 +61,8 @@ def throughput(run: Run) -> str:
         rate, ratio = run.spread(key, system, "per_s"), run.ratio(key, "per_s", system)
         if not rate or not ratio:
             return None
-        return figure(rate.median) + f" (**{figure(ratio)}×**)" * (system != ETCD)
+        gain = "" if system == ETCD else f" (**{figure(ratio)}×**)"
+        return f"{figure(rate.median)}{gain}"
 
     rows: list[list[object]] = [
         [tables.load_name(key), *(cell(key, system) for system in (ETCD, API, OURS))]
