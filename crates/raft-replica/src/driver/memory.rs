@@ -30,7 +30,7 @@ pub struct MemoryLimits {
 pub struct MemoryReport {
     pub usage: MemoryUse,
     pub level: PressureLevel,
-    /// Whether the snapshot worker must stop pausing, because writes would have to wait for it.
+    /// Whether the snapshot worker must stop pausing, because writes or a peer are waiting for it.
     pub is_snapshot_urgent: bool,
     /// Whether the replica is freeing its state to load a snapshot, or is about to.
     pub replaces_state: bool,
@@ -107,10 +107,11 @@ impl<S: StateMachine> Driver<S> {
         }
         // On a full disk, a reload can wait indefinitely for its snapshot.
         let reloads_soon = level == PressureLevel::Reload && self.pacer.is_building();
+        let blocks_peer = self.pacer.is_building() && self.replica.node().peer_needs_new_snapshot();
         MemoryReport {
             usage,
             level,
-            is_snapshot_urgent: self.pacer.is_snapshot_urgent(),
+            is_snapshot_urgent: blocks_peer || self.pacer.is_snapshot_urgent(),
             replaces_state: is_loading || reloads_soon,
             limit: self.memory_limits.process_limit(usage.state),
             is_fragmented: self.pressure.fragmentation.is_suspected(),

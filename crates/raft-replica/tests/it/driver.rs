@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{
-    Body, Heartbeat, Incarnation, Index, Instant, LogId, Membership, Message, NodeId, Persist,
-    Term, Token, VoteRequest,
+    AppendReply, Body, Heartbeat, Incarnation, Index, Instant, LogId, Member, Membership,
+    MembershipChange, Message, NodeId, Persist, Term, Token, VoteRequest,
 };
 use raft_kv::auth::{AuthChange, ChangeKind, Identity};
 use raft_replica::driver::{
@@ -28,6 +28,7 @@ use crate::support::{root, segment};
 struct Unlimited {
     /// The request whose client has stopped waiting.
     cancelled: Option<Token>,
+    snapshot_bytes_written: Option<u64>,
 }
 
 impl Environment<KvStore> for Unlimited {
@@ -56,7 +57,7 @@ impl Environment<KvStore> for Unlimited {
     }
 
     fn snapshot_bytes_written(&self) -> Option<u64> {
-        None
+        self.snapshot_bytes_written
     }
 }
 
@@ -71,6 +72,7 @@ struct Node {
     sent: Vec<Message>,
     submitted: Vec<Token>,
     results: BTreeMap<Token, Result<Outcome, Rejection>>,
+    is_snapshot_urgent: bool,
 }
 
 impl Node {
@@ -91,6 +93,7 @@ impl Node {
             sent: Vec::new(),
             submitted: Vec::new(),
             results: BTreeMap::new(),
+            is_snapshot_urgent: false,
         }
     }
 
@@ -117,7 +120,9 @@ impl Node {
         self.driver.wake(self.now, &self.env);
         loop {
             self.driver.step(self.now, &self.env);
-            let Effects { submitted, rejected, turn, .. } = self.driver.take(self.now, &self.env);
+            let Effects { submitted, rejected, turn, memory, .. } =
+                self.driver.take(self.now, &self.env);
+            self.is_snapshot_urgent = memory.is_snapshot_urgent;
             self.submitted.extend(submitted);
             self.results.extend(rejected.into_iter().map(|(token, reason)| (token, Err(reason))));
             self.results
@@ -305,6 +310,40 @@ fn only_the_leaders_bytes_repeat_its_last_heartbeat() {
         assert_eq!(rounds.collect::<Vec<_>>(), vec![1; if is_kept { 10 } else { 0 }]);
         assert_eq!(node.leader().is_some(), is_kept);
     }
+}
+
+/// The new member needs evicted entries, so its transfer cannot start until the snapshot is built.
+#[test]
+fn a_snapshot_is_urgent_while_a_new_member_waits_for_it() {
+    let mut node = Node::new_leader(&MemDisk::new());
+    for _ in 0..5 {
+        node.commit(put()).unwrap();
+    }
+    node.sleep(Duration::from_secs(1));
+    let leader = node.driver.replica().node();
+    assert_ne!(leader.evicted_index(), Index(0));
+
+    let mut target = leader.membership().clone();
+    target.learners.insert(NodeId(2));
+    target.seats.insert(NodeId(2), Member::default());
+    let change = MembershipChange { token: Token(0), target, from: None, force: false };
+    node.commit(Operation::ChangeMembership(Box::new(change))).unwrap();
+    node.env.snapshot_bytes_written = Some(1 << 20);
+    node.run();
+    assert!(!node.is_snapshot_urgent, "the new member has not responded yet");
+
+    let probe = node.sent.iter().find_map(|message| match &message.body {
+        Body::Append(append) => Some((message.term, append.prev)),
+        _ => None,
+    });
+    let (term, rejected) = probe.unwrap();
+    let conflict = AppendReply::Conflict { rejected, hint: LogId::default() };
+    node.receive(2, term.0, Body::AppendReply(conflict));
+    assert!(node.is_snapshot_urgent);
+
+    node.env.snapshot_bytes_written = None;
+    node.run();
+    assert!(!node.is_snapshot_urgent, "the removal of an old snapshot is still throttled");
 }
 
 /// A repair writes a snapshot of the whole state, which takes seconds. Here it never finishes.
