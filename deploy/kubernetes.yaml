@@ -101,7 +101,7 @@ spec:
       containers:
         - name: members
           command: ["raft-client","set-config","--file","/etc/raft/cluster.yaml","--watch"]
-          image: raft:0.1.5
+          image: raft:0.2.0
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             allowPrivilegeEscalation: false
@@ -168,7 +168,7 @@ spec:
       containers:
         - name: raft
           args: [--join, --log-format, json]
-          image: raft:0.1.5
+          image: raft:0.2.0
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             allowPrivilegeEscalation: false
@@ -245,7 +245,7 @@ spec:
       containers:
         - name: found
           command: ["raft-client","set-config","--file","/etc/raft/cluster.yaml","--found","--timeout","24h"]
-          image: raft:0.1.5
+          image: raft:0.2.0
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             allowPrivilegeEscalation: false

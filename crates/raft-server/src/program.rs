@@ -20,7 +20,7 @@ pub(crate) fn name() -> &'static str {
     CUSTOM_BINARY.get().map_or(OWN_NAME, |(name, _)| name)
 }
 
-/// A custom binary's version includes this crate's: `0.3.0 (raft-server 0.1.5)`.
+/// A custom binary's version includes this crate's: `0.3.0 (raft-server 0.2.0)`.
 pub(crate) fn version() -> &'static str {
     CUSTOM_BINARY.get().map_or(OWN_VERSION, |(_, version)| version)
 }
