@@ -3,8 +3,7 @@
 use crate::pb::{DiskSpace, StatusResponse};
 
 /// The advice for a node that other machines can reach without TLS.
-pub const USE_TLS: &str = "docs/guides/tls.md shows how to enable TLS, and `tls: off` in a cluster file confirms that \
-     it is not needed";
+pub const USE_TLS: &str = "docs/guides/tls.md shows how to enable TLS";
 
 /// The advice for a node that other machines can reach without TLS because `tls.optional` is set.
 pub const REQUIRE_TLS: &str = "once all nodes and clients use TLS, remove `optional: true` from the cluster file, and do a \

@@ -157,6 +157,8 @@ async fn run_once<S: StateMachine + Default>(
     let peers = Port::bind("peers", &listen.peer, &[], id).await?;
     let plain = config.tls.plain_client_addresses();
     let clients = Port::bind("clients", &listen.client, plain, id).await?;
+    let bound = BoundAddresses { peers: peers.bound(), clients: clients.bound() };
+    preflight::check_exposure(config, &bound)?;
 
     // Serve health checks from now on. Metrics need the `instruments` of the running node.
     let instruments = Arc::new(OnceLock::new());
@@ -182,7 +184,6 @@ async fn run_once<S: StateMachine + Default>(
     }
 
     // Open the ports.
-    let bound = BoundAddresses { peers: peers.bound(), clients: clients.bound() };
     preflight::warn_about_ports(config, node, &bound, &me.identity).await;
     let ports = open_ports(options, peers, clients, &limits, &budget)?;
     preflight::warn_about_settings(config, id);

@@ -27,6 +27,9 @@ pub struct EtcdConfig {
     pub slow_request: Duration,
     /// The auto-compaction retention. With `None`, the history is bounded only by size.
     pub retention: Option<Retention>,
+    /// Whether the configuration comes from etcd's flags. These keep etcd's defaults: an `http` URL
+    /// disables TLS, and every trusted certificate has full access.
+    pub is_from_flags: bool,
 }
 
 /// How much history auto-compaction retains.
@@ -58,6 +61,7 @@ pub(super) fn check(
         keepalive_timeout: settings::KEEPALIVE_TIMEOUT.value(source, etcd.keepalive_timeout)?.0,
         slow_request: settings::SLOW_REQUEST.value(source, etcd.slow_request)?.0,
         retention: retention(source, etcd)?,
+        is_from_flags: false,
     })
 }
 

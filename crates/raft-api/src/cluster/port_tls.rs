@@ -11,10 +11,12 @@ use raft_console::yaml::{ConfigError, Source};
 /// The TLS settings of the two ports. A port without settings does not use TLS. Internal to this
 /// workspace.
 #[doc(hidden)]
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TlsPorts {
     pub clients: Option<PortTls>,
     pub peers: Option<PortTls>,
+    /// Whether the port without settings is set to `off`, rather than omitted.
+    pub is_other_port_off: bool,
 }
 
 /// The TLS settings of a port. Internal to this workspace.

@@ -35,8 +35,8 @@ pub(super) struct File {
     pub(super) etcd: Option<Etcd>,
     pub(super) auth: Option<Auth>,
     pub(super) runner: Option<Runner>,
-    /// TLS settings for nodes and clients. Set this to `off` to confirm that you intend to run
-    /// without TLS.
+    /// TLS settings for nodes and clients, or `off` for plaintext. Without this key, a node can
+    /// listen only on loopback.
     #[serde(default)]
     #[cfg_attr(test, schemars(with = "Tls"))]
     pub(super) tls: Option<Tls>,

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::paths::resolve_dir;
 use super::port_tls::{self, TlsPorts};
-use super::raw::security::{KeyRights, Rights, Tls, TlsSettings};
+use super::raw::security::{KeyRights, Port, Rights, Tls, TlsSettings};
 use super::{ClusterSpec, settings};
 use crate::address;
 use crate::certificate_names::{is_usable_client, is_usable_cluster};
@@ -18,7 +18,7 @@ use raft_console::yaml::{ConfigError, Part, Source};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum TlsMode {
-    /// TLS is not configured, and therefore not used.
+    /// TLS is not configured, so a node can listen only on loopback.
     #[default]
     Unset,
     /// TLS is explicitly disabled.
@@ -184,17 +184,22 @@ fn ports(source: &Source, section: TlsSettings, base: &Path) -> Result<TlsPorts,
         let message = format!("`{key}` cannot be combined with `clients` or `peers`");
         return Err(source.error(&location(key), message));
     }
+    let is_other_port_off =
+        matches!(section.clients, Some(Port::Off)) || matches!(section.peers, Some(Port::Off));
     let port = |key, section| match section {
-        Some(section) => port_tls::check(source, key, section, base).map(Some),
+        Some(Port::On(section)) => port_tls::check(source, key, *section, base).map(Some),
         None if source.line(&location(key)).is_some() => {
             Err(source.error(&location(key), format!("`{key}` has no value")))
         }
-        None => Ok(None),
+        Some(Port::Off) | None => Ok(None),
     };
-    Ok(TlsPorts {
-        clients: port("clients", section.clients)?,
-        peers: port("peers", section.peers)?,
-    })
+    let clients = port("clients", section.clients)?;
+    let peers = port("peers", section.peers)?;
+    if clients.is_none() && peers.is_none() {
+        let error = source.error(&[Key("tls")], "neither `clients` nor `peers` uses TLS");
+        return Err(error.with_hint("to disable TLS on both ports, write `tls: off`"));
+    }
+    Ok(TlsPorts { clients, peers, is_other_port_off })
 }
 
 fn access_rules(

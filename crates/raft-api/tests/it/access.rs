@@ -132,6 +132,10 @@ fn setting_of_a_port_takes_effect_or_is_an_error() {
     for (tls, error) in [
         ("{clients: }", "`clients` has no value"),
         ("{clients: {FILES}, peers: ~}", "`peers` has no value"),
+        ("{clients: off, peers: off}", "neither `clients` nor `peers` uses TLS"),
+        ("{peers: off}", "neither `clients` nor `peers` uses TLS"),
+        ("{clients: {FILES}, peers: on}", "`off`, or a mapping"),
+        ("{dir: certs, peers: off}", "`dir` cannot be combined"),
         ("{dir: certs, peers: }", "`dir` cannot be combined"),
         ("{optional: true, clients: {FILES}}", "`optional` cannot be combined"),
         ("{peers: {FILES}}", "`ca` is missing"),

@@ -31,6 +31,7 @@ const SWITCH: usize = 0;
 const CLUSTER_FILE: &str = "cluster: {name: hosts, listen: 0.0.0.0}
 nodes: [{id: 1, addr: 'n1:7001'}, {id: 2, addr: 'n2:7001'}, {id: 3, addr: 'n3:7001'}]
 storage: {dir: data, segment: 1MiB}
+tls: off
 ";
 
 impl Hosts {

@@ -149,6 +149,7 @@ impl Flags {
         let nodes = self.nodes(member, names)?;
         let text = [FIRST_LINE, SECOND_LINE, &nodes, &settings, &security].concat();
         let mut config = ClusterSpec::of_text(&self.data_dir().join(FILE), &text)?;
+        config.etcd.is_from_flags = true;
         // These settings stay out of the file. Older clients read it, as does an older server after
         // a rollback, and they reject unknown keys.
         config.etcd.keepalive_interval = self.keepalive_interval()?;

@@ -1,5 +1,5 @@
-//! Preflight checks: the settings are valid, peers can reach this node, and it is not already
-//! running.
+//! Preflight checks: the settings are valid, peers can reach this node, it is not exposed by
+//! accident, and it is not already running.
 
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
@@ -17,6 +17,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::addresses::{self, BoundAddresses};
 use crate::error::ServerError;
 use crate::identity::ClusterIdentity;
+use crate::program;
 use crate::service::Services;
 use crate::transport::security::Security;
 use crate::transport::{LocalNode, copies};
@@ -86,6 +87,43 @@ pub(super) async fn check_no_duplicate(
         reason: copies::duplicate_message(me, address),
         hint: copies::duplicate_hint(),
     })
+}
+
+/// Rejects a plaintext port that other machines can reach, unless the operator has asked for it.
+pub(super) fn check_exposure(
+    config: &ClusterSpec,
+    bound: &BoundAddresses,
+) -> Result<(), ServerError> {
+    if config.etcd.is_from_flags {
+        return Ok(());
+    }
+    let ports = [
+        ("peers", config.tls.peer_scheme(), &bound.peers),
+        ("clients", config.tls.client_scheme(), &bound.clients),
+    ];
+    for (whom, scheme, addresses) in ports {
+        let exposed = addresses.iter().find(|address| !is_loopback(address.ip()));
+        let Some(address) = exposed.filter(|_| scheme == "http") else { continue };
+        let (enable, disable) = match &config.tls {
+            TlsMode::Unset => {
+                (format!("run `{} certs` to enable TLS", program::name()), "`tls: off`".to_owned())
+            }
+            TlsMode::Ports(ports) if !ports.is_other_port_off => {
+                (format!("set certificates in `tls.{whom}`"), format!("`{whom}: off` under `tls`"))
+            }
+            _ => continue,
+        };
+        return Err(ServerError::Settings {
+            reason: format!(
+                "cannot listen for {whom} on {address} without TLS: any machine that reaches this \
+                 address could read and delete all data"
+            ),
+            hint: format!(
+                "{enable}. On a trusted network, add {disable} to the cluster file instead"
+            ),
+        });
+    }
+    Ok(())
 }
 
 /// Logs the warnings about the cluster file.

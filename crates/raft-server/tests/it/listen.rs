@@ -1,7 +1,13 @@
-//! `cluster.listen`: a node's listen address differs from its advertised address.
+//! `cluster.listen`: a node's listen address differs from its advertised address. Beyond loopback,
+//! it needs TLS.
 
-use test_support::{Cluster, has_ipv6, server, until};
+use std::process::Command;
+
+use test_support::{Cluster, has_ipv6, output, server, text, until};
 use tokio::net::TcpStream;
+
+use crate::permissions::edit;
+use crate::tls::{certs, logged};
 
 /// Creates a single-node cluster that listens on this host.
 fn listening_at(host: &str) -> Cluster {
@@ -40,19 +46,63 @@ async fn all_ports_of_a_node_move() {
     }
 }
 
-/// A node warns if other machines can connect without a certificate, unless the cluster file
-/// confirms this.
-#[tokio::test]
-async fn an_open_port_needs_tls_or_a_confirmation() {
-    for (more, is_open) in [("", true), ("tls: off\n", false)] {
-        let mut cluster = listening_at("0.0.0.0");
-        let yaml = std::fs::read_to_string(cluster.config()).unwrap();
-        std::fs::write(cluster.config(), yaml + more).unwrap();
-        cluster.start(1);
-        until("the node to serve", async || cluster.log(1).contains("ready")).await;
-        assert_eq!(cluster.log(1).contains("without a certificate"), is_open, "{}", cluster.log(1));
-        assert_eq!(cluster.identity(1).await.is_open, is_open);
+/// Creates a single-node cluster that listens on all interfaces, with these additional settings.
+fn exposed(more: &str) -> Cluster {
+    let cluster = listening_at("0.0.0.0");
+    certs(&cluster, &[]);
+    let port = "{cert: certs/n1.crt, key: certs/n1.key, ca: certs/ca.crt}";
+    edit(&cluster, |text| text.replace("tls: {dir: certs}", &more.replace("PORT", port)));
+    cluster
+}
+
+#[test]
+fn a_plaintext_port_beyond_loopback_prevents_startup() {
+    for (more, ways_forward) in [
+        ("", ["raft-server certs", "`tls: off`"]),
+        ("auth: {root_password_file: root.txt}", ["raft-server certs", "`tls: off`"]),
+        ("tls: {clients: PORT}", ["`tls.peers`", "`peers: off`"]),
+        ("tls: {peers: PORT}", ["`tls.clients`", "`clients: off`"]),
+    ] {
+        let cluster = exposed(more);
+        std::fs::write(cluster.path("root.txt"), "a long password").unwrap();
+        let ended = output(&mut server(&cluster.config(), 1));
+        let printed = text(&ended.stderr);
+        assert_eq!(ended.status.code(), Some(2), "{more}: {printed}");
+        assert!(ways_forward.iter().all(|way| printed.contains(way)), "{more}: {printed}");
+        assert!(!cluster.data_dir(1).exists(), "{more}");
     }
+}
+
+/// A node that has TLS, but also admits connections without a certificate, warns about them.
+#[tokio::test]
+async fn tls_or_an_explicit_choice_allows_any_address() {
+    for (more, warns) in [
+        ("tls: off", false),
+        ("tls: {dir: certs}", false),
+        ("tls: {dir: certs, optional: true}", true),
+        ("tls: {clients: PORT, peers: PORT}", false),
+        ("tls: {clients: PORT, peers: off}", true),
+        ("tls: {clients: off, peers: PORT}", true),
+    ] {
+        let mut cluster = exposed(more);
+        cluster.start(1);
+        logged(&cluster, " ready ").await;
+        assert_eq!(cluster.log(1).contains("without a certificate"), warns, "{}", cluster.log(1));
+    }
+}
+
+#[tokio::test]
+async fn an_http_url_in_etcds_flags_is_an_explicit_choice() {
+    let mut cluster = Cluster::new(1);
+    let url = |address: String| format!("http://{}", address.replace("127.0.0.1", "0.0.0.0"));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_raft-server"));
+    command.arg("--data-dir").arg(cluster.data_dir(1));
+    command.args(["--listen-peer-urls", &format!("http://{}", cluster.peer_address(1))]);
+    command.args(["--listen-client-urls", &url(cluster.client_address(1))]);
+    command.args(["--advertise-client-urls", &format!("http://{}", cluster.client_address(1))]);
+    cluster.run(1, command);
+    logged(&cluster, " ready ").await;
+    assert!(cluster.identity(1).await.is_open);
 }
 
 /// A node warns once if only its own machine can reach it, although another node is on another

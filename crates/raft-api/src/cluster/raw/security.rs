@@ -37,12 +37,19 @@ pub(in crate::cluster) struct TlsSettings {
     /// Additional host names (SANs) that `raft-server certs` adds to every node certificate, such
     /// as a load balancer's name or `*.DOMAIN`.
     pub(in crate::cluster) hosts: Option<Vec<String>>,
-    /// TLS settings for the client port, using certificates issued for the hosts. Cannot be
-    /// combined with `dir`.
-    pub(in crate::cluster) clients: Option<PortSettings>,
-    /// TLS settings for the peer port, using certificates issued for the hosts. Cannot be combined
-    /// with `dir`.
-    pub(in crate::cluster) peers: Option<PortSettings>,
+    /// TLS settings for the client port, using certificates issued for the hosts, or `off` for
+    /// plaintext. Cannot be combined with `dir`.
+    pub(in crate::cluster) clients: Option<Port>,
+    /// TLS settings for the peer port, using certificates issued for the hosts, or `off` for
+    /// plaintext. Cannot be combined with `dir`.
+    pub(in crate::cluster) peers: Option<Port>,
+}
+
+/// `off`, or the TLS settings of one port.
+#[derive(Debug)]
+pub(in crate::cluster) enum Port {
+    Off,
+    On(Box<PortSettings>),
 }
 
 #[derive(Debug, Deserialize)]
@@ -161,6 +168,19 @@ impl<'de> Deserialize<'de> for Tls {
     }
 }
 
+impl<'de> Deserialize<'de> for Port {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let value = |settings: Option<PortSettings>| {
+            settings.map_or(Self::Off, |port| Self::On(port.into()))
+        };
+        deserializer.deserialize_any(KeywordOrMap {
+            keyword: "off",
+            mapping: "{cert: server.crt, key: server.key}",
+            value,
+        })
+    }
+}
+
 impl<'de> Deserialize<'de> for Rights {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let value = |permissions: Option<KeyRights>| permissions.map_or(Self::All, Self::Limited);
@@ -178,7 +198,7 @@ mod schema {
 
     use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 
-    use super::{KeyRights, Rights, Tls, TlsSettings};
+    use super::{KeyRights, Port, PortSettings, Rights, Tls, TlsSettings};
 
     macro_rules! keyword_or_map {
         ($type:ty, $keyword:literal, $mapping:ty) => {
@@ -196,5 +216,6 @@ mod schema {
     }
 
     keyword_or_map!(Tls, "off", TlsSettings);
+    keyword_or_map!(Port, "off", PortSettings);
     keyword_or_map!(Rights, "all", KeyRights);
 }

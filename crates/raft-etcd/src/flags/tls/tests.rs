@@ -88,7 +88,7 @@ fn each_flag_reaches_the_settings_of_its_port() {
     let off = "--client-cert-auth=false --tls-min-version TLS1.2 --peer-auto-tls=false";
     assert_eq!(start(off).unwrap().0.tls, TlsMode::Unset);
     assert_eq!((ports("CLIENTS").peers, ports("PEERS").clients), (None, None));
-    let TlsPorts { clients: Some(clients), peers: Some(peers) } = ports(
+    let TlsPorts { clients: Some(clients), peers: Some(peers), .. } = ports(
         "CLIENTS PEERS --listen-client-urls https://h:1,http://[::1]:1 --trusted-ca-file it's.crt \
          --client-cert-allowed-hostname a,b --peer-cert-allowed-cn 007 --peer-client-cert-file /x \
          --peer-client-key-file /y --experimental-peer-skip-client-san-verification \

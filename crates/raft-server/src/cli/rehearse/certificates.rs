@@ -37,8 +37,11 @@ pub(super) fn check(
     };
     let mut checked = Vec::new();
     for (name, ports) in [
-        ("client port", TlsPorts { clients: client_port.clone().filter(has_files), peers: None }),
-        ("peer port", TlsPorts { clients: None, peers: peer_port.filter(has_files) }),
+        (
+            "client port",
+            TlsPorts { clients: client_port.clone().filter(has_files), ..TlsPorts::default() },
+        ),
+        ("peer port", TlsPorts { peers: peer_port.filter(has_files), ..TlsPorts::default() }),
     ] {
         if ports.clients.is_some() || ports.peers.is_some() {
             report.problems.extend(check_port(config, id, ports).err());
