@@ -19,7 +19,6 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: mamba-org/setup-micromamba@v2
-      - run: apt-get update && apt-get install --yes iproute2 libfaketime npm python3-venv strace
       - run: rustup component add clippy rustfmt
       - run: .ci/run
 

@@ -243,6 +243,24 @@ fn no_debug_assertion_is_compiled_out() {
     }
 }
 
+/// CI fails a test that skips for lack of a tool, and installs only the listed ones.
+#[test]
+fn the_check_script_lists_every_test_tool() {
+    let script = std::fs::read_to_string(root().join("scripts/check")).expect("a script");
+    let (_, rest) = script.split_once("required_tools='").expect("the list");
+    let (list, _) = rest.split_once('\'').expect("the end of the list");
+    // The harness tests itself with a tool that does not exist.
+    let is_harness = |path: &PathBuf| path.starts_with(root().join("crates/test-support"));
+    for path in sources(&root().join("crates")).iter().filter(|path| !is_harness(path)) {
+        let source = std::fs::read_to_string(path).expect("readable");
+        for call in source.split("installed(\"").skip(1) {
+            let (tool, _) = call.split_once('"').expect("a string literal");
+            let is_listed = list.split_whitespace().any(|word| word == tool);
+            assert!(is_listed, "scripts/check does not list {tool}, for {}", path.display());
+        }
+    }
+}
+
 pub(super) fn sources(dir: &Path) -> Vec<PathBuf> {
     files(dir).into_iter().filter(|path| path.extension() == Some("rs".as_ref())).collect()
 }
