@@ -11,7 +11,7 @@ nodes:
   - id: 1
   - id: 2
   - id: 3
-  # To run on several machines, give each node an address instead:
+  # To run on several machines, give each node an address instead, and run `raft-server certs`:
   #   - {id: 1, addr: 10.0.0.1:7001}
 
 storage:

@@ -33,6 +33,8 @@ metadata:
   labels: {app: raft}
 data:
   cluster.yaml: |
+    access:
+      admin: all
     cluster:
       listen: 0.0.0.0
       name: raft
@@ -142,7 +144,7 @@ spec:
     metadata:
       # A configuration change restarts the pods. Membership and permission changes apply without a restart.
       labels: {"app":"raft"}
-      annotations: {"checksum":"35c5120aa503c0a0"}
+      annotations: {"checksum":"6abfcab156c04565"}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

@@ -17,12 +17,11 @@ labels: {app: {{ $name }}}
 {{/* The cluster file without `nodes`. Certificates keep the release name even if the cluster is renamed. */}}
 {{- define "raft.settings" -}}
 {{- $settings := dict
+  "access" (dict "admin" "all")
   "cluster" (dict "name" .Release.Name "listen" "0.0.0.0")
   "storage" (dict "dir" "/data/raft")
   "tls" (dict "dir" "/etc/raft-certs" "name" .Release.Name "overlap" "5m") }}
-{{- $hasPassword := (.Values.rootPassword | default dict).secret }}
-{{- if or $hasPassword (hasKey .Values.config "access") }}{{ $_ := set $settings "access" (dict "admin" "all") }}{{ end }}
-{{- if $hasPassword }}{{ $_ := set $settings "auth" (dict "root_password_file" "/etc/raft-root/password") }}{{ end }}
+{{- if (.Values.rootPassword | default dict).secret }}{{ $_ := set $settings "auth" (dict "root_password_file" "/etc/raft-root/password") }}{{ end }}
 {{- mergeOverwrite $settings .Values.config | toYaml }}
 {{- end }}
 

@@ -34,7 +34,7 @@ spec:
   template:
     metadata:
       {{- $settings := include "raft.settings" . | fromYaml }}
-      {{- $checksum := list (omit $settings "access") (hasKey $settings "access") | toJson | sha256sum | trunc 16 }}
+      {{- $checksum := omit $settings "access" | toJson | sha256sum | trunc 16 }}
       # A configuration change restarts the pods. Membership and permission changes apply without a restart.
       {{- include "raft.podMetadata" (list . (dict "app" $name) (dict "checksum" $checksum)) | nindent 6 }}
     spec:

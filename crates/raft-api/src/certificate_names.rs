@@ -3,6 +3,9 @@
 //! Each name includes the cluster name, so a certificate is valid for only one cluster, even if
 //! several share a CA.
 
+/// The administrator's client name. Its certificate has full access by default.
+pub const ADMIN: &str = "admin";
+
 const NODE_DOMAIN: &str = "raft-node.internal";
 const CLIENT_DOMAIN: &str = "raft-client.internal";
 

@@ -63,7 +63,7 @@ impl Election for LockService {
         request: Request<LeaderRequest>,
     ) -> Result<Response<LeaderResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
-        let holder = HolderQuery::new(&self.backend, &caller, &request.get_ref().name)?;
+        let holder = HolderQuery::new(&caller, &request.get_ref().name)?;
         let read = move |store: &Store, budget| holder.read(store, budget);
         let mut response =
             self.backend.read(Freshness::Linearizable, caller.deadline, read).await?;
@@ -77,7 +77,7 @@ impl Election for LockService {
         request: Request<LeaderRequest>,
     ) -> Result<Response<Self::ObserveStream>, Status> {
         let caller = self.backend.admit(&request).await?;
-        let holder = HolderQuery::new(&self.backend, &caller, &request.get_ref().name)?;
+        let holder = HolderQuery::new(&caller, &request.get_ref().name)?;
         let backend = self.backend.clone();
         let watches = self.watches.clone();
         let memory = backend.try_reserve_stream_memory(0)?;
@@ -191,21 +191,16 @@ impl Observer {
 /// A client's query for an election's leader.
 #[derive(Clone)]
 struct HolderQuery {
-    backend: Backend,
     client: Client,
     range: RangeRequest,
 }
 
 impl HolderQuery {
-    fn new(backend: &Backend, caller: &Caller, name: &[u8]) -> Result<Self, CallError> {
+    fn new(caller: &Caller, name: &[u8]) -> Result<Self, CallError> {
         if name.len() > KEY_BYTES_MAX {
             return Err(StoreError::KeyTooLong.into());
         }
-        let holder = Self {
-            backend: backend.clone(),
-            client: caller.client.clone(),
-            range: locks::holder(name),
-        };
+        let holder = Self { client: caller.client.clone(), range: locks::holder(name) };
         // Permissions from the cluster file can be checked without the store, so the call fails
         // before its stream opens.
         if let Identity::Listed(permissions) = &caller.client.identity {
@@ -220,7 +215,7 @@ impl HolderQuery {
     }
 
     fn authorize(&self, auth: &Auth) -> Result<(), StoreError> {
-        self.check(&auth.rights(self.backend.identity_of(&self.client, auth))?)
+        self.check(&auth.rights(self.client.identity_under(auth))?)
     }
 
     fn read(&self, store: &Store, budget: ReadBudget) -> Result<RangeResponse, StoreError> {

@@ -151,7 +151,7 @@ impl LockService {
         enqueue_request.check(request::OPERATIONS_MAX)?;
         let auth =
             read_with_retries(&self.backend, |store, _| Ok(Arc::clone(store.auth()))).await?;
-        if !auth.rights(self.backend.identity_of(client, &auth))?.allows_request(&enqueue_request) {
+        if !auth.rights(client.identity_under(&auth))?.allows_request(&enqueue_request) {
             return Err(StoreError::PermissionDenied.into());
         }
         let request = LeaseGrantRequest { ttl: DEFAULT_TTL, id: 0 };

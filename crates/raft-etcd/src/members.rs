@@ -104,9 +104,6 @@ pub struct ClusterMembers {
     /// The members.
     #[prost(message, repeated, tag = "4")]
     pub members: Vec<ClusterMember>,
-    /// Whether the responding node uses TLS without an `access` section.
-    #[prost(bool, tag = "5")]
-    pub lacks_access: bool,
 }
 
 /// A member, as recorded in the log.

@@ -103,10 +103,6 @@ pub trait Node: Debug + Send + Sync + 'static {
     /// Whether `id` is a member, in this node's view.
     fn is_member(&self, id: u64) -> bool;
 
-    /// Returns the members without an `access` section, if this node has one. An unresponsive
-    /// member is only included if it was in the `earlier` result.
-    async fn members_without_access(&self, earlier: &[u64]) -> Vec<u64>;
-
     /// The random cluster ID, or 0 if it is not known yet.
     fn cluster_id(&self) -> u64;
 

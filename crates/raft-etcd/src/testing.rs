@@ -276,10 +276,6 @@ impl Node for MemoryNode {
         id == MEMBER_ID
     }
 
-    async fn members_without_access(&self, _earlier: &[u64]) -> Vec<u64> {
-        Vec::new()
-    }
-
     fn cluster_id(&self) -> u64 {
         self.before_header.run();
         CLUSTER_ID

@@ -41,8 +41,8 @@ pub(super) struct File {
     #[cfg_attr(test, schemars(with = "Tls"))]
     pub(super) tls: Option<Tls>,
     /// Client permissions, keyed by the name in the client's certificate. Each value is either
-    /// `all` or lists of key prefixes. If this section is omitted, any client with a valid
-    /// certificate has full access.
+    /// `all` or lists of key prefixes. Unlisted clients have no permissions, except as RBAC users.
+    /// Default: `{admin: all}`.
     #[serde(default)]
     #[cfg_attr(test, schemars(with = "BTreeMap<String, Rights>"))]
     pub(super) access: Option<BTreeMap<String, Rights>>,

@@ -10,7 +10,7 @@ use super::port_tls::{self, TlsPorts};
 use super::raw::security::{KeyRights, Port, Rights, Tls, TlsSettings};
 use super::{ClusterSpec, settings};
 use crate::address;
-use crate::certificate_names::{is_usable_client, is_usable_cluster};
+use crate::certificate_names::{ADMIN, is_usable_client, is_usable_cluster};
 use raft_console::yaml::Step::Key;
 use raft_console::yaml::{ConfigError, Part, Source};
 
@@ -78,6 +78,12 @@ impl TlsFiles {
 }
 
 impl ClusterSpec {
+    /// The permissions that apply without an `access` section. `None` leaves clients unrestricted.
+    pub fn default_access(&self) -> Option<AccessRules> {
+        let is_restricted = self.tls.identifies_clients() && !self.etcd.is_from_flags;
+        is_restricted.then(|| [(ADMIN.to_owned(), ClientRights::All)].into())
+    }
+
     /// Returns one-line warnings about valid but suspicious permissions. Internal to this
     /// workspace.
     #[doc(hidden)]

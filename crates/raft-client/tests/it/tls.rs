@@ -83,15 +83,19 @@ fn only_known_clients_are_served() {
 
     let web =
         |arguments: &[&str]| real.run_client(&[&["--cert", "certs/web.pem"], arguments].concat());
-    assert!(web(&["put", "other", "1"]).status.success(), "all clients have full permissions");
+    assert!(real.run_client(&["put", "other", "1"]).status.success());
+    for request in [&["get", "other"][..], &["backup", "all.backup"], &["del", "--all"]] {
+        assert_eq!(web(request).status.code(), Some(4), "only admin has implicit permissions");
+    }
     let file = real.config();
     let rules = "access: {admin: all, web: {read: [web/, other], write: [web/]}}\n";
     fs::write(&file, fs::read_to_string(&file).unwrap() + rules).unwrap();
     let denied = run_until(&real, &["--cert", "certs/web.pem", "put", "other", "2"], |output| {
-        !output.status.success()
+        text(output).contains("web may not write this key")
     });
     assert_eq!(denied.status.code(), Some(4), "{}", text(&denied));
-    assert!(text(&denied).contains("web may not write this key"), "{}", text(&denied));
+    // `status` succeeds once all nodes have reloaded the file.
+    run_until(&real, &["status"], |output| output.status.success());
     assert!(web(&["put", "web/a", "2"]).status.success());
     assert!(web(&["get", "other"]).status.success());
     assert_eq!(web(&["set-config", "--remove", "3"]).status.code(), Some(4));
@@ -158,8 +162,10 @@ fn running_cluster_enables_tls_and_rotates_its_ca() {
     let mut real = Cluster::started(3);
     assert!(real.run_client(&["put", "a", "1"]).status.success());
     let load = ["bench", "-c", "2", "--rate", "200", "--verify", "-z", "2m", "-o", "json"];
-    let certs = run_certs(&real, &[]);
-    assert!(certs.contains("optional: true"), "{certs}");
+    let file = real.config();
+    let optional = fs::read_to_string(&file).unwrap() + "tls: {dir: certs, optional: true}\n";
+    fs::write(&file, optional).unwrap();
+    run_certs(&real, &[]);
     let load = real.client(&load).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let restart_all = |real: &mut Cluster| {
         for id in 1..=3 {
@@ -169,7 +175,6 @@ fn running_cluster_enables_tls_and_rotates_its_ca() {
         }
     };
     restart_all(&mut real);
-    let file = real.config();
     let strict = fs::read_to_string(&file).unwrap().replace(", optional: true", "");
     fs::write(&file, strict).unwrap();
     restart_all(&mut real);

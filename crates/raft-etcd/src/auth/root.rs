@@ -23,10 +23,6 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 pub enum RootState {
     /// The node has not applied the file since startup.
     Awaited,
-    /// The node leaves authentication disabled, because another member has no `access` section.
-    /// With authentication enabled, that member would reject the clients listed in this node's
-    /// `access`. Meanwhile, this node accepts every certificate, as that member does.
-    Postponed,
     /// The node has applied the file, or has none.
     Settled,
 }
@@ -46,15 +42,13 @@ pub fn read_root_password(path: &Path) -> Result<String, String> {
 pub(crate) async fn run(backend: Backend, file: PathBuf) {
     let mut applied_password = String::new();
     let mut last_failure = String::new();
-    let mut without_access = Vec::new();
     loop {
         let path = file.clone();
         let Ok(read) = spawn_blocking(move || read_root_password(&path)).await else { return };
         let failure = match read {
             Ok(password) if password == applied_password => None,
-            Ok(password) => match set_up_root(&backend, &password, &mut without_access).await {
-                Ok(RootState::Postponed) => None,
-                Ok(_) => {
+            Ok(password) => match set_up_root(&backend, &password).await {
+                Ok(()) => {
                     if let Some(warning) = raft_api::password::warning(&file, &password) {
                         tracing::warn!("{warning}");
                     }
@@ -109,16 +103,8 @@ impl Backend {
     }
 }
 
-/// Sets the root password and enables authentication, unless the node must
-/// [postpone](RootState::Postponed) both.
-///
-/// `without_access` tracks, across calls, the members that had no `access` section when they last
-/// responded.
-async fn set_up_root(
-    backend: &Backend,
-    password: &str,
-    without_access: &mut Vec<u64>,
-) -> Result<RootState, CallError> {
+/// Sets the root password and enables authentication.
+async fn set_up_root(backend: &Backend, password: &str) -> Result<(), CallError> {
     let deadline = Instant::now() + DEFAULT_TIMEOUT;
     let read = |store: &Store| Arc::clone(store.auth());
     let auth = backend.inspect(Freshness::Linearizable, deadline, read).await?;
@@ -126,32 +112,16 @@ async fn set_up_root(
         return Err(AuthError::NotUpgraded.into());
     }
 
-    // Never go back from `Settled` to `Postponed`. The node may already have rejected clients, and
-    // postponing would let them back in.
-    let may_postpone = !auth.is_enabled() && backend.root() != RootState::Settled;
-    if may_postpone {
-        *without_access = backend.node().members_without_access(without_access).await;
-    }
-    if may_postpone && let Some(member) = without_access.first() {
-        if backend.root_state().send_replace(RootState::Postponed) != RootState::Postponed {
-            tracing::warn!(
-                "password authentication is postponed until n{member} also has an `access` \
-                 section. Until then, any certificate not listed there has full permissions"
-            );
-        }
-        return Ok(RootState::Postponed);
-    }
-
     if auth.is_enabled()
         && let Some(root) = auth.user(ROOT)
         && backend.passwords().matches(ROOT, password, root.hash.clone()).await?
     {
-        return Ok(RootState::Settled);
+        return Ok(());
     }
     let hash = Some(backend.passwords().hash(password).await?);
     let change = AuthChange::new(ChangeKind::SetUpRoot, ROOT, ROOT);
     let change = AuthChange { hash, revision: auth.revision(), ..change };
     backend.change_auth(&Identity::Node, &change, deadline.into()).await?;
     tracing::info!("set the root password from its file; clients must now authenticate");
-    Ok(RootState::Settled)
+    Ok(())
 }

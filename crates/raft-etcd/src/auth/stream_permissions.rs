@@ -19,7 +19,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use crate::errors::CallError;
-use crate::{Backend, Client, RootState};
+use crate::{Backend, Client};
 
 /// The permissions of a stream's client. All clones share one state, and only the stream's task
 /// uses them.
@@ -28,7 +28,6 @@ pub(crate) struct StreamPermissions(Arc<Mutex<State>>);
 
 #[derive(Debug)]
 struct State {
-    backend: Backend,
     auth: watch::Receiver<Arc<Auth>>,
     client: Client,
     permissions: Result<Rights, StoreError>,
@@ -46,23 +45,15 @@ enum Access {
     Revoked,
 }
 
-impl Backend {
+impl Client {
     /// The client's identity under `auth`. It can change while a stream is open, so a stream must
     /// not keep the result.
-    pub(crate) fn identity_of<'a>(&self, client: &'a Client, auth: &Auth) -> &'a Identity {
-        // The cluster file does not restrict an unlisted client yet.
-        let is_exempt = || {
-            matches!(client.identity, Identity::Anonymous | Identity::Certificate(_))
-                && client.identity_without_users == Identity::Invalid
-                && self.root() == RootState::Postponed
-        };
-        if auth.is_enabled() || is_exempt() {
-            &client.identity
-        } else {
-            &client.identity_without_users
-        }
+    pub(crate) fn identity_under(&self, auth: &Auth) -> &Identity {
+        if auth.is_enabled() { &self.identity } else { &self.identity_without_users }
     }
+}
 
+impl Backend {
     /// Runs a write with the client's current identity. Retries it if it was denied because
     /// authentication was disabled or enabled before it was applied.
     pub(crate) async fn write_as<'a, T, F: Future<Output = Result<T, CallError>>>(
@@ -72,7 +63,7 @@ impl Backend {
         write: impl Fn(&'a Identity) -> F,
     ) -> Result<T, CallError> {
         loop {
-            let identity = self.identity_of(client, &self.auth());
+            let identity = client.identity_under(&self.auth());
             let denial = match write(identity).await {
                 Err(CallError::Store(error)) if error.is_denial() => error,
                 result => return result,
@@ -81,7 +72,7 @@ impl Backend {
                 // A follower returns a renewal's result before it has applied the earlier entries.
                 Box::pin(self.catch_up(deadline)).await.unwrap_or_default();
             }
-            if self.identity_of(client, &self.auth()) == identity {
+            if client.identity_under(&self.auth()) == identity {
                 return Err(denial.into());
             }
         }
@@ -90,10 +81,9 @@ impl Backend {
     /// Waits until the client's identity becomes invalid, or changes because authentication is
     /// disabled.
     pub fn identity_ends(&self, client: Client) -> impl Future<Output = ()> + Send + use<> {
-        let backend = self.clone();
         let mut auth = self.node().auth().clone();
         let is_invalidated = move |auth: &Arc<Auth>| {
-            *backend.identity_of(&client, auth) != client.identity
+            *client.identity_under(auth) != client.identity
                 || auth.rights(&client.identity).is_err()
         };
         async move {
@@ -109,7 +99,6 @@ impl StreamPermissions {
         let mut auth = backend.node().auth().clone();
         auth.mark_changed();
         Self(Arc::new(Mutex::new(State {
-            backend: backend.clone(),
             auth,
             client: client.clone(),
             permissions: Err(StoreError::NoCredentials),
@@ -162,7 +151,7 @@ impl StreamPermissions {
         let mut state = self.0.lock();
         if state.auth.has_changed().unwrap_or(true) {
             let auth = Arc::clone(&state.auth.borrow_and_update());
-            let current = auth.rights(state.backend.identity_of(&state.client, &auth));
+            let current = auth.rights(state.client.identity_under(&auth));
             let is_unchanged = matches!((&state.permissions, &current), (Ok(old), Ok(new)) if old.is_identical(new));
             if !is_unchanged {
                 state.is_checked = false;

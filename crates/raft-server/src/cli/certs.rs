@@ -7,7 +7,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use raft_api::certificate_names::{is_usable_client, is_usable_cluster};
+use raft_api::certificate_names::{ADMIN, is_usable_client, is_usable_cluster};
 use raft_api::cluster::{ClusterSpec, NodeConfig, TlsFiles, TlsMode};
 
 use raft_core::NodeId;
@@ -40,6 +40,9 @@ secret: anyone who has it can issue node and client certificates.";
 /// without a restart. Private keys that this command did not create are never overwritten, and
 /// replaced files keep their owner and mode.
 ///
+/// `admin` has full access by default. Other clients need an entry in the cluster file's `access`
+/// section, or an RBAC user.
+///
 /// Exit codes: 0 all certificates are valid, 2 some could not be created.
 #[expect(clippy::doc_markdown, reason = "comments here are help text")]
 #[derive(Debug, clap::Args)]
@@ -69,6 +72,9 @@ pub(super) struct Certs {
 /// The setting that this command adds to the cluster file.
 const DIR: &str = "certs";
 
+/// The setting for the first of the two rolling restarts that enable TLS.
+const OPTIONAL_TLS: &str = "tls: {dir: certs, optional: true}";
+
 impl Certs {
     pub(super) fn run(self) -> Result<ExitCode, Failure> {
         let config = super::load_config(self.config.as_deref())?;
@@ -86,7 +92,10 @@ impl Certs {
             }
             TlsMode::Off => {
                 return Err(Failure::usage(format!("{} sets `tls: off`", config.path.display()))
-                    .hint("remove this line to use TLS"));
+                    .hint(format!(
+                        "remove this line to use TLS. If the cluster is running, replace it with \
+                         `{OPTIONAL_TLS}`"
+                    )));
             }
             _ if is_usable_cluster(&config.name) => {
                 (default_dir(&config.path), config.name.clone())
@@ -129,16 +138,7 @@ impl Certs {
         if config.tls == TlsMode::Unset {
             text.push_str(&enable_tls(&config)?);
         }
-        let rules = &config.access;
-        let is_unlisted =
-            |client: &&String| rules.as_ref().is_some_and(|access| !access.contains_key(*client));
-        for client in plan.clients.iter().filter(is_unlisted) {
-            writeln!(
-                text,
-                "{client} has no permissions yet: add it to `access` in the cluster file."
-            )
-            .expect("writing to a String cannot fail");
-        }
+        text.push_str(&describe_unlisted(&config, &plan));
         emit(&text)?;
         Ok(ExitCode::SUCCESS)
     }
@@ -216,13 +216,25 @@ fn describe_skipped(report: &IssueReport) -> String {
     nodes.chain(files).collect()
 }
 
-/// Adds `tls` to the cluster file. A cluster with data is probably running without TLS, so its
-/// nodes must initially accept both TLS and plaintext connections.
+/// Lists the requested clients that have no permissions.
+fn describe_unlisted(config: &ClusterSpec, plan: &CertificatePlan) -> String {
+    let describe = |client: &String| match &config.access {
+        Some(rules) if !rules.contains_key(client) => Some(format!(
+            "{client} has no permissions yet: add it to `access` in the cluster file.\n"
+        )),
+        None if client != ADMIN => Some(format!(
+            "{client} has no permissions yet. Grant them in the cluster file, for example:\n  \
+             access: {{{ADMIN}: all, {client}: {{read: [{client}/], write: [{client}/]}}}}\n"
+        )),
+        _ => None,
+    };
+    plan.clients.iter().filter_map(describe).collect()
+}
+
+/// Adds `tls` to the cluster file.
 fn enable_tls(config: &ClusterSpec) -> Result<String, Failure> {
     let path = config.path.display();
-    let has_data = config.nodes.iter().any(|node| node.data_dir.exists());
-    let optional = if has_data { ", optional: true" } else { "" };
-    let setting = format!("tls: {{dir: {DIR}{optional}}}");
+    let setting = format!("tls: {{dir: {DIR}}}");
     let failure = |error: String| {
         Failure::usage(format!("could not update {path}: {error}"))
             .hint(format!("the certificates are ready: add the line `{setting}` yourself"))
@@ -246,11 +258,13 @@ fn enable_tls(config: &ClusterSpec) -> Result<String, Failure> {
     };
     file.and_then(append).map_err(|error| failure(error.to_string()))?;
     let mut out = format!("added `{setting}` to {path}\n");
-    if has_data {
-        out.push_str(
-            "The cluster has data, so it may be running without TLS. Do a rolling restart, remove \
-             `optional: true` from the file, and do a second rolling restart.\n",
-        );
+    if config.nodes.iter().any(|node| node.data_dir.exists()) {
+        writeln!(
+            out,
+            "If the cluster is running, restart all nodes together. For a rolling restart, see \
+             docs/guides/tls.md."
+        )
+        .expect("writing to a String cannot fail");
     }
     Ok(out)
 }

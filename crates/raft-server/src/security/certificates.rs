@@ -24,7 +24,7 @@ mod tests;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use raft_api::certificate_names::{client_and_cluster, of_any_node, of_client, of_node};
+use raft_api::certificate_names::{ADMIN, client_and_cluster, of_any_node, of_client, of_node};
 use raft_core::NodeId;
 use raft_rpc::tls::Credentials;
 use rcgen::{
@@ -156,7 +156,7 @@ impl<'a> Issuer<'a> {
         let dir = Directory::open(&plan.dir)?;
         let ca_certs = dir.certificates(CA)?;
         let mut clients = plan.clients.clone();
-        clients.insert("admin".to_owned());
+        clients.insert(ADMIN.to_owned());
         let mut issuer = Self {
             plan,
             dir,

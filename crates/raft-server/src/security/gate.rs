@@ -80,14 +80,6 @@ pub(crate) fn decide(
     if matches!(access, Access::None(..)) {
         return Decision::Deny(GateError::ClusterFile);
     }
-    // The node postpones authentication while another member has no `access` section. That member
-    // admits every certificate, so this node treats an unlisted client as unrestricted too.
-    if let Access::Unlisted(name) = access
-        && users.root == RootState::Postponed
-        && !users.auth.is_enabled()
-    {
-        return decide(&Access::Open(Some(Arc::clone(name))), token, users, requirement);
-    }
     let identity = identify(access, token, users);
     if users.freshness == AuthFreshness::Stale && depends_on_users(access, token, requirement) {
         return Decision::CatchUp(Missing::Changes);

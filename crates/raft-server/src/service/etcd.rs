@@ -260,10 +260,6 @@ impl Node for EtcdNode {
         self.context.node.address_book.members().contains(&NodeId(id))
     }
 
-    async fn members_without_access(&self, earlier: &[u64]) -> Vec<u64> {
-        members::find_without_access(&self.context, earlier).await
-    }
-
     fn cluster_id(&self) -> u64 {
         self.context.node.identity.probable_cluster_id()
     }

@@ -22,7 +22,7 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tonic::codegen::http::uri::PathAndQuery;
 
 pub(crate) use self::discovery::{describe, fetch_members};
-pub(super) use self::discovery::{fetch_from, find_without_access, serve_list};
+pub(super) use self::discovery::{fetch_from, serve_list};
 pub(crate) use self::plan::published;
 use super::{ServiceContext, Services, leader_channel, peer};
 use crate::handle::{OperationKind, RequestError, SharedInspection};

@@ -67,6 +67,7 @@ impl ServerBuilder {
     }
 
     /// Enables TLS with these certificates. The running node reloads them when they are renewed.
+    /// Only the client `admin` has permissions, unless [`access`](Self::access) lists the clients.
     pub fn tls(mut self, files: TlsFiles) -> Self {
         self.config.tls = TlsMode::On(files);
         self

@@ -5,6 +5,7 @@ use std::process::Command;
 
 use hyper_util::rt::TokioIo;
 use nix::sys::signal::Signal;
+use raft_api::cluster::{ClusterSpec, TlsMode};
 use raft_api::pb::StatusRequest;
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
 use raft_rpc::tls::{Credentials, TlsError, TlsStream};
@@ -100,7 +101,7 @@ async fn a_certificate_of_another_ca_is_rejected() {
     let other = Cluster::new(3);
     certs(&other, &[]);
     // A connection that closes without sending data does not count as a failed handshake.
-    let config = raft_api::ClusterSpec::load(&cluster.config()).unwrap();
+    let config = ClusterSpec::load(&cluster.config()).unwrap();
     drop(TcpStream::connect(&config.nodes[0].peer).await.unwrap());
     let refusal = dial(&cluster, &node_2_of(&other, &cluster)).await.unwrap_err().to_string();
     assert!(refusal.contains("its CA"), "{refusal}");
@@ -152,13 +153,23 @@ async fn removed_ca_is_trusted_only_during_the_overlap() {
     assert_eq!(accepted, (true, false, false));
 }
 
+/// An empty mount point looks like the data directory of a running node.
+#[test]
+fn certs_never_allows_plaintext() {
+    let cluster = Cluster::new(1);
+    std::fs::create_dir_all(cluster.data_dir(1)).unwrap();
+    certs(&cluster, &[]);
+    let tls = ClusterSpec::load(&cluster.config()).unwrap().tls;
+    assert!(matches!(&tls, TlsMode::On(files) if !files.optional), "{tls:?}");
+}
+
 /// A copy of the files may be incomplete, or come from the wrong directory.
 #[tokio::test]
 async fn new_files_neither_open_the_node_nor_lock_everybody_out() {
     let cluster = started().await;
     let other = Cluster::new(3);
     let without_access = std::fs::read_to_string(cluster.config()).unwrap();
-    std::fs::write(cluster.config(), without_access.clone() + "access: {admin: all}\n").unwrap();
+    std::fs::write(cluster.config(), without_access.clone() + "access: {web: all}\n").unwrap();
     logged(&cluster, "reloaded certificates").await;
     std::fs::write(cluster.config(), without_access).unwrap();
     logged(&cluster, "no longer has an `access` section").await;

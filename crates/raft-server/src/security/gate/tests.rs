@@ -81,7 +81,7 @@ fn users(auth: &Auth, freshness: AuthFreshness) -> Users<'_> {
 /// Every possible view of this auth state.
 fn views(auth: &Auth) -> impl Iterator<Item = Users<'_>> {
     FRESHNESS_LEVELS.into_iter().flat_map(move |freshness| {
-        let roots = [RootState::Awaited, RootState::Postponed, RootState::Settled];
+        let roots = [RootState::Awaited, RootState::Settled];
         roots.into_iter().flat_map(move |root| {
             (0..4).map(move |bits| Users {
                 root,
@@ -178,17 +178,6 @@ fn only_listed_clients_pass_before_root_has_its_password() {
         let Decision::Admit(identity) = decision else { return true };
         let is_open = users.root == RootState::Awaited && !users.auth.is_enabled();
         !is_open || identity.is_listed() || matches!(requirement, Requirement::Nothing)
-    });
-}
-
-#[test]
-fn postponing_root_concerns_only_unlisted_clients_while_authentication_is_off() {
-    assert_always(|access, token, users, requirement, decision| {
-        let usual = Users { root: RootState::Settled, ..*users };
-        let may_differ = matches!(access, Access::Unlisted(_)) && !users.auth.is_enabled();
-        users.root != RootState::Postponed
-            || may_differ
-            || decision == decide(access, token, &usual, requirement)
     });
 }
 

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
-use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use raft_api::cluster::ClusterSpec;
 use raft_api::contact::MemberRecord;
@@ -40,7 +39,6 @@ pub(crate) fn describe(context: &ServiceContext, membership: &Membership) -> Clu
         cluster_id: context.node.identity.probable_cluster_id(),
         is_current: false,
         members: membership.members().into_iter().map(member).collect(),
-        lacks_access: context.node.security.tls().is_some_and(|tls| !tls.has_access()),
     }
 }
 
@@ -91,27 +89,6 @@ pub(crate) async fn fetch_members(
         }
     }
     stale.ok_or_else(|| errors.join("; "))
-}
-
-/// See [`raft_etcd::Node::members_without_access`].
-pub(in crate::service) async fn find_without_access(
-    context: &ServiceContext,
-    earlier: &[u64],
-) -> Vec<u64> {
-    let node = &context.node;
-    if !node.security.tls().is_some_and(|tls| tls.has_access()) {
-        return Vec::new();
-    }
-    let others = node.address_book.members().into_iter().filter(|id| *id != node.id);
-    let id_if_no_access = async |id: NodeId| {
-        let addresses = node.address_book.peer_addresses(id);
-        let lacks_access = match fetch_members(&node.config, &node.security, &addresses).await {
-            Ok(response) => response.cluster == node.config.name && response.lacks_access,
-            Err(_) => earlier.contains(&id.0),
-        };
-        lacks_access.then_some(id.0)
-    };
-    join_all(others.map(id_if_no_access)).await.into_iter().flatten().collect()
 }
 
 /// Requests one node's member list, which is empty if the node is waiting to join.

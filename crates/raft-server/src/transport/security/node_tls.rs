@@ -31,8 +31,8 @@ pub(crate) struct NodeTls {
     pub(super) naming: Naming,
     /// The file to reload permissions from.
     access_file: Option<PathBuf>,
-    /// Whether the node was started with a root password file.
-    has_root_password: bool,
+    /// The permissions that apply without an `access` section.
+    default_rules: Option<AccessRules>,
     certificates: RwLock<ActiveCertificates>,
     /// Clients whose expiring certificates have been logged in this reminder interval.
     expiring: Mutex<BTreeSet<String>>,
@@ -71,10 +71,10 @@ impl NodeTls {
             cluster: config.name.clone(),
             naming,
             access_file: config.file_with_rights().map(Path::to_owned),
-            has_root_password: config.auth.root_password_file.is_some(),
+            default_rules: config.default_access(),
             certificates: RwLock::new(in_use),
             expiring: Mutex::default(),
-            rules: RwLock::new(config.access.clone()),
+            rules: RwLock::new(config.access.clone().or_else(|| config.default_access())),
             generation: watch::Sender::new(0),
             ca_generation: AtomicU64::new(0),
             reload_error: Mutex::default(),
@@ -234,14 +234,14 @@ impl NodeTls {
         }
         let read = ClusterSpec::load(cluster_file).map_err(|error| error.to_string())?;
         let mut known = self.rules.write();
-        if *known == read.access {
+        if known.as_ref() == read.access.as_ref().or(self.default_rules.as_ref()) {
             return Ok(false);
         }
         let file = cluster_file.display();
         // The file may be an incomplete or old copy, or the file of another cluster.
         if read.access.is_none() {
             return Err(format!(
-                "{file} no longer has an `access` section. To give every client full access, \
+                "{file} no longer has an `access` section. To apply the default permissions, \
                  restart the node"
             ));
         }
@@ -263,13 +263,6 @@ impl NodeTls {
         if !is_same {
             return Err(format!("{file} has permissions for a cluster other than {cluster}"));
         }
-        // Without authentication, the section would lock out clients that are meant to become RBAC
-        // users.
-        if known.is_none() && !self.has_root_password && read.auth.root_password_file.is_some() {
-            return Err(format!(
-                "the `access` section in {file} depends on the new root password: restart the node"
-            ));
-        }
         known.clone_from(&read.access);
         drop(known);
         for warning in read.access_warnings() {
@@ -281,11 +274,6 @@ impl NodeTls {
     /// A counter that increases whenever certificates or permissions change.
     pub(crate) fn generation(&self) -> u64 {
         *self.generation.borrow()
-    }
-
-    /// Whether an `access` section is in effect.
-    pub(crate) fn has_access(&self) -> bool {
-        self.rules.read().is_some()
     }
 
     /// A checksum of the client permissions, for comparison across nodes.

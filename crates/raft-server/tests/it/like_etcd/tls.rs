@@ -333,6 +333,21 @@ async fn permissions_belong_to_the_common_name() {
     assert_eq!(denied.code(), Code::PermissionDenied);
 }
 
+/// With etcd's flags, every trusted certificate has full access instead, as in etcd.
+#[tokio::test]
+async fn with_a_cluster_file_only_admin_has_implicit_permissions() {
+    let (mut cluster, _) = prepared(1);
+    let more = "tls:\n  clients: {cert: server.pem, key: server.pem, ca: ca.crt}\n  \
+                peers: {cert: m1.pem, key: m1.pem, ca: ca.crt}\n";
+    fs::write(cluster.config(), cluster.yaml("test", more)).unwrap();
+    cluster.run(1, server(&cluster.config(), 1));
+    logged(&cluster, "ready").await;
+    for (name, expected) in [("admin", Ok(())), ("web", Err(Code::PermissionDenied))] {
+        let channel = open(&cluster, &cluster.client_address(1), name).await.unwrap();
+        assert_eq!(put(channel, "k").await, expected, "{name}");
+    }
+}
+
 #[test]
 fn certificate_that_peers_would_reject_prevents_startup() {
     let (cluster, _) = prepared(1);

@@ -72,20 +72,15 @@ async fn library_logs_in_again_without_losing_a_write_or_an_event() {
 
 #[tokio::test]
 async fn certificate_users_can_be_disabled() {
-    for (access, refusal) in
-        [("", Code::InvalidArgument), ("access: {admin: all}\n", Code::Unauthenticated)]
-    {
-        let auth = "auth: {root_password_file: root.txt, bcrypt_cost: 4, certificates: false}\n";
-        let mut cluster = Cluster::with(1, auth);
-        fs::write(cluster.dir.path().join("root.txt"), ROOT_PASSWORD).unwrap();
-        certs(&cluster, &["root"]);
-        edit(&cluster, |text| format!("{text}\n{access}"));
-        cluster.start(1);
-        logged(&cluster, "set the root password from its file").await;
-        let named = with_certificate(&cluster, "root").await;
-        assert_eq!(named.put("key").await, Err(refusal), "{access}");
-        named.log_in("root", ROOT_PASSWORD).await.unwrap().put("key").await.unwrap();
-    }
+    let auth = "auth: {root_password_file: root.txt, bcrypt_cost: 4, certificates: false}\n";
+    let mut cluster = Cluster::with(1, auth);
+    fs::write(cluster.dir.path().join("root.txt"), ROOT_PASSWORD).unwrap();
+    certs(&cluster, &["root"]);
+    cluster.start(1);
+    logged(&cluster, "set the root password from its file").await;
+    let named = with_certificate(&cluster, "root").await;
+    assert_eq!(named.put("key").await, Err(Code::Unauthenticated));
+    named.log_in("root", ROOT_PASSWORD).await.unwrap().put("key").await.unwrap();
 }
 
 /// Permissions in the cluster file take precedence over a user's. A token takes precedence over the
@@ -110,20 +105,17 @@ async fn certificate_maps_to_a_user_unless_the_file_lists_it() {
         root.add_user("web").await;
         root.add_user("reader").await;
         assert_eq!([web.put("web/a").await, web.put("secret").await], [Ok(()), denied]);
-        assert_eq!(admin.put("secret").await.is_ok(), is_listed);
+        assert_eq!(admin.put("secret").await, Ok(()));
         assert_eq!(reader.put("reader/a").await.is_ok(), !is_listed);
         assert_eq!(reader.call("KV/Range", "secret".to_owned()).await.is_ok(), is_listed);
         let (mut watch, _created) = web.watch("web/a", "").await;
         root.call("Auth/AuthDisable", ()).await.unwrap();
-        assert_eq!(web.put("secret").await.is_ok(), !is_listed);
-        if is_listed {
-            watch.message().await.unwrap_err();
-        }
+        assert_eq!(web.put("secret").await, denied);
+        watch.message().await.unwrap_err();
     }
 }
 
-/// `access` and the root password are added in one edit, followed by a rolling restart. Afterwards,
-/// `admin` has its permissions from the file, and `web` from its user.
+/// `admin` keeps its permissions throughout, and `stranger` never has any.
 #[tokio::test]
 async fn enabling_passwords_with_a_rolling_restart_locks_nobody_out() {
     let mut cluster = Cluster::new(3);
@@ -134,31 +126,15 @@ async fn enabling_passwords_with_a_rolling_restart_locks_nobody_out() {
     let admin = with_certificate(&cluster, "admin").await;
     until("a leader", async || admin.put("first").await.is_ok()).await;
     admin.add_user("web").await;
+    let denied = Err(Code::PermissionDenied);
+    assert_eq!(puts_at_node_1(&cluster).await, [Ok(()), denied, denied]);
 
-    edit(&cluster, |text| format!("{text}\n{AUTH}access: {{admin: all}}\n"));
-    logged(&cluster, "depends on the new root password").await;
-    assert_eq!(puts_at_node_1(&cluster).await, [Ok(()); 3], "the node has not restarted");
-
-    for id in [3, 1] {
-        cluster.kill(id);
-        cluster.start(id);
-        until("the node to wait", async || {
-            cluster.log(id).contains("password authentication is postponed")
-        })
-        .await;
-        assert_eq!(puts_at_node_1(&cluster).await, [Ok(()); 3], "n{id} has restarted");
-    }
-
-    // The last node could be partitioned, and return without a restart. The others poll it once per
-    // second.
-    cluster.kill(2);
-    tokio::time::sleep(std::time::Duration::from_secs(3)).await;
-    assert_eq!(puts_at_node_1(&cluster).await, [Ok(()); 3], "the last node is down");
-
-    cluster.start(2);
-    let stranger = with_certificate(&cluster, "stranger").await;
-    until("passwords", async || stranger.put("key").await == Err(Code::PermissionDenied)).await;
-    assert_eq!(puts_at_node_1(&cluster).await, [Ok(()), Ok(()), Err(Code::PermissionDenied)]);
+    edit(&cluster, |text| format!("{text}\n{AUTH}"));
+    cluster.kill(3);
+    cluster.start(3);
+    let web = with_certificate(&cluster, "web").await;
+    until("authentication", async || web.put("web/a").await.is_ok()).await;
+    assert_eq!(puts_at_node_1(&cluster).await, [Ok(()), Ok(()), denied], "n1 has not restarted");
 }
 
 async fn with_certificate(cluster: &Cluster, name: &str) -> Caller {

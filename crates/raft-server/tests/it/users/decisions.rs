@@ -28,19 +28,13 @@ struct Setup {
     certificates: &'static [&'static str],
 }
 
-const SETUPS: [Setup; 5] = [
+const SETUPS: [Setup; 4] = [
     Setup { title: "without TLS", access: "", trusts_certificates: true, certificates: &[] },
     Setup {
         title: "without `access`",
         access: "",
         trusts_certificates: true,
-        certificates: &["web", "guest", "n1", "n9"],
-    },
-    Setup {
-        title: "without `access`, and certificates name no users",
-        access: "",
-        trusts_certificates: false,
-        certificates: &["web"],
+        certificates: &["admin", "web", "guest", "n1", "n9"],
     },
     Setup {
         title: "with `access`",

@@ -174,18 +174,3 @@ async fn calls_report_that_they_have_lost_their_permission() {
         }
     }
 }
-
-#[tokio::test]
-async fn an_unlisted_client_is_served_only_while_authentication_is_postponed() {
-    for call in CALLS {
-        let (fixture, client) = logged_in().await;
-        change(&fixture.node, ChangeKind::Disable);
-        let identity = Identity::Certificate("unlisted".into());
-        let client = Client { identity, identity_without_users: Identity::Invalid, ..client };
-        let backend = &fixture.backend;
-        assert_eq!(*backend.identity_of(&client, &backend.auth()), Identity::Invalid);
-
-        backend.root_state().send_replace(RootState::Postponed);
-        assert_eq!(call.outcome(&fixture, &client, &[]).await, Ok(()), "{call:?}");
-    }
-}
