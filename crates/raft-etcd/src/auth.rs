@@ -27,7 +27,7 @@ use tokio::time::Instant;
 use tonic::codegen::http::{HeaderMap, HeaderValue};
 
 pub use self::key::SigningKey;
-pub(crate) use self::passwords::Passwords;
+pub(crate) use self::passwords::{Passwords, is_password_hash};
 pub(crate) use self::published_key::KeyPublication;
 pub(crate) use self::service::AuthService;
 pub(crate) use self::stream_permissions::StreamPermissions;

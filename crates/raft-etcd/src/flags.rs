@@ -246,7 +246,10 @@ impl Flags {
                     errors.push(invalid_value(&name, &value, "true or false"));
                 }
                 Handling::Used => drop(self.values.insert(name, value)),
-                Handling::Unimplemented(reason) => self.warn(&label, reason),
+                Handling::Unimplemented(reason) => {
+                    self.warn(&label, reason);
+                    self.values.insert(name, value);
+                }
                 Handling::Rejected(hint) => {
                     errors.push(Failure::usage(format!("{label} is not supported")).hint(hint));
                 }

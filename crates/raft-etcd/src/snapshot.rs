@@ -9,10 +9,13 @@
 //! auth    authEnabled                                  0 or 1
 //!         authRevision                                 revision
 //! authUsers, authRoles: name                           User, Role
+//! alarm   AlarmMember
+//! cluster clusterVersion                               text, such as "3.5.0"
+//! members ID                                           JSON
 //! ```
 //!
-//! The numbers in this table are 64-bit big-endian. The other buckets describe members and alarms,
-//! which a new cluster does not inherit.
+//! The numbers in this table are 64-bit big-endian. A new cluster inherits neither the members nor
+//! the alarms.
 
 mod bolt;
 mod etcd_dir;
@@ -25,14 +28,15 @@ mod users;
 
 use std::io;
 
+use raft_console::numbers::counted;
 use raft_console::units::ByteSize;
 use raft_kv::auth::AuthError;
 use raft_kv::{KEY_BYTES_MAX, VALUE_BYTES_MAX};
 
 pub use self::bolt::{ReadAt, is_database};
-pub use self::etcd_dir::{EtcdDir, lock_database};
+pub use self::etcd_dir::{EtcdDir, ImportedDir, lock_database};
 pub use self::export::write_snapshot;
-pub use self::import::{EtcdMember, Imported, Importer, Scope, index_and_members};
+pub use self::import::{EtcdMember, Imported, Importer, Scope};
 pub(crate) use self::service::{SnapshotChunks, SnapshotSender};
 pub use self::users::AuthSummary;
 
@@ -44,6 +48,9 @@ const STORAGE_VERSION: &[u8] = b"storageVersion";
 
 /// The length of a SHA-256.
 const CHECKSUM_BYTES: usize = 32;
+
+/// How many bytes of a key, name or version an error message shows.
+const EXCERPT_BYTES: usize = 100;
 
 /// A value in the `lease` bucket.
 #[derive(prost::Message)]
@@ -71,7 +78,7 @@ pub enum SnapshotError {
     InUse,
     /// The member's WAL may have acknowledged writes that its database lacks.
     #[error(
-        "may have acknowledged writes only in its WAL: etcd did not shut down cleanly, or the WAL is corrupt"
+        "may have acknowledged writes only in its WAL: etcd stopped before it applied them, or the WAL is corrupt"
     )]
     Incomplete,
     /// The data directory has no WAL to compare with the database.
@@ -80,6 +87,15 @@ pub enum SnapshotError {
     /// The database has a format that the importer could misread. Holds the version's prefix.
     #[error("has the unsupported etcd storage version {0}")]
     UnknownVersion(String),
+    /// The database is from an etcd that is too old. Holds its cluster version.
+    #[error("is from etcd {0}, but only etcd 3.4 to 3.7 are supported")]
+    OldVersion(String),
+    /// etcd has found that its members' data differs, so this copy may be the wrong one.
+    #[error("has a CORRUPT alarm: etcd has found that its members' data differs")]
+    CorruptAlarm,
+    /// The data directory has keys of the v2 API. Holds their number, and the first one's prefix.
+    #[error("has {}, but only v3 keys can be imported: {}", counted(*.0, "v2 key"), .1)]
+    V2Keys(usize, String),
     /// The database is too large. The size is only accurate if the file is intact.
     #[error("describes a database of {}, but the limit is {}", ByteSize(*.0), ByteSize(bolt::FILE_BYTES_MAX))]
     TooLarge(u64),
@@ -87,9 +103,15 @@ pub enum SnapshotError {
     /// intact file.
     #[error("has more than {size} {0}", size = ByteSize(bolt::LEAF_BYTES_MAX as u64))]
     PartTooLarge(&'static str),
-    /// The users or roles exceed a limit.
-    #[error("has users or roles that this server cannot store: {0}")]
-    Auth(#[from] AuthError),
+    /// The API would reject a user or role. Holds its name.
+    #[error("has a user or role that this server cannot store: {0}: {1}")]
+    Auth(String, AuthError),
+    /// The API would reject a permission. Holds the role's name.
+    #[error("has a permission with an empty key or range, or an unknown type: role {0}")]
+    InvalidPermission(String),
+    /// The API would reject a password hash. Holds the user's name.
+    #[error("has a password hash that is not from bcrypt: user {0}")]
+    InvalidHash(String),
     /// A key is too long. Holds its prefix and its length.
     #[error("has a key of {1} bytes, but the limit is {KEY_BYTES_MAX}: {0}")]
     KeyTooLong(String, usize),
@@ -116,12 +138,22 @@ impl SnapshotError {
             }
             Self::InUse => "stop etcd on all members first",
             Self::Incomplete => {
-                "start etcd on all members, wait until they are healthy, and stop them again. If \
-                 that does not help, see docs/reference/etcd.md#snapshots"
+                "start etcd on all members, write or delete any key, and stop them again. If that \
+                 does not help, stop the applications first"
             }
             Self::NoWal => "if etcd has a --wal-dir, create member/wal as a symlink to it",
             Self::UnknownVersion(_) => {
                 "use a snapshot from etcd 3.7 or earlier, or upgrade raft-server"
+            }
+            Self::OldVersion(_) => "upgrade all members to etcd 3.4 first",
+            Self::CorruptAlarm => {
+                "in etcd, replace each member whose `etcdctl endpoint hashkv --cluster` differs \
+                 from the majority, and run `etcdctl alarm disarm`. Or use a snapshot from before \
+                 the corruption"
+            }
+            Self::V2Keys(..) => {
+                "move their applications to the v3 API. Then run etcd with --enable-v2, and delete \
+                 each top-level v2 key with `ETCDCTL_API=2 etcdctl rm --recursive KEY`"
             }
             Self::TooLarge(_) | Self::TooManyDeletions => {
                 "run `etcdctl compaction` and `etcdctl defrag`, and save a new snapshot"
@@ -130,8 +162,9 @@ impl SnapshotError {
                 "if etcd has or had values above 8 MiB, delete them, and run `etcdctl compaction` and \
                  `etcdctl defrag`. Then save a new snapshot"
             }
-            Self::Auth(_) => {
-                "change them in etcd, and save a new snapshot. Or add --without-auth to drop all users and roles"
+            Self::Auth(..) | Self::InvalidPermission(_) | Self::InvalidHash(_) => {
+                "change or delete it in etcd. Or restore with --without-auth, which drops all users \
+                 and roles"
             }
             Self::KeyTooLong(..) | Self::ValueTooLong(..) => {
                 "delete this key in etcd, and save a new snapshot"
@@ -142,4 +175,9 @@ impl SnapshotError {
             }
         })
     }
+}
+
+/// Quotes untrusted bytes for an error message.
+fn excerpt(bytes: &[u8]) -> String {
+    format!("`{}`", bytes[..bytes.len().min(EXCERPT_BYTES)].escape_ascii())
 }

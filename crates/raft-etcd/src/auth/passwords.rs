@@ -204,6 +204,11 @@ fn hash(password: &[u8], cost: u32) -> Bytes {
     parts.expect("the cost is valid").format_for_version(bcrypt::Version::TwoA).into()
 }
 
+/// Whether the API accepts this hash in place of a password.
+pub(crate) fn is_password_hash(hash: &[u8]) -> bool {
+    str::from_utf8(hash).is_ok_and(|text| text.parse::<bcrypt::HashParts>().is_ok())
+}
+
 /// Whether the password matches. Runs bcrypt even if `stored` is not a valid hash, so that timing
 /// does not distinguish that case from a wrong password.
 fn verify(password: &[u8], stored: &[u8], cost: u32) -> bool {

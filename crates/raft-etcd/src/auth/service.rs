@@ -103,15 +103,14 @@ impl AuthService {
     /// log.
     async fn hash(&self, password: &str, hashed: &str) -> Result<Bytes, Status> {
         if password.is_empty() && !hashed.is_empty() {
-            let is_hash = |text: &String| text.parse::<bcrypt::HashParts>().is_ok();
-            let text = BASE64.decode(hashed).ok().and_then(|bytes| String::from_utf8(bytes).ok());
+            let hash = BASE64.decode(hashed).ok().filter(|hash| super::is_password_hash(hash));
             let invalid_hash = || {
                 etcd_error(
                     Code::InvalidArgument,
                     "hashedPassword is not a Base64-encoded bcrypt hash",
                 )
             };
-            return text.filter(is_hash).map(Bytes::from).ok_or_else(invalid_hash);
+            return hash.map(Bytes::from).ok_or_else(invalid_hash);
         }
         if password.len() > PASSWORD_BYTES_MAX {
             let text = format!("bcrypt: password length exceeds {PASSWORD_BYTES_MAX} bytes");

@@ -4,8 +4,6 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
-use std::os::unix::fs::FileExt as _;
-use std::path::PathBuf;
 
 use raft_api::contact::MemberRecord;
 use raft_api::{ClusterSpec, NodeId};
@@ -14,7 +12,7 @@ use raft_console::exit::Failure;
 use super::data_dir::ETCD_DIR;
 use super::urls::{PEER_PORT, url_to_address};
 use super::{Flags, StoredMember};
-use crate::snapshot::{EtcdMember, SnapshotError, index_and_members};
+use crate::snapshot::{EtcdDir, EtcdMember, SnapshotError};
 
 /// A marker file: the previous start used `--force-new-cluster`.
 const FORCED_START_FILE: &str = "force-new-cluster.done";
@@ -22,8 +20,8 @@ const FORCED_START_FILE: &str = "force-new-cluster.done";
 /// The restored data from which a member bootstraps a cluster.
 #[derive(Debug)]
 pub struct Takeover {
-    /// etcd's database.
-    pub database: PathBuf,
+    /// etcd's data directory.
+    pub dir: EtcdDir,
     /// The other members. They have restored the same snapshot and will join.
     pub others: Vec<MemberRecord>,
 }
@@ -70,7 +68,7 @@ impl Flags {
     /// Adopts the membership from a directory written by `etcdutl snapshot restore`. The member
     /// whose name sorts first imports the database, and the others join it.
     pub fn take_over(&mut self) -> Result<Option<Takeover>, Failure> {
-        let Some((database, mut members)) = self.restored_members()? else { return Ok(None) };
+        let Some((dir, mut members)) = self.restored_members()? else { return Ok(None) };
         members.sort_by(|one, other| one.name.cmp(&other.name));
         let local_index = members.iter().position(|member| member.name == self.name());
         if members.len() > 1 && local_index.is_none() {
@@ -106,7 +104,7 @@ impl Flags {
             })
         };
         let others = members.into_iter().skip(1).map(record).collect::<Result<_, _>>()?;
-        Ok(Some(Takeover { database, others }))
+        Ok(Some(Takeover { dir, others }))
     }
 
     /// Whether the member is starting from a directory written by `etcdutl snapshot restore`.
@@ -126,17 +124,16 @@ impl Flags {
         File::open(dir)?.sync_all()
     }
 
-    /// The database and its members, if no server has run in the data directory since the restore.
+    /// The directory and its members, if no server has run in the data directory since the restore.
     /// Once etcd has run, the database may be missing writes that are only in etcd's WAL.
-    fn restored_members(&self) -> Result<Option<(PathBuf, Vec<EtcdMember>)>, Failure> {
-        let dir = self.data_dir().join(ETCD_DIR).join("snap");
-        let database = dir.join("db");
-        let Ok(file) = File::open(&database) else { return Ok(None) };
+    fn restored_members(&self) -> Result<Option<(EtcdDir, Vec<EtcdMember>)>, Failure> {
+        let Some(dir) = EtcdDir::find(&self.data_dir()) else { return Ok(None) };
+        let dir = dir.with_wal_dir(self.value("wal-dir"));
+        let database = dir.database();
         if self.node_dir().join("IDENTITY").exists() {
             return Ok(None);
         }
-        let read_at = |offset, buffer: &mut [u8]| file.read_at(buffer, offset);
-        let (index, members) = match index_and_members(&read_at) {
+        let (index, members) = match dir.index_and_members() {
             Ok(found) => found,
             Err(error @ SnapshotError::UnknownVersion(_)) => {
                 let failure = Failure::usage(format!("{} {error}", database.display()));
@@ -146,9 +143,9 @@ impl Flags {
         };
         // The restored log has one term-1 entry per member, and a snapshot of these entries. A
         // later index means that etcd has run, because a new leader appends an entry immediately.
-        // etcd 3.4 does not list members in the database.
+        // etcd 3.4 does not list the restored members in the database.
         let is_complete = index == 1 || index == members.len() as u64;
-        let snapshot = dir.join(format!("{:016x}-{index:016x}.snap", 1));
-        Ok((is_complete && snapshot.exists()).then_some((database, members)))
+        let snapshot = database.with_file_name(format!("{:016x}-{index:016x}.snap", 1));
+        Ok((is_complete && snapshot.exists()).then_some((dir, members)))
     }
 }

@@ -1,65 +1,64 @@
-//! Checks that the database in an etcd data directory has every write that its member acknowledged.
+//! Imports an etcd data directory, if its database has everything that the member stored.
 //!
 //! etcd acknowledges a write once the entry is in the WAL and applied, but commits the database
 //! only every 100 ms, and on shutdown. After a crash, the latest writes are therefore only in the
-//! WAL, which the importer cannot apply. A clean shutdown first stops serving, then applies the
-//! pending entries and commits the database. Entries above the commit index may remain, but this
-//! member has acknowledged none of them.
+//! WAL. Even a clean shutdown can leave committed entries unapplied, which another member may have
+//! acknowledged. The keys of the v2 API never reach the database.
 //!
 //! ```text
-//! member/snap/db        the database; a running etcd holds an exclusive flock on it
-//! member/wal/N.tmp      the preallocated next segment, which a clean shutdown removes
-//! member/wal/S-I.wal    segment S, from index I: (length u64 · Record · padding)… · zeros
+//! member/snap/db         the database; a running etcd holds an exclusive flock on it
+//! member/snap/T-I.snap   the v2 store and the members at term T and index I
+//! member/wal/N.tmp       the preallocated next segment, which a clean shutdown removes
+//! member/wal/S-I.wal     segment S, from index I
 //! ```
 
+mod messages;
+mod replay;
+mod v2_store;
+mod wal;
+
 use std::fs::{self, File, TryLockError};
-use std::io::{self, BufReader, Read};
+use std::io;
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
-use prost::Message as _;
+use self::messages::Command;
+use self::v2_store::V2Store;
+use self::wal::Wal;
+use super::bolt::ReadAt;
+use super::import::{Meta, meta_and_members};
+use super::{EtcdMember, Imported, Importer, Scope, SnapshotError};
 
-use super::SnapshotError;
-use super::import::read_meta;
-
+const SNAP_DIR: &str = "member/snap";
 const DATABASE: &str = "member/snap/db";
 const WAL_DIR: &str = "member/wal";
 
-/// WAL record types.
-const ENTRY: i64 = 2;
-const HARD_STATE: i64 = 3;
-const CHECKSUM: i64 = 4;
-
-/// A length field has the size of the record in its low bits, and that of the padding above them.
-const LENGTH_BITS: u32 = 56;
-
 /// An etcd data directory.
-#[derive(Debug)]
-pub struct EtcdDir(PathBuf);
-
-#[derive(prost::Message)]
-struct Record {
-    #[prost(int64, tag = "1")]
-    kind: i64,
-    /// The CRC-32C of the data of all records so far.
-    #[prost(uint32, tag = "2")]
-    checksum: u32,
-    #[prost(bytes = "bytes", tag = "3")]
-    data: bytes::Bytes,
+#[derive(Clone, Debug)]
+pub struct EtcdDir {
+    root: PathBuf,
+    wal_dir: PathBuf,
 }
 
-/// The index of an entry, or the commit index of a hard state. Both have the same field number.
-#[derive(prost::Message)]
-struct RecordIndex {
-    #[prost(uint64, tag = "3")]
-    index: u64,
+/// The content of a data directory.
+#[derive(Debug)]
+pub struct ImportedDir {
+    /// The content of its database.
+    pub content: Imported,
+    /// The member's commit index, if the database is known to be current at that index.
+    pub index: Option<u64>,
+    /// The current members of the cluster.
+    pub members: Vec<EtcdMember>,
 }
 
-/// The indexes at the end of a WAL.
-#[derive(Debug)]
-struct WalEnd {
-    last: u64,
-    commit: u64,
+/// What a member stores besides its keys, leases and users.
+struct RaftState {
+    /// The database's consistent index.
+    applied: u64,
+    wal: Option<Wal>,
+    v2_store: V2Store,
+    members: Vec<EtcdMember>,
 }
 
 impl EtcdDir {
@@ -71,51 +70,126 @@ impl EtcdDir {
                 error.kind() == io::ErrorKind::PermissionDenied && dir.join("member").is_dir()
             }
         };
-        is_found.then(|| Self(dir.to_owned()))
+        is_found.then(|| Self { root: dir.to_owned(), wal_dir: dir.join(WAL_DIR) })
+    }
+
+    /// Reads the WAL from etcd's `--wal-dir`, unless the directory has its own.
+    pub(crate) fn with_wal_dir(self, wal_dir: Option<&str>) -> Self {
+        match wal_dir {
+            Some(wal_dir) if !self.wal_dir.exists() => Self { wal_dir: wal_dir.into(), ..self },
+            _ => self,
+        }
+    }
+
+    /// The path of the directory.
+    pub fn path(&self) -> &Path {
+        &self.root
     }
 
     /// The path of the database.
     pub fn database(&self) -> PathBuf {
-        self.0.join(DATABASE)
+        self.root.join(DATABASE)
     }
 
-    /// Returns the member's commit index, if the database contains all entries up to it and no
-    /// later entry can have been acknowledged. The caller must [lock](lock_database) the database.
-    pub fn complete_index(&self) -> Result<u64, SnapshotError> {
-        let database = File::open(self.database())?;
-        let meta = read_meta(&|offset, buffer| database.read_at(buffer, offset))?;
-        let (segment, may_have_crashed) = self.last_segment()?;
-        let end =
-            read_segment(&segment)?.filter(|end| meta.applied_index <= end.last.max(end.commit));
-        let WalEnd { last, commit } = end.ok_or(SnapshotError::Incomplete)?;
-
-        // After a crash, the WAL's commit index may be stale, so any entry may be acknowledged.
-        let needed = match may_have_crashed {
-            true => last.max(commit),
-            false if meta.counts_all_entries => commit,
-            false => 0,
+    /// Reads the directory of a stopped member. With [`Importer::skips_checksum`], the database may
+    /// lack writes that are in the WAL.
+    pub fn import(&self, importer: &Importer) -> Result<ImportedDir, SnapshotError> {
+        let file = lock_database(&self.database())?;
+        let read_at = |offset, buffer: &mut [u8]| file.read_at(buffer, offset);
+        let (mut content, state) = self.read(importer, &read_at)?;
+        let index = match state.complete_index(importer, &content, &read_at) {
+            Ok(index) => Some(index),
+            Err(SnapshotError::Incomplete | SnapshotError::NoWal) if importer.skips_checksum => {
+                None
+            }
+            // To fix the other problems, the operator must restart etcd anyway.
+            Err(_) if !content.problems.is_empty() => None,
+            Err(problem) => {
+                importer.report(&mut content, problem)?;
+                None
+            }
         };
-        if meta.applied_index < needed {
+        Ok(ImportedDir { content, index, members: state.members })
+    }
+
+    /// Like [`Self::import`] for a running member, whose database is expected to lag its WAL.
+    pub fn preview(&self, importer: &Importer) -> Result<ImportedDir, SnapshotError> {
+        let file = File::open(self.database())?;
+        let (mut content, state) =
+            self.read(importer, &|offset, buffer| file.read_at(buffer, offset))?;
+        if state.wal.is_none() {
+            importer.report(&mut content, SnapshotError::NoWal)?;
+        }
+        Ok(ImportedDir { content, index: None, members: state.members })
+    }
+
+    /// Returns the database's consistent index, and the current members.
+    pub(crate) fn index_and_members(&self) -> Result<(u64, Vec<EtcdMember>), SnapshotError> {
+        let file = File::open(self.database())?;
+        let state = self.read_raft_state(&|offset, buffer| file.read_at(buffer, offset))?;
+        Ok((state.applied, state.members))
+    }
+
+    fn read(
+        &self,
+        importer: &Importer,
+        read_at: ReadAt<'_>,
+    ) -> Result<(Imported, RaftState), SnapshotError> {
+        let state = self.read_raft_state(read_at)?;
+        // A database in a data directory has no checksum.
+        let mut content = Importer { skips_checksum: true, ..*importer }.read(read_at)?;
+        if let Err(problem) = state.v2_store.check_empty(SystemTime::now()) {
+            importer.report(&mut content, problem)?;
+        }
+        Ok((content, state))
+    }
+
+    fn read_raft_state(&self, read_at: ReadAt<'_>) -> Result<RaftState, SnapshotError> {
+        let (Meta { applied_index: applied, has_storage_version, .. }, mut members) =
+            meta_and_members(read_at)?;
+        // Since 3.6, etcd has no v2 keys, and takes its members from the database.
+        if has_storage_version {
+            let wal = Wal::read(&self.wal_dir, applied, applied)?;
+            return Ok(RaftState { applied, wal, v2_store: V2Store::default(), members });
+        }
+
+        let (snapshot_index, mut v2_store) = V2Store::load(&self.root.join(SNAP_DIR), applied)?;
+        let wal = Wal::read(&self.wal_dir, snapshot_index, applied)?;
+        for command in wal.iter().flat_map(|wal| wal.commands_after(snapshot_index)) {
+            v2_store.apply(command);
+        }
+        // The database can keep former members, for example those of a restored snapshot.
+        members.retain(|member| v2_store.has_member(member.id));
+        Ok(RaftState { applied, wal, v2_store, members })
+    }
+}
+
+impl RaftState {
+    /// Returns the member's commit index, if no entry that may be committed would change `content`.
+    fn complete_index(
+        &self,
+        importer: &Importer,
+        content: &Imported,
+        read_at: ReadAt<'_>,
+    ) -> Result<u64, SnapshotError> {
+        let wal = self.wal.as_ref().ok_or(SnapshotError::NoWal)?;
+        let commit = wal.commit_index().ok_or(SnapshotError::Incomplete)?;
+        let commands = || wal.commands_after(self.applied);
+
+        // A transaction may compare values, which a dry run has left out.
+        let is_txn = |command: &Command| matches!(command, Command::V3(v3) if v3.txn.is_some());
+        let with_values;
+        let content = if importer.scope == Scope::DryRun && commands().any(is_txn) {
+            let importer = Importer { skips_checksum: true, scope: Scope::Current, ..*importer };
+            with_values = importer.read(read_at)?;
+            &with_values
+        } else {
+            content
+        };
+        if replay::changes(content, commands(), importer.drops_auth) {
             return Err(SnapshotError::Incomplete);
         }
-        Ok(commit.max(meta.applied_index))
-    }
-
-    /// Fails if the WAL is unreadable, or elsewhere because of `--wal-dir`. etcd may be running.
-    pub fn check_wal(&self) -> Result<(), SnapshotError> {
-        Ok(File::open(self.last_segment()?.0).map(drop)?)
-    }
-
-    /// Also returns whether the next segment is preallocated.
-    fn last_segment(&self) -> Result<(PathBuf, bool), SnapshotError> {
-        let files: Vec<_> = match fs::read_dir(self.0.join(WAL_DIR)) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
-            files => files?.map(|file| Ok(file?.path())).collect::<io::Result<_>>()?,
-        };
-        let named =
-            |extension| files.iter().filter(move |file| file.extension() == Some(extension));
-        let segment = named("wal".as_ref()).max().ok_or(SnapshotError::NoWal)?;
-        Ok((segment.clone(), named("tmp".as_ref()).next().is_some()))
+        Ok(commit)
     }
 }
 
@@ -130,54 +204,21 @@ pub fn lock_database(path: &Path) -> Result<File, SnapshotError> {
     }
 }
 
-/// Reads a segment, which starts with the hard state of the previous one. Returns `None` if a
-/// record is torn or corrupt, or if there is no hard state.
-fn read_segment(path: &Path) -> io::Result<Option<WalEnd>> {
-    let mut input = BufReader::new(File::open(path)?);
-    // The name has the index after the previous segment's last entry.
-    let first = path.file_stem().and_then(|stem| stem.to_str()?.split_once('-'));
-    let Some(first) = first.and_then(|(_, index)| u64::from_str_radix(index, 16).ok()) else {
-        return Ok(None);
+/// The files with this extension, sorted by name. A missing directory has none.
+fn list_files(dir: &Path, extension: &str) -> io::Result<Vec<PathBuf>> {
+    let mut files: Vec<_> = match fs::read_dir(dir) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+        files => files?.map(|file| Ok(file?.path())).collect::<io::Result<_>>()?,
     };
-    let mut last = first.saturating_sub(1);
-    let mut commit = None;
-    let mut checksum = 0;
-    while let Some(frame) = read_frame(&mut input)? {
-        let Ok(record) = Record::decode(frame) else { return Ok(None) };
-        checksum = match record.kind {
-            CHECKSUM => record.checksum,
-            _ => crc32c::crc32c_append(checksum, &record.data),
-        };
-        if checksum != record.checksum {
-            return Ok(None);
-        }
-        match (record.kind, RecordIndex::decode(record.data)) {
-            (ENTRY, Ok(entry)) => last = entry.index,
-            (HARD_STATE, Ok(state)) => commit = Some(state.index),
-            (ENTRY | HARD_STATE, Err(_)) => return Ok(None),
-            _ => (),
-        }
-    }
-    Ok(commit.map(|commit| WalEnd { last, commit }))
+    files.retain(|file| file.extension() == Some(extension.as_ref()));
+    files.sort();
+    Ok(files)
 }
 
-/// Returns the next record, which may be truncated, or `None` at the end of the WAL.
-fn read_frame(input: &mut impl Read) -> io::Result<Option<bytes::Bytes>> {
-    let mut field = [0; size_of::<u64>()];
-    match input.read_exact(&mut field) {
-        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(None),
-        result => result?,
-    }
-    let field = u64::from_le_bytes(field);
-    let length = field & ((1 << LENGTH_BITS) - 1);
-    let padding = (field >> LENGTH_BITS) & 7;
-    if length == 0 {
-        return Ok(None);
-    }
-    let mut record = Vec::new();
-    input.take(length).read_to_end(&mut record)?;
-    io::copy(&mut input.take(padding), &mut io::sink())?;
-    Ok(Some(record.into()))
+/// The index in the name of a segment or snapshot file.
+fn index_in_name(path: &Path) -> Option<u64> {
+    let (_, index) = path.file_stem()?.to_str()?.split_once('-')?;
+    u64::from_str_radix(index, 16).ok()
 }
 
 #[cfg(test)]

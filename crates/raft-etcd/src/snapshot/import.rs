@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use bytes::{Buf as _, Bytes};
 use prost::Message as _;
+use raft_api::etcd::{AlarmMember, AlarmType};
 use raft_kv::messages::KeyValue;
 use raft_kv::{HistoryImport, KEY_BYTES_MAX, KeyInfo, RULES_MAX, Store, VALUE_BYTES_MAX};
 use ring::digest::{Context, SHA256};
@@ -12,11 +13,17 @@ use super::SnapshotError::{self, Damaged};
 use super::bolt::{Database, Item, LEAF_BYTES_MAX, ReadAt};
 use super::{
     AuthSummary, CHECKSUM_BYTES, FINISHED_COMPACTION, SCHEDULED_COMPACTION, STORAGE_VERSION,
-    StoredLease, users,
+    StoredLease, excerpt, users,
 };
 
 /// The storage versions that the importer can read. Older databases have no version.
 const KNOWN_VERSIONS: [&[u8]; 2] = [b"3.6.0", b"3.7.0"];
+
+/// The oldest supported major and minor cluster version.
+const OLDEST_VERSION: (u32, u32) = (3, 4);
+
+/// A new cluster of any release has this version until all initial members have started.
+const INITIAL_VERSION: (u32, u32) = (3, 0);
 
 /// The largest accepted revision or version. It leaves enough headroom that no counter overflows.
 const NUMBER_MAX: i64 = 1 << 62;
@@ -30,10 +37,7 @@ const TOMBSTONE_OVERHEAD: u64 = 64;
 /// The minimum memory budget for tombstones, even if the data limit is lower.
 const TOMBSTONE_BUDGET_MIN: u64 = 64 << 20;
 
-/// How many bytes of a key or version an error message shows.
-const EXCERPT_BYTES: usize = 100;
-
-/// The maximum number of oversized keys and values that a dry run reports.
+/// The maximum number of problems that a dry run reports.
 const PROBLEMS_MAX: usize = 10;
 
 /// The settings for reading a snapshot.
@@ -55,7 +59,7 @@ pub struct Importer {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scope {
     /// Keys without their values, so that a dry run needs little memory. It continues after a
-    /// key, value, user or role that the store cannot hold.
+    /// problem that leaves the rest readable, such as a key that the store cannot hold.
     DryRun,
     /// The current keys and values.
     Current,
@@ -74,6 +78,8 @@ pub struct Imported {
     pub omitted_bytes: u64,
     /// What a dry run has found that would fail a real import.
     pub problems: Vec<SnapshotError>,
+    /// The active alarms, each with its member's ID.
+    pub(super) alarms: BTreeSet<(AlarmType, u64)>,
 }
 
 impl Importer {
@@ -85,23 +91,30 @@ impl Importer {
         if !self.skips_checksum {
             verify_checksum(&database, read_at)?;
         }
-        let [keys, leases, meta, auth_buckets @ ..] = {
+        let [keys, leases, meta, cluster, alarms, auth_buckets @ ..] = {
             let [state, users, roles] = users::BUCKETS;
-            find_buckets(&mut database, ["key", "lease", "meta", state, users, roles])?
+            let names = ["key", "lease", "meta", "cluster", "alarm", state, users, roles];
+            find_buckets(&mut database, names)?
         };
         let meta = Meta::read(&mut database, meta)?;
         let (Some(keys), Some(leases)) = (keys, leases) else {
             return Err(Damaged("the `key` or `lease` bucket is missing"));
         };
-        let (table, auth, auth_problem) =
-            users::read(&mut database, auth_buckets, self.drops_auth)?;
+        let users = users::read(&mut database, auth_buckets, self.drops_auth)?;
+        check_cluster_version(&mut database, cluster, &users)?;
+        let alarms = read_alarms(&mut database, alarms)?;
 
         let mut store = Store::new();
         store.use_rules(RULES_MAX);
-        store.import_auth(table);
-        let mut imported = Imported { store, auth, omitted_bytes: 0, problems: Vec::new() };
-        if let Some(problem) = auth_problem {
-            self.report(&mut imported, problem.into())?;
+        store.import_auth(users.table);
+        let mut imported =
+            Imported { store, auth: users.summary, omitted_bytes: 0, problems: Vec::new(), alarms };
+        // An alarm does not reliably name the corrupt member, so any member's alarm counts.
+        if imported.alarms.iter().any(|(kind, _)| *kind == AlarmType::Corrupt) {
+            self.report(&mut imported, SnapshotError::CorruptAlarm)?;
+        }
+        if let Some(problem) = users.problem {
+            self.report(&mut imported, problem)?;
         }
         self.check_size(&imported.store)?;
         database.visit_backwards(&leases, |item| self.add_lease(&mut imported.store, item))?;
@@ -131,7 +144,11 @@ impl Importer {
     }
 
     /// Fails the import, unless it is a dry run.
-    fn report(&self, imported: &mut Imported, problem: SnapshotError) -> Result<(), SnapshotError> {
+    pub(super) fn report(
+        &self,
+        imported: &mut Imported,
+        problem: SnapshotError,
+    ) -> Result<(), SnapshotError> {
         if self.scope != Scope::DryRun {
             return Err(problem);
         }
@@ -229,6 +246,7 @@ impl Importer {
 /// A member in an etcd database.
 #[derive(Debug, serde::Deserialize)]
 pub struct EtcdMember {
+    pub(super) id: u64,
     /// The member's name. Empty if it has never started.
     #[serde(default)]
     pub name: String,
@@ -237,15 +255,10 @@ pub struct EtcdMember {
     pub peer_urls: Vec<String>,
 }
 
-/// Reads an etcd database's `meta` bucket.
-pub(super) fn read_meta(read_at: ReadAt<'_>) -> Result<Meta, SnapshotError> {
-    let mut database = Database::open(read_at)?;
-    let [meta] = find_buckets(&mut database, ["meta"])?;
-    Meta::read(&mut database, meta)
-}
-
-/// Returns an etcd database's applied index and members.
-pub fn index_and_members(read_at: ReadAt<'_>) -> Result<(u64, Vec<EtcdMember>), SnapshotError> {
+/// Reads the `meta` and `members` buckets. Before etcd 3.6, the latter can have former members.
+pub(super) fn meta_and_members(
+    read_at: ReadAt<'_>,
+) -> Result<(Meta, Vec<EtcdMember>), SnapshotError> {
     let mut database = Database::open(read_at)?;
     let mut members = Vec::new();
     let [meta, members_bucket] = find_buckets(&mut database, ["meta", "members"])?;
@@ -256,7 +269,47 @@ pub fn index_and_members(read_at: ReadAt<'_>) -> Result<(u64, Vec<EtcdMember>), 
             Ok(())
         })?;
     }
-    Ok((meta.applied_index, members))
+    Ok((meta, members))
+}
+
+/// Rejects a database from an etcd that is too old. An export has no cluster version.
+fn check_cluster_version(
+    database: &mut Database<'_>,
+    bucket: Option<Bytes>,
+    users: &users::Users,
+) -> Result<(), SnapshotError> {
+    let Some(bucket) = bucket else { return Ok(()) };
+    database.visit_backwards(&bucket, |Item { key, value, .. }| {
+        if key != "clusterVersion" {
+            return Ok(());
+        }
+        let text = String::from_utf8_lossy(&value);
+        let mut numbers = text.split('.').map(str::parse);
+        let (Some(Ok(major)), Some(Ok(minor))) = (numbers.next(), numbers.next()) else {
+            return Err(Damaged("invalid cluster version"));
+        };
+        // etcd 3.0 itself stores no auth revision.
+        let is_undecided = (major, minor) == INITIAL_VERSION && users.has_revision;
+        if (major, minor) < OLDEST_VERSION && !is_undecided {
+            return Err(SnapshotError::OldVersion(format!("{major}.{minor}")));
+        }
+        Ok(())
+    })
+}
+
+fn read_alarms(
+    database: &mut Database<'_>,
+    bucket: Option<Bytes>,
+) -> Result<BTreeSet<(AlarmType, u64)>, SnapshotError> {
+    let mut alarms = BTreeSet::new();
+    if let Some(bucket) = bucket {
+        database.visit_backwards(&bucket, |item| {
+            let alarm = AlarmMember::decode(item.key).or(Err(Damaged("invalid alarm")))?;
+            alarms.insert((alarm.alarm(), alarm.member_id));
+            Ok(())
+        })?;
+    }
+    Ok(alarms)
 }
 
 /// Validates the metadata of a put at this revision.
@@ -269,11 +322,6 @@ fn key_info(put: &KeyValue, revision: i64) -> Result<KeyInfo, SnapshotError> {
         return Err(Damaged("a key has impossible revisions"));
     }
     Ok(KeyInfo { create_revision, mod_revision, version, lease })
-}
-
-/// Quotes untrusted bytes for an error message.
-fn excerpt(bytes: &[u8]) -> String {
-    format!("`{}`", bytes[..bytes.len().min(EXCERPT_BYTES)].escape_ascii())
 }
 
 /// Compares the SHA-256 of the pages with the end of the file.
@@ -329,9 +377,10 @@ fn find_buckets<const COUNT: usize>(
 /// The content of the `meta` bucket.
 #[derive(Default)]
 pub(super) struct Meta {
+    /// In etcd 3.4, this advances only with entries that change keys, users or roles.
     pub(super) applied_index: u64,
-    /// Before etcd 3.5, the applied index advances only with entries that change keys or users.
-    pub(super) counts_all_entries: bool,
+    /// Whether the database is from etcd 3.6 or later.
+    pub(super) has_storage_version: bool,
     /// The revision of the last compaction, even if it is unfinished.
     compact_revision: i64,
 }
@@ -346,6 +395,7 @@ impl Meta {
                 STORAGE_VERSION if !KNOWN_VERSIONS.contains(&&value[..]) => {
                     return Err(SnapshotError::UnknownVersion(excerpt(&value)));
                 }
+                STORAGE_VERSION => meta.has_storage_version = true,
                 FINISHED_COMPACTION | SCHEDULED_COMPACTION => {
                     let (revision, _) = parse_revision(&value)?;
                     meta.compact_revision = meta.compact_revision.max(revision);
@@ -354,8 +404,6 @@ impl Meta {
                     meta.applied_index =
                         value.try_get_u64().or(Err(Damaged("invalid consistent index")))?;
                 }
-                // etcd 3.5 added this key.
-                b"term" => meta.counts_all_entries = true,
                 _ => (),
             }
             Ok(())

@@ -1,6 +1,7 @@
 //! Reading and writing snapshots. The `raft-server` tests pass them to a real etcd.
 
 use std::cell::Cell;
+use std::collections::BTreeMap;
 use std::fs;
 use std::time::Duration;
 
@@ -24,6 +25,7 @@ use super::*;
 use crate::flags::{self, Environment, Invocation};
 use crate::testing::Fixture;
 
+pub(super) mod rejections;
 mod scopes;
 
 /// An etcd snapshot with authentication, inline buckets, a branch, history, and a bumped revision.
@@ -31,7 +33,7 @@ const REAL: &[u8] = include_bytes!("etcd-3.5.30.db");
 
 const PAGE: usize = 4096;
 
-const IMPORTER: Importer = Importer {
+pub(super) const IMPORTER: Importer = Importer {
     skips_checksum: false,
     drops_auth: false,
     bytes_max: 64 << 20,
@@ -39,7 +41,7 @@ const IMPORTER: Importer = Importer {
     scope: Scope::Current,
 };
 
-type Pair = (Vec<u8>, Vec<u8>);
+pub(super) type Pair = (Vec<u8>, Vec<u8>);
 
 /// Reads a sparse file of `len` bytes, with only zeros between `start` and `end`. Also returns the
 /// number of bytes read.
@@ -107,13 +109,20 @@ fn patched(file: &[u8], places: &[usize], bytes: &[u8]) -> Vec<u8> {
 }
 
 /// A snapshot with these changes, this `meta` bucket, and no leases.
-pub(super) fn with_history(changes: &[Pair], meta: &[Pair]) -> Vec<u8> {
-    let buckets = || -> Vec<Bucket<'_>> {
-        vec![
-            ("key", Box::new(changes.iter().cloned())),
-            ("lease", Box::new(std::iter::empty())),
-            ("meta", Box::new(meta.iter().cloned())),
-        ]
+fn with_history(changes: &[Pair], meta: &[Pair]) -> Vec<u8> {
+    with_buckets(&[("key", changes.to_vec()), ("meta", meta.to_vec())])
+}
+
+/// A snapshot with these items, and with the buckets that every database has.
+pub(super) fn with_buckets(items: &[(&'static str, Vec<Pair>)]) -> Vec<u8> {
+    let mut merged = BTreeMap::from(["key", "lease", "meta"].map(|name| (name, Vec::new())));
+    for (name, pairs) in items {
+        merged.entry(name).or_default().extend_from_slice(pairs);
+    }
+    let buckets = || {
+        let bucket =
+            |(name, pairs): (_, Vec<_>)| -> Bucket<'_> { (name, Box::new(pairs.into_iter())) };
+        merged.clone().into_iter().map(bucket).collect()
     };
     let mut file = Vec::new();
     bolt::write_head(bolt::write_trees(buckets(), &mut io::sink()).unwrap(), &mut file).unwrap();
@@ -121,7 +130,7 @@ pub(super) fn with_history(changes: &[Pair], meta: &[Pair]) -> Vec<u8> {
     sealed([file, vec![0; CHECKSUM_BYTES]].concat())
 }
 
-fn put(revision: i64, key: &[u8], value: &[u8], lease: i64) -> Pair {
+pub(super) fn put(revision: i64, key: &[u8], value: &[u8], lease: i64) -> Pair {
     let put = KeyValue {
         key: key.to_vec().into(),
         create_revision: revision,

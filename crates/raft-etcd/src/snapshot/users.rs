@@ -2,11 +2,14 @@
 
 use bytes::{Buf as _, Bytes};
 use prost::Message as _;
-use raft_kv::auth::{Auth, AuthError, User};
-use raft_kv::messages::{self, Role, UserAddOptions};
+use raft_kv::auth::{Auth, AuthChange, AuthError, ChangeKind, Identity, ROOT, User};
+use raft_kv::messages::{self, Permission, Role, UserAddOptions};
+use raft_kv::{RULES_MAX, Store};
 
 use super::SnapshotError::{self, Damaged};
 use super::bolt::{Bucket, Database};
+use super::excerpt;
+use crate::auth::is_password_hash;
 
 pub(super) const BUCKETS: [&str; 3] = ["auth", "authUsers", "authRoles"];
 
@@ -27,13 +30,22 @@ pub struct AuthSummary {
     pub roles: usize,
 }
 
-/// Reads the [`BUCKETS`]. With `only_counts`, users and roles are counted but not imported, so the
-/// store's limits on them do not apply. Also returns the first limit that they exceed.
+/// The content of the [`BUCKETS`].
+pub(super) struct Users {
+    pub(super) table: Auth,
+    pub(super) summary: AuthSummary,
+    /// Whether the database stores an auth revision.
+    pub(super) has_revision: bool,
+    /// The first record that the API would reject. The table is then empty.
+    pub(super) problem: Option<SnapshotError>,
+}
+
+/// With `only_counts`, users and roles are counted but not imported, so they need not be valid.
 pub(super) fn read(
     database: &mut Database<'_>,
     [state, users, roles]: [Option<Bytes>; 3],
     only_counts: bool,
-) -> Result<(Auth, AuthSummary, Option<AuthError>), SnapshotError> {
+) -> Result<Users, SnapshotError> {
     let mut summary = AuthSummary::default();
     let mut revision = 0;
     if let Some(state) = state {
@@ -48,29 +60,75 @@ pub(super) fn read(
             Ok(())
         })?;
     }
-    let mut auth = if only_counts {
-        Auth::at_revision(1, false)
-    } else {
-        Auth::at_revision(revision, summary.is_enabled)
-    };
-    let mut exceeded = None;
+    let mut table = Auth::at_revision(revision, summary.is_enabled);
+    let mut problem = None;
     let buckets: [(_, _, AddItem); 2] =
         [(users, &mut summary.users, add_user), (roles, &mut summary.roles, add_role)];
     for (bucket, count, add) in buckets {
         let Some(bucket) = bucket else { continue };
         database.visit_backwards(&bucket, |item| {
             *count += 1;
-            if only_counts || exceeded.is_some() {
+            if only_counts || problem.is_some() {
                 return Ok(());
             }
-            match add(&mut auth, &item.value) {
-                Err(SnapshotError::Auth(error)) => exceeded = Some(error),
+            match add(&mut table, &item.value) {
+                Err(error @ SnapshotError::Auth(..)) => problem = Some(error),
                 result => result?,
             }
             Ok(())
         })?;
     }
-    Ok((auth, summary, exceeded))
+    if !only_counts && problem.is_none() {
+        problem = validate(&table).err();
+    }
+    if only_counts || problem.is_some() {
+        table = Auth::at_revision(1, false);
+    }
+    Ok(Users { table, summary, has_revision: revision > 0, problem })
+}
+
+/// Checks that the API accepts each record, by sending its commands to a scratch store. etcd stores
+/// some invalid permissions that grant nothing there, but would grant access here.
+fn validate(table: &Auth) -> Result<(), SnapshotError> {
+    let mut store = Store::new();
+    store.use_rules(RULES_MAX);
+    let mut apply = |kind, user: &str, role: &str, permission: Option<&Permission>| {
+        let change = AuthChange::new(kind, user, role);
+        apply_change(&mut store, &AuthChange { permission: permission.cloned(), ..change })
+    };
+    for role in table.role_names() {
+        apply(ChangeKind::AddRole, "", role, None).map_err(rejected(role))?;
+        for permission in table.role(role).unwrap_or_default() {
+            // A grant copies the role, so revoking it keeps the work linear.
+            apply(ChangeKind::GrantPermission, "", role, Some(permission))
+                .and_then(|()| apply(ChangeKind::RevokePermission, "", role, Some(permission)))
+                .or(Err(SnapshotError::InvalidPermission(excerpt(role.as_bytes()))))?;
+        }
+    }
+    for User { name, hash, roles, .. } in table.users() {
+        // An empty hash matches no password.
+        if hash.as_ref().is_some_and(|hash| !hash.is_empty() && !is_password_hash(hash)) {
+            return Err(SnapshotError::InvalidHash(excerpt(name.as_bytes())));
+        }
+        apply(ChangeKind::AddUser, name, "", None).map_err(rejected(name))?;
+        for role in roles {
+            apply(ChangeKind::GrantRole, name, role, None).map_err(rejected(name))?;
+        }
+    }
+    if table.is_enabled() {
+        apply(ChangeKind::Enable, "", "", None).map_err(rejected(ROOT))?;
+    }
+    Ok(())
+}
+
+pub(super) fn apply_change(store: &mut Store, change: &AuthChange) -> Result<(), AuthError> {
+    let result = store.apply_bytes(&Identity::Node.change(change));
+    AuthChange::decode_result(&result).expect("a node may change users").map(drop)
+}
+
+/// Names the user or role in an error.
+fn rejected(name: &str) -> impl Fn(AuthError) -> SnapshotError {
+    move |error| SnapshotError::Auth(excerpt(name.as_bytes()), error)
 }
 
 type AddItem = fn(&mut Auth, &[u8]) -> Result<(), SnapshotError>;
@@ -82,13 +140,15 @@ fn add_user(auth: &mut Auth, stored: &[u8]) -> Result<(), SnapshotError> {
     let name = String::from_utf8(name.into()).or(Err(INVALID))?;
     let hash =
         if options.is_some_and(|options| options.no_password) { None } else { Some(password) };
-    Ok(auth.put_user(User { name, hash, roles, serial: auth.revision() })?)
+    let user = User { name: name.clone(), hash, roles, serial: auth.revision() };
+    auth.put_user(user).map_err(rejected(&name))
 }
 
 fn add_role(auth: &mut Auth, stored: &[u8]) -> Result<(), SnapshotError> {
     const INVALID: SnapshotError = Damaged("invalid role");
     let Role { name, key_permission } = Role::decode(stored).or(Err(INVALID))?;
-    Ok(auth.put_role(str::from_utf8(&name).or(Err(INVALID))?, key_permission)?)
+    let name = str::from_utf8(&name).or(Err(INVALID))?;
+    auth.put_role(name, key_permission).map_err(rejected(name))
 }
 
 /// The contents of the [`BUCKETS`]. Token public keys are not exported.

@@ -20,7 +20,7 @@ use raft_replica::{
 
 use crate::error::{RecoveryError, ServerError};
 
-pub(crate) use self::etcd_snapshot::{importer, open_etcd_snapshot, read_etcd_snapshot};
+pub(crate) use self::etcd_snapshot::{importer, open_etcd_snapshot, prefetch, read_etcd_snapshot};
 pub(crate) use self::install::{missing_dirs, remove_empty};
 pub(crate) use self::piped::BackupSource;
 pub(crate) use self::reset::{PreviousContent, reset};

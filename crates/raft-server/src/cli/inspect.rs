@@ -26,8 +26,7 @@ use crate::service::Services;
 /// This command is read-only. Stop the node first: a running node's files change during the check,
 /// and may appear corrupt.
 ///
-/// For an etcd data directory, it checks only that no acknowledged write is missing from the
-/// database. `rehearse` and `restore` verify the contents.
+/// For an etcd data directory or snapshot, it runs the same checks as `restore`.
 ///
 /// Never start a node on a copy of a data directory. Use `raft-server recover` instead.
 ///
@@ -89,7 +88,7 @@ impl Inspect {
             && services == Services::WithKv
             && !self.entries
         {
-            return etcd_snapshot::run_on_directory(&dir, &self.data_dir, &self.json);
+            return etcd_snapshot::run_on_directory(&dir, &self.json);
         }
         let report = build_report::<S>(inner.as_ref().unwrap_or(&self.data_dir))
             .map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;

@@ -28,8 +28,9 @@ Examples:
 
 /// Report what would fail after a migration from etcd
 ///
-/// Checks a member's settings, certificates and new data directory, and whether etcd's data fits in
-/// memory. Run it on every member. It changes nothing, and etcd can keep serving.
+/// Checks a member's settings, certificates and new data directory, and whether etcd's data can be
+/// imported and fits in memory. Run it on every member. It changes nothing, and etcd can keep
+/// serving.
 ///
 /// Exit codes: 0 the member is ready, 1 there are problems, 2 the input is missing or unreadable.
 #[derive(Debug, clap::Args)]

@@ -11,7 +11,7 @@ use raft_api::cluster::ClusterSpec;
 use raft_console::numbers::counted;
 use raft_core::NodeId;
 use raft_etcd::flags::keep_etcd_out;
-use raft_etcd::snapshot::AuthSummary;
+use raft_etcd::snapshot::{AuthSummary, EtcdDir};
 use raft_replica::{BackupError, REVISION_BUMP, StateMachine};
 
 pub(super) use self::etcd_flags::EtcdFlags;
@@ -48,8 +48,8 @@ Then add each remaining member with `etcdctl member add`, and start it with an e
 /// Create a new cluster from a backup or an etcd snapshot
 ///
 /// Accepts a file from `raft-client backup` or `etcdctl snapshot save`, or the data directory of
-/// a stopped etcd member. The source is not modified. Fails if a cluster member has already run in
-/// the target data directory.
+/// a stopped member of etcd 3.4 to 3.7. The source is not modified. Fails if a cluster member has
+/// already run in the target data directory.
 ///
 /// Exit codes: 0 the new cluster was created, 2 it was not. A rejected etcd snapshot leaves nothing
 /// behind. Any other failure prevents the node from starting with an empty store.
@@ -132,6 +132,7 @@ impl Restore {
             drops_auth: self.without_auth,
             has_etcd_flags,
             learners: BTreeMap::new(),
+            etcd_dir: EtcdDir::find(&self.file),
         };
 
         let mut restored = restore::<S>(&self.file, id, &config, options).map_err(|error| {

@@ -4,6 +4,7 @@
 mod comparison;
 mod etcdctl;
 mod flags;
+mod incomplete_imports;
 mod installers;
 mod json;
 mod lost_data;

@@ -1,29 +1,40 @@
 //! Handmade directories. The `raft-server` tests stop and kill a real etcd.
 
-use super::*;
-use crate::snapshot::tests::with_history;
+mod unapplied;
+mod v2_store;
 
-/// What the member left behind.
-#[derive(Clone, Copy)]
+use bytes::Bytes;
+use prost::Message as _;
+use raft_api::etcd::PutRequest;
+use tempfile::TempDir;
+
+use super::messages::{Entry, HardState, NORMAL, Record, V3Request};
+use super::wal::{CHECKSUM, ENTRY, HARD_STATE, LENGTH_BITS};
+use super::*;
+use crate::snapshot::tests::{IMPORTER, Pair, put, with_buckets};
+
+/// What the member left behind. Its database has the key `a`, with the value `v`.
+#[derive(Clone, Default)]
 struct Member {
     applied: u64,
     commit: u64,
-    last: u64,
+    /// The content of the entries, from index 1.
+    log: Vec<(i32, Bytes)>,
     has_crashed: bool,
-    is_version_3_4: bool,
+    /// Further content of the database.
+    buckets: Vec<(&'static str, Vec<Pair>)>,
 }
 
-const STOPPED: Member =
-    Member { applied: 7, commit: 7, last: 7, has_crashed: false, is_version_3_4: false };
+const FIRST_SEGMENT: &str = "member/wal/0000000000000000-0000000000000000.wal";
 
-const SEGMENT: &str = "member/wal/0000000000000001-0000000000000005.wal";
-
-fn segment(member: Member) -> Vec<u8> {
-    let entries = (5..=member.last).map(|index| (ENTRY, index));
+/// A WAL segment with these entries and this commit index.
+fn segment(first: u64, log: &[(i32, Bytes)], commit: u64) -> Vec<u8> {
+    let entries = log.iter().cloned().zip(first..);
+    let entries =
+        entries.map(|((kind, data), index)| (ENTRY, Entry { kind, index, data }.encode_to_vec()));
     let mut checksum = 1234;
     let mut records = vec![Record { kind: CHECKSUM, checksum, ..Record::default() }];
-    for (kind, index) in entries.chain([(HARD_STATE, member.commit)]) {
-        let data = RecordIndex { index }.encode_to_vec();
+    for (kind, data) in entries.chain([(HARD_STATE, HardState { commit }.encode_to_vec())]) {
         checksum = crc32c::crc32c_append(checksum, &data);
         records.push(Record { kind, checksum, data: data.into() });
     }
@@ -38,65 +49,117 @@ fn segment(member: Member) -> Vec<u8> {
     [file, vec![0; 64]].concat()
 }
 
-fn write(member: Member) -> (tempfile::TempDir, EtcdDir) {
-    let root = tempfile::tempdir().unwrap();
-    let write = |path: &str, content: &[u8]| {
-        let path = root.path().join(path);
-        fs::create_dir_all(path.parent().unwrap()).unwrap();
-        fs::write(path, content).unwrap();
-    };
-    let mut meta = vec![(b"consistent_index".to_vec(), member.applied.to_be_bytes().to_vec())];
-    if !member.is_version_3_4 {
-        meta.push((b"term".to_vec(), vec![0; 8]));
+fn write_file(root: &TempDir, path: &str, content: &[u8]) {
+    let path = root.path().join(path);
+    fs::create_dir_all(path.parent().unwrap()).unwrap();
+    fs::write(path, content).unwrap();
+}
+
+impl Member {
+    /// A member that stopped cleanly with these committed entries above its consistent index.
+    fn stopped_with(log: Vec<(i32, Bytes)>) -> Self {
+        Self { commit: log.len() as u64, log, ..Self::default() }
     }
-    write(DATABASE, &with_history(&[], &meta));
-    write("member/wal/0000000000000000-0000000000000000.wal", b"an older segment");
-    write(SEGMENT, &segment(member));
-    if member.has_crashed {
-        write("member/wal/1.tmp", b"");
+
+    fn write(&self) -> TempDir {
+        let root = tempfile::tempdir().unwrap();
+        let index = (b"consistent_index".to_vec(), self.applied.to_be_bytes().to_vec());
+        let defaults = [("key", vec![put(2, b"a", b"v", 0)]), ("meta", vec![index])];
+        write_file(&root, DATABASE, &with_buckets(&[&defaults, &self.buckets[..]].concat()));
+        write_file(&root, FIRST_SEGMENT, &segment(1, &self.log, self.commit));
+        if self.has_crashed {
+            write_file(&root, "member/wal/1.tmp", b"");
+        }
+        root
     }
+}
+
+/// Imports the directory, and checks that a dry run reports the same.
+fn import(root: &TempDir) -> Result<ImportedDir, SnapshotError> {
     let dir = EtcdDir::find(root.path()).unwrap();
-    (root, dir)
+    let real = dir.import(&IMPORTER);
+    let dry = dir.import(&Importer { scope: Scope::DryRun, ..IMPORTER }).unwrap();
+    let problem = dry.content.problems.first().map(ToString::to_string);
+    assert_eq!(real.as_ref().err().map(ToString::to_string), problem);
+    real
+}
+
+/// The index that `inspect` prints, or `None` if writes may be missing.
+fn complete_index(root: &TempDir) -> Option<u64> {
+    match import(root) {
+        Err(SnapshotError::Incomplete) => None,
+        imported => Some(imported.unwrap().index.unwrap()),
+    }
+}
+
+fn entry(request: &impl prost::Message) -> (i32, Bytes) {
+    (NORMAL, request.encode_to_vec().into())
+}
+
+fn put_request(key: &'static str, lease: i64) -> V3Request {
+    let put = PutRequest { key: key.into(), lease, ..PutRequest::default() };
+    V3Request { put: Some(put), ..V3Request::default() }
+}
+
+fn puts(count: usize) -> Vec<(i32, Bytes)> {
+    vec![entry(&put_request("a", 0)); count]
 }
 
 #[test]
-fn directory_is_rejected_if_an_entry_outside_its_database_may_have_been_acknowledged() {
-    for (case, member, expected) in [
-        ("clean", STOPPED, Some(7)),
-        ("uncommitted entries", Member { last: 9, ..STOPPED }, Some(7)),
-        ("committed entries", Member { commit: 8, last: 9, ..STOPPED }, None),
-        ("crash while idle", Member { has_crashed: true, ..STOPPED }, Some(7)),
-        ("crash with a stale commit index", Member { last: 8, has_crashed: true, ..STOPPED }, None),
-        (
-            "crash after a new segment",
-            Member { applied: 3, commit: 3, last: 4, has_crashed: true, ..STOPPED },
-            None,
-        ),
-        ("3.4", Member { applied: 2, is_version_3_4: true, ..STOPPED }, Some(7)),
-        (
-            "3.4 crash",
-            Member { applied: 2, is_version_3_4: true, has_crashed: true, ..STOPPED },
-            None,
-        ),
+fn directory_is_rejected_if_a_write_outside_its_database_may_have_been_acknowledged() {
+    for (case, applied, commit, last, has_crashed, expected) in [
+        ("clean", 7, 7, 7, false, Some(7)),
+        ("uncommitted entries", 7, 7, 9, false, Some(7)),
+        ("committed entries", 7, 8, 9, false, None),
+        ("crash while idle", 7, 7, 7, true, Some(7)),
+        ("crash with a stale commit index", 7, 7, 8, true, None),
+        ("crash after applying everything", 7, 5, 7, true, Some(7)),
+        ("commit index beyond the entries", 7, 8, 7, false, None),
     ] {
-        match write(member).1.complete_index() {
-            Err(SnapshotError::Incomplete) => assert_eq!(expected, None, "{case}"),
-            index => assert_eq!(Some(index.unwrap()), expected, "{case}"),
-        }
+        let member = Member { applied, commit, log: puts(last), has_crashed, buckets: Vec::new() };
+        assert_eq!(complete_index(&member.write()), expected, "{case}");
     }
+}
+
+#[test]
+fn unapplied_write_is_found_in_an_earlier_segment_unless_it_was_replaced() {
+    let root = Member { applied: 2, commit: 2, log: puts(3), ..Member::default() }.write();
+    let second = "member/wal/0000000000000001-0000000000000004.wal";
+    let empty = [entry(&()), entry(&())];
+    write_file(&root, second, &segment(4, &empty, 5));
+    assert_eq!(complete_index(&root), None);
+    write_file(&root, second, &segment(3, &empty, 4));
+    assert_eq!(complete_index(&root), Some(4));
+    fs::remove_file(root.path().join(FIRST_SEGMENT)).unwrap();
+    write_file(&root, second, &segment(4, &empty, 5));
+    assert_eq!(complete_index(&root), None);
 }
 
 #[test]
 fn directory_with_a_corrupt_or_missing_wal_is_rejected() {
-    let (root, dir) = write(STOPPED);
-    let mut corrupt = segment(STOPPED);
-    let index = corrupt.iter().rposition(|&byte| byte == 7).unwrap();
-    corrupt[index] = 6;
-    let shorter_than_the_database = segment(Member { commit: 6, last: 6, ..STOPPED });
-    for content in [corrupt, shorter_than_the_database, vec![0; 64], Vec::new()] {
-        fs::write(root.path().join(SEGMENT), content).unwrap();
-        assert!(matches!(dir.complete_index(), Err(SnapshotError::Incomplete)));
+    let version = ("meta", vec![(b"storageVersion".to_vec(), b"3.6.0".to_vec())]);
+    for buckets in [Vec::new(), vec![version]] {
+        let root = Member { applied: 7, buckets, ..Member::stopped_with(puts(7)) }.write();
+        assert_eq!(complete_index(&root), Some(7));
+        let mut corrupt = segment(1, &puts(7), 7);
+        let index = corrupt.iter().rposition(|&byte| byte == 7).unwrap();
+        corrupt[index] = 6;
+        let shorter_than_the_database = segment(1, &puts(6), 6);
+        for content in [corrupt, shorter_than_the_database, vec![0; 64], Vec::new()] {
+            write_file(&root, FIRST_SEGMENT, &content);
+            assert_eq!(complete_index(&root), None);
+        }
+        fs::remove_dir_all(root.path().join(WAL_DIR)).unwrap();
+        assert!(matches!(import(&root), Err(SnapshotError::NoWal)));
     }
-    fs::remove_dir_all(root.path().join(WAL_DIR)).unwrap();
-    assert!(matches!(dir.complete_index(), Err(SnapshotError::NoWal)));
+}
+
+#[test]
+fn missing_writes_are_accepted_on_request_and_while_etcd_runs() {
+    let root = Member::stopped_with(puts(1)).write();
+    let dir = EtcdDir::find(root.path()).unwrap();
+    let skipping = Importer { skips_checksum: true, ..IMPORTER };
+    for imported in [dir.import(&skipping).unwrap(), dir.preview(&IMPORTER).unwrap()] {
+        assert_eq!((imported.index, imported.content.store.revision()), (None, 2));
+    }
 }

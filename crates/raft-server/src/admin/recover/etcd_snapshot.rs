@@ -42,7 +42,7 @@ pub(crate) fn read_etcd_snapshot(
 
 /// Loads a database into the page cache in the background, as far as it fits. The importer reads
 /// the newest changes first, so it goes mostly backwards, which defeats the kernel's readahead.
-pub(super) fn prefetch(path: &Path) {
+pub(crate) fn prefetch(path: &Path) {
     let Ok(database) = File::open(path) else { return };
     let end = database.metadata().map_or(0, |metadata| metadata.len());
     let start = end.saturating_sub(available(1) / 2);

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_core::NodeId;
 use raft_etcd::snapshot::{
-    AuthSummary, EtcdDir, Imported, Importer, Scope, SnapshotError, lock_database,
+    AuthSummary, EtcdDir, Imported, ImportedDir, Importer, Scope, SnapshotError, lock_database,
 };
 use raft_replica::disk::UNFINISHED_RECOVERY;
 use raft_replica::{
@@ -36,6 +36,8 @@ pub(crate) struct RestoreOptions {
     pub(crate) has_etcd_flags: bool,
     /// The contacts of additional members. Only used for an etcd snapshot.
     pub(crate) learners: BTreeMap<NodeId, Bytes>,
+    /// Set if the source is an etcd data directory.
+    pub(crate) etcd_dir: Option<EtcdDir>,
 }
 
 /// The result of a restore.
@@ -88,11 +90,16 @@ pub(crate) fn restore<S: StateMachine>(
     config: &ClusterSpec,
     options: RestoreOptions,
 ) -> Result<RestoredCluster, RestoreError> {
-    let RestoreOptions { revision_bump, skips_checksum, drops_auth, has_etcd_flags, learners } =
-        options;
+    let RestoreOptions {
+        revision_bump,
+        skips_checksum,
+        drops_auth,
+        has_etcd_flags,
+        learners,
+        etcd_dir,
+    } = options;
     let member = first_member(config, id).inspect_err(|_| mark_as_failed(config, id))?;
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
-    let etcd_dir = EtcdDir::find(backup);
     let fill = |staging_dir: &Path| {
         let path = etcd_dir.as_ref().map_or_else(|| backup.to_owned(), EtcdDir::database);
         let source = BackupSource::new(&path, staging_dir);
@@ -105,21 +112,17 @@ pub(crate) fn restore<S: StateMachine>(
 
         let name = if etcd_dir.is_some() { backup } else { source.name() };
         let rejected = |error| RestoreError::from_snapshot_error(name, error);
-        let is_file = !BackupSource::is_pipe(&path);
-        let _lock = is_file.then(|| lock_database(&path)).transpose().map_err(rejected)?;
-        if etcd_dir.is_some() {
-            prefetch(&path);
-        }
-        let may_lack_writes = match etcd_dir.as_ref().map(EtcdDir::complete_index) {
-            Some(Err(error)) if !skips_checksum => return Err(rejected(error)),
-            checked => checked.is_some_and(|index| index.is_err()),
-        };
-        // A database in a data directory has no checksum.
-        let skips_checksum = skips_checksum || etcd_dir.is_some();
         let importer =
             Importer { skips_checksum, drops_auth, ..importer_for(config, member, revision_bump) };
-        let Imported { store, auth, .. } =
-            read_etcd_snapshot(&importer, &*file).map_err(rejected)?;
+        let (Imported { store, auth, .. }, may_lack_writes) = if let Some(dir) = &etcd_dir {
+            prefetch(&path);
+            let ImportedDir { content, index, .. } = dir.import(&importer).map_err(rejected)?;
+            (content, index.is_none())
+        } else {
+            let is_file = !BackupSource::is_pipe(&path);
+            let _lock = is_file.then(|| lock_database(&path)).transpose().map_err(rejected)?;
+            (read_etcd_snapshot(&importer, &*file).map_err(rejected)?, false)
+        };
         let summary = EtcdSummary {
             revision: store.revision(),
             oldest_revision: store.oldest_revision().max(1),

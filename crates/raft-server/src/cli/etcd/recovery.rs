@@ -52,7 +52,8 @@ pub(super) fn force_new_cluster<S: StateMachine + Default>(flags: &Flags) -> Res
 
 /// Bootstraps a cluster from the database written by `etcdutl snapshot restore`.
 pub(super) fn take_over<S: StateMachine>(flags: &Flags, takeover: Takeover) -> Result<(), Failure> {
-    let Takeover { database, others } = takeover;
+    let Takeover { dir, others } = takeover;
+    let database = dir.database();
     let id = NodeId(1);
     let config = flags.recovered_cluster(id)?;
     let addresses: Vec<_> = others.iter().map(|member| member.peer.clone()).collect();
@@ -66,20 +67,20 @@ pub(super) fn take_over<S: StateMachine>(flags: &Flags, takeover: Takeover) -> R
 
     let contacts = others.iter().map(|member| member.encode_to_vec().into());
     let learners = (2..).map(NodeId).zip(contacts).collect();
-    // `etcdutl` has already verified and stripped the checksum.
     let options = RestoreOptions {
         revision_bump: REVISION_BUMP,
-        skips_checksum: true,
+        skips_checksum: false,
         drops_auth: false,
         has_etcd_flags: true,
         learners,
+        etcd_dir: Some(dir.clone()),
     };
-    let restored = restore::<S>(&database, id, &config, options).map_err(|error| {
+    let restored = restore::<S>(dir.path(), id, &config, options).map_err(|error| {
         if !matches!(error, RestoreError::Etcd(..)) {
             return error.into();
         }
-        let file = database.display();
-        let command = format!("`raft-server restore {file} --skip-hash-check --data-dir NEW_DIR`");
+        let source = dir.path().display();
+        let command = format!("`raft-server restore {source} --data-dir NEW_DIR`");
         Failure::usage(&error)
             .maybe_hint(error.hint().map(|hint| format!("with {command}: {hint}")))
     })?;

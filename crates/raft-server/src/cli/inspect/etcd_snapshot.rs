@@ -4,12 +4,12 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use raft_console::numbers::counted;
-use raft_etcd::snapshot::{EtcdDir, Imported, Importer, Scope, SnapshotError, lock_database};
+use raft_etcd::snapshot::{EtcdDir, Imported, Importer, Scope, SnapshotError};
 use raft_replica::DiskFile;
 use serde_json::json;
 
 use super::{Failure, JsonFlag};
-use crate::admin::recover::{importer, read_etcd_snapshot};
+use crate::admin::recover::{importer, prefetch, read_etcd_snapshot};
 use crate::memory::available::available;
 use crate::program::with_binary_name;
 
@@ -17,6 +17,7 @@ use crate::program::with_binary_name;
 #[derive(Default)]
 struct Report {
     content: Option<Imported>,
+    is_directory: bool,
     /// The commit index of a data directory that has all of its member's writes.
     index: Option<u64>,
     problem: Option<SnapshotError>,
@@ -44,17 +45,13 @@ pub(super) fn run(
     report.print(path, name, format)
 }
 
-/// Reads only the end of the WAL and the database's header, because the cluster is down meanwhile.
-pub(super) fn run_on_directory(
-    dir: &EtcdDir,
-    path: &Path,
-    format: &JsonFlag,
-) -> Result<ExitCode, Failure> {
-    let report = match lock_database(&dir.database()).and_then(|_lock| dir.complete_index()) {
-        Ok(index) => Report { index: Some(index), ..Report::default() },
-        Err(error) => Report { problem: Some(error), ..Report::default() },
-    };
-    report.print(path, path, format)
+pub(super) fn run_on_directory(dir: &EtcdDir, format: &JsonFlag) -> Result<ExitCode, Failure> {
+    let mut report = Report { is_directory: true, ..Report::default() };
+    prefetch(&dir.database());
+    let imported = dir.import(&dry_run());
+    report.index = imported.as_ref().ok().and_then(|imported| imported.index);
+    report.add_content(imported.map(|imported| imported.content));
+    report.print(dir.path(), dir.path(), format)
 }
 
 impl Report {
@@ -84,15 +81,10 @@ impl Report {
             format!("{:#}\n", self.json(path, message))
         } else {
             let content = self.text(name).unwrap_or_default();
-            let intact = match self.index {
-                Some(index) => format!(
-                    "{}: an etcd data directory\nindex       {index}\n\n\
-                     complete: no acknowledged write is only in its WAL",
-                    name.display()
-                ),
-                None => with_binary_name(
-                    "intact: `raft-server restore` can create a new cluster from it",
-                ),
+            let intact = if self.is_directory {
+                "complete: no acknowledged write is only in its WAL".to_owned()
+            } else {
+                with_binary_name("intact: `raft-server restore` can create a new cluster from it")
             };
             let hint = hint.map(|hint| format!("hint: {hint}\n")).unwrap_or_default();
             format!("{content}{}\n{hint}", message.unwrap_or(intact))
@@ -124,8 +116,11 @@ impl Report {
 
     fn text(&self, name: &Path) -> Option<String> {
         let content @ Imported { store, auth, omitted_bytes, .. } = self.content.as_ref()?;
+        let kind = if self.is_directory { "data directory" } else { "snapshot" };
+        let index = self.index.map(|index| format!("index       {index}\n")).unwrap_or_default();
         Some(format!(
-            "{name}: an etcd snapshot\n\
+            "{name}: an etcd {kind}\n\
+             {index}\
              revision    {revision}\n\
              state       {keys}, {bytes} bytes, {leases}\n\
              quota       at least {mib} MiB, and three times as much memory\n\

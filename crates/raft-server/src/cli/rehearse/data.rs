@@ -11,8 +11,7 @@ use raft_console::numbers::counted;
 use raft_console::units::ByteSize;
 use raft_core::NodeId;
 use raft_etcd::snapshot::{
-    EtcdDir, EtcdMember, Importer, Scope, SnapshotError, index_and_members, is_database,
-    lock_database,
+    EtcdDir, EtcdMember, ImportedDir, Importer, Scope, SnapshotError, is_database, lock_database,
 };
 
 use super::{Failure, Report};
@@ -25,6 +24,7 @@ const ATTEMPTS_MAX: usize = 10;
 
 /// The result of a dry run of the import.
 pub(super) struct EtcdData {
+    /// Empty for a snapshot, which can list former members.
     pub(super) members: Vec<EtcdMember>,
     source: PathBuf,
     /// The canonical path, if the source is a directory.
@@ -57,12 +57,19 @@ impl EtcdData {
         let read_at = |offset, buffer: &mut [u8]| file.read_at(buffer, offset);
 
         let is_running = matches!(lock_database(&path), Err(SnapshotError::InUse));
-        let importer = Importer {
-            skips_checksum: dir.is_some() || is_running,
-            // The keys of a dry run must fit beside etcd.
-            ..importer(available(1) / 3, Scope::DryRun)
+        // The keys of a dry run must fit beside etcd.
+        let importer = importer(available(1) / 3, Scope::DryRun);
+        let read = || {
+            let ImportedDir { members, content, .. } = match &dir {
+                Some(dir) if is_running => dir.preview(&importer)?,
+                Some(dir) => dir.import(&importer)?,
+                None => {
+                    let importer = Importer { skips_checksum: is_running, ..importer };
+                    return Ok((Vec::new(), importer.read(&read_at)?));
+                }
+            };
+            Ok((members, content))
         };
-        let read = || Ok((index_and_members(&read_at)?.1, importer.read(&read_at)?));
         let is_torn =
             |result: &Result<_, _>| is_running && matches!(result, Err(SnapshotError::Damaged(_)));
         let Some(result) = (0..ATTEMPTS_MAX).map(|_| read()).find(|result| !is_torn(result)) else {
@@ -70,18 +77,13 @@ impl EtcdData {
                 .hint("try again, or pass a file from `etcdctl snapshot save`"));
         };
 
-        let wal_problem = match &dir {
-            Some(dir) if is_running => dir.check_wal().err(),
-            Some(dir) if result.is_ok() => dir.complete_index().err(),
-            _ => None,
-        };
         let mut data = Self {
             members: Vec::new(),
             source: source.to_owned(),
             real_dir: dir.and_then(|_| source.canonicalize().ok()),
             file_bytes: metadata.len(),
             size: None,
-            problems: wal_problem.into_iter().collect(),
+            problems: Vec::new(),
         };
         match result {
             Ok((members, content)) => {
@@ -107,6 +109,11 @@ impl EtcdData {
             Failure::usage(format!("{} {problem}", self.source.display()))
                 .maybe_hint(problem.hint())
         }));
+        if self.real_dir.is_none() {
+            let warning = "the member list and v2 keys were not checked, because that needs etcd's \
+                           data directory";
+            report.warnings.push(warning.to_owned());
+        }
         let Some((keys, needed)) = self.size else { return };
         let member = config.and_then(|(config, id)| Some((config, config.node(*id)?)));
         let Some((config, member)) = member else { return };

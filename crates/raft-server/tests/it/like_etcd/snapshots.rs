@@ -114,7 +114,8 @@ impl Hosts {
         assert!(String::from_utf8_lossy(&early.stderr).contains("in use by a running etcd"));
         self.cluster.signal(1, Signal::SIGTERM);
         self.cluster.ended(1).await;
-        assert!(self.run(1, &command("inspect")).contains("\nindex "));
+        let report = self.run(1, &command("inspect"));
+        assert!(report.contains("\nindex ") && report.contains("\nrevision "), "{report}");
         self.run(1, &command("raft-server restore"));
         self.start(1, service);
         self.run(2, &command("member add"));
