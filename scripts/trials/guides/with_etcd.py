@@ -3,6 +3,7 @@
 import re
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from itertools import permutations
 from pathlib import Path
 
 from .load import Load
@@ -84,7 +85,10 @@ class Etcd:
             self.follow(machine, f"{rehearse} {self.rehearsal_options}")
         with ThreadPoolExecutor(len(self.machines)) as pool:
             list(pool.map(lambda machine: self.follow(machine, stop), self.machines))
-        first = max(self.machines, key=lambda machine: numbers(r"^index +(\d+)", self.follow(machine, inspect)))
+        states = {machine.address: numbers(r"^index +(\d+)\nrevision +(\d+)", self.follow(machine, inspect)) for machine in self.machines}
+        for (index, revision), (other_index, other_revision) in permutations(states.values(), 2):
+            require(other_index < index or revision <= other_revision, f"etcd's members have diverged: {states}")
+        first = max(self.machines, key=lambda machine: states[machine.address])
         self.follow(first, restore.splitlines()[0])
         return first
 
