@@ -238,6 +238,13 @@ impl Flags {
                 self.warn(&label, "etcd has no such setting");
                 continue;
             };
+            if table::takes_duration(&name)
+                && !value.is_empty()
+                && let Err(error) = settings::parse_flag_duration(&name, &value)
+            {
+                errors.push(error);
+                continue;
+            }
             match flag.handling {
                 _ if value.is_empty() => (),
                 Handling::Ignored => self.ignored.push(label),

@@ -7,10 +7,10 @@ use raft_api::cluster::settings::{
     OPERATIONS_MAX, PROGRESS_INTERVAL, QUOTA, SLOW_REQUEST, Setting,
 };
 use raft_console::exit::Failure;
-use raft_console::units::{HumanDuration, parse_duration};
+use raft_console::units::HumanDuration;
 
 use super::data_dir::NODE_DIR;
-use super::table::parse_int;
+use super::table::{parse_duration, parse_int};
 use super::{Flags, invalid_value};
 
 // etcd's defaults, where they differ from those of the cluster file.
@@ -68,9 +68,8 @@ impl Flags {
         flag: &str,
         setting: &Setting<HumanDuration>,
     ) -> Result<Duration, Failure> {
-        let value = self.value(flag).unwrap_or("0");
-        let time = parse_flag_duration(flag, value.strip_prefix('-').unwrap_or(value))?;
-        Ok(if time.is_zero() || value.starts_with('-') {
+        let time = parse_flag_duration(flag, self.value(flag).unwrap_or("0"))?;
+        Ok(if time.is_zero() {
             setting.default.0
         } else {
             time.clamp(setting.min.0, setting.max.0)
@@ -121,6 +120,7 @@ impl Flags {
         let value = self.value(FLAG).unwrap_or("0");
         match (mode, value.parse::<u64>()) {
             (_, Ok(0)) => Ok(String::new()),
+            _ if value.starts_with('-') => Err(invalid_value(FLAG, value, "a positive retention")),
             ("revision", Ok(count)) => Ok(format!("  keep_revisions: {count}\n")),
             // In revision mode, etcd converts a duration to nanoseconds and retains that many
             // revisions, so in practice it never compacts. Only validate the value.
@@ -146,9 +146,7 @@ impl Flags {
     }
 }
 
-/// In etcd's configuration file, a bare number is in nanoseconds.
-fn parse_flag_duration(flag: &str, value: &str) -> Result<Duration, Failure> {
-    let nanos = parse_int(value).and_then(|nanos| u64::try_from(nanos).ok());
-    let time = nanos.map(Duration::from_nanos).or_else(|| parse_duration(value).ok());
-    time.ok_or_else(|| invalid_value(flag, value, "a duration such as 30s or 1h30m"))
+pub(super) fn parse_flag_duration(flag: &str, value: &str) -> Result<Duration, Failure> {
+    parse_duration(value)
+        .ok_or_else(|| invalid_value(flag, value, "a duration with a unit, such as 30s or 1h30m"))
 }

@@ -5,7 +5,7 @@ use std::ffi::{OsStr, OsString};
 use std::path::Path;
 
 use raft_console::exit::Failure;
-use raft_console::yaml::Source;
+use raft_console::yaml::{Part, Source};
 use serde_yaml::Value;
 
 use super::{Environment, table};
@@ -82,11 +82,20 @@ pub(super) fn environment(
 
 /// Reads the `--config-file`. Its keys are flag names.
 pub(super) fn file(path: &Path) -> Result<SettingsByName, Failure> {
-    let keys: Option<BTreeMap<String, Value>> = Source::read(path)?.parse()?;
+    let source = Source::read(path)?;
+    let keys: Option<BTreeMap<String, Value>> = source.parse()?;
     let mut settings = SettingsByName::new();
     let mut add = |name: &str, key: &str, value: &Value| {
         let label = format!("`{}` in {}", key.escape_debug(), path.display());
-        let setting = Setting { label, value: flag_value(value) };
+        let mut value = flag_value(value);
+        // Unlike on the command line, a duration is a number of nanoseconds here.
+        if table::takes_duration(name)
+            && !source.is_quoted(&[Part::Key(key)])
+            && let Some(nanos) = table::parse_int(&value)
+        {
+            value = format!("{nanos}ns");
+        }
+        let setting = Setting { label, value };
         match settings.insert(table::canonical(name).to_owned(), setting) {
             Some(other) => Err(Failure::usage(format!("{} is set twice", other.label))),
             None => Ok(()),

@@ -1,5 +1,9 @@
 //! The flags of etcd 3.4 to 3.7, and how each is handled.
 
+use std::time::Duration;
+
+use raft_console::units;
+
 /// How a flag affects startup.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Handling {
@@ -33,6 +37,14 @@ const TLS_SWITCHES: &str = "client-cert-auth peer-client-cert-auth \
 
 /// etcd's member discovery flags. The last one is a section of its configuration file.
 pub(super) const DISCOVERY: &str = "discovery discovery-srv discovery-endpoints discovery-config";
+
+/// The flags that take a duration.
+const DURATIONS: &str = "watch-progress-notify-interval grpc-keepalive-interval \
+     grpc-keepalive-timeout grpc-keepalive-min-time warning-apply-duration \
+     warning-unary-request-duration backend-batch-interval compaction-sleep-interval \
+     raft-read-timeout raft-write-timeout corrupt-check-time compact-hash-check-time \
+     downgrade-check-time discovery-dial-timeout discovery-request-timeout \
+     discovery-keepalive-time discovery-keepalive-timeout";
 
 /// Each row holds the handling, the flags that take a value, and the boolean flags.
 const FLAGS: &[(Handling, &str, &str)] = &[
@@ -112,6 +124,10 @@ pub(super) fn is_tls_flag(name: &str) -> bool {
         .any(|candidate| candidate == name)
 }
 
+pub(super) fn takes_duration(name: &str) -> bool {
+    DURATIONS.split_whitespace().any(|candidate| candidate == canonical(name))
+}
+
 /// Whether the flag may be security-relevant: a TLS flag, or [`Handling::Rejected`].
 pub(super) fn is_security_relevant(name: &str) -> bool {
     is_tls_flag(name)
@@ -144,4 +160,17 @@ pub(super) fn parse_int(value: &str) -> Option<i64> {
         bases.iter().find_map(|(prefix, base)| Some((value.strip_prefix(prefix)?, *base)));
     let (digits, base) = prefixed.unwrap_or((&value, if value.starts_with('0') { 8 } else { 10 }));
     i64::from_str_radix(digits, base).ok()
+}
+
+/// Parses a duration. As in Go, only 0 needs no unit. A negative duration counts as 0, because etcd
+/// treats both alike.
+pub(super) fn parse_duration(value: &str) -> Option<Duration> {
+    let duration = match value.strip_prefix(['+', '-']).unwrap_or(value) {
+        "0" => Duration::ZERO,
+        fraction if fraction.starts_with('.') => {
+            units::parse_duration(&format!("0{fraction}")).ok()?
+        }
+        other => units::parse_duration(other).ok()?,
+    };
+    Some(if value.starts_with('-') { Duration::ZERO } else { duration })
 }

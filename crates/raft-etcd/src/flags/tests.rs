@@ -180,6 +180,38 @@ fn values_of_the_file_mean_what_they_mean_in_etcd() {
 }
 
 #[test]
+fn a_duration_needs_a_unit_except_as_a_number_in_the_file() {
+    for flag in [
+        "grpc-keepalive-timeout",
+        "grpc-keepalive-min-time",
+        "experimental-watch-progress-notify-interval",
+        "warning-apply-duration",
+    ] {
+        let variable = format!("ETCD_{}", flag.to_uppercase().replace('-', "_"));
+        for value in ["20", "00", "-5", "1_000", "0x10", "1.5"] {
+            assert!(flags(&format!("--{flag}={value}"), "").is_err(), "{flag} {value}");
+            assert!(flags("", &format!("{variable}={value}")).is_err(), "{variable} {value}");
+        }
+        for value in ["0", "-0", "+1s", "-1s", ".5s", "1h0m0s"] {
+            assert!(flags(&format!("--{flag}={value}"), "").is_ok(), "{flag} {value}");
+        }
+    }
+    for retention in ["1_000", "0x10", "1.5", "-1", "-1h"] {
+        let line = format!("--auto-compaction-retention={retention}");
+        assert!(flags(&line, "").is_err(), "{retention}");
+    }
+
+    let config = start_with_file("grpc-keepalive-timeout: 3_000_000_000");
+    assert_eq!(config.etcd.keepalive_timeout, Duration::from_secs(3));
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("etcd.yml");
+    for text in ["grpc-keepalive-timeout: '20'", "auto-compaction-retention: 1_000"] {
+        fs::write(&file, text).unwrap();
+        assert!(flags(&format!("--config-file {}", file.display()), "").is_err(), "{text}");
+    }
+}
+
+#[test]
 fn keepalive_flags_take_effect_in_every_form() {
     let seconds = |config: ClusterSpec| {
         [config.etcd.keepalive_interval, config.etcd.keepalive_timeout].map(|time| time.as_secs())
