@@ -84,10 +84,19 @@ pub(crate) fn invoked_name() -> String {
     if started.contains('/') { started.into_owned() } else { "chaos-ctl".to_owned() }
 }
 
+/// Shell-quotes a word.
+pub(crate) fn quoted(word: &str) -> String {
+    let is_plain = |symbol: char| symbol.is_alphanumeric() || "-_./=:,+@%".contains(symbol);
+    if !word.is_empty() && word.chars().all(is_plain) {
+        return word.to_owned();
+    }
+    format!("'{}'", word.replace('\'', r"'\''"))
+}
+
 /// Substitutes [`invoked_name()`] into commands such as `chaos-ctl status`, so that the user can
 /// run them as printed.
 pub(crate) fn with_invoked_name(message: &str) -> String {
-    message.replace("`chaos-ctl ", &format!("`{} ", invoked_name()))
+    message.replace("`chaos-ctl ", &format!("`{} ", quoted(&invoked_name())))
 }
 
 /// Removes the escape sequences and control characters from a line of another program's output.

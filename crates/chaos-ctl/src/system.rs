@@ -35,7 +35,7 @@ pub(crate) use self::file::{
 };
 pub(crate) use self::layouts::ids_for_ports;
 pub(crate) use self::limits::adapt_load;
-pub(crate) use self::scripts::{SCRIPTS, exe_path, quoted};
+pub(crate) use self::scripts::{SCRIPTS, exe_path};
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::plan::{Requirement, Scenario};

@@ -313,6 +313,7 @@ fn log_ready(
 fn log_waiting(node: &NodeConfig) {
     let id = node.id;
     let address = preflight::address_to_add(node);
+    let address = shell_words::quote(&address);
     tracing::info!(
         node = %id,
         "waiting to join a cluster: `raft-client set-config --add {}={address}` adds a new node. With \
@@ -347,7 +348,8 @@ fn find_returning_node(config: &ClusterSpec, id: NodeId) -> Option<NodeConfig> {
 /// Returns the steps to rejoin the cluster after losing the data directory.
 fn rejoin_commands(config: &ClusterSpec, node: &NodeConfig) -> String {
     let id = node.id;
-    let file = config.path.display();
+    let file = config.path.to_string_lossy();
+    let file = shell_words::quote(&file);
     let dir = node.data_dir.display();
     let list =
         if config.node(id).is_some() { String::new() } else { format!("add {id} to {file}, ") };

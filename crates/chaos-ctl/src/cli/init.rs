@@ -8,7 +8,7 @@ use clap::Args;
 
 use super::cluster_args::cluster_name;
 use crate::exit::{Failure, ProgramExit};
-use crate::output::{Output, invoked_name};
+use crate::output::{Output, invoked_name, quoted};
 
 /// Print a cluster file, or scaffold a test for your system
 ///
@@ -117,7 +117,7 @@ fn write_system(name: &str) -> Result<String, Failure> {
         }
     }
     let files = created.join(", ");
-    let program = invoked_name();
+    let program = quoted(&invoked_name());
     Ok(format!(
         "wrote {files}
 

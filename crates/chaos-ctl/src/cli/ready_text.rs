@@ -11,7 +11,7 @@ use raft_console::table::table_within;
 use super::status_text::leads;
 use crate::NodeId;
 use crate::events::{HumanMicros, counted, micros};
-use crate::output::TextWidth;
+use crate::output::{TextWidth, quoted};
 
 /// The columns that a narrow terminal does not show: the peer address and the data directory.
 const OPTIONAL_COLUMNS: [&str; 2] = ["peer", "data"];
@@ -69,11 +69,12 @@ impl ReadyBanner<'_> {
             Some(relative_path(Path::new(&self.binary))).filter(|short| short.contains('/'));
         let binary = short.as_ref().unwrap_or(&self.binary);
         let client = Path::new(binary).with_file_name("raft-client");
-        let client = client.display();
+        let client = quoted(&client.to_string_lossy());
+        let binary = quoted(binary);
         let file = if is_discoverable(self.config) {
             String::new()
         } else {
-            format!(" --config {}", relative_path(&self.config.path))
+            format!(" --config {}", quoted(&relative_path(&self.config.path)))
         };
         let [command, arguments] = self.suggested_command;
         format!(
@@ -124,5 +125,30 @@ mod tests {
             suggested_command: ["bench", " -c 10 -z 30s --verify"],
         };
         expect_view("up.txt", |width| ready.text(width));
+    }
+
+    #[test]
+    fn suggested_commands_are_quoted() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("cluster.yaml");
+        std::fs::write(&file, "cluster: {name: demo}\nnodes: [{id: 1}]\n").unwrap();
+        let mut config = ClusterSpec::load(&file).unwrap();
+        config.path = "/My Projects/shop.yaml".into();
+        let ready = ReadyBanner {
+            config: &config,
+            leader: None,
+            took: Duration::ZERO,
+            details: String::new(),
+            pids: BTreeMap::new(),
+            binary: "/My Tools/chaos-ctl".to_owned(),
+            suggested_command: ["get", " k"],
+        };
+        let commands = ready.next_commands();
+        for expected in [
+            "'/My Tools/raft-client' get --config '/My Projects/shop.yaml' k\n",
+            "'/My Tools/chaos-ctl' down --config '/My Projects/shop.yaml'",
+        ] {
+            assert!(commands.contains(expected), "{commands}");
+        }
     }
 }

@@ -17,10 +17,10 @@ use crate::dashboard::{Dashboard, DashboardAddress, RunKind};
 use crate::events::Format;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::machine::MachineLimits;
-use crate::output::{Output, TextWidth, invoked_name};
+use crate::output::{Output, TextWidth, invoked_name, quoted};
 use crate::plan::{BUILTINS, Scenario, Timing, builtin};
 use crate::scenario;
-use crate::system::{self, SystemFile, quoted};
+use crate::system::{self, SystemFile};
 use crate::verdict::check_text::ResultDetail;
 
 /// Run a scenario: start a cluster, inject faults under load, and check the result

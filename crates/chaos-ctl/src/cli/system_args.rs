@@ -10,11 +10,11 @@ use super::run::{default_run_dir, system_help};
 use crate::events::Format;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::machine::MachineLimits;
-use crate::output::{Output, invoked_name};
+use crate::output::{Output, invoked_name, quoted};
 use crate::plan::BUILTINS;
 use crate::scenario::search::Search;
 use crate::scenario::{self, check_system};
-use crate::system::{SystemFile, quoted};
+use crate::system::SystemFile;
 
 /// Validate a system-under-test definition and its client
 ///
@@ -46,7 +46,7 @@ impl CheckSystemArgs {
         let run = scenario::Run::silent(scenario, system, machine, self.bin.clone(), dir);
         let verdict = Box::pin(run.check_system()).await?;
         let options = options_text(&self.system, &self.set, self.bin.as_deref());
-        Output::stdout().line(&format!("\nnext     {} search{options}", invoked_name()));
+        Output::stdout().line(&format!("\nnext     {} search{options}", quoted(&invoked_name())));
         Ok(verdict)
     }
 }

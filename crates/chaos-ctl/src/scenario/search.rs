@@ -36,10 +36,10 @@ use super::start::{StartError, check_system_is_outside};
 use crate::events::counted;
 use crate::exit::{Failure, ProgramExit, headline};
 use crate::faults::machine::MachineLimits;
-use crate::output::{Output, TextWidth, invoked_name};
+use crate::output::{Output, TextWidth, invoked_name, quoted};
 use crate::plan::Scenario;
 use crate::process::signals::Signals;
-use crate::system::{Promise, SystemFile, quoted};
+use crate::system::{Promise, SystemFile};
 use crate::verdict::text::finding_text;
 
 /// How often the search measures its runs, and may add one.
@@ -239,7 +239,7 @@ impl RunningSearch<'_> {
             bin: bin.clone().map(Into::into),
             machine: self.machine.clone(),
             dir: dir.into(),
-            repro: format!("{} run {file}{options}", invoked_name()),
+            repro: format!("{} run {file}{options}", quoted(&invoked_name())),
             is_alone: job.is_alone,
         }
     }

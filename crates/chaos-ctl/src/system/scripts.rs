@@ -15,6 +15,7 @@ use super::scripted::template_client;
 use super::{PROGRAM, System};
 use crate::NodeId;
 use crate::exit::Failure;
+use crate::output::quoted;
 use crate::process::node_process::Process;
 use crate::process::shell::SHELL;
 use crate::system::{ClientKind, NodeLayout, Templates};
@@ -180,15 +181,6 @@ fn script(variables: &[(String, String)], dir: &Path, body: &str) -> String {
     let exports = exports.collect::<Vec<_>>().concat();
     let dir = quoted(&dir.to_string_lossy());
     format!("set -eu\n{exports}cd {dir}\n\n{}\n", body.trim_end())
-}
-
-/// Shell-quotes a word.
-pub(crate) fn quoted(word: &str) -> String {
-    let is_plain = |symbol: char| symbol.is_alphanumeric() || "-_./=:,+@%".contains(symbol);
-    if !word.is_empty() && word.chars().all(is_plain) {
-        return word.to_owned();
-    }
-    format!("'{}'", word.replace('\'', r"'\''"))
 }
 
 #[cfg(test)]

@@ -325,7 +325,10 @@ fn check_overwritable(dir: &Path) -> Result<(), Failure> {
         let file = dir.join(FILE);
         let error =
             format!("{} has `tls.dir` or `access`, which etcd's flags cannot set", file.display());
-        let hint = format!("start the node with `raft-server --id N --config {}`", file.display());
+        let hint = format!(
+            "start the node with `raft-server --id N --config {}`",
+            shell_words::quote(&file.to_string_lossy())
+        );
         return Err(Failure::usage(error).hint(hint));
     }
     Ok(())

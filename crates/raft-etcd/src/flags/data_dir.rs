@@ -57,7 +57,9 @@ pub(super) fn reject_other_stores(dir: &Path) -> Result<(), Failure> {
     let outer = dir.ancestors().take(2).find(|dir| !has_node && is_node_dir(dir));
     let Some(node) = outer else { return Ok(()) };
     let hint = match node.parent() {
-        Some(parent) if node.ends_with(NODE_DIR) => format!("use --data-dir {}", parent.display()),
+        Some(parent) if node.ends_with(NODE_DIR) => {
+            format!("use --data-dir {}", shell_words::quote(&parent.to_string_lossy()))
+        }
         _ => format!(
             "start that node with its cluster file, or move it to DIR/{NODE_DIR} and use --data-dir DIR"
         ),

@@ -208,7 +208,8 @@ impl ClusterNotes {
 /// Describes how to start a new cluster whose only member is `node`.
 pub(super) fn next_steps(node: NodeId, config: &ClusterSpec) -> String {
     let program = program::name();
-    let file = config.path.display();
+    let file = config.path.to_string_lossy();
+    let file = shell_words::quote(&file);
     let security = if config.tls == TlsMode::Unset {
         "The new cluster file has no `tls`. If the old cluster used TLS, first copy `tls` and `access` from its \
          file, and add `name: OLD_CLUSTER` to `tls`.\n"

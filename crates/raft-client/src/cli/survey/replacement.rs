@@ -32,9 +32,21 @@ pub(super) fn steps(problem: &Problem, survey: &Survey) -> Option<String> {
 
 /// The commands that add the node again. They match the advice in the node's own logs.
 fn commands(report: &StatusResponse, file: &str) -> String {
+    let file = shell_words::quote(file);
     let reconcile = format!("`raft-client set-config --file {file} --reconcile`");
     if report.last_index == 0 {
         return format!("leave it running, and run {reconcile}");
     }
     format!("move {} away, start the node with --join, and run {reconcile}", report.data_dir)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_cluster_file_is_quoted() {
+        let text = commands(&StatusResponse::default(), "My Projects/shop.yaml");
+        assert!(text.contains("--file 'My Projects/shop.yaml' --reconcile"), "{text}");
+    }
 }

@@ -79,7 +79,8 @@ pub(super) fn take_over<S: StateMachine>(flags: &Flags, takeover: Takeover) -> R
         if !matches!(error, RestoreError::Etcd(..)) {
             return error.into();
         }
-        let source = dir.path().display();
+        let source = dir.path().to_string_lossy();
+        let source = shell_words::quote(&source);
         let command = format!("`raft-server restore {source} --data-dir NEW_DIR`");
         Failure::usage(&error)
             .maybe_hint(error.hint().map(|hint| format!("with {command}: {hint}")))

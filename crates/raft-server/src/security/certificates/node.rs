@@ -61,7 +61,7 @@ impl CertificatesError {
                 format!(
                     "the user running the node must be able to access the directory and read the \
                      file: `chown USER {}`",
-                    path.display()
+                    shell_words::quote(&path.to_string_lossy())
                 )
             }
             _ if matches!(mode, TlsMode::Ports(_)) => {
