@@ -9,6 +9,7 @@ mod keys;
 mod lease;
 mod lock;
 mod mirror;
+mod range_stream;
 mod read;
 mod scan;
 mod txn;
@@ -98,8 +99,7 @@ impl Kv {
         })
     }
 
-    /// Like [`Kv::read`], but returns pages of a few MiB. If the revision is compacted meanwhile,
-    /// the next page fails.
+    /// Like [`Kv::read`], but returns pages of up to a few MiB. See [`Pages`].
     pub fn read_pages(&self, read: impl Into<Read>) -> Pages {
         self.0.read_pages(read)
     }

@@ -26,7 +26,7 @@ impl<T: Send + 'static> Background<T> {
 
     /// Spawns `start()` and waits for its output. After a cancellation, the next call waits for the
     /// same task.
-    pub(super) async fn run<F>(&mut self, start: impl Fn() -> F) -> T
+    pub(super) async fn run<F>(&mut self, mut start: impl FnMut() -> F) -> T
     where
         F: Future<Output = T> + Send + 'static,
     {

@@ -122,7 +122,8 @@ impl Client {
     }
 
     /// Reads the keys from `start` (inclusive) to `end` (exclusive). An empty `end` is unbounded. A
-    /// limit of 0 uses the store's maximum page size.
+    /// limit of 0 uses the store's maximum page size. Each call sees a different state, whereas
+    /// [`Kv::read`](crate::Kv::read) returns any number of keys at one revision.
     ///
     /// # Cancel safety
     ///

@@ -16,6 +16,7 @@ use tokio::time::Instant;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::{Code, Status};
 
+use super::range_stream::RangeStream;
 use super::watch_stream::WatchStream;
 use super::{StoreError, undecodable_response};
 use crate::attempt::{AttemptError, LeaderRequest};
@@ -28,6 +29,7 @@ use crate::{Client, FailedKind, Fault, FaultKind, ReadFrom};
 /// A call to an etcd service.
 pub(crate) enum EtcdRequest {
     Range(RangeRequest),
+    RangeStream(RangeRequest),
     /// A read-only transaction.
     Txn(TxnRequest),
     Watch(WatchCreateRequest, Sharing),
@@ -41,6 +43,7 @@ pub(crate) enum EtcdRequest {
 /// The response to an [`EtcdRequest`].
 pub(crate) enum EtcdReply {
     Range(RangeResponse),
+    RangeStream(Box<RangeStream>),
     Txn(TxnResponse),
     Watch(Box<WatchStream>),
     /// The lease lasts at least `ttl` seconds from `sent_at`, when this attempt was sent.
@@ -62,7 +65,7 @@ impl EtcdRequest {
 
     pub(crate) fn name(&self) -> &'static str {
         match self {
-            Self::Range(_) | Self::Txn(_) => "read",
+            Self::Range(_) | Self::RangeStream(_) | Self::Txn(_) => "read",
             Self::Watch(..) => "watch",
             Self::Grant(_) => "grant lease",
             Self::Renew(_) => "renew lease",
@@ -82,6 +85,16 @@ impl EtcdRequest {
         let response = match self {
             Self::Range(range) => {
                 unary(channel, "/etcdserverpb.KV/Range", range).await.map(EtcdReply::Range)
+            }
+            Self::RangeStream(range) => {
+                // Like a watch, the stream must not block other calls while nobody reads it.
+                let link = link.for_watch(Sharing::Dedicated);
+                match link.connection(0).await {
+                    Ok(connection) => RangeStream::open(link, &connection.channel, range.clone())
+                        .await
+                        .map(|stream| EtcdReply::RangeStream(Box::new(stream))),
+                    Err(fault) => return Ok(Err(fault.into())),
+                }
             }
             Self::Txn(txn) => unary(channel, "/etcdserverpb.KV/Txn", txn).await.map(EtcdReply::Txn),
             Self::Watch(create, sharing) => {
@@ -198,7 +211,8 @@ impl Client {
         let leader_request = LeaderRequest::Etcd(request);
         let reply = match request {
             EtcdRequest::Watch(..)
-            | EtcdRequest::Range(RangeRequest { serializable: true, .. }) => {
+            | EtcdRequest::Range(RangeRequest { serializable: true, .. })
+            | EtcdRequest::RangeStream(RangeRequest { serializable: true, .. }) => {
                 Box::pin(self.send_to_any_member(leader_request, ReadFrom::Any, retry)).await
             }
             _ if request.is_write() => Box::pin(self.send_to_leader(leader_request, retry)).await,

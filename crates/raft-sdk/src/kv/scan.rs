@@ -11,7 +11,7 @@ use futures_util::future::BoxFuture;
 
 use crate::{Client, KeyValue, Keys, Listing, Pages, StoreError};
 
-/// The keys under a prefix in ascending order, all at one revision. Only one page of a few MiB is
+/// The keys under a prefix in ascending order, all at one revision. Only a few MiB are
 /// buffered.
 ///
 /// ```no_run
@@ -24,8 +24,8 @@ use crate::{Client, KeyValue, Keys, Listing, Pages, StoreError};
 /// # }
 /// ```
 ///
-/// The scan is also a `Stream`, which ends after its first error. If the node compacts the scan's
-/// revision meanwhile, the scan ends with [`StoreError::Compacted`].
+/// The scan is also a `Stream`, which ends after its first error. It handles node failures and
+/// compactions like [`Pages`].
 #[must_use = "a scan does nothing unless it is read"]
 pub struct Scan {
     timeout: Option<Duration>,
