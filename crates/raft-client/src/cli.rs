@@ -285,6 +285,9 @@ struct Context {
 }
 
 pub(crate) fn main() -> ExitCode {
+    if lock::watchdog::is_this_process() {
+        return lock::watchdog::main();
+    }
     raft_console::static_nss::resolve_without_plugins();
     let code = run_command_line();
     output::Stderr::finish();

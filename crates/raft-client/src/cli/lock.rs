@@ -1,25 +1,28 @@
 //! The `lock` command.
 
 mod job;
+mod processes;
+pub(super) mod watchdog;
 
 use std::ffi::OsString;
 use std::io::IsTerminal as _;
 use std::pin::pin;
+use std::process::Stdio;
 use std::time::Duration;
 
 use bytes::Bytes;
 use raft_console::exit::ProgramExit;
 use raft_console::units::HumanDuration;
-use raft_sdk::Lock;
+use raft_sdk::{Lock, StoreError};
 use serde_json::json;
 use tokio::time::{Instant, sleep, timeout};
 
-use self::job::{Job, JobSignals};
+use self::job::Job;
+use self::processes::JobSignals;
 use super::format::{Format, line, object, pair_json};
 use super::lease::parse_ttl;
 use super::{
     CommandOutput, Context, Failure, bare_value, into_bytes, parse_timeout, print_message, quoted,
-    read_value,
 };
 
 /// Delay before a waiting notice is shown on a terminal.
@@ -32,7 +35,7 @@ const NOTICE_DELAY: Duration = Duration::from_secs(1);
 #[command(after_long_help = "\
 The command receives the fencing token in RAFT_LOCK_REVISION, and the lock's key in RAFT_LOCK_KEY. If the lock \
 is lost or the command exits, all its processes receive SIGTERM, shortly followed by SIGKILL. If raft-client \
-itself receives SIGKILL, only the command's main process is killed with it.
+itself receives SIGKILL, or stays suspended until the lease is about to expire, they are killed too.
 
 Examples:
   raft-client lock backup -- tar czf /backup/home.tgz /home
@@ -64,10 +67,10 @@ impl LockCommand {
         if self.holder {
             return holder(name, context).await;
         }
-        let value = self.value.clone().map(|value| read_value(value, context)).transpose()?;
+        let value = into_bytes(self.value.clone().unwrap_or_default());
         let mut signals = JobSignals::listen()?;
         let acquired = tokio::select! {
-            lock = self.acquire(&name, value.unwrap_or_default(), context) => lock.map(Some),
+            lock = self.acquire(&name, value, context) => lock.map(Some),
             _ = signals.next() => Ok(None),
         };
         // After a timeout or a signal, leave the lock's wait queue before exiting.
@@ -81,7 +84,7 @@ impl LockCommand {
             });
         };
 
-        let result = self.supervise(&name, &lock, &mut signals).await;
+        let result = self.supervise(&name, &lock, &mut signals, context).await;
         if let Err(error) = lock.unlock().await
             && result.is_ok()
         {
@@ -127,14 +130,25 @@ impl LockCommand {
         name: &[u8],
         lock: &Lock,
         signals: &mut JobSignals,
+        context: &Context,
     ) -> Result<u8, Failure> {
-        let mut job = Job::start(&self.command, lock)?;
+        // The command must not consume the rest of a script.
+        let is_in_script = context.is_shell && !std::io::stdin().is_terminal();
+        let input = if is_in_script { Stdio::null() } else { Stdio::inherit() };
+        // The lease counts as lost a fifth of its TTL before it expires. The watchdog acts only
+        // after this process has had its chance, and by then knows of every renewal.
+        let margin = self.ttl / 20;
+        let deadline = || Instant::from_std(lock.keep_alive().expires_at()) - margin;
+
+        let mut job = Job::start(&self.command, input, lock, deadline()).await?;
         let exit_code = loop {
+            job.extend(deadline());
             tokio::select! {
                 biased;
                 reason = lock.keep_alive().loss() => break Err(reason),
-                code = job.exit_code() => break Ok(code),
+                code = job.exit_code() => break code.ok_or(StoreError::LeaseLost),
                 signal = signals.next() => job.forward(signal),
+                () = sleep(margin) => (),
             }
         };
         // The processes must exit before the lease expires, and within a fifth of its TTL. Half of

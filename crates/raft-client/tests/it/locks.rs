@@ -6,10 +6,12 @@ use std::time::{Duration, Instant};
 
 use nix::sys::signal::Signal;
 use raft_client::{Client, Keys, Op, Txn};
-use test_support::{Cluster, captured_stderr, signal, until};
+use raft_console::process_stat::ProcessStat;
+use test_support::{Cluster, captured_stderr, signal, until, within};
 use tokio::time::sleep;
 
 use crate::library::library_client;
+use crate::screen::Terminal;
 
 /// A TTL long enough that only a release can free a lock during a test.
 const LONG: Duration = Duration::from_hours(1);
@@ -93,11 +95,81 @@ async fn lock_command_forwards_signals_and_the_exit_code() {
     );
     assert_eq!(std::fs::read_to_string(real.path("order")).unwrap(), "first\nsecond\n");
     assert_eq!(client.leases().await, Ok(Vec::new()));
+}
 
-    let (mut killed, mut output) = hold(&real, "1h", "echo; exec sleep 600");
-    killed.kill().unwrap();
-    killed.wait().unwrap();
-    assert_eq!(output.read_to_end(&mut Vec::new()).unwrap(), 0);
+/// A job with a child, and with an orphan in a session of its own. They all ignore SIGTERM.
+const STUBBORN: &str = "trap '' TERM; (setsid sleep 600 &); sleep 600 & echo; wait";
+
+/// Waits until no process has the output open.
+async fn until_all_have_exited(mut output: BufReader<ChildStdout>) {
+    let (done, finished) = tokio::sync::oneshot::channel();
+    std::thread::spawn(move || done.send(output.read_to_end(&mut Vec::new()).unwrap()));
+    assert_eq!(within(finished).await, Ok(0));
+}
+
+#[tokio::test]
+async fn job_dies_with_a_killed_holder() {
+    let real = Cluster::started(1);
+    library_client(&real).await;
+    let (mut holder, output) = hold(&real, "1h", STUBBORN);
+    holder.kill().unwrap();
+    holder.wait().unwrap();
+    until_all_have_exited(output).await;
+}
+
+#[tokio::test]
+async fn job_dies_with_a_killed_watchdog() {
+    let real = Cluster::started(1);
+    let client = library_client(&real).await;
+    let (mut holder, output) = hold(&real, "1h", "sleep 600 & echo; kill -KILL $PPID; wait");
+    until_all_have_exited(output).await;
+    assert!(!holder.wait().unwrap().success());
+    until_queue_has(&client, 0).await;
+}
+
+#[tokio::test]
+async fn job_of_a_suspended_holder_ends_before_the_next_one_starts() {
+    let real = Cluster::started(1);
+    let client = library_client(&real).await;
+    let (mut holder, _output) = hold(&real, "3s", "sleep 600 & echo $! > pid; echo; wait");
+    let pid = std::fs::read_to_string(real.path("pid")).unwrap();
+    signal(&holder, Signal::SIGSTOP);
+    let _next = client.lock("job", LONG).await.unwrap();
+    let is_running = ProcessStat::of(pid.trim()).is_some_and(|stat| stat.is_alive());
+    signal(&holder, Signal::SIGCONT);
+    assert!(!is_running);
+    assert_eq!(holder.wait().unwrap().code(), Some(4));
+}
+
+#[tokio::test]
+async fn job_outlasts_the_ttl_while_its_lease_is_renewed() {
+    let real = Cluster::started(1);
+    library_client(&real).await;
+    let output = real.run_client(&["lock", "job", "--ttl", "3s", "--", "sleep", "3.1"]);
+    assert!(output.status.success(), "{output:?}");
+}
+
+#[tokio::test]
+async fn job_reads_the_terminal_and_receives_ctrl_c() {
+    let real = Cluster::started(1);
+    library_client(&real).await;
+    let script = "trap 'exit 42' INT; read name; echo \"hello $name\"; while :; do sleep 0.1; done";
+    let mut terminal = Terminal::start(&real, &["lock", "job", "--", "sh", "-c", script], [80, 24]);
+    terminal.press(b"you\n");
+    terminal.await_text("hello you");
+    terminal.press(b"\x03");
+    assert_eq!(terminal.child.wait().unwrap().code(), Some(42));
+}
+
+/// The script is longer than the shell's input buffer.
+#[tokio::test]
+async fn job_does_not_consume_the_script_that_runs_it() {
+    let real = Cluster::started(1);
+    library_client(&real).await;
+    let script = format!("lock job -- cat\n#{}\nlock job -- sh -c 'exit 42'\n", "-".repeat(20_000));
+    std::fs::write(real.path("script"), script).unwrap();
+    let output = real.bash("raft-client shell < script").output().unwrap();
+    assert_eq!((output.status.code(), output.stdout.len()), (Some(42), 0));
 }
 
 /// The processes ignore SIGTERM, and one of them is an orphan in a session of its own.

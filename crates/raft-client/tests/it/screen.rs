@@ -12,17 +12,17 @@ use rustix::termios::{LocalModes, Winsize, tcgetattr, tcsetwinsize};
 use test_support::{Cluster, TIME_LIMIT};
 
 /// A pseudoterminal running the client.
-struct Terminal {
+pub(crate) struct Terminal {
     keyboard: File,
     /// The client's side of the terminal.
     inside: OwnedFd,
     shown: Receiver<Vec<u8>>,
-    seen: String,
-    child: Child,
+    pub(crate) seen: String,
+    pub(crate) child: Child,
 }
 
 impl Terminal {
-    fn start(real: &Cluster, arguments: &[&str], [columns, rows]: [u16; 2]) -> Self {
+    pub(crate) fn start(real: &Cluster, arguments: &[&str], [columns, rows]: [u16; 2]) -> Self {
         let outside = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).unwrap();
         grantpt(&outside).unwrap();
         unlockpt(&outside).unwrap();
@@ -54,7 +54,7 @@ impl Terminal {
     }
 
     /// Reads the output until it contains this text.
-    fn await_text(&mut self, wanted: &str) {
+    pub(crate) fn await_text(&mut self, wanted: &str) {
         let deadline = Instant::now() + TIME_LIMIT;
         while !self.seen.contains(wanted) {
             let chunk = self.shown.recv_timeout(deadline.saturating_duration_since(Instant::now()));
@@ -63,7 +63,7 @@ impl Terminal {
         }
     }
 
-    fn press(&mut self, key: &[u8]) {
+    pub(crate) fn press(&mut self, key: &[u8]) {
         self.keyboard.write_all(key).unwrap();
     }
 
