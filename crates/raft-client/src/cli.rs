@@ -41,6 +41,7 @@ mod trace;
 mod transfer_leader;
 mod txn;
 mod upgrade;
+mod value;
 mod watch;
 
 use std::ffi::OsString;
@@ -58,11 +59,12 @@ use raft_console::units::{HumanDuration, UnitError};
 use raft_sdk::{Client, Login};
 use tracing_subscriber::EnvFilter;
 
-use bytes::{bare_value, into_bytes, printable, quoted, read_value, shortened};
+use bytes::{bare_value, escape_controls, into_bytes, printable, quoted, shortened};
 use failure::Failure;
 use format::{Format, RequestedFormat};
 use output::{CommandOutput, emit, finish, print_message, print_stderr};
 use target::ClusterTarget;
+use value::{Literals, read_value};
 
 /// Default command timeout.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -193,7 +195,7 @@ enum Command {
     ///
     /// Exits with code 7 if the key has a different value.
     Cas(cas::Cas),
-    /// Print keys and their values, sorted by key.
+    /// Print keys and their values at one revision, sorted by key.
     ///
     /// Key and value are separated by a tab. Backslashes, control characters and invalid UTF-8 are
     /// escaped as \\, \t, \n or \xNN.
@@ -263,7 +265,7 @@ enum Command {
     Backup(backup::Backup),
     /// Benchmark the cluster: throughput, latency and outages.
     Bench(Box<bench::BenchArguments>),
-    /// Start an interactive shell with command history.
+    /// Start an interactive shell, or run a script from standard input.
     Shell(shell::ShellCommand),
     #[command(after_help = "Examples:
   raft-client completions bash > /etc/bash_completion.d/raft-client
@@ -282,6 +284,7 @@ struct Context {
     /// Whether the command runs inside `raft-client shell`. The shell reads its commands from
     /// standard input, so values cannot come from there.
     is_shell: bool,
+    literals: Literals,
 }
 
 pub(crate) fn main() -> ExitCode {
@@ -321,7 +324,9 @@ fn run_command_line() -> ExitCode {
         }
         Err(error) => {
             if error.use_stderr() {
-                print_stderr(Failure::parse_error_text(&error).trim_end());
+                print_stderr(&escape_controls(
+                    Failure::parse_error_text(&error).trim_end().as_bytes(),
+                ));
                 return ProgramExit::Usage.into();
             }
             // There is nowhere left to report a failure to print.
@@ -424,7 +429,8 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<CommandOutput,
     }
 
     let client = target.client(timeout.unwrap_or(DEFAULT_TIMEOUT));
-    let context = Context { target, client, timeout, format, is_shell: false };
+    let literals = Literals::of(&std::env::args_os().collect::<Vec<_>>());
+    let context = Context { target, client, timeout, format, is_shell: false, literals };
     let outcome = command.run(&context).await;
     for addr in context.client.removed_endpoints() {
         print_message(format, "note", &format!("note: {addr} is not a member of the cluster"));

@@ -71,7 +71,10 @@ enum TransferError {
 }
 
 impl Backup {
-    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
+    pub(crate) async fn run(mut self, context: &Context) -> Result<CommandOutput, Failure> {
+        if context.literals.has_last() && self.path.as_os_str() == "-" {
+            self.path = "./-".into();
+        }
         let is_pipe = BackupPipe::is_pipe_path(&self.path);
         let is_dir = !is_pipe && self.path.is_dir();
         if !is_dir && self.keep.is_some() {

@@ -1,57 +1,12 @@
-//! Reads keys and values from the command line, and formats them for messages.
+//! Formats keys and values for output and messages.
 
-use std::ffi::{OsStr, OsString};
-use std::fs::File;
-use std::io::{self, IsTerminal as _, Read};
-use std::os::unix::ffi::{OsStrExt as _, OsStringExt as _};
-use std::path::Path;
+use std::ffi::OsString;
+use std::io::{self, IsTerminal as _};
+use std::os::unix::ffi::OsStringExt as _;
 
 use bytes::Bytes;
 
-use super::failure::COMMAND_LIMIT_HINT;
-use super::{Context, Failure};
-
-/// Resolves a value argument: `-` reads standard input, `@FILE` reads a file, and `@@` escapes a
-/// leading `@`.
-pub(crate) fn read_value(argument: OsString, context: &Context) -> Result<Bytes, Failure> {
-    let argument = into_bytes(argument);
-    match argument.split_first() {
-        Some((b'-', [])) if context.is_shell => {
-            let hint = "pass the value directly, or read it from a file with @FILE";
-            let message = "the shell reads its commands from standard input".to_owned();
-            Err(Failure::usage(message, Some(hint)))
-        }
-        Some((b'-', [])) if super::closed_input::is_closed() => {
-            let hint = "use '' for an empty value";
-            Err(Failure::usage("standard input is closed".to_owned(), Some(hint)))
-        }
-        Some((b'-', [])) => read_bounded(io::stdin().lock(), "standard input"),
-        Some((b'@', [b'@', ..])) => Ok(argument.slice(1..)),
-        Some((b'@', path)) => {
-            let path = Path::new(OsStr::from_bytes(path));
-            let file = File::open(path).map_err(|error| {
-                let message = format!("could not open `{}`: {error}", path.display());
-                Failure::usage(message, Some("use @@ for a value that starts with @"))
-            })?;
-            read_bounded(file, &format!("`{}`", path.display()))
-        }
-        _ => Ok(argument),
-    }
-}
-
-fn read_bounded(source: impl Read, name: &str) -> Result<Bytes, Failure> {
-    let mut data = Vec::new();
-    let limit = raft_kv::VALUE_BYTES_MAX;
-    // Read one byte more than the limit, to detect that the value is too long.
-    match source.take(limit as u64 + 1).read_to_end(&mut data) {
-        Ok(read) if limit < read => Err(Failure::usage(
-            format!("{name} exceeds the maximum value size of {limit} bytes"),
-            Some(COMMAND_LIMIT_HINT),
-        )),
-        Ok(_) => Ok(data.into()),
-        Err(error) => Err(Failure::usage(format!("could not read {name}: {error}"), None)),
-    }
-}
+use super::Context;
 
 pub(crate) fn into_bytes(argument: OsString) -> Bytes {
     argument.into_vec().into()
@@ -60,10 +15,21 @@ pub(crate) fn into_bytes(argument: OsString) -> Bytes {
 /// Converts bytes to text. Escapes backslashes, control characters and invalid UTF-8, so that
 /// different contents never look the same.
 pub(crate) fn printable(bytes: &[u8]) -> String {
+    escape(bytes, |ch| ch == '\\' || ch.is_control())
+}
+
+/// Converts bytes to text that cannot control a terminal. Plain text stays as it is, including its
+/// newlines, tabs and backslashes.
+pub(crate) fn escape_controls(bytes: &[u8]) -> String {
+    escape(bytes, |ch| ch.is_control() && !matches!(ch, '\n' | '\t'))
+}
+
+/// Escapes invalid UTF-8 and the selected characters.
+fn escape(bytes: &[u8], needs_escape: impl Fn(char) -> bool) -> String {
     let mut text = String::with_capacity(bytes.len());
     for chunk in bytes.utf8_chunks() {
         for ch in chunk.valid().chars() {
-            if ch == '\\' || ch.is_control() {
+            if needs_escape(ch) {
                 let mut buffer = [0; 4];
                 let escaped = ch.encode_utf8(&mut buffer).as_bytes().escape_ascii();
                 text.extend(escaped.map(char::from));
@@ -98,11 +64,28 @@ pub(crate) fn quoted(key: &[u8]) -> String {
     format!("`{}`", shortened(key))
 }
 
-/// Formats a bare value. Appends a newline on a terminal and in the shell, but not for a file.
+/// Users' data for standard output: exact in a pipe or a file, and text on a terminal.
+pub(crate) fn verbatim(data: &[u8]) -> Vec<u8> {
+    if io::stdout().is_terminal() { escape_controls(data).into() } else { data.to_vec() }
+}
+
+/// Like [`verbatim`], but appends a newline on a terminal and in the shell.
 pub(crate) fn bare_value(value: &[u8], context: &Context) -> Vec<u8> {
-    let mut data = value.to_vec();
+    let mut data = verbatim(value);
     if context.is_shell || io::stdout().is_terminal() {
         data.push(b'\n');
     }
     data
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_cell_escapes_whitespace_and_backslashes() {
+        let bytes = b"\t\\t\n\xc3\xa9\r\x1b\xff";
+        assert_eq!(printable(bytes), r"\t\\t\né\r\x1b\xff");
+        assert_eq!(escape_controls(bytes), "\t\\t\né\\r\\x1b\\xff");
+    }
 }

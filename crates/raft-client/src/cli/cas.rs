@@ -7,7 +7,8 @@ use raft_sdk::CasOutcome;
 use serde_json::json;
 
 use super::format::{Format, bytes_json, render_write};
-use super::{CommandOutput, Context, Failure, into_bytes, quoted, read_value, shortened};
+use super::value::ValueSource;
+use super::{CommandOutput, Context, Failure, into_bytes, quoted, shortened};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Cas {
@@ -16,7 +17,7 @@ pub(crate) struct Cas {
     /// The expected value. `-`, `@FILE` and `@@` have the same meaning as in the new value.
     old: OsString,
     /// The new value. `-` reads standard input, `@FILE` reads a file, and `@@` escapes a leading @.
-    /// Use `--` before a value that starts with a dash.
+    /// After `--`, values are literal.
     new: OsString,
 }
 
@@ -24,7 +25,9 @@ impl Cas {
     pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let key = into_bytes(self.key);
         let name = quoted(&key);
-        if self.old == "-" && self.new == "-" {
+        let old = ValueSource::of_last(self.old, context.literals.before_last());
+        let new = ValueSource::of_last(self.new, context.literals);
+        if old == ValueSource::Stdin && new == ValueSource::Stdin {
             let message = "only one of the values can come from standard input".to_owned();
             return Err(Failure::usage(
                 message,
@@ -32,8 +35,8 @@ impl Cas {
             ));
         }
 
-        let old = read_value(self.old, context)?;
-        let new = read_value(self.new, context)?;
+        let old = old.read(context)?;
+        let new = new.read(context)?;
         let outcome =
             context.client.cas(key.clone(), Some(old), Some(new)).await.map_err(|error| {
                 Failure::from(error).context(&format!("could not change {name}"))

@@ -1,5 +1,7 @@
 //! Output formats, and which commands support them.
 
+use std::fmt::Write as _;
+
 use bytes::Bytes;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
 use clap::parser::ValueSource;
@@ -192,7 +194,7 @@ pub(crate) fn resolve(matches: &ArgMatches, default: Format) -> Result<Format, F
 pub(crate) fn args_request_json(args: &[std::ffi::OsString]) -> bool {
     let mut previous = None;
     let mut wants_json = None;
-    for arg in args.iter().map(|arg| arg.to_string_lossy()) {
+    for arg in args.iter().map(|arg| arg.to_string_lossy()).take_while(|arg| arg != "--") {
         let attached = ["--output=", "--write-out=", "-o=", "-w=", "-o", "-w"]
             .iter()
             .find_map(|option| arg.strip_prefix(option));
@@ -229,9 +231,26 @@ pub(crate) fn pair_json(pair: &raft_sdk::KeyValue) -> Value {
     })
 }
 
+/// JSON without control characters. The serializer escapes only those below the space.
+pub(crate) fn json_text(value: &Value) -> String {
+    let text = value.to_string();
+    if text.is_ascii() && !text.contains('\x7f') {
+        return text;
+    }
+    let mut escaped = String::with_capacity(text.len());
+    for ch in text.chars() {
+        if ch.is_control() {
+            write!(escaped, "\\u{:04x}", u32::from(ch)).expect("writing to a string cannot fail");
+        } else {
+            escaped.push(ch);
+        }
+    }
+    escaped
+}
+
 /// A JSON object on a line of its own.
 pub(crate) fn line(value: &Value) -> Vec<u8> {
-    format!("{value}\n").into_bytes()
+    format!("{}\n", json_text(value)).into_bytes()
 }
 
 /// Builds a JSON object with a `schema` field, merging in `fields` and `extra`.

@@ -8,6 +8,7 @@ use raft_console::table::table;
 use raft_sdk::Read;
 use serde_json::{Value, json};
 
+use super::bytes::verbatim;
 use super::format::{Format, bytes_json, cell, line, object, pair_json, receipt_json};
 use super::range::{Selection, keys_to_read};
 use super::{CommandOutput, Context, Failure, bare_value, into_bytes, quoted};
@@ -16,7 +17,7 @@ use super::{CommandOutput, Context, Failure, bare_value, into_bytes, quoted};
 pub(crate) struct Get {
     /// The key. Use `--` before a key that starts with a dash.
     key: OsString,
-    /// Print all keys that start with KEY and their values, like `range`, but at a single revision.
+    /// Print all keys that start with KEY and their values, like `range`.
     #[arg(long)]
     prefix: bool,
     #[command(flatten)]
@@ -52,7 +53,7 @@ impl Get {
             return Ok(CommandOutput { note, code, ..CommandOutput::default() });
         };
         Ok(CommandOutput::from_data(match context.format {
-            Format::Raw => value.to_vec(),
+            Format::Raw => verbatim(&value),
             Format::Table => {
                 let row = [cell(&key), cell(&value), receipt.index.to_string()];
                 table(["KEY", "VALUE", "INDEX"], [row]).into_bytes()
@@ -85,7 +86,7 @@ async fn at_revision(key: &Bytes, read: Read, context: &Context) -> Result<Comma
             let note = Some(format!("{} is not set at revision {revision}", quoted(key)));
             CommandOutput { note, ..CommandOutput::default() }
         }
-        (Some(pair), Format::Raw) => CommandOutput::from_data(pair.value.to_vec()),
+        (Some(pair), Format::Raw) => CommandOutput::from_data(verbatim(&pair.value)),
         (Some(pair), Format::Table) => {
             let row = [cell(key), cell(&pair.value), pair.mod_revision.to_string()];
             CommandOutput::from_data(table(["KEY", "VALUE", "REVISION"], [row]))

@@ -9,7 +9,8 @@ use raft_console::queued_writer::QueuedWriter;
 use serde_json::json;
 
 use super::Failure;
-use super::format::Format;
+use super::bytes::escape_controls;
+use super::format::{Format, json_text};
 use super::terminal::Terminal;
 
 /// The result of a command.
@@ -30,6 +31,19 @@ impl CommandOutput {
     pub(crate) fn from_data(data: impl Into<Vec<u8>>) -> Self {
         Self { data: data.into(), ..Self::default() }
     }
+
+    pub(crate) fn process_exit_code(&self) -> u8 {
+        self.exit_code.unwrap_or(self.code.exit_code())
+    }
+
+    /// Writes the data to standard output, and returns the rest of the result.
+    pub(crate) fn emit_data(self) -> Result<Self, Failure> {
+        match emit(&self.data) {
+            Ok(_is_open) => Ok(Self { data: Vec::new(), ..self }),
+            Err(failure) if self.may_have_changed => Err(failure.after_change()),
+            Err(failure) => Err(failure),
+        }
+    }
 }
 
 /// Writes to standard output. Returns `false` if the reader has closed it, which is not an error.
@@ -48,6 +62,12 @@ pub(crate) fn emit(data: &[u8]) -> Result<bool, Failure> {
             Err(Failure::internal(format!("could not write to standard output: {error}")))
         }
     }
+}
+
+/// Like [`emit`], but the runtime keeps the connections alive while the reader is slow.
+pub(crate) async fn emit_in_background(data: Vec<u8>) -> Result<bool, Failure> {
+    let written = tokio::task::spawn_blocking(move || emit(&data)).await;
+    written.map_err(|error| Failure::internal(format!("the output thread failed: {error}")))?
 }
 
 /// Non-blocking standard error. A separate thread does the writing, so that a stalled reader blocks
@@ -103,33 +123,34 @@ pub(crate) fn print_stderr(line: &str) {
 /// its level.
 pub(crate) fn print_message(format: Format, level: &str, line: &str) {
     match format {
-        Format::Json => print_stderr(&json!({ "level": level, "message": line }).to_string()),
-        Format::Text | Format::Table | Format::Raw => match Terminal::detect(&io::stderr()) {
-            Some(terminal) => print_stderr(&terminal.fold(line, 0)),
-            None => print_stderr(line),
-        },
+        Format::Json => print_stderr(&json_text(&json!({ "level": level, "message": line }))),
+        Format::Text | Format::Table | Format::Raw => {
+            let line = escape_controls(line.as_bytes());
+            match Terminal::detect(&io::stderr()) {
+                Some(terminal) => print_stderr(&terminal.fold(&line, 0)),
+                None => print_stderr(&line),
+            }
+        }
     }
 }
 
 /// Prints a command's output or error, and waits briefly for standard error to be flushed. Returns
 /// the exit code.
 pub(crate) fn finish(outcome: Result<CommandOutput, Failure>, format: Format) -> u8 {
-    let written = outcome.and_then(|done| match emit(&done.data) {
-        Err(failure) if done.may_have_changed => Err(failure.after_change()),
-        written => written.map(|_is_open| done),
-    });
-    let code = match written {
+    let code = match outcome.and_then(CommandOutput::emit_data) {
         Ok(done) => {
-            if let Some(note) = done.note {
-                print_message(format, "note", &note);
+            if let Some(note) = &done.note {
+                print_message(format, "note", note);
             }
-            done.exit_code.unwrap_or(done.code.exit_code())
+            done.process_exit_code()
         }
         Err(failure) => {
-            match format {
-                Format::Json => print_stderr(&failure.json().to_string()),
-                Format::Text | Format::Table | Format::Raw => print_stderr(&failure.to_string()),
-            }
+            print_stderr(&match format {
+                Format::Json => json_text(&failure.json()),
+                Format::Text | Format::Table | Format::Raw => {
+                    escape_controls(failure.to_string().as_bytes())
+                }
+            });
             failure.base.code.exit_code()
         }
     };

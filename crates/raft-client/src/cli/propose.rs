@@ -7,6 +7,7 @@ use raft_console::table::table;
 use raft_sdk::{ClientError, Consistency, Receipt};
 use serde_json::json;
 
+use super::bytes::verbatim;
 use super::format::{Format, bytes_json, cell, line, object, receipt_json, render_write};
 use super::{CommandOutput, Context, Failure, bare_value, read_value};
 
@@ -17,7 +18,7 @@ use super::{CommandOutput, Context, Failure, bare_value, read_value};
 pub(crate) struct Propose {
     /// The data. `-` reads it from standard input, `@FILE` from a file.
     ///
-    /// `@@` escapes a leading @. Use `--` before data that starts with a dash.
+    /// `@@` escapes a leading @. After `--`, the data is literal.
     data: OsString,
     /// Send DATA unchanged to any state machine, and print its result.
     #[arg(long)]
@@ -54,7 +55,7 @@ impl Propose {
 pub(crate) struct Query {
     /// The query. `-` reads it from standard input, `@FILE` from a file.
     ///
-    /// `@@` escapes a leading @. Use `--` before a query that starts with a dash.
+    /// `@@` escapes a leading @. After `--`, the query is literal.
     data: OsString,
     /// Read from any node without contacting the leader. The result may be stale.
     #[arg(long)]
@@ -81,7 +82,7 @@ fn to_failure(kind: &str) -> impl Fn(ClientError) -> Failure {
 fn result(schema: &str, result: &Bytes, receipt: &Receipt, context: &Context) -> CommandOutput {
     CommandOutput::from_data(match context.format {
         Format::Text => bare_value(result, context),
-        Format::Raw => result.to_vec(),
+        Format::Raw => verbatim(result),
         Format::Table => {
             table(["RESULT", "INDEX"], [[cell(result), receipt.index.to_string()]]).into()
         }

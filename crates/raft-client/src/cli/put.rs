@@ -13,8 +13,8 @@ use super::{CommandOutput, Context, Failure, into_bytes, quoted, read_value};
 pub(crate) struct Put {
     /// The key.
     key: OsString,
-    /// The value. `-` reads standard input, `@FILE` reads a file, and `@@` escapes a leading @. Use
-    /// `--` before a value that starts with a dash.
+    /// The value. `-` reads standard input, `@FILE` reads a file, and `@@` escapes a leading @.
+    /// After `--`, the value is literal.
     value: OsString,
     /// Attach the key to this lease from `lease grant`. The key is deleted with the lease.
     #[arg(long, value_name = "ID", value_parser = lease_id)]

@@ -2,13 +2,14 @@
 
 use std::ffi::OsString;
 
-use bytes::{BufMut as _, Bytes, BytesMut};
+use bytes::Bytes;
 use raft_console::table::table;
-use raft_kv::prefix_end;
-use raft_sdk::{Consistency, KeyValue, Keys, Read};
+use raft_sdk::{Consistency, KeyValue, Keys, Listing, Read, StoreError};
 use serde_json::{Value, json};
 
-use super::format::{Format, bytes_json, cell, line, object, pair_json};
+use super::bytes::verbatim;
+use super::format::{Format, cell, json_text, line, object, pair_json};
+use super::output::emit_in_background;
 use super::{CommandOutput, Context, Failure, emit, into_bytes};
 
 #[derive(Debug, clap::Args)]
@@ -36,7 +37,8 @@ pub(super) struct Selection {
     /// Print only the number of keys.
     #[arg(long, alias = "count-only", conflicts_with_all = ["limit", "keys_only"])]
     pub(super) count: bool,
-    /// Read at this revision; 0 is the current one. JSON output then includes each key's revisions.
+    /// Read at this revision; 0 is the current one. `get KEY --json` then includes the
+    /// key's revisions.
     #[arg(long, alias = "rev", value_name = "N", value_parser = clap::value_parser!(i64).range(0..))]
     #[arg(hide_short_help = true)]
     pub(super) revision: Option<i64>,
@@ -83,140 +85,109 @@ impl Selection {
         let read = self.read(keys).limit(self.limit.map_or(u64::MAX, u64::from));
         let mut pages =
             context.client.read_pages(if self.keys_only { read.keys_only() } else { read });
-        let mut printer = Printer { has_values: !self.keys_only, ..Printer::new(context.format) };
-        let mut rows = 0;
-        let mut count = 0;
+        let mut printer = Printer::new(context.format, self);
         loop {
-            let page = match pages.next().await {
-                Ok(Some(page)) => page,
-                Ok(None) => return Ok(CommandOutput::from_data(printer.finish(rows == count))),
-                Err(error) => {
-                    emit(&printer.finish(false))?;
-                    return Err(failed(error));
+            match pages.next().await {
+                Ok(Some(page)) => {
+                    if !emit_in_background(printer.page(&page)).await? {
+                        return Ok(CommandOutput::default());
+                    }
                 }
-            };
-            rows += page.pairs.len() as u64;
-            count = page.count;
-            printer.revision = Some(page.revision);
-            let row = |pair: &KeyValue| printer.row(&pair.key, &pair.value, || pair_json(pair));
-            if !emit(&page.pairs.iter().flat_map(row).collect::<Vec<_>>())? {
-                return Ok(CommandOutput::default());
+                Ok(None) => return Ok(CommandOutput::from_data(printer.finish())),
+                Err(error) => {
+                    let was_overtaken =
+                        printer.revision.is_some() && matches!(error, StoreError::Compacted { .. });
+                    emit(&printer.finish())?;
+                    let failure = failed(error);
+                    return Err(if was_overtaken {
+                        failure.with_hint(OVERTAKEN_HINT.to_owned())
+                    } else {
+                        failure
+                    });
+                }
             }
         }
     }
 }
+
+/// The hint if a read could not resume, because its revision had been compacted.
+const OVERTAKEN_HINT: &str = "the output is incomplete, because a node failed or the output stalled. \
+     Run the command again. If its reader is slow, redirect the output to a file";
 
 impl Range {
-    /// Reads the keys page by page. Unless an option requires revisions, this uses the basic range
-    /// query that every server version supports. Each page is then consistent, but writes may
-    /// happen between pages.
     pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
-        let Selection { limit, keys_only, count, revision, .. } = self.selection;
-        let consistency = self.selection.consistency();
-        let (mut start, end) = match self.prefix {
-            Some(prefix) => {
-                let prefix = into_bytes(prefix);
-                // `prefix_end` encodes an unbounded range as a zero byte, as etcd does, but the
-                // range query expects an empty end.
-                let mut end = prefix_end(&prefix);
-                if *end == [0] {
-                    end = Bytes::new();
-                }
-                (prefix, end)
-            }
-            None => {
-                let start = self.start.map(into_bytes).unwrap_or_default();
-                let end = self.end.map(into_bytes).unwrap_or_default();
-                (start, end)
-            }
+        let keys = if let Some(prefix) = self.prefix {
+            keys_to_read(into_bytes(prefix), true)
+        } else {
+            // The smallest possible key is a zero byte.
+            let start = self.start.filter(|start| !start.is_empty()).unwrap_or("\0".into());
+            Keys::range(into_bytes(start), into_bytes(self.end.unwrap_or_default()))
         };
-        if keys_only || count || revision.is_some() {
-            let start = if start.is_empty() { next_key(&start) } else { start };
-            return self.selection.print(Keys::range(start, end), context).await;
-        }
-
-        let mut remaining = limit.unwrap_or(u32::MAX);
-        let mut printer = Printer::new(context.format);
-        let mut complete = false;
-        while remaining > 0 {
-            // 0 requests the store's maximum page size.
-            let page_limit = if limit.is_some() { remaining } else { 0 };
-            let page = context.client.range(start, end.clone(), page_limit, consistency).await;
-            let page = match page {
-                Ok(found) => found.value,
-                Err(error) => {
-                    emit(&printer.finish(false))?;
-                    return Err(Failure::from(error).context("could not read the keys"));
-                }
-            };
-            remaining =
-                remaining.saturating_sub(u32::try_from(page.pairs.len()).unwrap_or(u32::MAX));
-            let last = page.pairs.last().map(|(key, _)| next_key(key));
-            let is_open = emit(&printer.page(&page.pairs))?;
-            match last {
-                Some(next) if is_open && page.more => start = next,
-                Some(_) | None => {
-                    complete = !page.more;
-                    break;
-                }
-            }
-        }
-        Ok(CommandOutput::from_data(printer.finish(complete)))
+        self.selection.print(keys, context).await
     }
 }
 
-/// Prints the pairs page by page. A table is printed at the end, because the width of its columns
+/// Formats the pairs page by page. A table is printed at the end, because the width of its columns
 /// depends on all rows.
 struct Printer {
     format: Format,
-    rows: Vec<[String; 2]>,
-    is_first: bool,
     has_values: bool,
-    /// The revision at which all keys were read, if there is a single one.
+    table_rows: Vec<[String; 2]>,
+    /// The number of keys so far, and the number of matching keys once it is known.
+    printed: u64,
+    count: Option<u64>,
+    /// The revision of all keys. `None` before the first page.
     revision: Option<i64>,
 }
 
 impl Printer {
-    fn new(format: Format) -> Self {
-        Self { format, rows: Vec::new(), is_first: true, has_values: true, revision: None }
+    fn new(format: Format, selection: &Selection) -> Self {
+        let has_values = !selection.keys_only;
+        Self { format, has_values, table_rows: Vec::new(), printed: 0, count: None, revision: None }
     }
 
-    fn page(&mut self, pairs: &[(Bytes, Bytes)]) -> Vec<u8> {
-        let row = |(key, value): &(Bytes, Bytes)| {
-            self.row(key, value, || json!({ "key": bytes_json(key), "value": bytes_json(value) }))
-        };
-        pairs.iter().flat_map(row).collect()
+    fn page(&mut self, page: &Listing) -> Vec<u8> {
+        self.count = Some(page.count);
+        self.revision = Some(page.revision);
+        let mut data = Vec::new();
+        for pair in &page.pairs {
+            data.extend_from_slice(&self.row(pair));
+            self.printed += 1;
+        }
+        if self.format == Format::Raw { verbatim(&data) } else { data }
     }
 
-    fn row(&mut self, key: &Bytes, value: &Bytes, json: impl FnOnce() -> Value) -> Vec<u8> {
-        let is_first = std::mem::take(&mut self.is_first);
+    fn row(&mut self, pair: &KeyValue) -> Vec<u8> {
+        let KeyValue { key, value, .. } = pair;
         let tab = if self.has_values { "\t" } else { "" };
         match self.format {
             Format::Table => {
-                self.rows.push([cell(key), cell(value)]);
+                self.table_rows.push([cell(key), cell(value)]);
                 Vec::new()
             }
             Format::Text => format!("{}{tab}{}\n", cell(key), cell(value)).into(),
             Format::Raw => [key, tab.as_bytes(), value, b"\n"].concat(),
             Format::Json => {
-                let mut pair = json();
+                let mut pair = pair_json(pair);
                 if !self.has_values
                     && let Some(fields) = pair.as_object_mut()
                 {
                     fields.remove("value");
                 }
-                format!("{}{pair}", if is_first { JSON_PREFIX } else { "," }).into()
+                let separator = if self.printed == 0 { JSON_PREFIX } else { "," };
+                format!("{separator}{}", json_text(&pair)).into()
             }
         }
     }
 
-    fn finish(&mut self, complete: bool) -> Vec<u8> {
-        let rows = std::mem::take(&mut self.rows);
+    fn finish(self) -> Vec<u8> {
+        let rows = self.table_rows;
         match self.format {
             Format::Table if self.has_values => table(["KEY", "VALUE"], rows).into_bytes(),
             Format::Table => table(["KEY"], rows.into_iter().map(|[key, _]| [key])).into_bytes(),
             Format::Json => {
-                let head = if self.is_first { JSON_PREFIX } else { "" };
+                let head = if self.printed == 0 { JSON_PREFIX } else { "" };
+                let complete = self.count == Some(self.printed);
                 let revision = self
                     .revision
                     .map(|revision| format!(",\"revision\":{revision}"))
@@ -230,11 +201,3 @@ impl Printer {
 
 /// The beginning of the JSON object. Its last field is known only when all keys have been read.
 const JSON_PREFIX: &str = "{\"schema\":\"raft-range/1\",\"pairs\":[";
-
-/// The smallest key that is greater than this key.
-fn next_key(key: &[u8]) -> Bytes {
-    let mut next = BytesMut::with_capacity(key.len() + 1);
-    next.put_slice(key);
-    next.put_u8(0);
-    next.freeze()
-}

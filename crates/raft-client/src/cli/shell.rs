@@ -1,4 +1,6 @@
-//! The `shell` command: a REPL that shares one client between all commands.
+//! The `shell` command: a REPL or a script, whose commands share one client.
+
+mod script;
 
 use std::ffi::OsString;
 use std::io::{self, IsTerminal as _};
@@ -14,10 +16,10 @@ use rustyline::hint::Hinter;
 use rustyline::history::FileHistory;
 use rustyline::validate::Validator;
 use rustyline::{Config, Editor, Helper};
-use tokio::signal::unix::{SignalKind, signal};
+use tokio::signal::unix::{Signal, SignalKind, signal};
 
-use super::format;
-use super::{Command, CommandOutput, Context, Failure, emit, finish};
+use super::format::{self, Format};
+use super::{Command, CommandOutput, Context, Failure, Literals, finish};
 
 /// Number of lines that the history keeps.
 const HISTORY_MAX: usize = 1000;
@@ -25,8 +27,8 @@ const HISTORY_MAX: usize = 1000;
 #[derive(Debug, clap::Args)]
 #[command(
     after_help = "Lines are split as in `sh`: quotes preserve spaces, and # starts a comment. `exit` or \
-         Ctrl-D exits the shell, and Ctrl-C interrupts the current command. When reading from a \
-         file or pipe, the exit code is that of the last command."
+         Ctrl-D exits the shell, and Ctrl-C interrupts the current command. A script from a file or \
+         pipe stops at the first command whose exit code is not 0, and exits with that code."
 )]
 pub(crate) struct ShellCommand {
     /// Command history file [default: raft-client/history in `$XDG_STATE_HOME` or ~/.local/state].
@@ -50,37 +52,39 @@ fn parser() -> clap::Command {
 
 type LineEditor = Editor<CommandCompleter, FileHistory>;
 
+/// What a line has done.
+enum Step {
+    /// It was empty, or a comment.
+    Nothing,
+    Exit,
+    /// A command has this result, which is to be printed in this format.
+    Ran(Result<CommandOutput, Failure>, Format),
+}
+
 impl ShellCommand {
     pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
-        let is_interactive = io::stdin().is_terminal();
-        let history =
-            if is_interactive { self.history.or_else(default_history_path) } else { None };
+        if !io::stdin().is_terminal() {
+            return script::run(context).await;
+        }
+        let history = self.history.or_else(default_history_path);
         let mut editor = editor(history.as_deref())?;
-        let mut code = 0;
         loop {
             let (returned_editor, line) = read(editor).await?;
             editor = returned_editor;
             match line {
-                Ok(line) => match split_line(&line) {
-                    Ok(words) if words.is_empty() => (),
-                    Ok(words) if matches!(&*words[0], "exit" | "quit") => break,
-                    Ok(words) => {
-                        // If the history cannot store the line, the shell executes it anyway.
-                        drop(editor.add_history_entry(&*line));
-                        code = execute(&words, context).await?;
-                    }
-                    Err(SplitError { reason, hint }) => {
-                        let failure = Failure::usage(reason.to_owned(), Some(hint));
-                        code = finish(Err(failure), context.format);
+                Ok(line) => match run_line(&line, &mut listen_for_interrupts()?, context).await {
+                    Step::Nothing => (),
+                    Step::Exit => break,
+                    Step::Ran(outcome, format) => {
+                        finish(outcome, format);
+                        // A line that the history cannot store is no reason to exit.
+                        drop(editor.add_history_entry(line));
                     }
                 },
                 Err(ReadlineError::Interrupted) => (),
                 Err(ReadlineError::Eof) => break,
                 Err(ReadlineError::Io(error)) if error.kind() == io::ErrorKind::InvalidData => {
-                    let hint = "use `put KEY @FILE` to store binary data";
-                    let failure =
-                        Failure::usage("the line is not valid UTF-8".to_owned(), Some(hint));
-                    code = finish(Err(failure), context.format);
+                    finish(Err(invalid_line("the line is not valid UTF-8")), context.format);
                 }
                 Err(error) => {
                     return Err(Failure::internal(format!("could not read a line: {error}")));
@@ -90,11 +94,23 @@ impl ShellCommand {
         if let Some(path) = history {
             save_history(&mut editor, &path);
         }
-        Ok(CommandOutput {
-            exit_code: (!is_interactive).then_some(code),
-            ..CommandOutput::default()
-        })
+        Ok(CommandOutput::default())
     }
+}
+
+/// The error for a line whose content belongs in a file.
+fn invalid_line(reason: &str) -> Failure {
+    Failure::usage(reason.to_owned(), Some("use `put KEY @FILE` to store binary data"))
+}
+
+fn listen_for_interrupts() -> Result<Signal, Failure> {
+    signal(SignalKind::interrupt())
+        .map_err(|error| Failure::internal(format!("could not listen for signals: {error}")))
+}
+
+fn interrupted(note: &str) -> CommandOutput {
+    let note = Some(note.to_owned());
+    CommandOutput { note, code: ProgramExit::Interrupted, ..CommandOutput::default() }
 }
 
 fn editor(history: Option<&Path>) -> Result<LineEditor, Failure> {
@@ -137,62 +153,66 @@ async fn read(
     reading.await.map_err(|error| Failure::internal(format!("the line editor failed: {error}")))
 }
 
-/// Executes a line. Returns the exit code that the command would have.
-async fn execute(words: &[String], context: &Context) -> Result<u8, Failure> {
+async fn run_line(line: &str, interrupts: &mut Signal, context: &Context) -> Step {
+    let failed = |failure| Step::Ran(Err(failure), context.format);
+    let words = match split_line(line) {
+        Ok(words) if words.is_empty() => return Step::Nothing,
+        Ok(words) if words == ["exit"] || words == ["quit"] => return Step::Exit,
+        Ok(words) => words,
+        Err(SplitError { reason, hint }) => {
+            return failed(Failure::usage(reason.to_owned(), Some(hint)));
+        }
+    };
+
     let mut line = parser();
-    let parsed = line.try_get_matches_from_mut(words).and_then(|matches| {
+    let parsed = line.try_get_matches_from_mut(&words).and_then(|matches| {
         let line = ShellLine::from_arg_matches(&matches)?;
         Ok((line.command, format::resolve(&matches, context.format)))
     });
-    let (command, chosen) = match parsed {
-        Ok(parsed) => parsed,
+    match parsed {
+        Ok((Command::Shell(_), _)) => {
+            let reason = "the shell cannot start another shell".to_owned();
+            failed(Failure::usage(reason, Some("use `exit` to leave this shell")))
+        }
+        Ok((command, Ok(format))) => {
+            let context = Context {
+                target: context.target.clone(),
+                client: context.client.clone(),
+                timeout: context.timeout,
+                format,
+                is_shell: true,
+                literals: Literals::of(&words),
+            };
+            Step::Ran(execute(command, interrupts, &context).await, format)
+        }
+        Ok((_, Err(failure))) => failed(failure),
         Err(error) if error.use_stderr() => {
             let failure = Failure::from_parse_error(&error);
-            let failure = match unknown_command_hint(&line, &words[0], error.kind()) {
+            failed(match unknown_command_hint(&line, &words[0], error.kind()) {
                 Some(hint) => failure.with_hint(hint),
                 None => failure.in_shell(&words[0]),
-            };
-            return Ok(finish(Err(failure), context.format));
+            })
         }
-        Err(help) => {
-            emit(help.to_string().as_bytes())?;
-            return Ok(0);
-        }
-    };
-    let format = match chosen {
-        Ok(_) if matches!(command, Command::Shell(_)) => {
-            let reason = "the shell cannot start another shell".to_owned();
-            let failure = Failure::usage(reason, Some("use `exit` to leave this shell"));
-            return Ok(finish(Err(failure), context.format));
-        }
-        Ok(format) => format,
-        Err(failure) => return Ok(finish(Err(failure), context.format)),
-    };
+        Err(help) => Step::Ran(Ok(CommandOutput::from_data(help.to_string())), context.format),
+    }
+}
 
-    let context = Context {
-        target: context.target.clone(),
-        client: context.client.clone(),
-        timeout: context.timeout,
-        format,
-        is_shell: true,
-    };
-    let mut interrupts = signal(SignalKind::interrupt())
-        .map_err(|error| Failure::internal(format!("could not listen for signals: {error}")))?;
+/// Runs a command until it completes or is interrupted.
+async fn execute(
+    command: Command,
+    interrupts: &mut Signal,
+    context: &Context,
+) -> Result<CommandOutput, Failure> {
     // After a signal, a benchmark still prints its report, and `lock` still terminates its command.
     let handles_signals = matches!(command, Command::Bench(_) | Command::Lock(_));
-    let is_write = command.is_write();
-    let running = Box::pin(command.run(&context));
-    if handles_signals {
-        return Ok(finish(running.await, format));
-    }
+    let note = if command.is_write() {
+        "interrupted: the change may have taken effect"
+    } else {
+        "interrupted"
+    };
     tokio::select! {
-        outcome = running => Ok(finish(outcome, format)),
-        _ = interrupts.recv() => {
-            let suffix = if is_write { ": the change may have taken effect" } else { "" };
-            let note = Some(format!("interrupted{suffix}"));
-            let code = ProgramExit::Interrupted;
-            Ok(finish(Ok(CommandOutput { note, code, ..CommandOutput::default() }), format))
-        }
+        outcome = Box::pin(command.run(context)) => outcome,
+        _ = interrupts.recv(), if !handles_signals => Ok(interrupted(note)),
     }
 }
 

@@ -7,7 +7,8 @@ use raft_sdk::{Outcome, Step, Tracer};
 use serde_json::json;
 use tokio::time::Instant;
 
-use super::format::Format;
+use super::bytes::escape_controls;
+use super::format::{Format, json_text};
 use super::print_stderr;
 
 /// Prints every step to standard error.
@@ -17,7 +18,9 @@ pub(crate) fn tracer(format: Format) -> Tracer {
         let elapsed = started_at.elapsed();
         print_stderr(&match format {
             Format::Json => json(step, elapsed),
-            Format::Text | Format::Table | Format::Raw => text(step, elapsed),
+            Format::Text | Format::Table | Format::Raw => {
+                escape_controls(text(step, elapsed).as_bytes())
+            }
         });
     })
 }
@@ -65,5 +68,5 @@ fn json(step: &Step<'_>, elapsed: Duration) -> String {
     {
         line.extend(step);
     }
-    line.to_string()
+    json_text(&line)
 }

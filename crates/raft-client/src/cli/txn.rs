@@ -10,7 +10,8 @@ use serde_json::{Value, json};
 
 use super::format::{Format, cell, line, object, pair_json, receipt_json};
 use super::lease::lease_id;
-use super::{CommandOutput, Context, Failure, into_bytes, read_value};
+use super::value::{Literals, ValueSource};
+use super::{CommandOutput, Context, Failure, into_bytes};
 
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = "\
@@ -29,7 +30,8 @@ Operations:
   get [--prefix] KEY          Reads the key, or all keys with this prefix.
   del [--prefix] KEY          Deletes them.
 
-Words are split as in `sh`, so a value with spaces needs inner quotes. @FILE reads a value from a file.
+Words are split as in `sh`, so a value with spaces needs inner quotes. @FILE reads a value from a file, \
+except after `--`, as in `put -- KEY VALUE` or `value -- KEY = VALUE`.
 
 Examples:
   raft-client txn --then 'put a 1' --then 'put b \"two words\"'
@@ -85,13 +87,13 @@ const OPERATIONS: &str = "use `put KEY VALUE [--lease ID]`, `get [--prefix] KEY`
 impl TxnCommand {
     pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let mut inputs = 0;
-        let mut value = |word: OsString| {
-            inputs += usize::from(word == "-");
+        let mut value = |source: ValueSource| {
+            inputs += usize::from(source == ValueSource::Stdin);
             if inputs > 1 {
                 let message = "only one value can come from standard input".to_owned();
                 return Err(Failure::usage(message, Some("read the others with @FILE")));
             }
-            read_value(word, context)
+            source.read(context)
         };
         let mut txn = Txn::new();
         for text in &self.conditions {
@@ -145,10 +147,18 @@ fn result_json(result: &OpResult) -> Value {
 
 fn condition(
     text: &str,
-    value: &mut impl FnMut(OsString) -> Result<Bytes, Failure>,
+    value: &mut impl FnMut(ValueSource) -> Result<Bytes, Failure>,
 ) -> Result<Condition, Failure> {
     let invalid = || Failure::usage(format!("`{text}` is not a condition"), Some(CONDITIONS));
-    let words = shell_words::split(text).map_err(|_unclosed| invalid())?;
+    let mut words = shell_words::split(text).map_err(|_unclosed| invalid())?;
+    // A condition has two or four words, so `--` is a separator only if it is an extra word.
+    let mut literals = Literals::default();
+    if words.len() % 2 == 1
+        && let Some(separator) = words.iter().position(|word| word == "--")
+    {
+        literals = Literals::of(&words);
+        words.remove(separator);
+    }
     let (target, key, relation, operand) = match &words[..] {
         [word, key] if word == "exists" => return Ok(Condition::exists(key.clone())),
         [word, key] if word == "missing" => return Ok(Condition::missing(key.clone())),
@@ -164,7 +174,9 @@ fn condition(
     };
     let number = || operand.parse().map_err(|_no_number| invalid());
     Ok(match target.as_str() {
-        "value" => Condition::value(key, relation, value(operand.into())?),
+        "value" => {
+            Condition::value(key, relation, value(ValueSource::of_last(operand.into(), literals))?)
+        }
         "version" => Condition::version(key, relation, number()?),
         "mod-revision" | "mod_revision" => Condition::mod_revision(key, relation, number()?),
         "create-revision" | "create_revision" => {
@@ -176,15 +188,15 @@ fn condition(
 
 fn operation(
     text: &str,
-    read: &mut impl FnMut(OsString) -> Result<Bytes, Failure>,
+    read: &mut impl FnMut(ValueSource) -> Result<Bytes, Failure>,
 ) -> Result<Op, Failure> {
-    let words = shell_words::split(text).ok();
-    let operation = words.and_then(|words| Operation::try_parse_from(words).ok());
     let invalid = || Failure::usage(format!("`{text}` is not an operation"), Some(OPERATIONS));
+    let words = shell_words::split(text).map_err(|_unclosed| invalid())?;
+    let mut read = |value| read(ValueSource::of_last(value, Literals::of(&words)));
     let keys = |Operand { key, prefix }| {
         if prefix { Keys::prefix(into_bytes(key)) } else { Keys::one(into_bytes(key)) }
     };
-    Ok(match operation.ok_or_else(invalid)? {
+    Ok(match Operation::try_parse_from(&words).map_err(|_error| invalid())? {
         Operation::Put { key, value, lease: None } => Op::put(into_bytes(key), read(value)?),
         Operation::Put { key, value, lease: Some(lease) } => {
             Op::put_with_lease(into_bytes(key), read(value)?, lease)

@@ -6,8 +6,9 @@ use raft_sdk::{Event, KeyValue, StoreError};
 use serde_json::json;
 
 use super::format::{Format, bytes_json, cell, line, object, pair_json};
+use super::output::emit_in_background;
 use super::range::keys_to_read;
-use super::{CommandOutput, Context, Failure, emit, into_bytes, print_message, quoted};
+use super::{CommandOutput, Context, Failure, into_bytes, print_message, quoted};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct WatchCommand {
@@ -37,13 +38,13 @@ impl WatchCommand {
         let keys = keys_to_read(key, self.prefix);
         let mut remaining = self.limit.unwrap_or(u64::MAX);
         // Returns whether to keep watching.
-        let mut print = |events: Vec<Event>| {
+        let mut print = async |events: Vec<Event>| {
             let mut data = Vec::new();
             for event in events.iter().take(usize::try_from(remaining).unwrap_or(usize::MAX)) {
                 data.extend(event_line(event, context.format));
                 remaining -= 1;
             }
-            emit(&data).map(|is_open| is_open && remaining > 0)
+            emit_in_background(data).await.map(|is_open| is_open && remaining > 0)
         };
 
         let mut from = self.from;
@@ -51,7 +52,7 @@ impl WatchCommand {
             let mut pages = client.read_pages(keys.clone());
             while let Some(page) = pages.next().await.map_err(failed)? {
                 from = Some(page.revision + 1);
-                if !print(page.pairs.into_iter().map(Event::Put).collect())? {
+                if !print(page.pairs.into_iter().map(Event::Put).collect()).await? {
                     return Ok(CommandOutput::default());
                 }
             }
@@ -66,7 +67,7 @@ impl WatchCommand {
         loop {
             match watch.next().await {
                 Ok(events) => {
-                    if !print(events)? {
+                    if !print(events).await? {
                         return Ok(CommandOutput::default());
                     }
                 }

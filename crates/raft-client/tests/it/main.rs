@@ -28,6 +28,7 @@ mod locks;
 mod membership;
 mod pages;
 mod pipe;
+mod range;
 mod reconcile;
 mod relay;
 #[path = "generated/released.rs"]
@@ -44,3 +45,4 @@ mod store;
 mod tls;
 mod transfer;
 mod users;
+mod values;
