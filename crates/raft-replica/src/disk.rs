@@ -223,6 +223,10 @@ impl Disk for RealDisk {
     fn lock(&self, dir: &Path) -> Result<Box<dyn DirLock>, LockError> {
         let lock = ReadOnlyDisk::hold(dir)?;
         let path = dir.join(LOCK_FILE);
+        // The caller has not checked yet that this is a node's directory.
+        if is_foreign_lock_file(&path) {
+            return Ok(lock);
+        }
         let file = private_file_options().create(true).truncate(true).open(&path);
         let pid = std::process::id();
         match file.and_then(|mut file| file.write_all(format!("{pid}\n").as_bytes())) {
@@ -232,6 +236,16 @@ impl Disk for RealDisk {
         }
         Ok(lock)
     }
+}
+
+/// Whether something other than a PID is at this path. A power loss may leave zeros instead.
+fn is_foreign_lock_file(path: &Path) -> bool {
+    const BYTES_MAX: u64 = 16;
+    let Ok(found) = fs::symlink_metadata(path) else { return false };
+    let is_other = |byte: &u8| !matches!(byte, b'0'..=b'9' | b'\n' | 0);
+    !found.is_file()
+        || found.len() > BYTES_MAX
+        || fs::read(path).is_ok_and(|text| text.iter().any(is_other))
 }
 
 impl ReadOnlyDisk {
@@ -470,6 +484,21 @@ mod tests {
         assert_eq!(fs::read_to_string(dir.path().join(LOCK_FILE)).unwrap(), text);
         drop(held);
         RealDisk.lock(dir.path()).unwrap();
+    }
+
+    #[test]
+    fn a_lock_overwrites_no_other_file() {
+        let dir = tempfile::tempdir().unwrap();
+        let [lock, numbers] = [LOCK_FILE, "numbers"].map(|name| dir.path().join(name));
+        fs::write(&lock, "code 1234").unwrap();
+        RealDisk.lock(dir.path()).unwrap();
+        assert_eq!(fs::read_to_string(&lock).unwrap(), "code 1234");
+
+        fs::remove_file(&lock).unwrap();
+        fs::write(&numbers, "0\n").unwrap();
+        std::os::unix::fs::symlink(&numbers, &lock).unwrap();
+        RealDisk.lock(dir.path()).unwrap();
+        assert_eq!(fs::read_to_string(&numbers).unwrap(), "0\n");
     }
 
     /// A child process holds a copy of every descriptor until it calls `exec`.
