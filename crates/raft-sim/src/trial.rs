@@ -30,8 +30,8 @@ fn violation(plan: &Plan) -> io::Result<Option<String>> {
     if cfg!(panic = "unwind") {
         return Ok(run(plan.clone(), None).violation.map(|violation| violation.to_string()));
     }
-    let path = std::env::temp_dir().join(format!("raft-sim-trial-{}.plan", std::process::id()));
-    plan_file::write(&path, &plan.to_string())?;
+    let stem = format!("raft-sim-trial-{}", std::process::id());
+    let path = plan_file::write_new(&std::env::temp_dir(), &stem, &plan.to_string())?;
     let binary = std::env::current_exe()?;
     let output = Command::new(binary).arg("--quiet").arg("--plan").arg(&path).output()?;
     plan_file::remove(&path)?;
@@ -54,18 +54,17 @@ pub(crate) fn shrink_and_save(seed: u64, violation_text: &str, dir: &Path) -> io
         }
         _ => false,
     });
-    let path = dir.join(format!("raft-sim-{seed}.plan"));
     let first = latest.lines().next().unwrap_or_default();
     let text = format!("{plan}# From seed {seed}. Violates {first}\n");
-    let saved = plan_file::write(&path, &text);
+    let saved = plan_file::write_new(dir, &format!("raft-sim-{seed}"), &text);
     writeln!(out, "shrunk to {} of {acts} actions:\n", plan.acts.len())?;
     for line in text.lines() {
         writeln!(out, "    {line}")?;
     }
     match saved {
-        Ok(()) => writeln!(out, "\nreproduce: raft-sim --plan {}\n", path.display()),
+        Ok(path) => writeln!(out, "\nreproduce: raft-sim --plan {}\n", path.display()),
         Err(error) => {
-            writeln!(out, "\ncould not write {}: {error}", path.display())?;
+            writeln!(out, "\ncould not save the plan: {error}")?;
             writeln!(out, "reproduce: raft-sim {seed}\n")
         }
     }
