@@ -23,7 +23,7 @@ unless RAFT_BIN=DIR points to prebuilt ones.
   clean [--yes]   list a stopped cluster's files; with --yes, remove them
 
   -f FILE         cluster file (default: $CLUSTER, or configs/cluster.yaml);
-                  `demo` uses only its timing and its number of nodes
+                  `demo` takes its settings, and starts a new cluster
 
 NODE: an ID, a list such as 1,3, leader, follower, any, minority, majority, all
 TEXT
@@ -182,9 +182,8 @@ demo() {
     if [[ $bin != /* ]]; then bin=$PWD/$bin; fi
     # Without --dir, the run uses .raft/run-SCENARIO, and keeps any earlier failed run. Other tools may read the
     # results at .raft/demo-run.
-    if [[ -n $link ]]; then
+    if [[ -n $link && (-L $link || ! -e $link) ]]; then
         mkdir -p "$here/.raft"
-        if [[ -d $link && ! -L $link ]]; then mv "$link" "$link-$(date +%Y%m%d%H%M%S)"; fi
         # The demo works without the link, which a shared folder may not support.
         ln -sfn "$home/.raft/run-$scenario" "$link" || true
     fi

@@ -2,6 +2,7 @@
 
 import json
 import re
+import tempfile
 from collections.abc import Callable
 from pathlib import Path
 
@@ -121,12 +122,12 @@ def read(file: Path) -> str:
 
 def replace(page: Path, text: str) -> None:
     """Replaces a page in one step, so that a full disk does not destroy its written text."""
-    draft = page.with_suffix(".new")
     try:
-        draft.write_text(text, encoding="utf-8")
-        draft.replace(page)
+        with tempfile.TemporaryDirectory(dir=page.parent) as drafts:
+            draft = Path(drafts) / page.name
+            draft.write_text(text, encoding="utf-8")
+            draft.replace(page)
     except OSError as error:
-        draft.unlink(missing_ok=True)
         raise Refused(f"could not write {page}: {error.strerror}") from None
 
 

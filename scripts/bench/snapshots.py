@@ -105,8 +105,9 @@ def run() -> None:
         finally:
             if kept := os.environ.get("KEEP_LOGS"):
                 Path(kept).mkdir(parents=True, exist_ok=True)
+                logs = tempfile.mkdtemp(prefix="logs-", dir=kept)
                 for log in cluster.place.glob("n?.log"):
-                    shutil.copy(log, kept)
+                    shutil.copy(log, logs)
 
 
 if __name__ == "__main__":
