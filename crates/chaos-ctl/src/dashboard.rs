@@ -73,6 +73,8 @@ pub(crate) struct Dashboard {
     feed: Feed,
     shutdown_tx: oneshot::Sender<()>,
     server: JoinSet<()>,
+    /// The workload that the dashboard can start.
+    load: Option<DashboardLoad>,
     /// The task that monitors the dashboard's workload. It stops with the server.
     _load_monitor: JoinSet<()>,
 }
@@ -119,10 +121,17 @@ impl Dashboard {
         let mut server = JoinSet::new();
         server.spawn(serve(listener, Arc::new(page), shutdown_rx));
         let mut load_monitor = JoinSet::new();
-        if let Some(load) = load {
+        if let Some(load) = load.clone() {
             load_monitor.spawn(load.watch());
         }
-        Ok(Self { url, feed, shutdown_tx, server, _load_monitor: load_monitor })
+        Ok(Self { url, feed, shutdown_tx, server, load, _load_monitor: load_monitor })
+    }
+
+    /// Stops the dashboard's workload, if it is running. It needs the nodes to remove its keys.
+    pub(crate) async fn stop_workload(&self) {
+        if let Some(load) = &self.load {
+            load.stop().await.ok(); // The only error is that no workload is running.
+        }
     }
 
     /// The receiver of the run's events.

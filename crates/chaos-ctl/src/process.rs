@@ -4,9 +4,11 @@
 pub(crate) mod bench;
 pub(crate) mod binaries;
 pub(crate) mod exit_report;
+pub(crate) mod lock;
 mod log_pipe;
 pub(crate) mod new_files;
 pub mod node_process;
+pub(crate) mod ownership;
 pub mod procfs;
 pub(crate) mod run_dir;
 pub(crate) mod scratch_cluster;

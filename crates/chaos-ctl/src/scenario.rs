@@ -5,6 +5,7 @@ mod banner;
 mod baseline;
 pub(crate) mod check_system;
 mod clients;
+mod cluster_file;
 mod elections;
 mod engine;
 mod final_reads;
@@ -39,7 +40,8 @@ use crate::faults::FaultInjector;
 use crate::faults::machine::MachineLimits;
 use crate::output::TextWidth;
 use crate::plan::{Plan, Scenario, Timing};
-use crate::process::run_dir::{Lock, check_space};
+use crate::process::ownership::MADE_BY_RUN;
+use crate::process::run_dir::check_space;
 use crate::process::scratch_cluster::check_dir;
 use crate::process::signals::Signals;
 use crate::supervisor::{COMPARE_TIMEOUT, HashComparison, Recovery, Supervisor};
@@ -57,10 +59,8 @@ pub(crate) struct Run {
     pub(crate) seed: u64,
     /// The run directory.
     pub(crate) dir: PathBuf,
-    /// An existing cluster, and whether its data is removed first. `None` for a temporary cluster.
-    pub(crate) config: Option<(ClusterSpec, bool)>,
-    /// The timing of a temporary cluster.
-    pub(crate) timing: Timing,
+    /// The cluster file whose settings the new cluster takes. Its own cluster is never touched.
+    pub(crate) settings: Option<ClusterSpec>,
     /// A cluster file that other commands would use, and whose timing this run ignores.
     pub(crate) ignored_config: Option<PathBuf>,
     /// The system under test.
@@ -73,7 +73,7 @@ pub(crate) struct Run {
     pub(crate) bin: Option<PathBuf>,
     /// Extra environment variables for each server.
     pub(crate) env: Vec<(String, String)>,
-    /// Whether to run a fault-free baseline afterwards. Requires a temporary cluster.
+    /// Whether to run a fault-free baseline afterwards.
     pub(crate) against_calm: bool,
     /// Whether a slow cluster on a busy machine is inconclusive rather than a failure. A parallel
     /// search makes the machine busy itself, and repeats such a run alone.
@@ -95,8 +95,6 @@ struct FinishedRun {
     supervisor: Supervisor,
     /// The time from the end of the warm-up to the last recovery. `None` if the run ended early.
     elapsed: Option<Duration>,
-    /// The lock on the run directory, if that differs from the cluster's directory.
-    _lock: Option<Lock>,
 }
 
 impl FinishedRun {
@@ -111,14 +109,11 @@ impl FinishedRun {
     }
 }
 
-/// The header of the cluster file, which marks a directory as created by this command.
-const MARKER: &str = "# Written by `chaos-ctl run`";
-
 /// The hint if the directory contains the user's own files.
 const DIR_HINT: &str = "choose a new or empty directory with --dir";
 
 impl Run {
-    /// A run in a temporary cluster that prints nothing before its results.
+    /// A run that prints nothing before its results.
     pub(crate) fn silent(
         scenario: Scenario,
         system: SystemFile,
@@ -130,8 +125,7 @@ impl Run {
             seed: scenario.seed.unwrap_or(1),
             scenario,
             dir,
-            config: None,
-            timing: Timing::default(),
+            settings: None,
             ignored_config: None,
             system,
             machine,
@@ -153,7 +147,7 @@ impl Run {
         self.system.check_custom_faults(&self.scenario)?;
         self.check_faults_are_possible()?;
         if self.against_calm {
-            check_dir(&self.dir.join(chaos_report::CALM_DIR), MARKER, DIR_HINT)?;
+            check_dir(&self.dir.join(chaos_report::CALM_DIR), MADE_BY_RUN, DIR_HINT)?;
         }
         // A signal at any point during the main run must cancel the baseline.
         let signals = if self.against_calm {
@@ -188,7 +182,7 @@ impl Run {
     }
 
     async fn run_started(&self, started: StartedRun) -> Result<FinishedRun, Failure> {
-        let StartedRun { mut faults, dir, bench, took, cpu, lock } = started;
+        let StartedRun { mut faults, dir, bench, took, cpu } = started;
         let supervisor = &mut faults.supervisor;
         self.announce(supervisor, took);
         let states = supervisor.record_states(&dir);
@@ -201,8 +195,7 @@ impl Run {
                 return Err(failure);
             }
         };
-        let finished = Box::pin(self.run_under_load(faults, Box::new(clients), cpu, &dir)).await?;
-        Ok(FinishedRun { _lock: lock, ..finished })
+        Box::pin(self.run_under_load(faults, Box::new(clients), cpu, &dir)).await
     }
 
     /// Injects the faults into a cluster whose clients have started, and evaluates the evidence.
@@ -295,7 +288,7 @@ impl Run {
             nodes: engine.faults.supervisor.cluster().ids(),
             contents,
             logs,
-            until: engine.faults.supervisor.compared_at().filter(|_| self.config.is_none()),
+            until: engine.faults.supervisor.compared_at(),
         };
         Ok(conclude(findings, engine, dir))
     }
@@ -402,7 +395,7 @@ fn conclude(findings: Findings, engine: Engine, dir: &Path) -> FinishedRun {
             TextWidth::of_stdout(),
         ));
     }
-    FinishedRun { results, dir: dir.to_owned(), supervisor, elapsed, _lock: None }
+    FinishedRun { results, dir: dir.to_owned(), supervisor, elapsed }
 }
 
 /// Waits for the cluster to recover, unless the way the run ended rules that out.

@@ -95,8 +95,11 @@ pub fn write(dir: &Path) -> Result<PathBuf, ReportError> {
             .map_err(|error| format!("the baseline run is missing: {error}"))
     });
     let path = dir.join(FILE_NAME);
-    write_atomic(&path, &page::render(&run, baseline.as_ref()))?;
-    Ok(path)
+    // The user has not named this file, so a symbolic link is not followed.
+    match files::write_whole(&path, page::render(&run, baseline.as_ref()).as_bytes()) {
+        Ok(()) => Ok(path),
+        Err(source) => Err(ReportError::NotWritten { path, source }),
+    }
 }
 
 /// Writes the timeline of a run as an SVG image in light colours to `file`, and in dark colours to

@@ -223,6 +223,11 @@ impl ClusterSpec {
         &self.origin.source
     }
 
+    /// The base directory for the file's relative paths.
+    pub(crate) fn base_dir(&self) -> &Path {
+        &self.origin.base
+    }
+
     /// Finds the cluster file. Tries the given path, `RAFT_CONFIG`, then `cluster.yaml` in the
     /// working directory or in `configs/`, and returns `None` if there is none. A specified file
     /// that does not exist is also looked up in `configs/`; if it is not there either, that is an

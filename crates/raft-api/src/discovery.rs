@@ -22,6 +22,10 @@ pub const MADE: &str = "# Written by `chaos-ctl up`";
 #[doc(hidden)]
 pub const MADE_BY_DEV: &str = "# Written by `raft-server --dev`";
 
+/// The empty file with which `chaos-ctl` marks its directories. Internal to this workspace.
+#[doc(hidden)]
+pub const MARKER_FILE: &str = ".created-by-chaos-ctl";
+
 /// The clusters that a command may refer to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Discovered {
@@ -67,14 +71,31 @@ fn select_cluster(
     }
 }
 
-/// Returns the directory in which `chaos-ctl` stores the files of a cluster. If the logs are in
-/// `.raft/demo/logs`, this is `.raft/demo`.
+/// Returns the directory in which `chaos-ctl` stores the files of a cluster.
+///
+/// This is `.raft/NAME` next to the cluster file. If the logs are in `DIR/logs`, it is `DIR`
+/// instead, provided that `DIR` is in a `.raft` directory or `chaos-ctl` has marked it.
 pub fn home(config: &ClusterSpec) -> PathBuf {
     let logs = &config.runner.logs_dir;
-    match logs.parent() {
-        Some(parent) if logs.file_name().is_some_and(|name| name == "logs") => parent.to_owned(),
-        _ => logs.clone(),
+    if let Some(dir) = logs.parent()
+        && logs.ends_with("logs")
+        && (is_in_raft_dir(dir) || is_marked(dir))
+    {
+        return dir.to_owned();
     }
+    config.base_dir().join(".raft").join(&config.name)
+}
+
+/// Whether this is a direct subdirectory of a `.raft` directory. Internal to this workspace.
+#[doc(hidden)]
+pub fn is_in_raft_dir(dir: &Path) -> bool {
+    dir.parent().is_some_and(|parent| parent.ends_with(".raft"))
+}
+
+/// Whether `chaos-ctl` has marked this directory as its own. Internal to this workspace.
+#[doc(hidden)]
+pub fn is_marked(dir: &Path) -> bool {
+    fs::symlink_metadata(dir.join(MARKER_FILE)).is_ok_and(|found| found.is_file())
 }
 
 /// Returns the running generated clusters in these directories.
@@ -178,6 +199,18 @@ mod tests {
     }
 
     #[test]
+    fn the_parent_of_the_logs_is_the_home_only_if_it_is_ours() {
+        let dir = tempfile::tempdir().unwrap();
+        let project = write(dir.path(), "shop", MADE);
+        assert_eq!(home(&project), dir.path().join(".raft/shop"));
+        fs::write(dir.path().join(MARKER_FILE), "").unwrap();
+        assert_eq!(home(&project), dir.path());
+
+        let generated = dir.path().join(".raft/other");
+        assert_eq!(home(&write(&generated, "shop", MADE)), generated);
+    }
+
+    #[test]
     fn the_cluster_that_runs_is_found() {
         let dir = tempfile::tempdir().unwrap();
         let project = dir.path().join("project");
@@ -201,6 +234,7 @@ mod tests {
         );
         record_run(&other).unwrap();
         assert_eq!(find(Some(&usual), false), Discovered::Several(vec![one, other]));
+        fs::create_dir(home(&usual)).unwrap();
         record_run(&usual).unwrap();
         assert_eq!(find(Some(&usual), false), Discovered::One(Box::new(usual)));
     }

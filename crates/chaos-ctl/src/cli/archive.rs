@@ -57,7 +57,7 @@ mod tests {
         let dir = parent.path().join("run-x");
         let command = |dir: &Path| format!("chaos-ctl run {}/scenario.yaml", dir.display());
         let results = serde_json::json!({"verdict": "FAIL", "command": command(&dir)});
-        fs::create_dir(&dir).unwrap();
+        drop(RunDir::at(&dir).lock().unwrap());
         fs::write(dir.join("results.json"), results.to_string()).unwrap();
 
         let archived = archive(&dir).unwrap().unwrap();
@@ -70,7 +70,7 @@ mod tests {
         let dir = above.path().join("run-x");
         assert_eq!(archive(&dir).unwrap(), None);
         let wrote = |verdict: &str| {
-            fs::create_dir_all(&dir).unwrap();
+            drop(RunDir::at(&dir).lock().unwrap());
             let text = format!("{{\"verdict\":\"{verdict}\",\"ended\":\"2026-11-23T15:47:04Z\"}}");
             fs::write(dir.join("results.json"), text).unwrap();
         };

@@ -1,7 +1,7 @@
 //! `chaos-ctl clean` lists the directories of earlier runs and clusters, and removes them on
 //! request.
 
-use std::fs::{self, File, TryLockError};
+use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -13,12 +13,12 @@ use raft_console::numbers::binary_size;
 use crate::events::counted;
 use crate::exit::{Failure, ProgramExit};
 use crate::output::{Output, TextWidth};
-use crate::process::procfs::ProcessIdentity;
+use crate::process::ownership::{Obstacle, OwnedFiles};
 use crate::process::run_dir::RunDir;
 
 /// List the clusters and runs in .raft, or remove them with --yes
 ///
-/// Running clusters are never removed.
+/// The command keeps running clusters, and any file that these tools did not create.
 #[derive(Debug, Args)]
 pub(super) struct CleanArgs {
     /// Select only the directories with these names
@@ -35,142 +35,116 @@ pub(super) struct CleanArgs {
     yes: bool,
 }
 
-/// Whether a directory may be removed.
-#[derive(Debug, PartialEq, Eq)]
-enum DirState {
-    /// The directory is not in use.
-    Unused,
-    /// The directory is in use by the described process.
-    InUse(String),
-    /// Nothing indicates that one of this project's binaries created the directory.
-    Foreign,
-}
-
+/// A directory that may hold a cluster or a run.
 #[derive(Debug)]
-struct FoundRun {
+struct Candidate {
     name: String,
     path: PathBuf,
-    dir_state: DirState,
-    bytes: u64,
-    files: u64,
+    /// The cluster whose data may be removed there.
+    cluster: String,
 }
 
 impl CleanArgs {
-    pub(super) fn run(mut self) -> Result<ProgramExit, Failure> {
-        if let Some(file) = self.config.take() {
-            let config = ClusterSpec::load(&file)?;
-            let run_dir = RunDir::for_cluster(&config).dir().to_owned();
-            if !run_dir.is_dir() {
-                Output::stdout().line(&format!("nothing in {}", run_dir.display()));
-                return Ok(ProgramExit::Done);
-            }
-            let name = run_dir.file_name().unwrap_or_default().to_string_lossy().into_owned();
-            self.names = vec![name];
-            run_dir.parent().unwrap_or(&run_dir).clone_into(&mut self.dir);
+    pub(super) fn run(self) -> Result<ProgramExit, Failure> {
+        let (place, candidates) = match &self.config {
+            Some(file) => dir_of_cluster(&ClusterSpec::load(file)?),
+            None => (self.dir.clone(), self.selected_dirs()?),
+        };
+        let mut output = Output::stdout();
+        if candidates.is_empty() {
+            output.line(&format!("nothing in {}", place.display()));
+            return Ok(ProgramExit::Done);
         }
-        let mut found = self.find_runs()?;
+
+        let mut count = 0;
+        let mut total = 0;
+        for candidate in &candidates {
+            let removable = candidate.removable();
+            let (description, (bytes, files)) = match &removable {
+                Ok(owned) => (kind(&candidate.path).to_owned(), size(owned.paths())),
+                Err(reason) => (format!("kept: {reason}"), size([candidate.path.as_path()])),
+            };
+            let size = binary_size(bytes);
+            let files = counted(files, "file");
+            let line = format!("{size:>9} {files:>12}  {:<24} {description}", candidate.name);
+            output.line(&TextWidth::of_stdout().fold(&line, 26));
+
+            let Ok(owned) = removable else { continue };
+            count += 1;
+            total += bytes;
+            if self.yes {
+                owned.with_dir(&candidate.path).remove()?;
+                if candidate.path.exists() {
+                    output.line(&format!("{:24}kept the other files in it", ""));
+                }
+            }
+        }
+        let total = binary_size(total);
+        if self.yes {
+            output.line(&format!("\nremoved {count}, {total}"));
+        } else {
+            output.line(&format!("\nremovable {count}, {total}; --yes removes them"));
+        }
+        Ok(ProgramExit::Done)
+    }
+
+    /// The subdirectories of `--dir` that the names select.
+    fn selected_dirs(&self) -> Result<Vec<Candidate>, Failure> {
+        let entries = match fs::read_dir(&self.dir) {
+            Ok(entries) => entries.flatten().collect(),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+            Err(error) => {
+                let message = format!("could not read {}: {error}", self.dir.display());
+                return Err(Failure::usage(message));
+            }
+        };
+        // A symbolic link is not followed, so its target is not removed.
+        let dirs = entries.iter().filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));
+        let mut found: Vec<Candidate> = dirs.map(|entry| Candidate::at(entry.path())).collect();
         if let Some(unknown) =
-            self.names.iter().find(|name| found.iter().all(|run| run.name != **name))
+            self.names.iter().find(|name| found.iter().all(|dir| dir.name != **name))
         {
             let description = format!("{unknown} not found in {}", self.dir.display());
             return Err(Failure::usage(description).hint("`chaos-ctl clean` lists the names"));
         }
-        found.retain(|run| self.names.is_empty() || self.names.contains(&run.name));
-        let mut output = Output::stdout();
-        if found.is_empty() {
-            output.line(&format!("nothing in {}", self.dir.display()));
-            return Ok(ProgramExit::Done);
-        }
-
-        let mut total = 0;
-        let width = TextWidth::of_stdout();
-        for run in &found {
-            let description = match &run.dir_state {
-                DirState::Unused => kind(&run.path).to_owned(),
-                DirState::InUse(owner) => format!("kept: {owner}"),
-                DirState::Foreign => "kept: not created by this project".to_owned(),
-            };
-            let size = binary_size(run.bytes);
-            let files = counted(run.files, "file");
-            let line = format!("{size:>9} {files:>12}  {:<24} {description}", run.name);
-            output.line(&width.fold(&line, 26));
-            total += if run.dir_state == DirState::Unused { run.bytes } else { 0 };
-        }
-
-        let unused: Vec<&FoundRun> =
-            found.iter().filter(|run| run.dir_state == DirState::Unused).collect();
-        if !self.yes {
-            let size = binary_size(total);
-            output.line(&format!("\nremovable {}, {size}; --yes removes them", unused.len()));
-            return Ok(ProgramExit::Done);
-        }
-        for run in &unused {
-            remove(&run.path)?;
-        }
-        output.line(&format!("\nremoved {}, {}", unused.len(), binary_size(total)));
-        Ok(ProgramExit::Done)
-    }
-
-    fn find_runs(&self) -> Result<Vec<FoundRun>, Failure> {
-        let entries = match fs::read_dir(&self.dir) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-            entries => entries.map_err(|error| {
-                Failure::usage(format!("could not read {}: {error}", self.dir.display()))
-            })?,
-        };
-        // A symbolic link is not followed, so its target is not removed.
-        let dirs =
-            entries.flatten().filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));
-        let found = dirs.map(|entry| {
-            let path = entry.path();
-            let name = entry.file_name().to_string_lossy().into_owned();
-            let (bytes, files) = size(&path);
-            FoundRun { name, dir_state: dir_state(&path), path, bytes, files }
-        });
-        let mut found: Vec<FoundRun> = found.collect();
+        found.retain(|dir| self.names.is_empty() || self.names.contains(&dir.name));
         found.sort_by(|one, other| one.name.cmp(&other.name));
         Ok(found)
     }
 }
 
-/// Marker files that identify a directory created by one of this project's binaries.
-const MARKER_FILES: [&str; 4] = ["lock", "events.jsonl", "results.json", "state.json"];
-
-fn dir_state(dir: &Path) -> DirState {
-    let run_dir = RunDir::at(dir);
-    if let Some(state) = run_dir.state() {
-        let alive = |identity: &ProcessIdentity| identity.is_alive();
-        if alive(&state.supervisor) {
-            return DirState::InUse(format!("in use by process {}", state.supervisor.pid));
-        }
-        if let Some(node) = state.nodes.iter().find(|node| alive(&node.process)) {
-            return DirState::InUse(format!(
-                "n{} is running as process {}",
-                node.id, node.process.pid
-            ));
-        }
-    }
-    let locks = lock_files(dir);
-    // A server locks the data directory itself. The `LOCK` file only identifies the process.
-    if locks.iter().any(|file| is_locked(file) || file.parent().is_some_and(is_locked)) {
-        return DirState::InUse("locked by another process".to_owned());
-    }
-    let node = |file: &PathBuf| file.file_name().is_some_and(|name| name == "LOCK");
-    let marked = MARKER_FILES.iter().any(|mark| dir.join(mark).exists()) || locks.iter().any(node);
-    if marked || dir.ends_with(FALLBACK_HOME) { DirState::Unused } else { DirState::Foreign }
+/// The path of a cluster's directory, and the directory if it exists.
+fn dir_of_cluster(config: &ClusterSpec) -> (PathBuf, Vec<Candidate>) {
+    let path = RunDir::for_cluster(config).dir().to_owned();
+    let candidate = Candidate { cluster: config.name.clone(), ..Candidate::at(path.clone()) };
+    let found = Vec::from_iter(path.is_dir().then_some(candidate));
+    (path, found)
 }
 
-/// The lock files of the supervisor and of any unsupervised nodes.
-fn lock_files(dir: &Path) -> Vec<PathBuf> {
-    let nodes = fs::read_dir(dir).into_iter().flatten().flatten();
-    let nodes = nodes.map(|entry| entry.path().join("LOCK"));
-    nodes.chain([dir.join("lock")]).filter(|file| file.is_file()).collect()
-}
+impl Candidate {
+    /// A directory that is named after its cluster.
+    fn at(path: PathBuf) -> Self {
+        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        Self { cluster: name.clone(), name, path }
+    }
 
-fn is_locked(file: &Path) -> bool {
-    let Ok(file) = File::open(file) else { return false };
-    // Unlock explicitly, because a child that is being spawned may share the descriptor.
-    matches!(file.try_lock().map(|()| file.unlock()), Err(TryLockError::WouldBlock))
+    /// The files that may be removed, or the reason why there are none.
+    fn removable(&self) -> Result<OwnedFiles, String> {
+        if let Some(state) = RunDir::at(&self.path).state() {
+            if state.supervisor.is_alive() {
+                return Err(format!("in use by process {}", state.supervisor.pid));
+            }
+            if let Some(node) = state.nodes.iter().find(|node| node.process.is_alive()) {
+                return Err(format!("n{} is running as process {}", node.id, node.process.pid));
+            }
+        }
+        match OwnedFiles::in_dir(&self.path, &self.cluster) {
+            Ok(owned) if owned.is_empty() => Err("not created by this project".to_owned()),
+            Ok(owned) => Ok(owned),
+            Err(Obstacle::InUse(_)) => Err("locked by another process".to_owned()),
+            Err(Obstacle::Unproven(failure)) => Err(failure.error),
+        }
+    }
 }
 
 /// Describes what a directory contains, for the listing.
@@ -184,27 +158,20 @@ fn kind(dir: &Path) -> &'static str {
     }
 }
 
-fn remove(dir: &Path) -> Result<(), Failure> {
-    // The lock keeps other processes from using the directory during the removal.
-    let _lock = RunDir::at(dir).lock()?;
-    fs::remove_dir_all(dir)
-        .map_err(|error| Failure::usage(format!("could not remove {}: {error}", dir.display())))
-}
-
-/// The total size and the number of files in a directory. Symbolic links are not followed.
-fn size(dir: &Path) -> (u64, u64) {
+/// The total size and the number of the files at these paths. Symbolic links are not followed.
+fn size<'a>(paths: impl IntoIterator<Item = &'a Path>) -> (u64, u64) {
     let mut bytes = 0;
     let mut files = 0;
-    let mut remaining = vec![dir.to_owned()];
-    while let Some(dir) = remaining.pop() {
-        for entry in fs::read_dir(dir).into_iter().flatten().flatten() {
-            let Ok(found) = entry.metadata() else { continue };
-            if found.is_dir() {
-                remaining.push(entry.path());
-            } else {
-                bytes += found.len();
-                files += 1;
-            }
+    let mut remaining: Vec<PathBuf> = paths.into_iter().map(Path::to_owned).collect();
+    while let Some(path) = remaining.pop() {
+        let Ok(found) = fs::symlink_metadata(&path) else { continue };
+        if found.is_dir() {
+            remaining.extend(
+                fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.path()),
+            );
+        } else {
+            bytes += found.len();
+            files += 1;
         }
     }
     (bytes, files)

@@ -1,7 +1,6 @@
 //! Selects the cluster that a command acts on: one from a file, a copy with a port offset, or a
 //! temporary one.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -13,7 +12,8 @@ use serde_yaml::{Mapping, Value};
 use crate::exit::{Failure, ProgramExit};
 use crate::output;
 use crate::process::run_dir::RunDir;
-use crate::process::scratch_cluster::ScratchCluster;
+use crate::process::scratch_cluster::{ScratchCluster, check_dir};
+use crate::verdict::results::write;
 
 /// Options that select a cluster.
 #[derive(Clone, Debug, Default, Args)]
@@ -164,15 +164,19 @@ pub(super) fn create_cluster(
         }
     }
     let nodes = nodes.unwrap_or(3);
-    let base = if is_default { ports::usual_base(nodes) } else { None };
-    let base = base.map_or_else(|| "BASE_PORT".to_owned(), |base| base.to_string());
-    let listed = (1..=nodes).map(|id| format!("{{id: {id}}}")).collect::<Vec<_>>().join(", ");
-    let yaml = format!(
-        "version: 1\ncluster: {{name: NAME, host: 127.0.0.1, base_port: {base}}}\nnodes: \
-         [{listed}]\nstorage: {{dir: 'n{{id}}'}}\nrunner: {{logs: {{dir: logs}}}}\n{extra_yaml}"
-    );
-    let hint = "choose another directory in .raft with --name";
-    ScratchCluster { dir: &dir, mark: MADE, hint, yaml: &yaml, name, ids: nodes }.write()
+    let settings =
+        format!("storage: {{dir: 'n{{id}}'}}\nrunner: {{logs: {{dir: logs}}}}\n{extra_yaml}");
+    let cluster = ScratchCluster {
+        dir: &dir,
+        header: MADE,
+        hint: "choose another directory in .raft with --name",
+        name,
+        nodes,
+        ids: nodes,
+        base_port: if is_default { ports::usual_base(nodes) } else { None },
+        settings: &settings,
+    };
+    cluster.write()
 }
 
 fn offset_dir(config: &ClusterSpec, offset: u16) -> PathBuf {
@@ -185,18 +189,15 @@ fn offset_dir(config: &ClusterSpec, offset: u16) -> PathBuf {
 /// Creates a copy of the cluster on higher ports. Its cluster file is written to the run directory,
 /// where every command finds it.
 fn with_port_offset(config: &ClusterSpec, offset: u16) -> Result<ClusterSpec, Failure> {
-    let failed = |path: &Path, error: &dyn std::fmt::Display| {
-        Failure::usage(format!("could not write {}: {error}", path.display()))
-    };
     let yaml = shifted_yaml(config, offset)?;
     let dir = offset_dir(config, offset);
-    fs::create_dir_all(&dir).map_err(|error| failed(&dir, &error))?;
+    check_dir(&dir, MADE, "choose another offset")?;
     let file = dir.join("cluster.yaml");
     // A supervisor may be using this directory. Its lock protects its cluster file.
-    drop(RunDir::at(&dir).lock()?);
+    let _lock = RunDir::at(&dir).lock()?;
     let from = config.path.display();
     let text = format!("{MADE} --port-offset {offset}, and again each time, from {from}.\n{yaml}");
-    fs::write(&file, text).map_err(|error| failed(&file, &error))?;
+    write(&file, &text)?;
     Ok(ClusterSpec::load(&file)?)
 }
 
@@ -262,6 +263,8 @@ fn section<'a>(root: &'a mut Mapping, name: &str) -> &'a mut Mapping {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]

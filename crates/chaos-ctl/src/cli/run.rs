@@ -4,7 +4,6 @@ mod replay;
 
 use std::path::{Path, PathBuf};
 
-use chaos_files::fault::FaultKind;
 use clap::Args;
 use raft_api::cluster::ClusterSpec;
 use raft_console::units::HumanDuration;
@@ -32,8 +31,8 @@ use crate::verdict::check_text::ResultDetail;
 pub(super) struct RunArgs {
     /// Compare with a fault-free baseline run
     ///
-    /// The baseline runs afterwards, with the same workload and duration. Each run uses a new
-    /// cluster. The verdict covers both runs.
+    /// The baseline runs afterwards, with the same workload and duration. The verdict covers both
+    /// runs.
     #[arg(long = "baseline", alias = "against-calm")]
     against_calm: bool,
     #[command(flatten)]
@@ -45,10 +44,9 @@ pub(super) struct RunArgs {
     #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value,
           hide_short_help = true, help_heading = "Cluster")]
     set: Vec<(String, String)>,
-    /// Use the cluster in this file with its existing data, instead of a new one
+    /// Take the settings and the number of nodes from this cluster file
     ///
-    /// With --baseline, both runs use new clusters with this file's timeouts, fast failover
-    /// setting and number of nodes.
+    /// The run starts a new cluster, with its own ports and data directories.
     #[arg(
         short = 'f',
         long,
@@ -57,9 +55,6 @@ pub(super) struct RunArgs {
         help_heading = "Cluster"
     )]
     config: Option<PathBuf>,
-    /// With --config: wipe the data directories before starting
-    #[arg(long, requires = "config", hide_short_help = true, help_heading = "Cluster")]
-    fresh: bool,
     /// The server binary
     #[arg(long, value_name = "PATH", hide_short_help = true, help_heading = "Cluster")]
     bin: Option<PathBuf>,
@@ -261,8 +256,7 @@ fn repro(run: &scenario::Run, scenario: &str, options: &[(&str, Option<String>)]
     for (option, value) in options.iter().cloned().chain(own).chain(env) {
         argv.extend(value.into_iter().flat_map(|value| [option.to_owned(), value]));
     }
-    let is_fresh = run.config.as_ref().is_some_and(|(_, fresh)| *fresh);
-    let flags = [("--tls", run.tls), ("--fresh", is_fresh), ("--baseline", run.against_calm)];
+    let flags = [("--tls", run.tls), ("--baseline", run.against_calm)];
     argv.extend(flags.iter().filter(|(_, is_set)| *is_set).map(|(flag, _)| (*flag).to_owned()));
     argv.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")
 }
@@ -311,15 +305,9 @@ impl RunArgs {
         }
         let system = self.system()?;
         let file = self.cluster_file()?;
-        let timing = file.as_ref().map(Timing::of).unwrap_or_default();
         let (scenario, seed) = self.scenario(&system, file.as_ref())?;
         let ignored_config =
             if file.is_none() && system.is_default() { ignored_config() } else { None };
-        // A comparison needs two equal clusters, so neither may have earlier data.
-        let config = file.filter(|_| !self.against_calm).map(|file| (file, self.fresh));
-        if let Some((config, false)) = &config {
-            check_data_can_be_kept(&scenario, config)?;
-        }
         if self.against_calm && scenario.is_fault_free() {
             let message = format!("--baseline needs faults, but {} has none", scenario.name);
             return Err(Failure::usage(message));
@@ -344,8 +332,7 @@ impl RunArgs {
             seed,
             machine: MachineLimits::probe(&system, &dir)?,
             dir,
-            config,
-            timing,
+            settings: file,
             ignored_config,
             bin: self.bin.or_else(|| system.custom_server()),
             system,
@@ -370,22 +357,6 @@ impl RunArgs {
     }
 }
 
-/// Rejects a scenario that needs `--fresh` to run on the user's cluster.
-fn check_data_can_be_kept(scenario: &Scenario, config: &ClusterSpec) -> Result<(), Failure> {
-    let injects = |kind| scenario.faults().any(|fault| fault.kind() == kind);
-    // An unreadable directory may hold data too.
-    let mut identities = config.nodes.iter().map(|node| node.data_dir.join("IDENTITY"));
-    let has_data = identities.any(|file| file.try_exists().unwrap_or(true));
-    let message = if injects(FaultKind::Membership) {
-        "a scenario with membership changes must start with the members in the cluster file"
-    } else if injects(FaultKind::BitFlip) && has_data {
-        "a scenario with bit flips would corrupt the existing data"
-    } else {
-        return Ok(());
-    };
-    Err(Failure::usage(message).hint("use --fresh to remove the existing data"))
-}
-
 /// The default run directory. An earlier run in it is archived if it failed.
 pub(super) fn default_run_dir(
     scenario: &str,
@@ -407,11 +378,7 @@ impl RunArgs {
     /// Loads the file that `--config` specifies.
     fn cluster_file(&self) -> Result<Option<ClusterSpec>, Failure> {
         let Some(path) = self.config.clone() else { return Ok(None) };
-        if self.selection.nodes.is_some() && !self.against_calm {
-            let message = "--nodes cannot be used with --config, which lists the nodes";
-            return Err(Failure::usage(message));
-        }
-        ClusterArgs { config: Some(path), ..ClusterArgs::default() }.load_to_start().map(Some)
+        ClusterArgs { config: Some(path), ..ClusterArgs::default() }.load().map(Some)
     }
 
     /// The scenario and its seed, adapted to the system and the cluster file.

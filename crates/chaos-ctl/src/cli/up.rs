@@ -120,6 +120,8 @@ pub(super) struct UpArgs {
           help_heading = RANDOM)]
     seed: Option<u64>,
     /// Wipe the data directories before starting
+    ///
+    /// The command fails if one of them is in use, belongs to another cluster, or has other files.
     #[arg(long, help_heading = SETUP)]
     fresh: bool,
     /// Allow `partition`, `link`, `power-loss` and `disk`
@@ -265,7 +267,7 @@ impl UpArgs {
             supervisor.fault_timer = FaultTimer::new(random, duration);
         }
         let end_reason = faults.drive_for(duration).await?;
-        let code = finish(&mut faults, end_reason).await;
+        let code = finish(&mut faults, end_reason, dashboard.as_ref()).await;
         if let Some(dashboard) = dashboard {
             dashboard.shutdown().await;
         }
@@ -409,7 +411,11 @@ impl UpArgs {
 
 /// Shuts the run down. If it ran to completion, the cluster must recover first. The nodes are
 /// always compared.
-async fn finish(faults: &mut FaultInjector, end_reason: EndReason) -> Result<ProgramExit, Failure> {
+async fn finish(
+    faults: &mut FaultInjector,
+    end_reason: EndReason,
+    dashboard: Option<&Dashboard>,
+) -> Result<ProgramExit, Failure> {
     let elapsed = faults.supervisor.journal().elapsed();
     // A user who stops the run does not want to wait.
     let brief = Duration::from_secs(1);
@@ -422,6 +428,9 @@ async fn finish(faults: &mut FaultInjector, end_reason: EndReason) -> Result<Pro
         faults.supervisor.journal().print_text("the cluster did not recover");
     }
     faults.heal_all_faults().await?;
+    if let Some(dashboard) = dashboard {
+        dashboard.stop_workload().await;
+    }
     let supervisor = &mut faults.supervisor;
     let hashes = supervisor.compare(timeout).await;
     let leftovers = supervisor.stop(reason).await?;

@@ -85,8 +85,6 @@ pub(crate) trait EventSink: fmt::Debug + Send + Sync {
 #[derive(Debug)]
 pub(crate) struct Journal {
     file: File,
-    /// A second file, which receives only this run's events.
-    copy: Option<File>,
     format: Format,
     output: Output,
     epoch: Instant,
@@ -108,18 +106,11 @@ impl Journal {
         self.file.set_len(0)
     }
 
-    /// Creates or replaces a second file, which receives every later event.
-    pub(crate) fn copy_to(&mut self, path: &Path) -> io::Result<()> {
-        self.copy = Some(File::create(path)?);
-        Ok(())
-    }
-
     /// Opens the event log and appends to it.
     pub(crate) fn open(path: &Path, format: Format, output: Output) -> io::Result<Self> {
         let file = OpenOptions::new().create(true).append(true).open(path)?;
         Ok(Self {
             file,
-            copy: None,
             format,
             output,
             epoch: Instant::now(),
@@ -229,10 +220,8 @@ impl Journal {
             sink.event(event, &line);
         }
         line.push('\n');
-        for file in [&mut self.file].into_iter().chain(&mut self.copy) {
-            if let Err(error) = file.write_all(line.as_bytes()) {
-                tracing::warn!(%error, "could not write events.jsonl");
-            }
+        if let Err(error) = self.file.write_all(line.as_bytes()) {
+            tracing::warn!(%error, "could not write events.jsonl");
         }
     }
 }

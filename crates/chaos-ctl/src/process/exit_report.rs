@@ -52,17 +52,22 @@ impl ExitReport {
         &self.0
     }
 
-    /// Removes a stale report, because the next binary may not write one.
+    /// Removes a stale report, because the next binary may not write one. The log directory may be
+    /// the user's, so any other file stays.
     pub(super) fn remove(&self) {
-        drop(fs::remove_file(&self.0));
+        if !self.0.is_symlink() && self.read().is_some() {
+            drop(fs::remove_file(&self.0));
+        }
+    }
+
+    fn read(&self) -> Option<ReportedCause> {
+        serde_json::from_slice(&fs::read(&self.0).ok()?).ok()
     }
 
     /// Whether the exit matches `kind`. If no cause was reported, only the exit code is checked.
     pub(crate) fn confirms(&self, exit: &Exit, kind: ExitKind) -> bool {
-        let text = fs::read(&self.0).unwrap_or_default();
-        let reported = serde_json::from_slice::<ReportedCause>(&text).ok();
         exit.status.code().is_some_and(|code| kind.codes.contains(&code))
-            && reported.is_none_or(|report| report.cause == kind.cause)
+            && self.read().is_none_or(|report| report.cause == kind.cause)
     }
 }
 

@@ -337,10 +337,14 @@ fn remove_faketime_files(pid: i32) {
     }
 }
 
+/// Opens a log for appending, and first rotates it if it is large. In a directory of the user, an
+/// existing file is never replaced.
 fn open_log(path: &Path) -> io::Result<File> {
     let long = std::fs::metadata(path).is_ok_and(|found| found.len() > LOG_BYTES_MAX);
-    if long {
-        std::fs::rename(path, path.with_extension("log.1"))?;
+    let rotated = path.with_extension("log.1");
+    let is_own_dir = path.ancestors().nth(2).is_some_and(raft_api::discovery::is_marked);
+    if long && (is_own_dir || rotated.symlink_metadata().is_err()) {
+        std::fs::rename(path, rotated)?;
     }
     OpenOptions::new().create(true).append(true).open(path)
 }

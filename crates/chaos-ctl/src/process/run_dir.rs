@@ -1,15 +1,18 @@
 //! The run directory of a cluster, `.raft/<cluster>/`. It contains the lock, the state file with
 //! the running processes, and the event log.
 
-use std::fs::{self, File, OpenOptions, TryLockError};
-use std::io::{self, Read as _, Seek as _, Write as _};
+use std::fs::{self, OpenOptions};
+use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use nix::sys::statvfs::statvfs;
 use raft_api::cluster::ClusterSpec;
+use raft_api::discovery;
 use serde::{Deserialize, Serialize};
 
+use super::lock::Lock;
+use super::ownership::claim;
 use super::procfs::ProcessIdentity;
 use crate::exit::{Failure, ProgramExit};
 
@@ -20,15 +23,9 @@ pub(crate) struct RunDir {
 }
 
 impl RunDir {
-    /// A cluster's run directory, derived from its log directory: `.raft/demo` for
-    /// `.raft/demo/logs`.
+    /// The run directory of a cluster.
     pub(crate) fn for_cluster(config: &ClusterSpec) -> Self {
-        let logs = &config.runner.logs_dir;
-        let is_named_logs = logs.file_name().is_some_and(|name| name == "logs");
-        match logs.parent() {
-            Some(parent) if is_named_logs => Self::at(parent),
-            _ => Self::at(logs),
-        }
+        Self { dir: discovery::home(config) }
     }
 
     /// The run directory at this path.
@@ -61,32 +58,25 @@ impl RunDir {
         self.dir.join(chaos_files::progress::SOCKET)
     }
 
-    /// Locks the cluster until the lock is dropped or this process exits.
+    /// Claims the directory, and locks the cluster until the lock is dropped or this process exits.
+    /// Nothing may be written to the directory before this has succeeded.
     pub(crate) fn lock(&self) -> Result<Lock, Failure> {
         // The state file stores paths as JSON strings.
         if self.dir.to_str().is_none() {
             let message = format!("the path {} is not valid UTF-8", self.dir.display());
             return Err(Failure::usage(message));
         }
+        claim(&self.dir)?;
         let path = self.dir.join("lock");
-        let mut file = self.open_lock(&path).map_err(|error| {
-            Failure::usage(format!("could not open {}: {error}", path.display()))
+        let file = OpenOptions::new().create(true).truncate(false).write(true).open(&path);
+        let lock = file.and_then(Lock::take).map_err(|error| match error.kind() {
+            io::ErrorKind::WouldBlock => already_locked_error(&path),
+            _ => Failure::usage(format!("could not lock {}: {error}", path.display())),
         })?;
-        match file.try_lock() {
-            Ok(()) => (),
-            Err(TryLockError::WouldBlock) => return Err(already_locked_error(&mut file, &path)),
-            Err(TryLockError::Error(error)) => {
-                return Err(Failure::usage(format!("could not lock {}: {error}", path.display())));
-            }
-        }
+        let mut file = lock.file();
         let written = file.set_len(0).and_then(|()| writeln!(file, "{}", std::process::id()));
         written.with_context(|| format!("could not write {}", path.display()))?;
-        Ok(Lock(file))
-    }
-
-    fn open_lock(&self, path: &Path) -> io::Result<File> {
-        fs::create_dir_all(&self.dir)?;
-        OpenOptions::new().create(true).truncate(false).read(true).write(true).open(path)
+        Ok(lock)
     }
 
     /// Reads the supervisor's state file. Returns `None` if it is missing or unreadable.
@@ -120,11 +110,9 @@ impl RunDir {
     }
 }
 
-fn already_locked_error(file: &mut File, path: &Path) -> Failure {
-    let mut pid = String::new();
-    let read = file.rewind().and_then(|()| file.read_to_string(&mut pid));
-    let owner = match read {
-        Ok(_) if !pid.trim().is_empty() => format!("process {}", pid.trim()),
+fn already_locked_error(path: &Path) -> Failure {
+    let owner = match fs::read_to_string(path) {
+        Ok(pid) if !pid.trim().is_empty() => format!("process {}", pid.trim()),
         _ => "another process".to_owned(),
     };
     Failure::usage(format!(
@@ -132,19 +120,6 @@ fn already_locked_error(file: &mut File, path: &Path) -> Failure {
         path.display()
     ))
     .hint("`chaos-ctl status` shows it, `chaos-ctl down` stops it")
-}
-
-/// Prevents other processes from running the same cluster. The kernel releases the lock however the
-/// process exits.
-#[derive(Debug)]
-pub(crate) struct Lock(File);
-
-impl Drop for Lock {
-    /// Closing the file is not enough: a child that another thread is spawning holds a copy of the
-    /// descriptor until it calls `exec`, and the lock would last as long.
-    fn drop(&mut self) {
-        self.0.unlock().unwrap_or(());
-    }
 }
 
 /// The state file, which lists the supervisor and node processes.
@@ -203,7 +178,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let run_dir = RunDir::at(dir.path());
         let lock = run_dir.lock().unwrap();
-        let _inherited = lock.0.try_clone().unwrap();
+        let _inherited = lock.file().try_clone().unwrap();
         drop(lock);
         run_dir.lock().unwrap();
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use raft_console::process_stat::{ProcessStat, ticks};
@@ -51,6 +51,13 @@ impl ProcessTable {
             children.entry(process.parent).or_default().push(ProcessUsage::new(&process));
         }
         Self(children)
+    }
+
+    /// Whether any visible process has a file under `dir` open for writing.
+    pub(crate) fn has_writer_in(&self, dir: &Path) -> bool {
+        let dir = dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
+        let mut files = self.0.values().flatten().flat_map(ProcessUsage::writable_files);
+        files.any(|file| file.starts_with(&dir))
     }
 
     /// A process, followed by all its descendants.

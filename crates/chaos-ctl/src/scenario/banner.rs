@@ -45,10 +45,7 @@ impl Banner<'_> {
         let rests = if scenario.load.rests { RESTS } else { "" };
         let ignored = ignored_config.map(|path| {
             let path = path.display();
-            format!(
-                "note: this run ignores the timing in {path}. With `-f {path}`, it uses that \
-                 cluster and its data, or only its timing if you add --baseline"
-            )
+            format!("note: this run ignores the timing in {path}. Add `-f {path}` to use it")
         });
         let lines = [
             Some(format!("{leader}{nodes} ready in {took}; seed {seed}")),

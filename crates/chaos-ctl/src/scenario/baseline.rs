@@ -9,10 +9,10 @@ use std::time::Duration;
 use chaos_files::results::Results;
 use chaos_report::CALM_DIR;
 
-use super::{FinishedRun, MARKER, Run};
+use super::{FinishedRun, Run};
 use crate::events::{Event, Format, HumanMicros, micros};
 use crate::exit::{Failure, ProgramExit};
-use crate::process::run_dir::RunDir;
+use crate::process::ownership::{OwnedFiles, is_claimed};
 use crate::process::signals::Signals;
 use crate::verdict::baseline::add_baseline;
 use crate::verdict::results::write_results;
@@ -79,11 +79,8 @@ impl Run {
 /// Removes any baseline that an earlier run left in this directory.
 pub(super) fn remove_earlier(dir: &Path) -> Result<(), Failure> {
     let dir = dir.join(CALM_DIR);
-    if !std::fs::read_to_string(dir.join("cluster.yaml")).is_ok_and(|text| text.starts_with(MARKER))
-    {
+    if !is_claimed(&dir) {
         return Ok(());
     }
-    let _lock = RunDir::at(&dir).lock()?;
-    std::fs::remove_dir_all(&dir)
-        .map_err(|error| Failure::usage(format!("could not remove {}: {error}", dir.display())))
+    OwnedFiles::in_dir(&dir, "")?.with_dir(&dir).remove()
 }

@@ -5,19 +5,15 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use chaos_files::cpu_time::CpuTime;
-use raft_api::cluster::ClusterSpec;
-use raft_api::cluster::settings::READY_TIMEOUT;
-use raft_console::units::HumanDuration;
 
-use super::{DIR_HINT, MARKER, Run, baseline};
+use super::{DIR_HINT, Run, baseline};
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::faults::FaultInjector;
 use crate::faults::capabilities::Capabilities;
-use crate::plan::{Fault, MembershipChange, NO_SNAPSHOTS, Scenario, Step};
-use crate::process::new_files::{NewFiles, is_unused};
-use crate::process::run_dir::{Lock, RunDir};
-use crate::process::scratch_cluster::{IDS_MAX, ScratchCluster};
+use crate::plan::{Fault, MembershipChange, Scenario, Step};
+use crate::process::new_files::NewFiles;
+use crate::process::scratch_cluster::IDS_MAX;
 use crate::store_load;
 use crate::supervisor::certificates::enable_tls;
 use crate::supervisor::cluster::{ClusterSetup, find_binary};
@@ -37,8 +33,6 @@ pub(super) struct StartedRun {
     pub(super) took: Duration,
     /// The CPU times before startup.
     pub(super) cpu: Option<CpuTime>,
-    /// The lock on the run directory, if that differs from the cluster's directory.
-    pub(super) lock: Option<Lock>,
 }
 
 /// Why a run could not start.
@@ -76,20 +70,13 @@ impl Run {
         let nodes = prepared_for.nodes;
         let dir = std::path::absolute(&self.dir).context("the current directory does not exist")?;
         check_system_is_outside(&self.system, &dir)?;
-        let new_files = self.new_files(&dir);
-        let config = match &self.config {
-            Some((config, _)) => config.clone(),
-            None => {
-                let ids = ids.max(system::ids_for_ports(&self.system, nodes));
-                self.write_cluster_file(prepared_for, ids)?
-            }
-        };
-        let config = if self.tls { enable_tls(&config, self.bin.as_deref(), ids)? } else { config };
+        let new_files = NewFiles::in_dir(&dir);
+        let port_ids = ids.max(system::ids_for_ports(&self.system, nodes));
+        let mut config = self.write_cluster_file(prepared_for, port_ids)?;
+        if self.uses_tls() {
+            config = enable_tls(&config, self.bin.as_deref(), ids)?;
+        }
         let bench = find_binary(Path::new("raft-client"), &config)?;
-        std::fs::create_dir_all(&dir).map_err(|error| {
-            Failure::usage(format!("could not create {}: {error}", dir.display()))
-        })?;
-        let lock = if self.config.is_some() { lock_run_dir(&dir, &config)? } else { None };
 
         let mut system = System::new(self.system.clone(), &config, self.bin.as_deref())?;
         system.snapshot_entries = self.scenario.snapshot.0;
@@ -97,8 +84,14 @@ impl Run {
         let mut capabilities =
             Capabilities::prepare(prepared_for, &config, ids, self.seed, &dir, system, machine)
                 .await?;
+        // The report shows the cluster file, so the nodes' variables are not written there.
+        let mut listed = self.settings.iter().flat_map(|file| &file.nodes);
         for id in 1..=u64::from(ids) {
             let extra = capabilities.extra.entry(NodeId(id)).or_default();
+            if let Some(node) = listed.next() {
+                extra.args.extend(node.args.iter().map(Into::into));
+                extra.env.extend(node.env.clone());
+            }
             extra.env.extend(self.env.iter().cloned());
         }
         let setup = self.cluster_setup(&capabilities);
@@ -106,10 +99,10 @@ impl Run {
         supervisor.journal().need_output();
 
         // The run can now start. Up to this point, an earlier run's files are left intact.
-        new_files.into_iter().for_each(NewFiles::keep);
+        new_files.keep();
         setup.system.clear_logs(supervisor.cluster().config())?;
         self.write_scenario(&dir)?;
-        init_event_log(&mut supervisor, &dir)?;
+        supervisor.journal().clear().context("could not clear the event log")?;
         let mut faults = FaultInjector::new(supervisor, capabilities);
         faults.share_with_scenario(&self.scenario);
         if let Some(feed) = &self.feed {
@@ -119,7 +112,7 @@ impl Run {
             faults.listen_to_benches();
         }
         let cpu = CpuTime::now().filter(|_| self.excuses_busy_machine);
-        Ok(StartedRun { faults, dir, bench, took: Duration::ZERO, cpu, lock })
+        Ok(StartedRun { faults, dir, bench, took: Duration::ZERO, cpu })
     }
 
     /// Returns the time until the cluster was ready.
@@ -144,63 +137,12 @@ impl Run {
     fn cluster_setup(&self, capabilities: &Capabilities) -> ClusterSetup {
         ClusterSetup {
             bin: self.bin.clone(),
-            fresh: self.config.as_ref().is_none_or(|(_, fresh)| *fresh),
+            fresh: true,
             extra: capabilities.extra.clone(),
             system: capabilities.system.clone(),
-            port_hint: self.port_hint(),
+            port_hint: "run it again to pick different ports",
             ..ClusterSetup::default()
         }
-    }
-
-    /// Tracks new files in this run's directory, and in that of an existing cluster.
-    fn new_files(&self, dir: &Path) -> Vec<NewFiles> {
-        let cluster = self.config.as_ref().map(|(config, _)| RunDir::for_cluster(config));
-        let cluster = cluster.iter().map(RunDir::dir);
-        cluster.chain([dir]).map(NewFiles::in_dir).collect()
-    }
-
-    /// How the user can choose other ports.
-    fn port_hint(&self) -> &'static str {
-        if self.config.is_some() {
-            "change cluster.base_port in the cluster file, or run the scenario without --config: it \
-             then chooses free ports"
-        } else {
-            "run it again to pick different ports"
-        }
-    }
-
-    pub(super) fn write_cluster_file(
-        &self,
-        prepared_for: &Scenario,
-        ids: u16,
-    ) -> Result<ClusterSpec, Failure> {
-        let nodes = (1..=self.scenario.nodes).map(|id| format!("{{id: {id}}}"));
-        let nodes = nodes.collect::<Vec<_>>().join(", ");
-        let entries = self.scenario.snapshot.0;
-        let trailing = entries / 10;
-        let bytes = if entries < NO_SNAPSHOTS { "8MiB" } else { "1GiB" };
-        // The snapshot thresholds are reached within seconds, so nodes recover both from snapshots
-        // and from the log, and the log is compacted during the run. Other systems use the
-        // timeout in their system file for startup and shutdown.
-        let timeouts = match self.system.custom_timeout().map(HumanDuration) {
-            Some(time) => format!("  stop: {{grace: {time}}}\n  ready_timeout: {time}\n"),
-            None => format!(
-                "  ready_timeout: {}\n",
-                HumanDuration(self.timing.stretch(READY_TIMEOUT.default.0))
-            ),
-        };
-        let timing = self.timing.yaml();
-        // Older servers reject this key, so it is set only if a fault depends on it.
-        let needs_scrubs = prepared_for.faults().any(Fault::needs_repair);
-        let scrubs = if needs_scrubs { ", scrub_interval: 200ms" } else { "" };
-        let yaml = format!(
-            "version: 1\ncluster: {{name: NAME, host: 127.0.0.1, base_port: BASE_PORT}}\nnodes: \
-             [{nodes}]\nraft:\n{timing}  snapshot: {{entries: {entries}, bytes: {bytes}, \
-             trailing: {trailing}}}\nstorage: {{dir: 'n{{id}}', segment: 2MiB{scrubs}}}\nrunner:\n  logs: {{dir: logs}}\n{timeouts}"
-        );
-        let name = &self.scenario.name;
-        ScratchCluster { dir: &self.dir, mark: MARKER, hint: DIR_HINT, yaml: &yaml, name, ids }
-            .write()
     }
 
     fn write_scenario(&self, dir: &Path) -> Result<(), Failure> {
@@ -261,40 +203,6 @@ fn highest_id(scenario: &Scenario, system: &SystemFile) -> u16 {
     let random = scenario.random.iter().flat_map(|random| &random.faults);
     let added_max = random.map(added_by_sequence).max().unwrap_or(0);
     ids.saturating_add(added_max.saturating_mul(rounds)).min(IDS_MAX)
-}
-
-/// Ensures that `events.jsonl` in `dir` contains only this run's events.
-///
-/// With an existing cluster, events go to that cluster's directory, which keeps earlier ones. `dir`
-/// then receives a copy, because `verify` reads nothing else.
-fn init_event_log(supervisor: &mut Supervisor, dir: &Path) -> Result<(), Failure> {
-    let real = |dir: &Path| std::fs::canonicalize(dir).ok();
-    let same = real(supervisor.cluster().run_dir().dir()) == real(dir);
-    let path = dir.join("events.jsonl");
-    let journal = supervisor.journal();
-    let started = if same { journal.clear() } else { journal.copy_to(&path) };
-    started.map_err(|error| Failure::usage(format!("could not write {}: {error}", path.display())))
-}
-
-/// Locks the directory for a run on an existing cluster, so that no other run uses it at the same
-/// time.
-fn lock_run_dir(dir: &Path, config: &ClusterSpec) -> Result<Option<Lock>, Failure> {
-    check_run_dir(dir)?;
-    let run_dir = RunDir::at(dir);
-    // The run directory of the cluster is locked together with the cluster.
-    if RunDir::for_cluster(config).dir() == dir { Ok(None) } else { run_dir.lock().map(Some) }
-}
-
-/// Rejects a directory that contains the user's own files.
-fn check_run_dir(dir: &Path) -> Result<(), Failure> {
-    let unused = is_unused(dir)
-        .map_err(|error| Failure::usage(format!("could not read {}: {error}", dir.display())))?;
-    if !unused && !dir.join("scenario.yaml").is_file() {
-        let message =
-            format!("{} is not empty, and was not created by `chaos-ctl run`", dir.display());
-        return Err(Failure::usage(message).hint(DIR_HINT));
-    }
-    Ok(())
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::fs;
 use std::io;
 use std::net::{TcpListener, ToSocketAddrs as _};
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use chaos_intercept::Launcher;
@@ -19,9 +19,11 @@ use crate::NodeId;
 use crate::exit::Failure;
 use crate::process::binaries;
 use crate::process::exit_report::{self, ExitReport};
+use crate::process::lock::Lock;
 use crate::process::node_process::{Exit, LaunchSpec, end_groups};
+use crate::process::ownership::OwnedFiles;
 use crate::process::procfs::{self, ProcessIdentity};
-use crate::process::run_dir::{Lock, NodeProcess, RunDir, RunState};
+use crate::process::run_dir::{NodeProcess, RunDir, RunState};
 use crate::process::spawner::Spawner;
 use crate::system::System;
 use crate::system::adapter::{NodeCommand, NodeStart};
@@ -95,9 +97,7 @@ impl Cluster {
         check_ports(&config.nodes, setup.port_hint)?;
         check_system_ports(&setup.system)?;
         if setup.fresh {
-            for node in &config.nodes {
-                wipe(&node.data_dir)?;
-            }
+            wipe(&config.nodes, &config.name)?;
         }
         setup.system.write_scripts()?;
         let logs = &config.runner.logs_dir;
@@ -133,7 +133,7 @@ impl Cluster {
     pub(crate) fn add(&mut self, id: NodeId) -> Result<NodeConfig, Failure> {
         let mut node = self.config.newcomer(id, None)?;
         check_ports([&node], "change the addresses in the cluster file")?;
-        wipe(&node.data_dir)?;
+        wipe([&node], &self.config.name)?;
         node.args.push("--join".to_owned());
         let extra = self.extra.get(&id);
         let process = process(&self.system, &self.program, &self.config, &node, extra)?;
@@ -443,18 +443,9 @@ fn check_port(address: &str, port_hint: &str) -> Result<(), (String, Option<Stri
     }
 }
 
-/// Removes a data directory. Rejects a path with fewer than two components, and a directory that
-/// contains the working directory. If the path is a symbolic link, only the link is removed.
-fn wipe(dir: &Path) -> Result<(), Failure> {
-    let depth = dir.components().filter(|part| matches!(part, Component::Normal(_))).count();
-    let here = std::env::current_dir().unwrap_or_default();
-    if depth < 2 || here.starts_with(dir) {
-        return Err(Failure::usage(format!("refusing to remove {} for --fresh", dir.display())));
-    }
-    match fs::remove_dir_all(dir) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => {
-            Err(Failure::usage(format!("could not remove {}: {error}", dir.display())))
-        }
-        _ => Ok(()),
-    }
+/// Empties the data directories of these nodes. If one of them is in use or does not provably
+/// belong to the cluster, none is changed.
+fn wipe<'a>(nodes: impl IntoIterator<Item = &'a NodeConfig>, cluster: &str) -> Result<(), Failure> {
+    let data = nodes.into_iter().map(|node| OwnedFiles::of_node(&node.data_dir, cluster));
+    data.collect::<Result<Vec<_>, _>>()?.into_iter().try_for_each(OwnedFiles::remove)
 }

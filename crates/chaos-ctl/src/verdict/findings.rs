@@ -109,7 +109,7 @@ pub(crate) struct Findings {
     pub(crate) contents: Option<Contents>,
     /// The result of reading the Raft logs, or the reason why the system has none to read.
     pub(crate) logs: Result<(Logs, LogEntries), &'static str>,
-    /// The index up to which the logs were read. `None` if they are outside the run directory.
+    /// The index up to which the logs were read. `None` if the nodes were not compared.
     pub(crate) until: Option<u64>,
 }
 

@@ -18,6 +18,7 @@ mod init;
 mod machines;
 mod manual;
 mod no_file;
+mod ownership;
 mod phases;
 mod picture;
 mod process;

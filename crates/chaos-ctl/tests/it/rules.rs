@@ -88,26 +88,6 @@ fn second_signal_skips_the_grace_period() {
     assert!(of_kind(&seen, "note")[0]["text"].as_str().unwrap().contains("killed after"));
 }
 
-#[test]
-fn data_is_kept_without_fresh() {
-    let cluster = Cluster::supervised();
-    let server = write_script(&cluster, "server", "exit 2");
-    let kept = cluster.path(".raft/test/n1/kept");
-    fs::create_dir_all(kept.parent().unwrap()).unwrap();
-    fs::write(&kept, "dear").unwrap();
-    let up = |more: &[&str]| {
-        let output =
-            cluster.run_chaos_ctl(&[&["up", "--bin", server.to_str().unwrap()], more].concat());
-        assert_eq!(code(&output), 3, "{output:?}");
-    };
-    up(&[]);
-    assert!(kept.exists());
-    cluster.run_chaos_ctl(&["clean", "--dir", cluster.path(".raft").to_str().unwrap()]);
-    assert!(kept.exists(), "listing must not delete anything");
-    up(&["--fresh"]);
-    assert!(!kept.exists());
-}
-
 /// The number of faults must be as requested, and the events must be in order.
 #[test]
 fn random_faults_stop_at_the_limit() {

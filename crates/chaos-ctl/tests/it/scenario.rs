@@ -252,16 +252,9 @@ fn expect_rejected_runs_keep_the_files(cluster: &Cluster) {
     assert_eq!(output.status.code(), Some(2), "{output:?}");
     assert!(before == kept(), "the previous run's files were modified");
 
-    // A run against an existing cluster uses this directory too.
-    let config = cluster.path("mine.yaml");
-    let yaml = std::fs::read_to_string(cluster.path("run/cluster.yaml")).unwrap();
-    std::fs::write(&config, yaml.replace("'n{id}'", "'mine{id}'").replace("logs}", "mine/logs}"))
-        .unwrap();
     let lock = std::fs::File::options().write(true).open(cluster.path("run/lock")).unwrap();
     lock.lock().unwrap();
-    let config = config.to_str().unwrap();
-    let output =
-        run("pause-leader", &["--bin", built("raft-server").to_str().unwrap(), "-f", config]);
+    let output = run("pause-leader", &["--bin", built("raft-server").to_str().unwrap()]);
     let stderr = text(&output.stderr);
     assert_eq!(output.status.code(), Some(2), "{stderr}");
     assert!(stderr.contains("lock is locked"), "{stderr}");
@@ -269,7 +262,7 @@ fn expect_rejected_runs_keep_the_files(cluster: &Cluster) {
     lock.unlock().unwrap();
 }
 
-/// Runs one power loss with the cluster's own file. With this seed, the disks once wrote back the
+/// Runs one power loss with the settings of the cluster's file. With this seed, the disks once wrote back the
 /// first write of every attempt, so that the power loss dropped nothing.
 fn power_loss_with_cluster_file(cluster: &Cluster) -> Output {
     let scenario = paced(cluster, "power-loss");
@@ -281,13 +274,8 @@ fn power_loss_with_cluster_file(cluster: &Cluster) -> Output {
 #[test]
 fn a_rejected_run_leaves_nothing() {
     let cluster = Cluster::supervised();
-    let _holder = std::net::TcpListener::bind(cluster.client_address(1)).unwrap();
-    let output = power_loss_with_cluster_file(&cluster);
-    let stderr = text(&output.stderr);
-    assert_eq!(output.status.code(), Some(2), "{stderr}");
-    assert!(stderr.contains("is in use by process"), "{stderr}");
-    assert!(stderr.contains("run the scenario without --config"), "{stderr}");
-    assert!(!stderr.contains("--port-offset"), "`run` has no such option: {stderr}");
+    let output = run_in(&cluster.dir, &["run", "power-loss", "--bin", "nothing"]);
+    assert_eq!(output.status.code(), Some(2), "{output:?}");
     assert!(!cluster.path(".raft").exists());
 }
 
@@ -302,25 +290,20 @@ fn run_accepts_the_files_that_a_rejected_run_of_an_earlier_version_left() {
     assert_eq!(output.status.code(), Some(0), "{output:?}");
 }
 
-/// With `--config`, the supervisor writes its events to the cluster directory. `verify` must work
-/// without that directory.
+/// The file's own cluster may be running, so its ports may be in use.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn run_with_a_cluster_file_can_be_verified() {
+fn run_with_a_cluster_file_has_its_own_cluster() {
     let cluster = Cluster::supervised();
+    let _holder = std::net::TcpListener::bind(cluster.client_address(1)).unwrap();
     let config = cluster.config();
     let args =
         [&paced(&cluster, "kill-leader"), "--rounds", "1", "--config", config.to_str().unwrap()];
     let (output, results) = scenario(&cluster, &args);
     expect_pass(&output, &results);
+    assert!(!cluster.path(".raft").exists());
     let output = run_in(&cluster.dir, &["verify", "run"]);
     assert_eq!(output.status.code(), Some(0), "{output:?}");
-    let kills = of_kind(&events(&cluster.path("run/events.jsonl")), "kill").len();
-    assert_eq!(kills, 1);
-
-    let output = run_in(&cluster.dir, &["run", "bit-flip", "--config", config.to_str().unwrap()]);
-    assert_eq!(output.status.code(), Some(2), "the data must stay intact: {output:?}");
-    assert!(text(&output.stderr).contains("--fresh"), "{output:?}");
 }
 
 #[test]
@@ -420,8 +403,7 @@ fn invalid_run_is_a_usage_error() {
         &["run", "kill-leader", "--rounds", "1", "--duration", "1m"],
         &["run", "kill-leader", "-c", "0"],
         &["run", "kill-leader", "--nodes", "2"],
-        &["run", "kill-leader", "--fresh"],
-        &["run", "replace-nodes", "--config", config],
+        &["run", "kill-leader", "--config", "nothing.yaml"],
         &["run", wrong],
         &["run", "./nothing.yaml"],
         &["replay", config],

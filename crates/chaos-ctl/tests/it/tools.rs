@@ -224,14 +224,14 @@ fn clean_lists_before_it_removes() {
             fs::write(path, "12345").unwrap();
         }
     };
-    make("run-old", &["results.json", "lock", "n1/wal"]);
-    make("demo", &["events.jsonl", "n1/LOCK"]);
+    make("run-old", &["results.json", "lock", "load/lists.json"]);
+    make("demo", &["lock", "n1/LOCK"]);
     make("by-hand", &["lock", "n2/LOCK"]);
     make("photos", &["me.jpg"]);
     let here = |name: &str| dir.path().join(".raft").join(name);
     std::os::unix::fs::symlink(here("photos"), here("linked")).unwrap();
     // A running server holds this lock, even if no supervisor has started it.
-    let held = fs::File::open(here("by-hand/n2/LOCK")).unwrap();
+    let held = fs::File::open(here("by-hand/n2")).unwrap();
     held.lock().unwrap();
     let listed = succeed(dir.path(), &["clean"]);
     let expected = "     10 B      2 files  by-hand                  kept: locked by another \

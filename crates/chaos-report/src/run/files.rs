@@ -30,6 +30,7 @@ pub(crate) fn list(dir: &Path) -> Vec<RawFile> {
             .filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_file()))
             .filter_map(|entry| entry.file_name().into_string().ok())
             .filter(|name| !name.starts_with("report.html") && name != "lock")
+            .filter(|name| !name.starts_with('.'))
             .collect();
         names.sort();
         for name in names {

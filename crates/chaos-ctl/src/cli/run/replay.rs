@@ -11,7 +11,7 @@ use super::{RunOutputArgs, repro};
 use crate::cli::system_args;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::machine::MachineLimits;
-use crate::plan::{Scenario, Timing};
+use crate::plan::Scenario;
 use crate::scenario;
 use crate::system::SystemFile;
 
@@ -57,18 +57,21 @@ impl ReplayArgs {
         let set: Vec<(String, String)> = results.settings.clone().into_iter().collect();
         let system = SystemFile::load(&name, &set)?;
         let against_calm = results.checks.iter().any(|check| check.id == CheckId::Calm);
-        let cluster = ClusterSpec::load(&self.run.join("cluster.yaml")).ok();
+        let mut cluster = ClusterSpec::load(&self.run.join("cluster.yaml")).ok();
+        if let Some(cluster) = &mut cluster {
+            // The run may come from another machine, so its files do not choose the binary.
+            cluster.runner.bin = None;
+        }
         let mut run = scenario::Run {
             scenario,
             seed,
             machine: MachineLimits::probe(&system, &dir)?,
             dir,
-            config: None,
-            timing: cluster.as_ref().map(Timing::of).unwrap_or_default(),
             ignored_config: None,
             bin: self.bin.or_else(|| system.custom_server()),
             system,
-            tls: cluster.is_some_and(|cluster| matches!(cluster.tls, TlsMode::On(_))),
+            tls: cluster.as_ref().is_some_and(|cluster| matches!(cluster.tls, TlsMode::On(_))),
+            settings: cluster,
             env: Vec::new(),
             against_calm,
             excuses_busy_machine: true,

@@ -117,9 +117,8 @@ fn background_exit_error(log: &Path, status: ExitStatus) -> Failure {
     if let Err(error) = log_end.and_then(|mut file| file.write_all(b"\n")) {
         let log = log.display();
         let message = format!("could not write to {log}: {error}");
-        return Failure::new(code, format!("the cluster did not start ({status}): {message}")).hint(
-            "free some space, or choose another directory with runner.logs.dir in the cluster file",
-        );
+        return Failure::new(code, format!("the cluster did not start ({status}): {message}"))
+            .hint("free some space");
     }
     match last_error(&text) {
         "" => Failure::new(

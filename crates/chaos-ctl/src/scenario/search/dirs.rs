@@ -8,14 +8,17 @@ use std::time::SystemTime;
 use std::{fs, io};
 
 use anyhow::Context as _;
+use raft_api::discovery::MARKER_FILE;
 
 use super::worker::SystemSource;
 use crate::exit::Failure;
-use crate::process::new_files::{JOBS_DIR, NewFiles};
-use crate::process::run_dir::{Lock, RunDir};
+use crate::process::lock::Lock;
+use crate::process::new_files::NewFiles;
+use crate::process::ownership::{JOBS_DIR, MADE_BY_RUN, OwnedFiles};
+use crate::process::run_dir::RunDir;
 use crate::process::scratch_cluster::check_dir;
+use crate::scenario::DIR_HINT;
 use crate::scenario::start::remove_earlier_results;
-use crate::scenario::{DIR_HINT, MARKER};
 use crate::system::{SCRIPTS, SystemFile, written_files};
 
 /// Locks the search's directory. Removes the unfinished runs when it is dropped.
@@ -37,8 +40,9 @@ impl SearchDirs {
     pub(super) fn open(dir: &Path, seed: u64) -> Result<Self, Failure> {
         let dir: PathBuf = dir.components().collect();
         let new_files = Some(NewFiles::in_dir(&absolute(&dir)?));
-        check_dir(&dir, MARKER, DIR_HINT)?;
+        check_dir(&dir, MADE_BY_RUN, DIR_HINT)?;
         let lock = RunDir::at(&dir).lock()?;
+        OwnedFiles::check_nodes_are_stopped(&dir)?;
         // A search that was killed has left its runs behind.
         let jobs = dir.join(JOBS_DIR);
         remove(&jobs).with_context(|| format!("could not remove {}", jobs.display()))?;
@@ -74,8 +78,9 @@ impl SearchDirs {
         target.push(self.suffix());
         let target = absolute(target.as_ref())?;
         if self.job(number).join("scenario.yaml").exists() {
-            check_dir(&target, MARKER, DIR_HINT)?;
+            check_dir(&target, MADE_BY_RUN, DIR_HINT)?;
             let _lock = (self.kept > 0).then(|| RunDir::at(&target).lock()).transpose()?;
+            OwnedFiles::check_nodes_are_stopped(&target)?;
             self.new_files.take().into_iter().for_each(NewFiles::keep);
             remove_earlier_results(&target)?;
             self.move_files(number, &target)
@@ -109,7 +114,7 @@ impl SearchDirs {
         let logs = Path::new("logs");
         fs::create_dir_all(target.join(logs))?;
         let mut names = names_in(&job)?;
-        names.retain(|name| name != logs && name != "lock");
+        names.retain(|name| name != logs && name != "lock" && name != MARKER_FILE);
         names.extend(names_in(&job.join(logs)).into_iter().flatten().map(|name| logs.join(name)));
         for name in names {
             let path = target.join(&name);
@@ -190,7 +195,7 @@ mod tests {
     fn finish(dirs: &mut SearchDirs, number: u64, node: &str) -> PathBuf {
         let job = dirs.job(number);
         fs::create_dir_all(job.join(node)).unwrap();
-        fs::write(job.join("cluster.yaml"), MARKER).unwrap();
+        fs::write(job.join("cluster.yaml"), MADE_BY_RUN).unwrap();
         fs::write(job.join("scenario.yaml"), number.to_string()).unwrap();
         fs::write(job.join(node).join("start.sh"), job.to_str().unwrap()).unwrap();
         dirs.publish(number).unwrap()
