@@ -19,8 +19,8 @@ use crate::supervisor::cluster::find_binary;
 const CLIENTS: usize = 10;
 /// How long the workload runs.
 const DURATION: Duration = Duration::from_mins(1);
-/// The grace period for stopping the workload, which includes the removal of its keys.
-const STOP_TIMEOUT: Duration = Duration::from_secs(10);
+/// The grace period for stopping the workload.
+const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 /// The stem of the workload's files in the run directory.
 const FILE_STEM: &str = "page-load";
 

@@ -14,7 +14,7 @@ use test_support::{
 };
 
 use super::browser::Browser;
-use super::support::{CHAOS_CTL, events, of_kind, paced};
+use super::support::{CHAOS_CTL, chaos_ctl_in, events, of_kind, paced};
 
 /// The address of a dashboard, and its token.
 pub(super) struct Page {
@@ -171,6 +171,34 @@ fn dashboard_checks_access_shows_events_and_executes_commands() {
     assert_eq!(commands, ["partition leader", "pause n2", "resume n2", "kill n3"]);
     let kept = std::fs::read_to_string(cluster.path(".raft/test/events.jsonl")).unwrap();
     assert!(!kept.contains(&page.token), "the token leaked into the event log");
+}
+
+/// A workload that is killed, or that outlives the nodes, leaves its keys in the user's store.
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn the_workload_removes_its_keys_before_the_cluster_stops() {
+    let _permit = Permit::load();
+    let cluster = Cluster::supervised();
+    let server = built("raft-server");
+    let args = ["up", "--dashboard", "--bin", server.to_str().unwrap()];
+    let mut child = chaos_ctl_in(&cluster.dir, &args).spawn().unwrap();
+    let page = Page::of(&mut child);
+    next(&mut page.events(), |event| event["kind"] == "ready");
+    assert_eq!(page.post("/load/start", "", "").0, 200);
+    let client = built("raft-client");
+    let keys = || {
+        let mut count = Command::new(&client);
+        count.args(["range", "--count"]).current_dir(&cluster.dir);
+        text(&test_support::output(&mut count).stdout).trim().parse::<u64>().ok()
+    };
+    wait_for("the first key", || keys() > Some(0));
+    signal(&child, Signal::SIGINT);
+    finish(child);
+
+    let child = chaos_ctl_in(&cluster.dir, &args).spawn().unwrap();
+    assert_eq!(wait_for("the cluster to restart", keys), 0);
+    signal(&child, Signal::SIGINT);
+    finish(child);
 }
 
 /// A leader kill under load, as a user sees it on a wide screen and on a phone.

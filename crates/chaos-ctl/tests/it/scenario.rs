@@ -262,8 +262,8 @@ fn expect_rejected_runs_keep_the_files(cluster: &Cluster) {
     lock.unlock().unwrap();
 }
 
-/// Runs one power loss with the settings of the cluster's file. With this seed, the disks once wrote back the
-/// first write of every attempt, so that the power loss dropped nothing.
+/// Runs one power loss with the settings of the cluster's file. With this seed, the disks once
+/// wrote back the first write of every attempt, so that the power loss dropped nothing.
 fn power_loss_with_cluster_file(cluster: &Cluster) -> Output {
     let scenario = paced(cluster, "power-loss");
     let mut command = chaos(&["run", &scenario, "--rounds", "1", "--seed", "155921"]);

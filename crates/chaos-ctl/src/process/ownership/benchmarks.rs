@@ -1,4 +1,4 @@
-//! The results that `raft-client bench` saves in a cluster's directory. Their reports identify them.
+//! The results that `raft-client bench` saves in a cluster's directory, identified by their schema.
 
 use std::fs;
 use std::path::Path;
