@@ -197,9 +197,13 @@ impl OwnedFiles {
     /// with this name. The directory itself is not included.
     pub(crate) fn in_dir(dir: &Path, cluster: &str) -> Result<Self, Obstacle> {
         let mut owned = Self::default();
+        let is_claimed = is_claimed(dir);
+        // Elsewhere, nodes and benchmarks write only where the user has told them to.
+        if !is_claimed && !is_below_raft_dir(dir) {
+            return Ok(owned);
+        }
         // `raft-server --dev` locks the directory, and a supervisor locks the file.
         owned.hold(dir)?;
-        let is_claimed = is_claimed(dir);
         if is_claimed {
             owned.hold(&dir.join("lock"))?;
         }

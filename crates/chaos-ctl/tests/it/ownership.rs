@@ -145,6 +145,10 @@ fn cluster_commands_keep_the_users_files() {
     // The user's copy of a data directory has the cluster's identity too.
     fs::write(project.new_path(".raft/test/n1-copy/IDENTITY"), &first).unwrap();
     project.protect(&project.cluster.path(".raft/test/n1-copy"));
+    // Outside `.raft`, a directory that is named after its cluster may hold a real deployment.
+    fs::write(project.new_path("srv/test/n1/IDENTITY"), &first).unwrap();
+    project.protect(&project.cluster.path("srv"));
+    project.expect(&[0], "clean --dir srv --yes");
 
     project.expect(&[0], "up --fresh --lab --detach --wait");
     project.expect(&[0], "down");
