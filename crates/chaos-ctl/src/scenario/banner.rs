@@ -4,7 +4,7 @@ use std::path::Path;
 
 use crate::NodeId;
 use crate::events::{HumanMicros, counted};
-use crate::output::TextWidth;
+use crate::output::{TextWidth, quoted};
 use crate::plan::{Scenario, Timing};
 
 const RESTS: &str = "; writes pause half of the time, and outages are not measured then";
@@ -44,7 +44,7 @@ impl Banner<'_> {
         let shows = width.fold(&format!("{name}  {shows}"), name.len() + 2);
         let rests = if scenario.load.rests { RESTS } else { "" };
         let ignored = ignored_config.map(|path| {
-            let path = path.display();
+            let path = quoted(&path.to_string_lossy());
             format!("note: this run ignores the timing in {path}. Add `-f {path}` to use it")
         });
         let lines = [

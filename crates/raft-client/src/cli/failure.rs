@@ -414,9 +414,9 @@ fn rejection_hint(reasons: &Reasons) -> &'static str {
         "delete data, or raise `storage.quota` and `storage.memory` in the cluster file and do a \
          rolling restart"
     } else if reasons.have_cause(FaultCause::Denied) {
-        "the cluster file's `access` section lists each client's permissions, and `etcdctl user \
-         get` shows a user's roles. With authentication enabled, a certificate not listed in \
-         `access`, even `admin`, maps to the user of the same name"
+        "the cluster file's `access` section lists each client's permissions, and defaults to \
+         `{admin: all}`. With authentication enabled, an unlisted certificate maps to the user of \
+         the same name, whose roles `etcdctl user get` shows"
     } else if reasons.have_cause(FaultCause::Credentials) {
         "specify the correct user with --user, and the password with --password-file or \
          RAFT_PASSWORD"
