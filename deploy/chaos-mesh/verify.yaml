@@ -28,7 +28,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: verify
-          command: ["raft-client","bench","--verify","--clean","--no-files","--duration","10m","--rate","100"]
+          command: ["raft-client","bench","--verify","--no-files","--duration","10m","--rate","100"]
           image: raft:0.2.0
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:

@@ -1,4 +1,4 @@
-{{- $command := list "raft-client" "bench" "--verify" "--clean" "--no-files" "--duration" .Values.verify.duration "--rate" (int .Values.verify.rate | toString) -}}
+{{- $command := list "raft-client" "bench" "--verify" "--no-files" "--duration" .Values.verify.duration "--rate" (int .Values.verify.rate | toString) -}}
 # Writes keys, reads them all back, and deletes them. The job fails if the cluster has lost an acknowledged write or applied one twice.
 apiVersion: batch/v1
 kind: Job

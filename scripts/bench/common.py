@@ -20,6 +20,8 @@ import time
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+# All loads on a cluster share their keys. The short name leaves 8 digits in a key of 16 bytes.
+KEEP_KEYS = "--keep-keys=k"
 READY_S = 30
 # Servers that write nothing for this time are idle.
 QUIET_S = 0.1
@@ -341,7 +343,7 @@ class Cluster:
     def start_bench(self, *options):
         """Runs the load generator, at most until the end of the `with` block."""
         command = [str(self.bin / "raft-client"), "--endpoints", self.endpoints, *self.client_options, "bench", "-o", "json"]
-        command += ["--target", self.system, "--wait", f"{READY_S}s"]
+        command += ["--target", self.system, "--wait", f"{READY_S}s", KEEP_KEYS]
         if "--out" not in options:
             command.append("--no-files")
         command += [str(option) for option in options]

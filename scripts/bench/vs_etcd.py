@@ -137,7 +137,7 @@ def parsed():
     add("--round-trips", type=common.listed(common.number), default=[2, 60, 130], metavar='"2 60"',
         help="round trips between the members in the part `distance`, in ms [2 60 130]")
     add("--join-size", type=common.size, default=1 << 30, metavar="1GiB", help="size of the data in the parts `join` and `large-kills`")
-    add("--other-build", type=Path, metavar="DIR", help="also measure the rates and the steady state with the programs in DIR, such as target/release")
+    add("--other-build", type=Path, metavar="DIR", help="also measure the rates and the steady state with the server in DIR, such as target/release")
     add("--dir", default=common.ROOT / ".raft/vs-etcd", metavar="DIR",
         help="directory for the data of the clusters, on a real disk [.raft/vs-etcd in the project]")
     add("--out", type=Path, metavar="FILE", help="write the figures of every round to this file, as JSON")
@@ -183,7 +183,7 @@ def run():
     if "benchmark" in args.only:
         etcd_benchmark.require()
     publishes = not sys.argv[1:] and not os.environ.get("RAFT_BIN")
-    other = args.other_build and common.programs_in(args.other_build.resolve(), ["raft-server", "raft-client"])
+    other = args.other_build and common.programs_in(args.other_build.resolve(), ["raft-server"])
     bin_dir = common.programs("raft-server", "raft-client")
     chaos_ctl = "kills" in args.only and common.tool(bin_dir, "chaos-ctl")
     client = "costs" in args.only and etcd_api.client_in(bin_dir)
@@ -350,6 +350,8 @@ def in_turns(args, bin_dir, systems, bytes_each, keys, cells, results):
         clusters = {}
         for name in filter(needed.__contains__, systems):
             servers = clusters[name] = running.enter_context(systems[name]())
+            # All systems get the same client.
+            servers.bin = bin_dir
             # After this write, the servers have opened their ports, and the next cluster can look for free ones.
             servers.bench(*values[name], "--put", "-c", 1, "-n", 1)
             results.rest_mib.setdefault(name, []).append(servers.memory() / (1 << 20))
@@ -363,11 +365,7 @@ def in_turns(args, bin_dir, systems, bytes_each, keys, cells, results):
             say(f"round {number} of {args.rounds}: values of {common.bytes_in_words(bytes_each)}")
             for key, names in cells.items():
                 for name in names if number % 2 else reversed(names):
-                    cluster = copy.copy(clusters[name])
-                    if 1 < key.clients == key.connections:
-                        # The client of an older build sends small values over one connection, whatever --connections says.
-                        cluster.bin = bin_dir
-                    results.add(key, name, measure(cluster, key, counts[name], duration(args, key.what)))
+                    results.add(key, name, measure(clusters[name], key, counts[name], duration(args, key.what)))
                     clusters[name].settle()
 
 

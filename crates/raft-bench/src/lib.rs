@@ -33,6 +33,7 @@ pub use report::expect::{Expectation, Judged, Kept};
 pub use report::summary::{Load, OpSummary, Summary};
 pub use report::{brief, detailed, sparkline, text};
 pub use run::Bench;
+pub use run::prepare::PrepareError;
 pub use run::progress::Progress;
 pub use run::stop::StopHandle;
 pub use target::Reads;

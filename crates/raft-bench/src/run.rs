@@ -8,7 +8,7 @@
 
 mod final_lists;
 mod live_report;
-mod prepare;
+pub(crate) mod prepare;
 pub(crate) mod progress;
 mod quorum_probe;
 mod read_back;
@@ -173,6 +173,11 @@ impl Bench {
     /// The cluster as it was before the run.
     pub fn cluster(&self) -> &Cluster {
         &self.cluster
+    }
+
+    /// The prefix of this run's keys. [`Bench::run`] leaves them in the store.
+    pub fn key_prefix(&self) -> String {
+        self.shared.workload.stored_prefix()
     }
 
     /// Returns a handle that can stop the run early.

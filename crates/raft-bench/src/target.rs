@@ -8,6 +8,7 @@ pub(crate) mod extras;
 mod other_processes;
 pub(crate) mod plan;
 pub(crate) mod scripts;
+pub(crate) mod unmeasured;
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -52,7 +53,7 @@ pub(crate) struct OpResponse {
 }
 
 /// The cluster under test.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) enum Target {
     /// A `raft-server` cluster.
     Raft(Raft),
@@ -63,7 +64,7 @@ pub(crate) enum Target {
 }
 
 /// A `raft-server` cluster.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Raft {
     /// One per connection. Each has its own session, and discovers the leader independently.
     clients: Vec<Client>,

@@ -19,7 +19,7 @@ use crate::supervisor::cluster::find_binary;
 const CLIENTS: usize = 10;
 /// How long the workload runs.
 const DURATION: Duration = Duration::from_mins(1);
-/// The grace period for stopping the workload.
+/// How long a stop request waits for the workload to exit.
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 /// The stem of the workload's files in the run directory.
 const FILE_STEM: &str = "page-load";
@@ -70,7 +70,7 @@ impl DashboardLoad {
         Ok(format!("{CLIENTS} clients are writing for {} s", DURATION.as_secs()))
     }
 
-    /// Stops the workload, giving it time to complete its in-flight writes.
+    /// Stops the workload, giving it time to complete its in-flight writes and delete its keys.
     pub(super) async fn stop(&self) -> Result<String, Failure> {
         let mut running = self.running.lock().await;
         let Some(RunningLoad { bench, .. }) = &mut *running else {
@@ -78,7 +78,8 @@ impl DashboardLoad {
         };
         bench.finish();
         if timeout(STOP_TIMEOUT, bench.wait()).await.is_err() {
-            bench.kill().await;
+            // Killing the benchmark would leave its keys behind. Its own timeouts end it.
+            return Ok("the workload is stopping, and waits for the cluster".to_owned());
         }
         *running = None;
         self.feed.set_own_load(false);

@@ -90,6 +90,8 @@ impl ClientSetup {
 
         let mut target = system.file.adapter().bench_args(system, config)?;
         target.extend(["--wait".into(), HumanDuration(self.read_timeout).to_string().into()]);
+        // The final checks compare the nodes' states, which proves nothing if they are empty.
+        target.push("--keep-keys".into());
         let start = async |name: &str, concurrency: usize, args: Vec<OsString>| {
             let load = Load {
                 client: self.program.clone(),

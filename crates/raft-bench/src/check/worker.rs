@@ -305,7 +305,7 @@ mod tests {
     /// from the response.
     #[test]
     fn a_swap_expects_what_was_seen_last() {
-        let workload = workload("cas", Sharing::Runs);
+        let workload = workload("cas", Sharing::Workers);
         let mut held: Option<Bytes> = None;
         let mut workers = [Worker::new(0), Worker::new(1)];
         let mut swapped = Vec::new();

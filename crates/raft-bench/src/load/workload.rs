@@ -5,8 +5,7 @@
 //!
 //! ```text
 //! operation       key                           the key is used by
-//! put, get, cas   bench/{key}                   all runs
-//!                 bench/{run}/{key}             the workers of a run that records a history
+//! put, get, cas   bench/{run}/{key}             all workers
 //!                 bench/{run}/{worker}/{key}    a single worker, if the run is verified
 //! append          bench/{run}/{worker}/{list}   a single worker, which appends frames to its lists
 //! propose                                       no key: the payload is only in the log
@@ -15,6 +14,9 @@
 //! payload  worker u32 · number u64 · check u32 · pseudo-random bytes   (cut to the payload's size)
 //! ```
 //!
+//! `{run}` is a random ID, so a run never touches other keys. A named key set takes its place, or
+//! precedes it if the run needs new keys.
+//!
 //! For client programs, keys have `-` instead of `/`, and a payload is the text
 //! `{run}-{worker}-{number}-`, followed by pseudo-random letters and digits up to the payload's
 //! size.
@@ -22,8 +24,7 @@
 //! **Verification uses appends by default.** A put that was applied twice usually leaves no trace,
 //! and the next put to the same key hides a lost put. A list shows both errors: each write leaves a
 //! frame, in the order in which its worker sent them. A missing frame is a lost write, and a
-//! repeated frame is a write that was applied twice. Each list belongs to a single worker, and the
-//! random number of the run separates the keys of different runs.
+//! repeated frame is a write that was applied twice. Each list belongs to a single worker.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -64,6 +65,8 @@ pub(crate) struct Workload {
     sharing: Sharing,
     /// The random run ID.
     run: u32,
+    /// The start of all keys. It ends with a slash.
+    pub(crate) prefix: String,
     /// The first read-only worker. All later workers are read-only too.
     pub(crate) first_reader: usize,
     /// Whether keys and values consist of letters, digits and `-`, which every system accepts.
@@ -75,9 +78,7 @@ pub(crate) struct Workload {
 /// Which workers share keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Sharing {
-    /// The workers of all runs.
-    Runs,
-    /// The workers of a single run.
+    /// All workers.
     Workers,
     /// Only a single worker. It can check the content of its keys.
     Exclusive,
@@ -107,7 +108,7 @@ impl Workload {
         // With exclusive keys, the configured key count is divided equally among the workers.
         let keys = match sharing {
             Sharing::Exclusive => (shape.keys / workers.max(1) as u64).max(1),
-            Sharing::Runs | Sharing::Workers | Sharing::WriteOnce => shape.keys,
+            Sharing::Workers | Sharing::WriteOnce => shape.keys,
         };
         let space = KeySpace::new(keys, shape.choice);
         let chosen = Default::default();
@@ -118,6 +119,7 @@ impl Workload {
             workers,
             sharing,
             run,
+            prefix: format!("bench/{run:08x}/"),
             first_reader: workers,
             is_text: false,
             has_deletions: false,
@@ -195,6 +197,11 @@ impl Workload {
         name.into()
     }
 
+    /// The start of all keys, as the system sees it.
+    pub(crate) fn stored_prefix(&self) -> String {
+        if self.is_text { self.prefix.replace('/', "-") } else { self.prefix.clone() }
+    }
+
     /// The number of a key, if the key belongs to this worker.
     pub(crate) fn number_of_key(&self, worker: usize, key: &[u8]) -> Option<u64> {
         let number = key.strip_prefix(&*self.key_prefix(worker))?;
@@ -203,8 +210,7 @@ impl Workload {
 
     fn key_prefix(&self, worker: usize) -> Vec<u8> {
         match self.sharing {
-            Sharing::Runs => b"bench/".to_vec(),
-            Sharing::Workers => format!("bench/{:08x}/", self.run).into_bytes(),
+            Sharing::Workers => self.prefix.clone().into_bytes(),
             Sharing::Exclusive | Sharing::WriteOnce => self.own_prefix(worker),
         }
     }
@@ -234,7 +240,7 @@ impl Workload {
     }
 
     pub(crate) fn list_key(&self, worker: usize, list: u64) -> Bytes {
-        format!("bench/{:08x}/{worker:04}/{list:08}", self.run).into()
+        format!("{}{worker:04}/{list:08}", self.prefix).into()
     }
 
     /// The list number, if `key` is one of this worker's lists.
@@ -252,7 +258,7 @@ impl Workload {
     }
 
     fn own_prefix(&self, worker: usize) -> Vec<u8> {
-        format!("bench/{:08x}/{worker:04}/", self.run).into_bytes()
+        format!("{}{worker:04}/", self.prefix).into_bytes()
     }
 
     /// A write's payload: deterministic pseudo-random bytes.
@@ -422,15 +428,15 @@ mod tests {
             (0..100).all(|op_number| owned.choose(3, op_number, Kind::Put) < 2),
             "ten keys for five workers"
         );
-        let shared = Workload::new(owned.shape, 5, Sharing::Runs, 0xab);
-        assert_eq!(shared.key(3, 7), "bench/0000000007");
+        let shared = Workload::new(owned.shape, 5, Sharing::Workers, 0xab);
+        assert_eq!(shared.key(3, 7), "bench/000000ab/7");
     }
 
     /// One worker is nine times as fast as the other, and reads in between.
     #[test]
     fn sequential_writes_reach_every_key() {
         let shape = Shape { choice: KeyChoice::Sequential, ..workload(0).shape };
-        let workload = Workload::new(shape, 2, Sharing::Runs, 0xab);
+        let workload = Workload::new(shape, 2, Sharing::Workers, 0xab);
         let mut keys = vec![workload.choose(1, 0, Kind::Put)];
         for write in 0..9 {
             workload.choose(0, 2 * write, Kind::Get);

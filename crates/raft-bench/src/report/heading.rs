@@ -78,7 +78,7 @@ pub(super) fn write_details(out: &mut String, load: &Load) -> fmt::Result {
     } else if load.has_clients() && load.mix == "append" {
         "one list".to_owned()
     } else {
-        format!("{} of {key_bytes} B, {key_choice}", counted(load.keys, "key"))
+        format!("{} of at least {key_bytes} B, {key_choice}", counted(load.keys, "key"))
     };
     writeln!(out, "{keys}; values of {sizes} B; seed {seed}")?;
     if !load.has_clients() && (load.consistency != "linearizable" || load.read_from != "leader") {

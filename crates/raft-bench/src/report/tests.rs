@@ -11,7 +11,7 @@ fn a_run_with_an_outage() {
 10 clients send requests (put=80,get=20), each as fast as it can, over
     4 connections
 cluster `demo` has 3 nodes; at the start, node n2 was the leader
-10 000 keys of 16 B, zipf:0.99; values of 128 B; seed 7
+10 000 keys of at least 16 B, zipf:0.99; values of 128 B; seed 7
 ----------------------------------------------------------------------------
   ok 11 644   failed 0   unknown 1   retried 61            12.0 s   970 op/s
   the run was interrupted

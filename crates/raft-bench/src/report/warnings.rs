@@ -107,11 +107,7 @@ fn high_miss_rate(summary: &Summary, op: &OpSummary) -> Option<String> {
     } else if summary.writes.is_some() {
         format!("{ratio} found no key, so they read no value; use fewer --keys, or run longer")
     } else {
-        format!(
-            "{ratio} found no key, so they read no value; first write the keys with \
-             `bench --key-dist seq --keys {keys} -n {keys}`",
-            keys = summary.load.keys
-        )
+        format!("{ratio} found no key, so they read no value; add put to --mix")
     })
 }
 
@@ -173,7 +169,7 @@ mod tests {
                     run.ops[GET].in_vain = 2_000;
                     run.writes = None;
                 },
-                "seq --keys 10000 -n 10000",
+                "add put to --mix",
             ),
             (
                 |run| {

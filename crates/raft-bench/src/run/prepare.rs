@@ -1,4 +1,4 @@
-//! Prepares a run: finds the system, creates the workers, and runs the warm-up.
+//! Prepares a run: finds the system, writes the keys that it reads, and runs the warm-up.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -8,7 +8,7 @@ use chaos_files::clock::monotonic_us;
 use chaos_files::load_report::Cluster;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
-use raft_console::exit::Failure;
+use raft_console::exit::{Failure, ProgramExit};
 use raft_sdk::internal::capped;
 use raft_sdk::{Client, ClientCertificate, ClientError, Observer, Options};
 use tokio::time::Instant;
@@ -18,7 +18,7 @@ use super::stage::Stage;
 use super::{Bench, RunState};
 use crate::check::final_reads::ReadCounts;
 use crate::check::worker::Worker;
-use crate::load::operation::Kind;
+use crate::load::operation::{Kind, Operation};
 use crate::load::workload::{Sharing, Workload};
 use crate::measure::outages::LeaderTerm;
 use crate::measure::recorder::{Recorder, RecorderSettings};
@@ -27,10 +27,23 @@ use crate::target::etcd::Etcd;
 use crate::target::extras::Extras;
 use crate::target::plan::{Plan, System};
 use crate::target::scripts::Scripts;
+use crate::target::unmeasured::Unmeasured;
 use crate::target::{Raft, Target};
 
 /// The warm-up may exceed its planned duration by this time without a message.
 const OVERRUN_TOLERANCE: Duration = Duration::from_millis(100);
+
+/// The reason why a run could not start.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum PrepareError {
+    /// The cluster is not available to this client.
+    #[error(transparent)]
+    Cluster(#[from] ClientError),
+    /// A read-only run could not write its keys.
+    #[error("could not write the keys that the benchmark reads: {0}")]
+    Keys(String),
+}
 
 /// The parts of a run that do not depend on the system.
 struct Setup {
@@ -49,7 +62,7 @@ impl Bench {
         options: Options,
         plan: Plan,
         wait: Duration,
-    ) -> Result<Self, ClientError> {
+    ) -> Result<Self, PrepareError> {
         Self::prepare_with(options, None, plan, wait).await
     }
 
@@ -59,7 +72,7 @@ impl Bench {
         certificate: Option<ClientCertificate>,
         plan: Plan,
         wait: Duration,
-    ) -> Result<Self, ClientError> {
+    ) -> Result<Self, PrepareError> {
         Self::prepare_with_extras(options, certificate, plan, Extras::default(), wait).await
     }
 
@@ -72,7 +85,7 @@ impl Bench {
         plan: Plan,
         extras: Extras,
         wait: Duration,
-    ) -> BoxFuture<'static, Result<Self, ClientError>> {
+    ) -> BoxFuture<'static, Result<Self, PrepareError>> {
         Box::pin(Self::connect(Setup::new(plan, extras, wait), options.capped(), certificate))
     }
 
@@ -80,7 +93,7 @@ impl Bench {
         setup: Setup,
         options: Options,
         certificate: Option<ClientCertificate>,
-    ) -> Result<Self, ClientError> {
+    ) -> Result<Self, PrepareError> {
         let recorder = Arc::clone(&setup.recorder);
         let reads = setup.plan.reads;
         let observer = Observer::new(move |attempt| {
@@ -102,7 +115,7 @@ impl Bench {
                 (etcd.ready(setup.wait).await?, Target::Etcd(etcd))
             }
         };
-        Ok(setup.start(target, cluster).await)
+        setup.start(target, cluster).await
     }
 
     /// Like [`Bench::prepare`], for the clients in `extras`. Internal.
@@ -116,7 +129,8 @@ impl Bench {
         let mut scripts = Scripts::new(&setup.plan, &setup.extras);
         let cluster = scripts.ready(setup.wait).await?;
         let target = Target::Scripts(Arc::new(scripts));
-        Ok(setup.start(target, cluster).await)
+        let bench = setup.start(target, cluster).await;
+        bench.map_err(|error| Failure::new(ProgramExit::NotAllDone, error.to_string()))
     }
 }
 
@@ -137,13 +151,16 @@ impl Setup {
         Self { plan, extras, wait, settings, recorder }
     }
 
-    async fn start(self, target: Target, cluster: Cluster) -> Bench {
+    async fn start(self, target: Target, cluster: Cluster) -> Result<Bench, PrepareError> {
+        let workload = workload(&self.plan, &self.extras);
+        self.prepare_keys(&target, &workload).await.map_err(PrepareError::Keys)?;
+
         let Self { plan, extras, wait, mut settings, recorder } = self;
         let Cluster { leader, term, .. } = cluster;
         settings.leader_term = (term != 0).then_some(LeaderTerm { leader, term });
         let round_trips = calibrate(&target, extras.initial_workers(&plan), plan.calibration).await;
         let mut shared = RunState {
-            workload: workload(&plan, &extras),
+            workload,
             target,
             round_trips,
             history_writer: None,
@@ -185,7 +202,7 @@ impl Setup {
         shared.started_mono_us = monotonic_us();
         shared.started_at = SystemTime::now();
         *shared.recorder() = Recorder::new(settings);
-        Bench {
+        Ok(Bench {
             shared: Arc::new(shared),
             cluster,
             counters_before,
@@ -193,7 +210,30 @@ impl Setup {
             reaches_leader,
             workers,
             overrun,
+        })
+    }
+
+    /// Starts tracking the run's keys. If the workload only reads, writes the keys first.
+    async fn prepare_keys(&self, target: &Target, workload: &Workload) -> Result<(), String> {
+        let Self { plan, extras, wait, .. } = self;
+        let cluster = || Unmeasured::new(target, *wait, plan.shape.sizes.max);
+        if let Some(written) = &extras.written {
+            written.set_location(cluster(), workload.stored_prefix());
         }
+        if extras.needs_new_keys(plan) || !plan.shape.mix.kinds().all(Kind::is_read) {
+            return Ok(());
+        }
+
+        let cluster = cluster();
+        let last_key = workload.key(0, workload.keys().saturating_sub(1));
+        if extras.key_set.is_some() && cluster.has_key(last_key).await? {
+            return Ok(()); // An earlier run has written the set.
+        }
+        let puts = (0..workload.keys()).map(|number| Operation::Put {
+            key: workload.key(0, number),
+            value: workload.payload(0, number),
+        });
+        cluster.execute_all(puts, extras.written.as_ref()).await
     }
 }
 
@@ -202,12 +242,18 @@ fn workload(plan: &Plan, extras: &Extras) -> Workload {
         Sharing::WriteOnce
     } else if plan.verify.is_some() {
         Sharing::Exclusive
-    } else if plan.history.is_some() {
-        Sharing::Workers
     } else {
-        Sharing::Runs
+        Sharing::Workers
     };
-    let mut workload = Workload::new(plan.shape.clone(), plan.workers(), sharing, rand::random());
+    let run = rand::random();
+    let mut workload = Workload::new(plan.shape.clone(), plan.workers(), sharing, run);
+    match &extras.key_set {
+        Some(name) if extras.needs_new_keys(plan) => {
+            workload.prefix = format!("bench/{name}/{run:08x}/");
+        }
+        Some(name) => workload.prefix = format!("bench/{name}/"),
+        None => (),
+    }
     workload.first_reader = extras.first_reader(plan);
     workload.has_deletions = extras.has_deletions;
     workload.is_text = !extras.clients.is_empty();

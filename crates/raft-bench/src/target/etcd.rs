@@ -21,7 +21,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use bytes::Bytes;
 use parking_lot::Mutex;
 use raft_sdk::internal::{Authenticator, Tally};
 use raft_sdk::{ClientCertificate, Consistency, Counters, FaultCause, Login, Options, ReadFrom};
@@ -41,6 +40,7 @@ const RETRY_BACKOFF: Duration = Duration::from_millis(10);
 pub(crate) struct Etcd {
     shared: Arc<Shared>,
     reads: Reads,
+    attempt_timeout: Duration,
 }
 
 #[derive(Debug)]
@@ -65,6 +65,7 @@ impl Etcd {
         let authenticator = login.map(Authenticator::new);
         let credentials = Arc::new(Credentials { certificate, authenticator });
         let endpoint = |addr: &String| Endpoint::new(addr, &options, Arc::clone(&credentials));
+        let attempt_timeout = options.attempt_timeout;
         let shared = Shared {
             endpoints: options.endpoints.iter().map(endpoint).collect(),
             current: AtomicUsize::new(0),
@@ -73,12 +74,17 @@ impl Etcd {
             options,
             counters: Tally::default(),
         };
-        Self { shared: Arc::new(shared), reads }
+        Self { shared: Arc::new(shared), reads, attempt_timeout }
     }
 
     /// The same client with other settings for reads.
     pub(crate) fn with_reads(&self, reads: Reads) -> Self {
         Self { reads, ..self.clone() }
+    }
+
+    /// The same client with another timeout for each attempt.
+    pub(crate) fn with_attempt_timeout(self, attempt_timeout: Duration) -> Self {
+        Self { attempt_timeout, ..self }
     }
 
     pub(crate) fn counters(&self) -> Counters {
@@ -96,7 +102,7 @@ impl Etcd {
         operation: &Operation,
         timeout: Duration,
     ) -> Result<OpResponse, OpError> {
-        let Shared { endpoints, options, counters, .. } = &*self.shared;
+        let Shared { endpoints, counters, .. } = &*self.shared;
         let deadline = Instant::now() + timeout;
         let is_read = operation.kind().is_read();
         let serializable = self.reads.consistency == Consistency::Stale;
@@ -109,7 +115,7 @@ impl Etcd {
             if attempts > 1 {
                 counters.retry();
             }
-            let attempt_deadline = deadline.min(Instant::now() + options.attempt_timeout);
+            let attempt_deadline = deadline.min(Instant::now() + self.attempt_timeout);
             let attempt =
                 endpoint.execute(client, operation.clone(), serializable, attempt_deadline);
             let EtcdError { fault, maybe_applied } = match attempt.await {
@@ -150,15 +156,22 @@ impl Etcd {
         }
     }
 
-    /// Deletes a key. Deletion is idempotent, so the client retries until the deadline.
-    pub(crate) async fn delete(&self, key: Bytes) -> Result<(), String> {
-        let Shared { endpoints, options, .. } = &*self.shared;
-        let deadline = Instant::now() + options.operation_timeout;
+    /// Deletes all keys with a prefix, and returns their number. Deletion is idempotent, so the
+    /// client retries until `timeout` elapses.
+    pub(crate) async fn delete_prefix(
+        &self,
+        prefix: &str,
+        timeout: Duration,
+    ) -> Result<u64, String> {
+        let deadline = Instant::now() + timeout;
         loop {
             let position = self.current();
-            let endpoint = &endpoints[position];
-            let attempt = endpoint.delete(key.clone(), Instant::now() + options.attempt_timeout);
-            let Err(EtcdError { fault, .. }) = attempt.await else { return Ok(()) };
+            let endpoint = &self.shared.endpoints[position];
+            let attempt = endpoint.delete_prefix(prefix, Instant::now() + self.attempt_timeout);
+            let fault = match attempt.await {
+                Ok(count) => return Ok(count),
+                Err(EtcdError { fault, .. }) => fault,
+            };
             if is_request_error(fault.kind) || deadline <= Instant::now() {
                 return Err(format!("{}: {}", endpoint.addr, *fault));
             }

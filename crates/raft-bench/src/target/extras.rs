@@ -26,8 +26,11 @@ pub struct Extras {
     /// Whether writes are suspended periodically while reads continue; see
     /// [`is_rest`](chaos_files::progress::is_rest). Requires a fixed rate.
     pub has_rests: bool,
-    /// Tracks the keys that the warm-up and the run write.
+    /// Tracks the keys that the run writes, for their deletion. `None` if they are kept.
     pub written: Option<WrittenKeys>,
+    /// The name of a key set that runs share, and that is never deleted. `None`: the run has its
+    /// own keys.
+    pub key_set: Option<String>,
     /// The client's credentials.
     pub login: Option<raft_sdk::Login>,
 }
@@ -75,6 +78,12 @@ impl Extras {
     /// Whether the run checks each node's final list against the appends in its history.
     pub fn checks_lists(&self, plan: &Plan) -> bool {
         !self.clients.is_empty() && plan.shape.mix.has(Kind::Append) && plan.history.is_some()
+    }
+
+    /// Whether the run depends on its keys being absent at the start.
+    pub(crate) fn needs_new_keys(&self, plan: &Plan) -> bool {
+        let is_checked = self.write_once || plan.verify.is_some() || plan.history.is_some();
+        is_checked || plan.shape.mix.has(Kind::Append)
     }
 
     /// The number of workers that are active from the start.

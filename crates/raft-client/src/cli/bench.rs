@@ -1,6 +1,7 @@
 //! The `bench` command.
 
 mod baselines;
+mod cleanup;
 mod explain;
 mod keys;
 mod leader_poller;
@@ -15,7 +16,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
-use raft_bench::{Bench, Comparison, Ending, Extras, Plan, StopHandle, Summary};
+use raft_bench::{Bench, Comparison, Ending, Extras, Plan, PrepareError, StopHandle, Summary};
 use raft_console::exit::ProgramExit;
 use raft_console::signals::{StopRequests, ignores_hangup};
 use raft_sdk::Options;
@@ -51,33 +52,14 @@ impl BenchArguments {
             return run_command(command, &self.baselines(target), format);
         }
         let (plan, extras) = self.plan(target)?;
-        let system = plan.system;
-        let options = self.options(target, &plan);
         let written = extras.written.clone();
         let mut signals = Signals::new()?;
         let done = Box::pin(self.measure(target, plan, extras, &mut signals, format)).await;
 
-        // `--clean` deletes the keys even after a failed run.
+        // Even a failed run may have written keys.
         let Some(written) = written else { return done };
-        let timeout = self.wait();
-        let options =
-            Options { operation_timeout: timeout, attempt_timeout: timeout / 4, ..options };
-        let (reason, code) = tokio::select! {
-            deleted = written.delete(system, options, target.certificate.clone(), target.login.clone()) => match deleted {
-                Ok(0) => return done,
-                Ok(count) => {
-                    print_message(format, "note", &format!("deleted this run's keys: {count}"));
-                    return done;
-                }
-                Err(reason) => (reason, ProgramExit::NotAllDone),
-            },
-            () = signals.next() => ("interrupted".to_owned(), ProgramExit::Interrupted),
-        };
-        print_message(
-            format,
-            "warning",
-            &format!("*** keys from this run remain under bench/: {reason} ***"),
-        );
+        signals.keys = None;
+        let code = self.clean_up(&written, target, &mut signals, format).await;
         done.map(|done| CommandOutput { code: done.code.max(code), ..done })
     }
 
@@ -111,6 +93,10 @@ impl BenchArguments {
         bench.open_history().map_err(|error| {
             Failure::usage(format!("could not open the --history file: {error}"), None)
         })?;
+        if self.keeps_keys() {
+            let note = format!("this run keeps its keys, which start with {}", bench.key_prefix());
+            print_message(format, "note", &note);
+        }
         warn_on_debug_builds(&bench, format);
         warn_on_warmup_overrun(&bench, format);
         warn_on_non_member_endpoints(&bench, format);
@@ -172,7 +158,12 @@ impl BenchArguments {
         let certificate = target.certificate.clone();
         let extras = Extras { login: target.login.clone(), ..extras };
         let bench = Bench::prepare_with_extras(options, certificate, plan, extras, wait).await;
-        bench.map_err(|error| self.to_failure(error))
+        bench.map_err(|error| match error {
+            PrepareError::Cluster(error) => self.to_failure(error),
+            other => {
+                raft_console::exit::Failure::new(ProgramExit::NotAllDone, other.to_string()).into()
+            }
+        })
     }
 
     /// Opens the TUI, which also reads the keyboard.

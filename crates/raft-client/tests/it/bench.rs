@@ -60,7 +60,8 @@ fn write_count_matches_the_applied_entries() {
     for pipeline in ["1", "20"] {
         let before = leader(&real);
         let workload = ["-c", "7", "--pipeline", pipeline, "-n", "2000", "--mix", "put=3,cas=1"];
-        let report = bench(&real, &[&workload[..], &["-t", "1m", "--op-deadline", "1m"]].concat());
+        let options = ["-t", "1m", "--op-deadline", "1m", "--keep-keys"];
+        let report = bench(&real, &[&workload[..], &options].concat());
         let after = leader(&real);
         assert_eq!(number(&report, "/ok"), 2000);
         let sessions = after.sessions - before.sessions;

@@ -32,7 +32,7 @@ def execute(op: str, key: str = "", value: str = "", expected: str = "") -> dict
         return {}
     if op == "delete":
         if "keep" not in BEHAVIOUR:
-            (STORE / key).unlink()
+            (STORE / key).unlink(missing_ok=True)
     elif op == "append":
         with LIST.open("a") as file:
             file.write(f"{value}\n" * (2 if is_affected and "repeat" in BEHAVIOUR else 1))

@@ -292,3 +292,24 @@ fn final_lists_show_lost_and_duplicated_values() {
         assert_eq!(lists.map(|entry| entry["node"].as_u64().unwrap()).sum::<u64>(), 1 + 2);
     }
 }
+
+/// One node rejects every request. A client that only pretends to delete gets a warning.
+#[test]
+fn keys_are_deleted_if_the_client_can() {
+    if !has_python() {
+        return;
+    }
+    for (behaviour, load, left) in [("", "put", 0), ("", "get", 0), ("keep", "put", 20)] {
+        let store = Store::new();
+        std::fs::write(store.path("bench-0000000001"), "kept").unwrap();
+        let arguments = format!("-c 1 -n 20 --keys 20 --key-dist seq --wait 3s --mix {load}");
+        let output = store.bench(&[behaviour, "refuse"], &arguments);
+        assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
+        assert!(!stdout(&output).contains("found no key"), "{}", stdout(&output));
+        assert_eq!(stderr(&output).contains("could not delete"), left > 0, "{}", stderr(&output));
+        let names = store.0.path().read_dir().unwrap().map(|file| file.unwrap().file_name());
+        let keys = names.filter(|name| name.to_string_lossy().starts_with("bench-"));
+        assert_eq!(keys.count(), 1 + left, "{behaviour} {load}");
+        assert_eq!(std::fs::read_to_string(store.path("bench-0000000001")).unwrap(), "kept");
+    }
+}

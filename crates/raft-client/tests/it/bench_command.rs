@@ -220,7 +220,8 @@ fn benchmark_gives_up_on_a_permanent_outage() {
     fakes.script(1, [Act::Hang; 1000]);
     // The run does not wait for a write to time out or to be retried.
     let bench = ["bench", "-c", "2", "-t", "10m", "--op-deadline", "10m", "--give-up", "300ms"];
-    let output = run(&[&["--endpoints", &*addr][..], &bench, &["--details"]].concat());
+    let output =
+        run(&[&["--endpoints", &*addr][..], &bench, &["--details", "--keep-keys"]].concat());
     assert_eq!(output.status.code(), Some(4), "{}", stderr(&output));
     assert!(stdout(&output).contains("the run ended early"), "{}", stdout(&output));
     assert!(stdout(&output).contains("ok 0   failed 0   unknown 2"), "{}", stdout(&output));
@@ -245,7 +246,7 @@ fn benchmark_stops_on_time_without_responses() {
     let fakes = Fakes::start(1);
     let addr = fakes.addr(1);
     fakes.script(1, [Act::Hang; 1000]);
-    let long_timeouts = ["-t", "10m", "--op-deadline", "10m", "--give-up", "10m"];
+    let long_timeouts = ["-t", "10m", "--op-deadline", "10m", "--give-up", "10m", "--keep-keys"];
     let bench = ["--endpoints", &*addr, "bench", "-c", "3", "-z", "100ms", "-o", "json"];
     let output = run(&[&bench[..], &long_timeouts].concat());
     assert_eq!(output.status.code(), Some(4), "{}", stderr(&output));

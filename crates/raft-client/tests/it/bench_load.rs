@@ -14,7 +14,7 @@ use crate::tls::text;
 
 fn report(fakes: &Fakes, arguments: &str) -> Value {
     let addr = fakes.addr(1);
-    let bench = ["--endpoints", &addr, "bench", "--json"];
+    let bench = ["--endpoints", &addr, "bench", "--json", "--keep-keys"];
     let output = run(&[&bench[..], &arguments.split(' ').collect::<Vec<_>>()].concat());
     serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", text(&output)))
 }
@@ -54,18 +54,6 @@ fn a_pause_at_the_end_drops_no_request() {
     fakes.script(1, [Act::Hang]);
     let report = report(&fakes, "-c 1 --rate 100 -z 100ms -w 0s -t 150ms");
     assert_eq!((&report["ok"], &report["dropped"]), (&10.into(), &0.into()), "{report}");
-}
-
-#[test]
-fn gets_that_find_nothing_get_a_warning_whose_advice_works() {
-    let fakes = Fakes::start(1);
-    let addr = fakes.addr(1);
-    let gets = ["--endpoints", &addr, "bench", "--mix", "get", "-n", "90", "--keys", "30"];
-    let first = stdout(&run(&gets)).split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(first.contains("warning: 90 of 90 gets found no key"), "{first}");
-    let advice = first.split("`bench ").nth(1).unwrap().split('`').next().unwrap();
-    assert_eq!(report(&fakes, advice)["ok"], 30);
-    assert_eq!(report(&fakes, "--mix get -n 90 --keys 30")["ops"][0]["misses"], 0);
 }
 
 #[test]

@@ -167,7 +167,12 @@ impl Kv for Fake {
     }
 }
 
+/// The fake server cannot delete keys.
 fn run(addr: &str, arguments: &[&str]) -> Output {
+    run_and_clean_up(addr, &[&["--keep-keys"], arguments].concat())
+}
+
+fn run_and_clean_up(addr: &str, arguments: &[&str]) -> Output {
     let anywhere = tempfile::tempdir().unwrap();
     let mut client = Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
     client.args(["--endpoints", addr, "bench", "--target", "etcd"]).args(arguments);
@@ -313,7 +318,7 @@ fn a_connection_that_went_silent_is_replaced() {
             std::thread::spawn(move || std::io::copy(&mut client, &mut server));
         }
     });
-    let load = ["-c", "1", "--mix", "get", "-n", "500", "-t", "500ms", "-o", "json"];
+    let load = ["-c", "1", "--mix", "get", "--keys", "1", "-n", "500", "-t", "500ms", "-o", "json"];
     let output = run(&proxy_addr, &load);
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
@@ -437,7 +442,7 @@ fn the_real_etcd_serves_a_user_who_is_not_root() {
         assert!(output.status.success(), "{command}: {}", stderr(&output));
     }
     let load = ["--user", "alice:hello", "--wait", "30s", "-t", "30s", "-n", "20", "--json"];
-    let output = run(&etcd.addr, &load);
+    let output = run_and_clean_up(&etcd.addr, &load);
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(report["failovers"], serde_json::json!([]), "{report}");

@@ -51,9 +51,8 @@ fn tls_works_and_its_absence_is_reported() {
     let mut real = Cluster::new(3);
     run_certs(&real, &[]);
     real.start_all();
-    let output = bench(&real, 1, "--cert certs/admin.pem --clean");
+    let output = bench(&real, 1, "--cert certs/admin.pem");
     assert!(output.status.success(), "{}", text(&output));
-    assert!(text(&output).contains("deleted this run's keys"), "{}", text(&output));
     let rejected = text(&bench(&real, 1, ""));
     assert!(rejected.contains("it requires TLS") && rejected.contains("--cacert"), "{rejected}");
 }

@@ -13,6 +13,7 @@ use std::time::Duration;
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_server::ClusterRpcServer;
 use raft_api::pb::management_rpc_server::ManagementRpcServer;
+use raft_kv::{RULES_MAX, Store};
 use test_support::until;
 use tokio::net::TcpSocket;
 use tokio::runtime::Runtime;
@@ -34,6 +35,13 @@ pub(crate) struct Fakes {
 /// The next cluster ID in this process.
 static CLUSTERS: AtomicU64 = AtomicU64::new(1);
 
+/// An empty store with the current state machine version.
+fn new_store() -> Store {
+    let mut store = Store::new();
+    store.use_rules(RULES_MAX);
+    store
+}
+
 impl Fakes {
     /// Starts nodes 1 to `count`. Node 1 is the leader in term 1.
     pub(crate) fn start(count: u64) -> Self {
@@ -46,7 +54,8 @@ impl Fakes {
         let cluster = "fake".to_owned();
         let leader = *ids.start();
         let cluster_id = CLUSTERS.fetch_add(1, Ordering::Relaxed);
-        let world = World { cluster, cluster_id, leader, term: 1, ..World::default() };
+        let store = new_store();
+        let world = World { cluster, cluster_id, leader, term: 1, store, ..World::default() };
         let world = Arc::new(Mutex::new(world));
         let mut fakes = Self { world, runtimes: BTreeMap::new(), ports: Vec::new() };
         for id in ids {

@@ -133,6 +133,7 @@ impl Script {
 
     fn start(&mut self, count: u64) {
         let fakes = Fakes::start(count);
+        fakes.world().store = raft_kv::Store::new(); // A store without revisions, for `old_store`.
         for id in 1..=count {
             self.names.insert(format!("n{id}"), fakes.addr(id));
         }

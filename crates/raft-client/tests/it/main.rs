@@ -9,6 +9,7 @@ mod backup_pipes;
 mod bench;
 mod bench_client;
 mod bench_command;
+mod bench_keys;
 mod bench_load;
 mod command_line;
 mod deadlines;

@@ -1,16 +1,13 @@
 //! Transactions, reads at a revision, watches and leases, against real servers.
 
 use std::fmt::Write as _;
-use std::process::Stdio;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
 use raft_client::{
     Client, Condition, Consistency, Event, KeyValue, Keys, Op, Read, StoreError, Txn,
 };
-use test_support::{Cluster, until};
+use test_support::Cluster;
 
 use crate::library::library_client;
 
@@ -174,43 +171,4 @@ async fn key_commands_print_their_results_and_errors() {
     }
     let mut mint = goldenfile::Mint::new("tests/screens");
     std::fs::write(mint.new_goldenpath("store.txt").unwrap(), transcript).unwrap();
-}
-
-#[tokio::test]
-async fn bench_cleans_only_its_own_keys() {
-    let real = Cluster::started(3);
-    let client = library_client(&real).await;
-    let endpoints = client.options().endpoints.join(",");
-    // The first key looks like a benchmark key, and is within the range that the benchmark reads.
-    let others = ["bench/0000009999", "bench/other"];
-    for key in others {
-        client.put(key.into(), "kept".into()).await.unwrap();
-    }
-    let bench = ["bench", "--clean", "--no-files", "-c", "2", "--key-dist", "seq"];
-    let left =
-        async || client.read(Keys::all()).await.unwrap().pairs.into_iter().map(|pair| pair.key);
-    let loads: [&[&str]; 3] = [
-        &["--mix", "put,get,cas"],
-        &["--verify"],
-        &["--system", "etcd", "--endpoints", &endpoints],
-    ];
-    for load in loads {
-        let before = client.read(Keys::all()).await.unwrap().revision;
-        let output = real.run_client(&[&bench[..], &["-n", "40"], load].concat());
-        assert!(output.status.success(), "{output:?}");
-        assert!(before < client.read(Keys::all()).await.unwrap().revision);
-        assert!(left().await.eq(others), "{load:?}");
-    }
-    for phase in ["--duration", "--warmup"] {
-        let mut command = real.client(&[&bench[..], &["--rate", "100", phase, "1m"]].concat());
-        let mut running = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
-        until("the benchmark to write", async || {
-            assert_eq!(running.try_wait().unwrap(), None);
-            left().await.len() != others.len()
-        })
-        .await;
-        kill(Pid::from_raw(running.id().cast_signed()), Signal::SIGINT).unwrap();
-        assert_eq!(running.wait().unwrap().code(), Some(130));
-        assert!(left().await.eq(others), "{phase}");
-    }
 }

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use raft_api::etcd as wire;
+use raft_kv::prefix_end;
 use tokio::time::Instant;
 use tonic::Status;
 use tonic::codegen::http::uri::PathAndQuery;
@@ -41,7 +42,9 @@ impl Endpoint {
                 Ok((OpResult::Written, response.header))
             }
             Operation::Delete { key } => {
-                self.delete(key, deadline).await.map(|()| (OpResult::Written, None))
+                let request = wire::DeleteRangeRequest { key, ..Default::default() };
+                self.call::<wire::DeleteRangeResponse>(0, &DELETE, &request, deadline).await?;
+                Ok((OpResult::Written, None))
             }
             Operation::Cas { key, expected, value } => {
                 let request = cas_txn(key, expected, value);
@@ -62,9 +65,16 @@ impl Endpoint {
         }
     }
 
-    pub(super) async fn delete(&self, key: Bytes, deadline: Instant) -> Result<(), EtcdError> {
-        let request = wire::DeleteRangeRequest { key, ..Default::default() };
-        self.call::<wire::DeleteRangeResponse>(0, &DELETE, &request, deadline).await.map(drop)
+    /// Returns the number of deleted keys.
+    pub(super) async fn delete_prefix(
+        &self,
+        prefix: &str,
+        deadline: Instant,
+    ) -> Result<u64, EtcdError> {
+        let key = Bytes::copy_from_slice(prefix.as_bytes());
+        let request = wire::DeleteRangeRequest { range_end: prefix_end(&key), key, prev_kv: false };
+        let response: wire::DeleteRangeResponse = self.call(0, &DELETE, &request, deadline).await?;
+        Ok(response.deleted.unsigned_abs())
     }
 
     /// With authentication enabled, only root may query the status.

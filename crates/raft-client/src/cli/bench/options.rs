@@ -105,7 +105,7 @@ pub(crate) struct BenchArguments {
     /// Benchmark any system through this shell command, which serves requests as JSON lines. Repeat
     /// it for each node. Each client runs one process, and the commands are assigned round-robin.
     #[arg(long, value_name = "COMMAND", conflicts_with_all = ["system", "pipeline", "connections",
-        "until_faults", "propose", "clean", "consistency", "read_from", "attempt_timeout",
+        "until_faults", "propose", "consistency", "read_from", "attempt_timeout",
         "calibrate", "save"])]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     client: Vec<String>,
@@ -186,7 +186,7 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = DATA, hide_short_help = true)]
     key_size: u16,
 
-    /// Number of distinct keys.
+    /// Number of distinct keys. A read-only run writes them first.
     #[arg(long, default_value = "10k", value_name = "N")]
     #[arg(help_heading = DATA, hide_short_help = true)]
     keys: Count,
@@ -196,9 +196,15 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = DATA, hide_short_help = true)]
     key_dist: KeyChoice,
 
-    /// Delete the keys written by this run afterwards, even if it is interrupted.
-    #[arg(long)]
+    /// Keep the keys instead of deleting them after the run. Runs with the same NAME share the keys
+    /// under bench/NAME/, and overwrite them.
+    #[arg(long, value_name = "NAME", require_equals = true, value_parser = key_set_name)]
     #[arg(help_heading = DATA, hide_short_help = true)]
+    #[expect(clippy::option_option, reason = "clap's type for an option with an optional value")]
+    keep_keys: Option<Option<String>>,
+
+    /// Delete the keys after the run, which is the default.
+    #[arg(long, hide = true, conflicts_with = "keep_keys")]
     clean: bool,
 
     /// Consistency level for gets.
@@ -227,7 +233,7 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     give_up: HumanDuration,
 
-    /// Timeout for finding the cluster before the run, and for each read after it.
+    /// Timeout for finding the cluster, and for each request before or after the run.
     #[arg(long, default_value = "10s", value_name = "TIME", value_parser = parse_timeout)]
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     wait: HumanDuration,
@@ -356,6 +362,14 @@ fn baseline_name(text: &str) -> Result<String, String> {
     Ok(text.to_owned())
 }
 
+/// Accepts only the characters that the keys of client programs may contain.
+fn key_set_name(text: &str) -> Result<String, &'static str> {
+    if text.is_empty() || !text.chars().all(|letter| letter.is_ascii_alphanumeric()) {
+        return Err("use only letters and digits");
+    }
+    Ok(text.to_owned())
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum ReadConsistency {
     /// Every write that was acknowledged before the read is visible.
@@ -446,6 +460,10 @@ impl BenchArguments {
         !self.client.is_empty()
     }
 
+    pub(super) fn keeps_keys(&self) -> bool {
+        self.keep_keys.is_some()
+    }
+
     pub(super) fn tui(&self) -> bool {
         self.tui
     }
@@ -485,7 +503,7 @@ impl BenchArguments {
     }
 
     /// The target's addresses. The cluster file does not list etcd's.
-    fn endpoints(&self, target: &ClusterTarget) -> Vec<String> {
+    pub(super) fn endpoints(&self, target: &ClusterTarget) -> Vec<String> {
         let is_from_cluster_file = target.cluster.is_some();
         match self.system {
             System::Etcd if target.is_default || is_from_cluster_file => {

@@ -8,7 +8,7 @@ use futures_util::stream::{self, BoxStream, StreamExt as _};
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_server::ClusterRpc;
 use raft_api::pb::management_rpc_server::ManagementRpc;
-use raft_kv::{Command, Store};
+use raft_kv::Command;
 use tonic::metadata::MetadataValue;
 use tonic::{Request, Response, Status, Streaming};
 
@@ -58,7 +58,7 @@ impl Node {
                 world.apply(session, command);
                 return None;
             }
-            Some(Act::Lose) => result = Store::new().apply_bytes(command),
+            Some(Act::Lose) => result = super::new_store().apply_bytes(command),
             Some(Act::ApplyTwice) => {
                 world.apply(session, command);
                 result = world.store.apply_bytes(command);

@@ -407,8 +407,6 @@ const _: () = { fn check(it: raft_client::bench::Arrivals) -> impl clap::ValueEn
 
 use raft_client::bench::Bench as _;
 const _: () = { fn check(it: &raft_client::bench::Bench) { let raft_client::bench::Bench { .. } = it; } };
-const _: () = { async fn check(a0: raft_client::Options, a1: raft_client::bench::Plan, a2: std::time::Duration) { let _: std::result::Result<raft_client::bench::Bench, raft_client::ClientError> = <raft_client::bench::Bench>::prepare(a0, a1, a2).await; } };
-const _: () = { async fn check(a0: raft_client::Options, a1: std::option::Option<raft_client::ClientCertificate>, a2: raft_client::bench::Plan, a3: std::time::Duration) { let _: std::result::Result<raft_client::bench::Bench, raft_client::ClientError> = <raft_client::bench::Bench>::prepare_with(a0, a1, a2, a3).await; } };
 const _: () = { fn check(a0: &mut raft_client::bench::Bench) { let _: std::io::Result<()> = <raft_client::bench::Bench>::open_history(a0); } };
 const _: () = { fn check(a0: &raft_client::bench::Bench) { let _: std::option::Option<(std::time::Duration, std::time::Duration)> = <raft_client::bench::Bench>::overrun(a0); } };
 const _: () = { fn check(a0: &raft_client::bench::Bench) { let _: std::vec::Vec<std::string::String> = <raft_client::bench::Bench>::strange_endpoints(a0); } };
@@ -2536,8 +2534,6 @@ const _: () = { fn check(it: &raft_bench::Arrivals) { use raft_bench::Arrivals::
 const _: () = { fn check(it: raft_bench::Arrivals) -> impl clap::ValueEnum + std::clone::Clone + std::cmp::Eq + std::cmp::PartialEq + std::default::Default + std::fmt::Debug + std::fmt::Display + std::marker::Copy + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
 use raft_bench::Bench as _;
 const _: () = { fn check(it: &raft_bench::Bench) { let raft_bench::Bench { .. } = it; } };
-const _: () = { async fn check(a0: raft_sdk::Options, a1: raft_bench::Plan, a2: std::time::Duration) { let _: std::result::Result<raft_bench::Bench, raft_sdk::ClientError> = <raft_bench::Bench>::prepare(a0, a1, a2).await; } };
-const _: () = { async fn check(a0: raft_sdk::Options, a1: std::option::Option<raft_sdk::ClientCertificate>, a2: raft_bench::Plan, a3: std::time::Duration) { let _: std::result::Result<raft_bench::Bench, raft_sdk::ClientError> = <raft_bench::Bench>::prepare_with(a0, a1, a2, a3).await; } };
 const _: () = { fn check(a0: &mut raft_bench::Bench) { let _: std::io::Result<()> = <raft_bench::Bench>::open_history(a0); } };
 const _: () = { fn check(a0: &raft_bench::Bench) { let _: std::option::Option<(std::time::Duration, std::time::Duration)> = <raft_bench::Bench>::overrun(a0); } };
 const _: () = { fn check(a0: &raft_bench::Bench) { let _: std::vec::Vec<std::string::String> = <raft_bench::Bench>::strange_endpoints(a0); } };

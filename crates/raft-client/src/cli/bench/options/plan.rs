@@ -117,7 +117,8 @@ impl BenchArguments {
             write_once: self.write_once,
             has_deletions: self.deletions,
             has_rests: self.rests,
-            written: self.clean.then(WrittenKeys::default),
+            written: (!self.keeps_keys()).then(WrittenKeys::default),
+            key_set: self.keep_keys.clone().flatten(),
         };
         extras.check(plan).map_err(|error| Failure::usage(error, None))?;
         let is_verified = self.verify || self.write_once || extras.checks_lists(plan);
