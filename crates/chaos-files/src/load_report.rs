@@ -75,6 +75,8 @@ pub struct LoadReport {
     pub ops_per_s: f64,
     pub latency_us: Latency,
     #[serde(skip_serializing_if = "Option::is_none")]
+    pub corrected_us: Option<Latency>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub schedule_lag_us: Option<Latency>,
     #[serde(skip_serializing)]
     pub busy_percent: Option<u32>,
@@ -124,6 +126,8 @@ pub struct OpReport {
     pub ok: u64,
     /// Their latencies.
     pub latency_us: Latency,
+    /// In a closed loop, the latencies corrected for coordinated omission.
+    pub corrected_us: Option<Latency>,
     /// For a fixed-rate run, their service times: measured from the first attempt, not the
     /// scheduled time.
     pub service_us: Option<Latency>,
@@ -143,6 +147,12 @@ impl LoadReport {
     /// The number of successful operations of this type.
     pub fn answered(&self, kind: &str) -> u64 {
         self.ops.iter().filter(|report| report.op == kind).map(|report| report.ok).sum()
+    }
+
+    /// Whether the measured latencies omit an outage, because the run was a closed loop.
+    pub fn omits_outage(&self) -> bool {
+        let has_outage = [self.writes, self.reads].iter().flatten().any(|class| class.outages > 0);
+        has_outage && self.schedule_lag_us.is_none()
     }
 
     /// The median schedule lag, if the clients could not sustain their rate.

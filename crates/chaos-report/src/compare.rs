@@ -23,19 +23,22 @@ pub const CALM_DIR: &str = "calm";
 pub const CALM_NAMES: [&str; 2] = ["baseline", "chaos"];
 
 /// The metrics in display order. A baseline comparison shows only the first [`BASELINE_METRICS`].
-const DISPLAYED_METRICS: [&str; 10] = [
+const DISPLAYED_METRICS: [&str; 13] = [
     "operations_per_s",
     "latency_mean_us",
     "latency_p99_us",
+    "corrected_mean_us",
+    "corrected_p99_us",
     "longest_without_write_us",
     "writes_lost",
     "latency_p50_us",
+    "corrected_p50_us",
     "write_outages",
     "median_outage_us",
     "longest_outage_us",
     "leader_changes",
 ];
-const BASELINE_METRICS: usize = 3;
+const BASELINE_METRICS: usize = 5;
 
 /// Two runs and their metrics.
 pub struct Comparison {
@@ -262,6 +265,7 @@ fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figu
         ),
         Figure::count("writes_lost", "writes lost", lost, results.map(writes_checked)),
     ];
+    figures.extend(corrected_latencies(results));
     // Other processes on the machine slow a run down, and the variation within that run does not
     // show by how much.
     if results.into_iter().any(|run| run.busy.is_some()) {
@@ -270,6 +274,29 @@ fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figu
         }
     }
     figures
+}
+
+/// The latencies corrected for coordinated omission, if a closed loop had an outage. A run without
+/// an outage contributes its measured latencies.
+fn corrected_latencies(results: [&Results; 2]) -> Vec<Figure> {
+    let reports = results.map(|run| clients::recorded(run).report);
+    if reports.iter().flatten().all(|report| report.corrected_us.is_none()) {
+        return Vec::new();
+    }
+    let figure = |name, title, tail_fraction, extract: fn(&Latency) -> u64| {
+        let estimates = reports.map(|report| {
+            let report = report?;
+            let measured = (!report.omits_outage()).then_some(report.latency_us);
+            let us = extract(&report.corrected_us.or(measured)?);
+            Some(Estimate::latency(us, report.ok, tail_fraction, None))
+        });
+        Figure::from_estimates(name, title, estimates, Prefer::Lower)
+    };
+    vec![
+        figure("corrected_p50_us", "corrected p50 latency", 0.5, |latency| latency.p50),
+        figure("corrected_p99_us", "corrected p99 latency", 0.01, |latency| latency.p99),
+        figure("corrected_mean_us", "corrected average latency", 0.5, |latency| latency.mean),
+    ]
 }
 
 /// The total throughput. Its variation is taken from the first load generator.

@@ -3,6 +3,7 @@
 pub(crate) mod failover;
 pub(crate) mod intervals;
 pub(crate) mod latency;
+pub(crate) mod omission;
 pub(crate) mod outages;
 pub(crate) mod phases;
 pub(crate) mod recent;

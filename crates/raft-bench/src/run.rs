@@ -44,6 +44,7 @@ use crate::load::operation::{Kind, OpError, OpResult};
 use crate::load::queue::DueOperation;
 use crate::load::workload::Workload;
 use crate::measure::failover::{FaultEvent, FaultLog};
+use crate::measure::omission::{Completion, Sender};
 use crate::measure::recorder::{Recorder, Success};
 use crate::measure::stall;
 use crate::report::summary::Summary;
@@ -359,6 +360,7 @@ impl RunState {
         let node = self.target.scripts().map(|scripts| scripts.node_of(worker.id));
         let span = self.span(sent, now);
         self.record(&HistoryRecord { worker: worker.id, task: &task, span, node }, &result);
+        let sender = Sender { id: worker.id, is_reader: self.workload.is_reader(worker.id) };
         match result {
             Ok(OpResponse { outcome, leader_term, attempts, index, .. }) => {
                 let is_miss = matches!(
@@ -372,6 +374,7 @@ impl RunState {
                 {
                     let mut recorder = self.recorder();
                     recorder.record_success(now, kind, &success);
+                    recorder.record_wait(sender, sent, now, Completion::Success(kind));
                     if is_fresh {
                         recorder.record_index(now, highest_index, index.unwrap_or(0));
                     }
@@ -391,6 +394,12 @@ impl RunState {
                     if unknown { UnackedOutcome::Unknown } else { UnackedOutcome::Failed };
                 worker.record_error(&self.workload, &task, outcome);
                 self.recorder().record_error(now, kind, sent, &error);
+                let completion = if error.is_rejection() {
+                    Completion::Rejection
+                } else {
+                    Completion::NoResponse
+                };
+                self.recorder().record_wait(sender, sent, now, completion);
                 self.on_client_error().await;
             }
         }

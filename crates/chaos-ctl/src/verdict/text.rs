@@ -375,6 +375,7 @@ fn load_text(load: &LoadReport) -> String {
     let missing = [(load.failed, "failed"), (load.unknown, "with unknown outcome")];
     let missing = missing.iter().filter(|(count, _)| 0 < *count);
     let mut parts = vec![format!("{operations}, {:.0}/s, p50 {p50}, p99 {p99}", load.ops_per_s)];
+    parts.extend(load.corrected_us.map(|it| format!("corrected p99 {}", HumanMicros(it.p99))));
     parts.extend(missing.map(|(count, description)| format!("{count} {description}")));
     let text = parts.join(", ");
     let Some(lag) = load.schedule_lag_us.as_ref().filter(|lag| lag.p50 >= LAG_US_MIN) else {

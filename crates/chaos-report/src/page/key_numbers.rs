@@ -39,11 +39,18 @@ fn performance(out: &mut String, results: &Results) {
         tile(out, &average, "requests per second", &detail);
     }
     let recorded = clients::recorded(results);
-    let Some(LoadReport { latency_us, .. }) = recorded.report else { return };
-    for (us, title, name) in [
-        (latency_us.mean, "average latency", "latency_mean_us"),
-        (latency_us.p99, "p99 latency", "latency_p99_us"),
-    ] {
+    let Some(LoadReport { latency_us, corrected_us, .. }) = recorded.report else { return };
+    let tiles = match corrected_us {
+        Some(corrected) => [
+            (corrected.mean, "corrected average latency", "corrected_mean_us"),
+            (corrected.p99, "corrected p99 latency", "corrected_p99_us"),
+        ],
+        None => [
+            (latency_us.mean, "average latency", "latency_mean_us"),
+            (latency_us.p99, "p99 latency", "latency_p99_us"),
+        ],
+    };
+    for (us, title, name) in tiles {
         if us > 0 {
             let detail = comparison(name).unwrap_or_else(|| format!("{} clients", recorded.name));
             tile(out, &micros(us), title, &detail);

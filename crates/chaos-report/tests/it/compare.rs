@@ -210,6 +210,27 @@ fn baseline_and_chaos() -> [tempfile::TempDir; 2] {
     [baseline, chaos]
 }
 
+/// The measured latencies are equal. An older run did not record the corrected ones.
+#[test]
+fn corrected_latencies_are_compared_after_an_outage() {
+    let closed_loop = |outages: u64, corrected_p99: Option<u64>| {
+        run(0, 0, |results| {
+            let report = &mut results["registers"];
+            report["ok"] = 100_000.into();
+            report["schedule_lag_us"] = Value::Null;
+            report["writes"]["outages"] = outages.into();
+            report["reads"] = Value::Null;
+            report["corrected_us"] = corrected_p99.map(|p99| json!({"p99": p99})).into();
+        })
+    };
+    let chaos = closed_loop(1, Some(900_000));
+    let comparison = compared(&closed_loop(0, None), &chaos);
+    assert_eq!(trend(&comparison, "latency_p99_us").0, Trend::Same);
+    assert_eq!(trend(&comparison, "corrected_p99_us").0, Trend::Worse);
+    let with_older = compared(&closed_loop(1, None), &chaos);
+    assert_eq!(trend(&with_older, "corrected_p99_us").0, Trend::NotCompared);
+}
+
 #[test]
 fn report_shows_baseline_and_chaos_side_by_side() {
     let [baseline, chaos] = baseline_and_chaos();

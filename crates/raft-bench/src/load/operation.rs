@@ -189,6 +189,11 @@ pub(crate) enum OpError {
 }
 
 impl OpError {
+    /// Whether the cluster responded, and so was available.
+    pub(crate) fn is_rejection(&self) -> bool {
+        matches!(self, Self::Rejected(_) | Self::Denied(_))
+    }
+
     pub(crate) fn text(&self) -> &str {
         let (Self::Rejected(text) | Self::Denied(text) | Self::Failed(text) | Self::Unknown(text)) =
             self;

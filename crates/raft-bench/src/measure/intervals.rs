@@ -29,6 +29,11 @@ pub(crate) fn histogram() -> Histogram<u64> {
     Histogram::new_with_max(LATENCY_MAX, 3).expect("bounds and precision are valid")
 }
 
+/// Converts a duration to the unit of [`histogram`].
+pub(crate) fn nanos(duration: Duration) -> u64 {
+    u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
+}
+
 /// The results for one operation type in one interval.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct IntervalRow {

@@ -10,7 +10,8 @@ use chaos_files::progress::Health;
 use hdrhistogram::Histogram;
 use tokio::time::Instant;
 
-use super::intervals::{Intervals, histogram};
+use super::intervals::{Intervals, histogram, nanos};
+use super::omission::{Completion, Sender, Waits};
 use super::outages::{LeaderTerm, OutageTracker};
 use super::phases::PhaseTracker;
 use super::recent::RecentLoad;
@@ -51,10 +52,6 @@ pub(crate) struct OpStats {
     /// Service times, from first attempt to response, in nanoseconds. Recorded only in an open
     /// loop, where latency is measured from the due time.
     pub(crate) service: Option<Histogram<u64>>,
-    /// How long operations without a response waited, in nanoseconds. Recorded only in a closed
-    /// loop, to correct for coordinated omission: the worker could send nothing else during that
-    /// time.
-    pub(crate) no_response: Option<Histogram<u64>>,
 }
 
 #[derive(Debug)]
@@ -75,6 +72,8 @@ pub(crate) struct Recorder {
     pub(crate) dropped: u64,
     /// Delays between the due time and the first attempt, in nanoseconds.
     pub(crate) lag: Option<Histogram<u64>>,
+    /// How long the clients waited for responses. Recorded only in a closed loop.
+    pub(crate) waits: Option<Waits>,
     /// Number of retries of successful operations.
     pub(crate) retries: u64,
     /// The longest time from the first attempt of an operation to its success.
@@ -123,7 +122,6 @@ impl Recorder {
             denied: 0,
             misses: 0,
             service: open_loop.then(histogram),
-            no_response: (!open_loop).then(histogram),
         };
         let tracker = OutageTracker::new(started, leader_term, gap_min);
         Self {
@@ -138,6 +136,7 @@ impl Recorder {
             in_flight: 0,
             dropped: 0,
             lag: open_loop.then(histogram),
+            waits: (!open_loop).then(|| Waits::new(gap_min)),
             retries: 0,
             latency_max: Duration::ZERO,
             highest_index: 0,
@@ -282,9 +281,7 @@ impl Recorder {
     ) {
         self.end_operation(now);
         self.phases.record(sent - self.started, None);
-        let waited = nanos(self.stall_detector.active_time(sent, now));
-        let is_rejection = matches!(error, OpError::Rejected(_) | OpError::Denied(_));
-        if is_rejection {
+        if error.is_rejection() {
             self.tracker_mut(kind).record_rejection();
         } else {
             self.tracker_mut(kind).record_error();
@@ -298,9 +295,6 @@ impl Recorder {
         stats.unknown += u64::from(is_unknown);
         stats.failed += u64::from(!is_unknown);
         stats.denied += u64::from(matches!(error, OpError::Denied(_)));
-        if !is_rejection && let Some(times) = &mut stats.no_response {
-            times.saturating_record(waited);
-        }
         let row = self.intervals.row(kind);
         row.unknown += u64::from(is_unknown);
         row.failed += u64::from(!is_unknown);
@@ -309,6 +303,19 @@ impl Recorder {
         if self.messages.len() < MESSAGES_MAX && !self.messages.iter().any(|known| known == message)
         {
             self.messages.push(message.to_owned());
+        }
+    }
+
+    /// Records how long an operation held up its client, after the result itself.
+    pub(crate) fn record_wait(
+        &mut self,
+        sender: Sender,
+        sent: Instant,
+        now: Instant,
+        completion: Completion,
+    ) {
+        if let Some(waits) = &mut self.waits {
+            waits.record(sender, sent, now, completion, &self.stall_detector);
         }
     }
 
@@ -419,10 +426,6 @@ fn increment_slot(slots: &mut Vec<u32>, slot: usize) {
         slots.resize(slot + 1, 0);
     }
     slots[slot] += 1;
-}
-
-fn nanos(duration: Duration) -> u64 {
-    u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }
 
 #[cfg(test)]

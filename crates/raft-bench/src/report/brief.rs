@@ -4,7 +4,9 @@
 use std::fmt;
 
 use super::summary::Summary;
-use super::{COLUMNS, chart, heading, phases, write_footer, write_problems, write_wrapped};
+use super::{
+    COLUMNS, chart, heading, headline, phases, write_footer, write_problems, write_wrapped,
+};
 
 /// The report's row budget on a 24-row terminal. The other four rows are for the command line, two
 /// rows of warnings and the next prompt.
@@ -34,11 +36,13 @@ fn report(summary: &Summary, notes: &str) -> Result<String, fmt::Error> {
     write_wrapped(&mut top, 4, |out| heading::write(out, summary))?;
     write_wrapped(&mut top, 4, |out| write_problems(out, summary))?;
     write_footer(&mut end, summary, notes)?;
+    // The corrected latencies must not displace the map, which shows the outages behind them.
+    let rows_max = ROWS_MAX + summary.corrected_us.map_or(0, |_| headline::CORRECTED_ROWS);
     for faults_max in (0..=chart::FAULTS_MAX).rev() {
         let mut out = top.clone();
         chart::availability_line(&mut out, summary, faults_max)?;
         out.push_str(&end);
-        if rows(&out) <= ROWS_MAX {
+        if rows(&out) <= rows_max {
             return Ok(out);
         }
     }

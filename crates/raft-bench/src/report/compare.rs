@@ -1,5 +1,6 @@
 //! Compares two runs.
 
+mod latencies;
 mod row;
 #[cfg(test)]
 mod tests;
@@ -17,9 +18,9 @@ use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Value, json};
 
 use self::row::{ComparisonRow, Totals, Unit};
+use super::COLUMNS;
 use super::summary::Load;
 use super::verdict::proves_data_loss;
-use super::{COLUMNS, TAIL_SAMPLES_MIN};
 use crate::target::extras::Extras;
 use crate::target::plan::{Plan, SMALL_VALUE_BYTES_MAX};
 
@@ -43,11 +44,6 @@ pub enum CompareError {
 
 /// Maximum size of a report.
 const REPORT_BYTES_MAX: u64 = 256 << 20;
-
-/// One factor each for p50, p90, p99 and p99.9. If a percentile looks worse by at least its factor,
-/// the comparison does not pass, even if noise may explain the difference. Higher percentiles vary
-/// more between identical runs. For p99.99, no factor would be large enough.
-const INCONCLUSIVE_FACTORS: [f64; 4] = [1.0, 3.0, 5.0, 20.0];
 
 /// Why a comparison is inconclusive if a run ended because of `--give-up`.
 const ENDED_EARLY: &str = "ended early, because the cluster stopped acknowledging requests";
@@ -141,9 +137,19 @@ impl Comparison {
             runs.map(|run| Estimate::rate(run.ops_per_s, sample_count(run), &run.variation));
         let rate = ComparisonRow::new(RATE, Unit::Rate, rates, noise);
         let mut rows = vec![ComparisonRow { label: "requests per second".to_owned(), ..rate }];
-        rows.extend(outages(runs, noise));
+        let outages = outages(runs, noise);
+        let has_similar_outages = outages.iter().all(|row| row.trend == Trend::Same);
+        rows.extend(outages);
         rows.extend(counts(runs, noise));
-        rows.extend(latencies(runs, noise));
+        rows.extend(latencies::measured(runs, noise));
+        let mut corrected = latencies::corrected(runs, noise);
+        // A tiny change in the outages can move a percentile into them, and so multiply it.
+        if has_similar_outages {
+            for row in corrected.iter_mut().filter(|row| row.trend != Trend::Same) {
+                row.trend = Trend::TooFew;
+            }
+        }
+        rows.extend(corrected);
         rows.extend(failovers(runs, noise));
 
         let named = [("first", before), ("second", after)];
@@ -396,50 +402,6 @@ fn failovers(runs: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     let losses = runs.map(|run| run.quorum_losses.len() as u64);
     if losses != [0, 0] {
         rows.push(row("quorum losses", Unit::Count, losses));
-    }
-    rows
-}
-
-/// Compares the latencies of each operation type.
-fn latencies(runs: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
-    let [before, after] = runs;
-    let mut rows = Vec::new();
-    for op in &before.ops {
-        let Some(other) = after.ops.iter().find(|other| other.op == op.op) else { continue };
-        let old = op.latency_us;
-        let new = other.latency_us;
-        let samples = old.count.min(new.count);
-        if samples == 0 {
-            continue;
-        }
-        let row = |metric: &str, values: [u64; 2], tail_fraction: f64| {
-            let name = format!("{} {metric}", op.op);
-            let estimates = [0, 1].map(|run| {
-                Estimate::latency(
-                    values[run],
-                    samples,
-                    tail_fraction,
-                    runs[run].variation.get(&name),
-                )
-            });
-            ComparisonRow::new(&name, Unit::Micros, estimates, noise)
-        };
-        let percentiles =
-            old.quantiles().into_iter().zip(new.quantiles()).zip(INCONCLUSIVE_FACTORS);
-        for (((name, old, tail_fraction), (_, new, _)), factor) in percentiles {
-            let mut row = row(name, [old, new], tail_fraction);
-            if as_float(new) < as_float(old) * factor {
-                row.may_be_worse = false;
-            }
-            let tail_samples = as_float(samples) * tail_fraction;
-            let is_suspect = row.may_be_worse && tail_samples >= 1.0;
-            // With few operations, p99 is the maximum, and represents the whole tail.
-            if tail_samples >= TAIL_SAMPLES_MIN || is_suspect || name == "p99" {
-                rows.push(row);
-            }
-        }
-        let label = format!("{} average", op.op);
-        rows.push(ComparisonRow { label, ..row("mean", [old.mean, new.mean], 0.5) });
     }
     rows
 }

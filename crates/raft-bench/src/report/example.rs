@@ -9,7 +9,8 @@ use super::*;
 use crate::load::operation::Kind;
 use crate::measure::failover::FaultEvent;
 use crate::measure::intervals::Intervals;
-use crate::measure::latency::Bin;
+use crate::measure::latency::{Bin, percentiles};
+use crate::measure::omission::Omitted;
 use crate::measure::phases::PhaseReport;
 use crate::target::cpu::{Cpu, NodeCpu};
 use crate::target::plan::System;
@@ -169,6 +170,7 @@ pub(in super::super) fn summary() -> Summary {
         elapsed: MS(12_010),
         ops_per_s: 969.5,
         latency_us: latency(11_644, 361_000),
+        corrected_us: None,
         ops: vec![put, op("get", 2_000)],
         variation: [].into(),
         histogram: bins(),
@@ -209,6 +211,21 @@ pub(in super::super) fn summary() -> Summary {
         series: Arc::new(series(slots)),
         wrong_client: None,
     }
+}
+
+/// The same run, in which the clients omitted 1000 puts of 2 s each. `is_answered` is false if the
+/// run ended first.
+pub(super) fn with_omitted_puts(is_answered: bool) -> Summary {
+    let mut omitted = Omitted::default();
+    let latencies = if is_answered { &mut omitted.answered } else { &mut omitted.unanswered };
+    latencies.record_n(2_000_000_000, 1_000).unwrap();
+    let mut run = Summary { unknown: 0, ..summary() };
+    let corrected = |kind| Some(percentiles(&omitted.correct(&run.series.latencies(kind))));
+    run.corrected_us = corrected(None);
+    run.ops[PUT].corrected_us = corrected(Some(Kind::Put));
+    run.ops[GET].corrected_us = Some(run.ops[GET].latency_us);
+    Arc::make_mut(&mut run.series).omitted.insert(Kind::Put, omitted);
+    run
 }
 
 fn one_lost_write() -> VerifyResult {

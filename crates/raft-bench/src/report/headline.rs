@@ -15,6 +15,13 @@ const P99_TAIL_FRACTION: f64 = 0.01;
 /// The width of the label column.
 pub(super) const NAME_COLUMNS: usize = 21;
 
+/// Explains the corrected latencies.
+const CORRECTION: &str =
+    "  (for coordinated omission: waiting clients send nothing during an outage)";
+
+/// Number of rows that the corrected latencies add.
+pub(super) const CORRECTED_ROWS: usize = 2;
+
 pub(super) fn write(out: &mut String, summary: &Summary) -> fmt::Result {
     writeln!(out)?;
     let mut row = |name: &str, value: String| writeln!(out, "{name:<NAME_COLUMNS$}{value}");
@@ -25,6 +32,10 @@ pub(super) fn write(out: &mut String, summary: &Summary) -> fmt::Result {
     row("p99 latency", p99(summary))?;
     if summary.latency_us.count > 0 {
         row("percentiles, ms", percentiles(summary))?;
+    }
+    if let Some(corrected) = summary.corrected_us {
+        row("  corrected", corrected_percentiles(summary, corrected))?;
+        row(CORRECTION, String::new())?;
     }
     match (summary.class_without_success(), &summary.writes, &summary.reads) {
         (Some(class), ..) => row("outages", format!("unknown: no {class} succeeded"))?,
@@ -85,7 +96,27 @@ fn average(summary: &Summary) -> String {
         return "-".to_owned();
     }
     let qualifier = if has_p99(summary) { "" } else { " for the successful requests" };
-    format!("{} ms{qualifier}", three_digits(mean))
+    let corrected = summary.corrected_us.map(|corrected| {
+        let mark = lower_bound_mark(summary, corrected, 0.0);
+        format!("; corrected: {mark}{} ms", three_digits(corrected.mean))
+    });
+    format!("{} ms{qualifier}{}", three_digits(mean), corrected.unwrap_or_default())
+}
+
+/// `>` if a corrected value is a lower bound, because the run ended while the requests in its tail
+/// would still have been waiting.
+fn lower_bound_mark(summary: &Summary, corrected: Latency, tail_fraction: f64) -> &'static str {
+    let unanswered = summary.series.omitted(None).unanswered.len();
+    if has_percentile(corrected.count - unanswered, unanswered, tail_fraction) { "" } else { ">" }
+}
+
+fn corrected_percentiles(summary: &Summary, corrected: Latency) -> String {
+    let [p50, p90, p99, p99_9, _] = corrected.quantiles();
+    let levels = [p50, p90, p99, p99_9].map(|(name, latency, tail_fraction)| {
+        let mark = lower_bound_mark(summary, corrected, tail_fraction);
+        format!("{name} {mark}{}", three_digits(latency))
+    });
+    format!("{}  max {}", levels.join("  "), three_digits(corrected.max))
 }
 
 /// A percentile that falls on an unsuccessful request is unknown.
@@ -107,6 +138,9 @@ fn p99(summary: &Summary) -> String {
         "-".to_owned()
     } else if !has_p99(summary) {
         "unknown: more than 1 % of the requests did not succeed".to_owned()
+    } else if let Some(corrected) = summary.corrected_us {
+        let mark = lower_bound_mark(summary, corrected, P99_TAIL_FRACTION);
+        format!("{p99} ms; corrected: {mark}{} ms", three_digits(corrected.p99))
     } else if as_float(count) * P99_TAIL_FRACTION < TAIL_SAMPLES_MIN {
         format!("{p99} ms (uncertain with so few requests)")
     } else {
@@ -133,8 +167,26 @@ fn outages(service: &Service, requests: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::example::{PUT, summary};
+    use super::super::example::{PUT, summary, with_omitted_puts};
     use super::*;
+
+    #[test]
+    fn corrected_latencies_are_beside_the_measured_ones() {
+        let headline = |is_answered| {
+            let mut out = String::new();
+            write(&mut out, &with_omitted_puts(is_answered)).unwrap();
+            out
+        };
+        let expected = "\
+average latency      10.3 ms; corrected: 169 ms
+p99 latency          34.4 ms; corrected: 2 001 ms
+percentiles, ms      p50 8.47  p90 15.7  p99 34.4  p99.9 361  max 1 362
+  corrected          p50 8.47  p90 15.7  p99 2 001  p99.9 2 001  max 2 001
+  (for coordinated omission: waiting clients send nothing during an outage)
+";
+        assert!(headline(true).contains(expected), "{}", headline(true));
+        assert!(headline(false).contains("p90 15.7  p99 >2 001"), "{}", headline(false));
+    }
 
     /// A value that the data does not support must not look like a measurement.
     #[test]

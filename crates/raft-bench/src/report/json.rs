@@ -62,6 +62,7 @@ mod tests {
         let mut run = summary();
         run.stalls = vec![Stall { length: Duration::from_secs(1), ..Stall::default() }];
         run.schedule_lag_us = Some(run.latency_us);
+        run.corrected_us = Some(run.latency_us);
         run.history_error = Some("full".into());
         let written = serde_json::to_value(&run).unwrap();
         let read = LoadReport::parse(&written.to_string()).unwrap();
@@ -74,6 +75,7 @@ mod tests {
         assert_eq!(Some(&read.load), written["load"].as_object());
         assert_eq!(read.answered(run.ops[PUT].op), run.ops[PUT].ok);
         assert_eq!(read.ops[PUT].latency_us, run.ops[PUT].latency_us);
+        assert_eq!(read.ops[PUT].corrected_us, run.ops[PUT].corrected_us);
     }
 
     /// Consumers may use either name.

@@ -19,6 +19,7 @@ use crate::load::operation::Kind;
 use crate::measure::failover::{Failover, FaultEvent};
 use crate::measure::intervals::{Interval, PackedLatencies, histogram};
 use crate::measure::latency::Bin;
+use crate::measure::omission::Omitted;
 use crate::measure::phases::PhaseReport;
 use crate::target::cpu::Cpu;
 use crate::target::extras::Extras;
@@ -134,6 +135,10 @@ pub struct Summary {
     /// Latencies of all successful operations, from first attempt to response. In an open loop they
     /// are measured from the scheduled send time.
     pub latency_us: Latency,
+    /// The latencies of all operations, corrected for coordinated omission. Present only after an
+    /// outage in a closed loop. Expectations and comparisons then use the corrected latencies.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) corrected_us: Option<Latency>,
     /// Results by operation type.
     pub ops: Vec<OpSummary>,
     /// The minimum and maximum of throughput (`op/s`) and each latency (`p99`, `put p99`) across
@@ -229,9 +234,18 @@ pub(crate) struct TimeSeries {
     pub(crate) read_slots: Vec<u32>,
     /// Whether the last gap lasted until the end of the run.
     pub(crate) ends_in_gap: bool,
+    /// The requests that a closed loop did not send, by operation type.
+    pub(crate) omitted: BTreeMap<Kind, Omitted>,
 }
 
 impl TimeSeries {
+    /// The omitted requests of this operation type, or of all types.
+    pub(crate) fn omitted(&self, kind: Option<Kind>) -> Omitted {
+        let parts =
+            self.omitted.iter().filter(|(other, _)| kind.is_none_or(|kind| kind == **other));
+        parts.map(|(_, omitted)| omitted).sum()
+    }
+
     /// The latencies of this operation type, or of all operations.
     pub(crate) fn latencies(&self, kind: Option<Kind>) -> Histogram<u64> {
         let mut all = histogram();

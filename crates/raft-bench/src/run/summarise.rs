@@ -5,15 +5,17 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use chaos_files::load_report::{GapSummary, SCHEMA};
+use chaos_files::load_report::{GapSummary, Latency, SCHEMA};
 use hdrhistogram::Histogram;
 use raft_sdk::{Counters, FaultKind};
 
 use super::Bench;
 use crate::check::worker::Worker;
+use crate::load::operation::Kind;
 use crate::measure::failover::{FaultEvent, failovers};
 use crate::measure::intervals::{PackedLatencies, histogram};
 use crate::measure::latency::{bins, percentiles};
+use crate::measure::omission::Omitted;
 use crate::measure::recorder::{OpStats, Recorder};
 use crate::measure::variation::variation;
 use crate::report::summary::{Load, OpSummary, Summary, TimeSeries};
@@ -37,19 +39,18 @@ impl Bench {
         let errors = errors_since(before, faults);
         let elapsed = recorder.elapsed();
         let primary = recorder.primary();
-        let unsteady = unsteady_periods(&recorder, &events);
         let all = all_latencies(&recorder);
+        let omitted = omitted_requests(&recorder, &all);
         let ok = recorder.sum(|stats| stats.ok);
         let has_writes = recorder.op_stats.iter().any(|stats| !stats.kind.is_read());
         let has_reads = recorder.op_stats.iter().any(|stats| stats.kind.is_read());
-        let stopped_itself = recorder.gave_up || shared.saw_faults.load(Ordering::Relaxed);
         let mut summary = Summary {
             schema: SCHEMA,
             load: self.load(),
             connections_used: self.connections_used(workers),
             cluster: self.cluster.clone(),
             client_debug_build: cfg!(debug_assertions),
-            interrupted: shared.stop.is_cancelled() && !stopped_itself,
+            interrupted: self.is_interrupted(&recorder),
             gave_up: recorder.gave_up,
             is_permission_denied: recorder.is_permission_denied(),
             ok,
@@ -63,7 +64,8 @@ impl Bench {
             elapsed,
             ops_per_s: if elapsed.is_zero() { 0.0 } else { per_second(ok, elapsed) },
             latency_us: percentiles(&all),
-            ops: recorder.op_stats.iter().map(|op| op_summary(op, &recorder, &unsteady)).collect(),
+            corrected_us: corrected_after_outage(&recorder, &all, &omitted),
+            ops: op_summaries(&recorder, &events, &omitted),
             variation: variation(&recorder.intervals),
             histogram: bins(&all),
             empty_trip_us: shared.round_trips.as_ref().map(percentiles),
@@ -96,9 +98,14 @@ impl Bench {
             series: Arc::default(),
             wrong_client: None,
         };
-        summary.series = Arc::new(take_series(&mut recorder));
+        summary.series = Arc::new(take_series(&mut recorder, omitted));
         summary.warnings = warnings(&summary, self.conditions());
         summary
+    }
+
+    fn is_interrupted(&self, recorder: &Recorder) -> bool {
+        let stopped_itself = recorder.gave_up || self.shared.saw_faults.load(Ordering::Relaxed);
+        self.shared.stop.is_cancelled() && !stopped_itself
     }
 
     fn conditions(&self) -> Conditions {
@@ -132,8 +139,9 @@ fn has_errors(recorder: &Recorder, attempts: &BTreeMap<&'static str, u64>) -> bo
     !attempts.is_empty() || recorder.sum(|stats| stats.failed + stats.unknown) > 0
 }
 
-fn take_series(recorder: &mut Recorder) -> TimeSeries {
+fn take_series(recorder: &mut Recorder, omitted: BTreeMap<Kind, Omitted>) -> TimeSeries {
     TimeSeries {
+        omitted,
         kinds: recorder.intervals.kinds.clone(),
         intervals: std::mem::take(&mut recorder.intervals.done),
         packed: std::mem::take(&mut recorder.intervals.packed),
@@ -177,16 +185,26 @@ fn unsteady_periods(recorder: &Recorder, events: &[FaultEvent]) -> Vec<(Duration
     outages.chain(faults).map(widen).collect()
 }
 
+fn op_summaries(
+    recorder: &Recorder,
+    events: &[FaultEvent],
+    omitted: &BTreeMap<Kind, Omitted>,
+) -> Vec<OpSummary> {
+    let unsteady = unsteady_periods(recorder, events);
+    let summary =
+        |stats: &OpStats| op_summary(stats, recorder, &unsteady, omitted.get(&stats.kind));
+    recorder.op_stats.iter().map(summary).collect()
+}
+
 fn op_summary(
     stats: &OpStats,
     recorder: &Recorder,
     unsteady: &[(Duration, Duration)],
+    omitted: Option<&Omitted>,
 ) -> OpSummary {
     let raw = recorder.intervals.sum(stats.kind, |_| true);
     let latency_us = percentiles(&raw);
-    let median = raw.value_at_quantile(0.5);
-    let is_closed_loop = stats.service.is_none();
-    let is_correctable = is_closed_loop && median > 0;
+    let corrected = omitted.filter(|_| !raw.is_empty()).map(|omitted| omitted.correct(&raw));
     let is_steady = |packed: &PackedLatencies| {
         unsteady.iter().all(|(from, to)| packed.at + packed.length <= *from || *to <= packed.at)
     };
@@ -198,74 +216,36 @@ fn op_summary(
         unknown: stats.unknown,
         in_vain: stats.misses,
         latency_us,
-        corrected_us: is_correctable.then(|| percentiles(&corrected(&raw, stats, median))),
+        corrected_us: corrected.as_ref().map(percentiles),
         steady_us: (!unsteady.is_empty()).then(steady),
         service_us: stats.service.as_ref().map(percentiles),
     }
 }
 
-/// Corrects the latencies for coordinated omission. Operations without a response contribute the
-/// time that they waited, although they would have waited even longer.
-fn corrected(done: &Histogram<u64>, stats: &OpStats, median: u64) -> Histogram<u64> {
-    let mut all = done.clone();
-    if let Some(no_response) = &stats.no_response {
-        all.add(no_response).expect("both have the same bounds");
+/// The requests that a closed loop did not send, by operation type. Empty in an open loop.
+fn omitted_requests(recorder: &Recorder, all: &Histogram<u64>) -> BTreeMap<Kind, Omitted> {
+    let Some(waits) = &recorder.waits else { return BTreeMap::new() };
+    // An operation type that is rare and always slow is part of the usual latency too.
+    let kinds = &recorder.intervals.kinds;
+    let fastest = kinds.iter().map(|kind| recorder.intervals.sum(*kind, |_| true).min());
+    let usual = fastest.fold(all.value_at_quantile(0.5), u64::max);
+    kinds.iter().map(|kind| (*kind, waits.omitted(*kind, usual))).collect()
+}
+
+/// The corrected latencies of all operation types, if a closed loop had an outage.
+fn corrected_after_outage(
+    recorder: &Recorder,
+    all: &Histogram<u64>,
+    omitted: &BTreeMap<Kind, Omitted>,
+) -> Option<Latency> {
+    let has_outage = recorder.writes.outages().chain(recorder.reads.outages()).next().is_some();
+    if !has_outage || recorder.waits.is_none() || all.is_empty() {
+        return None;
     }
-    all.clone_correct(median)
+    Some(percentiles(&omitted.values().sum::<Omitted>().correct(all)))
 }
 
 #[expect(clippy::cast_precision_loss, reason = "a rate is shown to a few digits")]
 fn per_second(count: u64, elapsed: Duration) -> f64 {
     (count as f64 / elapsed.as_secs_f64() * 10.0).round() / 10.0
-}
-
-#[cfg(test)]
-mod tests {
-    use tokio::time::Instant;
-
-    use super::*;
-    use crate::load::operation::{Kind, OpError};
-    use crate::measure::recorder::{RecorderSettings, Success};
-
-    /// A hundred writes take a millisecond each. The next write times out after five seconds. Users
-    /// who kept sending requests would have waited for most of this time.
-    #[test]
-    fn an_outage_that_does_not_end_is_in_the_corrected_row() {
-        let started = Instant::now();
-        let ms = Duration::from_millis;
-        let at = |millis| started + ms(millis);
-        let mix = "put".parse().unwrap();
-        let gap_min = ms(100);
-        let interval = ms(1000);
-        let settings = RecorderSettings {
-            started,
-            leader_term: None,
-            mix,
-            gap_min,
-            interval,
-            open_loop: false,
-        };
-        let shown = |error: OpError| {
-            let mut recorder = Recorder::new(settings.clone());
-            for number in 0..100 {
-                let sent = at(number);
-                recorder.record_start(Kind::Put, sent, sent);
-                let success =
-                    Success { due_at: sent, sent, attempts: 1, leader_term: None, is_miss: false };
-                recorder.record_success(at(number + 1), Kind::Put, &success);
-            }
-            recorder.record_start(Kind::Put, at(100), at(100));
-            (1..100).for_each(|tick| recorder.tick(at(100 + 50 * tick)));
-            recorder.record_error(at(5100), Kind::Put, at(100), &error);
-            recorder.finish();
-            let put = op_summary(&recorder.op_stats[0], &recorder, &[]);
-            (put.latency_us.max, put.corrected_us.unwrap())
-        };
-        let (raw, corrected) = shown(OpError::Unknown("no answer".into()));
-        assert!(raw < 1_100, "{raw}");
-        let p50 = ms(corrected.p50 / 1000);
-        assert!((ms(2000)..ms(3000)).contains(&p50) && corrected.count > 5000, "{corrected:?}");
-        let (_, corrected) = shown(OpError::Rejected("too large".into()));
-        assert_eq!(corrected.count, 100, "a rejection is a response");
-    }
 }

@@ -11,6 +11,7 @@ mod bench_client;
 mod bench_command;
 mod bench_keys;
 mod bench_load;
+mod bench_outage;
 mod command_line;
 mod deadlines;
 mod discovery;

@@ -302,3 +302,24 @@ fn unlike_runs_are_not_compared() {
         "the runs cannot be compared, because these values differ: concurrency 10 and 100, nodes 3 and 5"
     );
 }
+
+/// The measured latencies are equal. The outage alone would be too short for a verdict.
+#[test]
+fn corrected_latencies_decide_after_an_outage() {
+    let with_outage = |length_us: u64| {
+        whole(|json| {
+            json["writes"]["outages"] = u64::from(length_us > 0).into();
+            json["writes"]["total_us"] = length_us.into();
+            json["writes"]["longest_us"] = length_us.into();
+            json["ops"][0]["corrected_us"]["p90"] = 90_000.into();
+        })
+    };
+    let fault_free = with_outage(0);
+    let compare = |after: &Run| Comparison::of(&fault_free, after, NOISE).unwrap();
+    let comparison = compare(&with_outage(800_000));
+    let worse = comparison.rows.iter().filter(|row| row.trend == Trend::Worse);
+    assert!(worse.map(|row| &row.name).eq(["put p90 corrected"]), "{}", comparison.text());
+    assert_eq!(comparison.ending(), Ending::Worse);
+    assert_eq!(compare(&with_outage(110_000)).ending(), Ending::Inconclusive);
+    assert!(!compare(&fault_free).text().contains("corrected"));
+}

@@ -52,15 +52,15 @@ const CO: &str = "\
 co (coordinated omission)
   Without --rate, a client sends nothing while waiting for a response: a closed
   loop. So an outage affects only as many operations as there are clients,
-  among hundreds of thousands, and no percentile shows it. Gil Tene calls this
-  \"coordinated omission\".
+  among hundreds of thousands, and no measured percentile shows it. Gil Tene
+  calls this \"coordinated omission\".
 
   put         The measured latencies.
-  corrected   An ESTIMATE for users who do not wait for each other. For each
-              operation that took longer than the median, it adds the
-              operations that such users would have sent meanwhile
-              (HdrHistogram's correction). Operations without a response count
-              with the time until they were abandoned.
+  corrected   An estimate for users who do not wait for each other. For each
+              long wait of a client, it adds the requests that the client would
+              have sent meanwhile at its usual rate. After an outage, --expect
+              and comparisons use these latencies.
+  >           The run ended during the wait, so the true value is higher.
   steady      The measured latencies, without the intervals within 2 s of an
               outage or a fault.
   service     With --rate: the time from the first attempt to the response. The
