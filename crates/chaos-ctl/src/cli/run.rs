@@ -55,6 +55,9 @@ pub(super) struct RunArgs {
         help_heading = "Cluster"
     )]
     config: Option<PathBuf>,
+    /// Start with empty data directories, as every run does
+    #[arg(long = "fresh", hide = true)]
+    _fresh: bool,
     /// The server binary
     #[arg(long, value_name = "PATH", hide_short_help = true, help_heading = "Cluster")]
     bin: Option<PathBuf>,
