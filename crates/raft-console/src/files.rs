@@ -4,6 +4,15 @@ use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
 
+/// The name of a file starts and ends like this until it is complete.
+const PARTIAL_PREFIX: &str = ".raft-";
+const PARTIAL_SUFFIX: &str = ".part";
+
+/// Whether this is the name of a file that [`write_whole`] has not completed.
+pub fn is_partial(name: &str) -> bool {
+    name.starts_with(PARTIAL_PREFIX) && name.ends_with(PARTIAL_SUFFIX)
+}
+
 /// Writes a file atomically, even if the disk is full. With concurrent writers, the last write
 /// wins. Replaces a symbolic link rather than following it, and does not fsync.
 pub fn write_whole(path: &Path, content: &[u8]) -> io::Result<()> {
@@ -18,8 +27,10 @@ pub fn write_whole_with(
     let dir = path.parent().unwrap_or(Path::new("."));
     // `tempfile_in` would create a file that only its owner can read.
     let create = |path: &Path| File::create_new(path);
-    let mut file =
-        tempfile::Builder::new().prefix(".raft-").suffix(".part").make_in(dir, create)?;
+    let mut file = tempfile::Builder::new()
+        .prefix(PARTIAL_PREFIX)
+        .suffix(PARTIAL_SUFFIX)
+        .make_in(dir, create)?;
     let mut buffered = BufWriter::new(file.as_file_mut());
     write(&mut buffered)?;
     buffered.into_inner()?;

@@ -15,6 +15,7 @@ use std::path::{Path, PathBuf};
 
 use chaos_report::CALM_DIR;
 use raft_api::discovery::{MADE, MADE_BY_DEV, MARKER_FILE, is_in_raft_dir, is_marked};
+use raft_console::files::is_partial;
 
 use super::lock::Lock;
 use crate::exit::Failure;
@@ -218,7 +219,9 @@ impl OwnedFiles {
                 "baselines" => owned.add_subdir(benchmarks::baselines(&path)?, path),
                 "logs" if is_claimed => owned.add_subdir(Self::of_files(logs_in(&path)?), path),
                 CALM_DIR if is_claimed => owned.add_subdir(Self::in_dir(&path, cluster)?, path),
-                "certs" if is_generated => owned.removals.push(Removal::Tree(path)),
+                "certs" if is_generated => {
+                    owned.add_subdir(Self::of_files(certificates_in(&path)?), path);
+                }
                 name if is_claimed && DIRS.contains(&name) => {
                     owned.removals.push(Removal::Tree(path));
                 }
@@ -239,7 +242,7 @@ impl OwnedFiles {
             let is_own = |entry: &Entry| match entry.name.as_str() {
                 "cluster.yaml" => is_generated,
                 name if SOCKETS.contains(&name) => entry.kind.is_socket(),
-                name => FILES.contains(&name) && entry.kind.is_file(),
+                name => (FILES.contains(&name) || is_partial(name)) && entry.kind.is_file(),
             };
             owned.removals.extend(Self::of_files(files.into_iter().filter(is_own)).removals);
             owned.removals.push(Removal::Marker(dir.to_owned()));
@@ -352,6 +355,15 @@ fn logs_in(dir: &Path) -> Result<Vec<Entry>, Failure> {
         _ => false,
     };
     Ok(entries(dir)?.into_iter().filter(is_log).collect())
+}
+
+/// The files that `raft-server certs` creates for `chaos-ctl` in a certificate directory.
+fn certificates_in(dir: &Path) -> Result<Vec<Entry>, Failure> {
+    let is_generated = |entry: &Entry| match entry.name.split_once('.') {
+        Some((owner, "crt" | "key")) => owner == "ca" || is_node(owner),
+        _ => entry.name == "admin.pem",
+    };
+    Ok(entries(dir)?.into_iter().filter(is_generated).collect())
 }
 
 fn is_reserved(name: &str) -> bool {

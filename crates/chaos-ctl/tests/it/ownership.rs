@@ -202,9 +202,13 @@ fn fresh_wipes_only_the_stopped_nodes_of_this_cluster() {
     project.expect(&[0], UP);
     let first = project.identity("data/n1");
 
-    project.add_file("data/n3/notes.txt");
-    project.expect(&[2], &fresh);
-    project.discard("data/n3/notes.txt");
+    for name in ["notes.txt", "snapshots/before-upgrade.backup", "wal/notes.log"] {
+        let name = format!("data/n3/{name}");
+        project.add_file(&name);
+        let printed = project.expect(&[2], &fresh);
+        assert!(printed.contains(name.trim_start_matches("data/n3/")), "{printed}");
+        project.discard(&name);
+    }
 
     let node = fs::File::open(project.cluster.path("data/n3")).unwrap();
     node.lock().unwrap();
@@ -221,6 +225,24 @@ fn fresh_wipes_only_the_stopped_nodes_of_this_cluster() {
     project.add_link("data/n1", "disk");
     project.expect(&[0], &fresh);
     assert_ne!(project.identity("disk"), first);
+}
+
+/// A kill or a full disk can stop a node before it has an identity.
+#[test]
+fn the_files_of_an_interrupted_start_can_be_removed() {
+    let project = Project::new();
+    let dir = project.cluster.path(".raft/test");
+    for command in [&format!("{UP} --fresh"), "clean --yes"] {
+        for name in [MARKER_FILE, ".raft-a1B2c3.part"] {
+            fs::write(project.new_path(&format!(".raft/test/{name}")), "").unwrap();
+        }
+        drop(fs::remove_dir_all(dir.join("n1")));
+        for name in ["LOCK", "IDENTITY.tmp", "wal/spare-0.tmp"] {
+            fs::write(project.new_path(&format!(".raft/test/n1/{name}")), "").unwrap();
+        }
+        project.expect(&[0], command);
+    }
+    assert!(!dir.exists());
 }
 
 /// Version 0.1.5 wrote no marker, and put its lock next to any `logs` directory.

@@ -12,8 +12,9 @@ use crate::process::usage::ProcessTable;
 
 const IDENTITY: &str = "IDENTITY";
 
-/// The other files in the data directory of `raft-server`. See `docs/dev/storage-formats.md`.
-const FILES: [&str; 5] = ["CLAIMED", "IDENTITY.tmp", "LOCK", "ORIGIN", "PEERS"];
+/// The other files with fixed names in the data directory of `raft-server`. See
+/// `docs/dev/storage-formats.md`.
+const FILES: [&str; 6] = ["CLAIMED", "LOCK", "ORIGIN", "PEERS", "incoming.part", "incoming.pieces"];
 
 /// Its subdirectories.
 const DIRS: [&str; 3] = ["recovery-unfinished", "snapshots", "wal"];
@@ -55,6 +56,9 @@ fn any_data(dir: &Path) -> Result<Vec<Removal>, Obstacle> {
     if !content.is_empty() && ProcessTable::read().has_writer_in(dir) {
         return Err(Obstacle::InUse(dir.to_owned()));
     }
+    let removal = |Entry { path, kind, .. }| {
+        if kind.is_dir() { Removal::Tree(path) } else { Removal::File(path) }
+    };
     Ok(content.into_iter().map(removal).collect())
 }
 
@@ -65,31 +69,46 @@ fn data(dir: &Path, cluster: &str) -> Result<Vec<Removal>, Failure> {
         Failure::usage(format!("refusing to wipe {}: {reason}", dir.display()))
             .hint("check storage.dir in the cluster file, or empty the directory yourself")
     };
-    let mut content = entries(dir)?;
-    content.retain(|entry| entry.name != "lost+found");
+    let mut content = descendants(dir)?;
+    let name_of = |entry: &Entry| entry.path.strip_prefix(dir).unwrap_or(&entry.path).to_owned();
     if let Some(entry) = content.iter().find(|entry| !is_node_file(entry)) {
-        return Err(rejected(format!("it contains {}, which no node created", entry.name)));
+        let name = name_of(entry);
+        return Err(rejected(format!("it contains {}, which no node created", name.display())));
     }
 
-    let (identity, others): (Vec<_>, Vec<_>) =
-        content.into_iter().partition(|entry| entry.name == IDENTITY);
-    let Some(file) = identity.first() else {
-        // No node has started here. An empty subdirectory may be a mount point.
-        let is_empty = |entry: &Entry| entries(&entry.path).is_ok_and(|found| found.is_empty());
-        return match others.iter().find(|entry| entry.name != "LOCK" && !is_empty(entry)) {
-            Some(entry) => Err(rejected(format!("it contains {}, but no {IDENTITY}", entry.name))),
-            None => {
-                Ok(others.into_iter().filter(|entry| entry.kind.is_file()).map(removal).collect())
+    let identity = dir.join(IDENTITY);
+    if identity.exists() {
+        match fs::read(&identity).ok().as_deref().and_then(cluster_name) {
+            Some(name) if name == cluster => (),
+            Some(name) => {
+                return Err(rejected(format!("it belongs to cluster {}", name.escape_debug())));
             }
-        };
-    };
-    match fs::read(&file.path).ok().as_deref().and_then(cluster_name) {
-        Some(name) if name == cluster => {
-            Ok(others.into_iter().chain(identity).map(removal).collect())
+            None => return Err(rejected(format!("its {IDENTITY} is unreadable"))),
         }
-        Some(name) => Err(rejected(format!("it belongs to cluster {}", name.escape_debug()))),
-        None => Err(rejected(format!("its {IDENTITY} is unreadable"))),
+    } else if let Some(entry) = content.iter().find(|entry| !precedes_identity(entry)) {
+        let name = name_of(entry);
+        return Err(rejected(format!("it contains {}, but no {IDENTITY}", name.display())));
     }
+
+    // The identity proves that the other files are ours, so it goes last.
+    content.sort_by_key(|entry| entry.path == identity);
+    let removal = |Entry { path, kind, .. }| {
+        if kind.is_dir() { Removal::EmptyDir(path) } else { Removal::File(path) }
+    };
+    Ok(content.into_iter().map(removal).collect())
+}
+
+/// The entries of a data directory and of its known subdirectories, each directory after its
+/// content. Any of these directories may be a mount point.
+fn descendants(dir: &Path) -> Result<Vec<Entry>, Failure> {
+    let mut found = Vec::new();
+    for entry in entries(dir)?.into_iter().filter(|entry| entry.name != "lost+found") {
+        if entry.kind.is_dir() && is_node_file(&entry) {
+            found.extend(descendants(&entry.path)?);
+        }
+        found.push(entry);
+    }
+    Ok(found)
 }
 
 fn is_node_file(entry: &Entry) -> bool {
@@ -97,13 +116,23 @@ fn is_node_file(entry: &Entry) -> bool {
     if entry.kind.is_dir() {
         return DIRS.contains(&name);
     }
-    // A simulated disk keeps a file under such a name until its directory is synced.
-    let is_unnamed = name.strip_suffix(".tmp").is_some_and(|stem| stem.starts_with("unnamed-"));
-    entry.kind.is_file() && (name == IDENTITY || FILES.contains(&name) || is_unnamed)
+    let is_numbered = |stem: &str| stem.split('-').all(|number| number.parse::<u64>().is_ok());
+    let is_known = match name.rsplit_once('.') {
+        Some((stem, "log" | "snap")) => is_numbered(stem),
+        Some((_, "tmp")) => true,
+        _ => name == IDENTITY || FILES.contains(&name),
+    };
+    entry.kind.is_file() && is_known
 }
 
-fn removal(entry: Entry) -> Removal {
-    if entry.kind.is_dir() { Removal::Tree(entry.path) } else { Removal::File(entry.path) }
+/// Whether a node may create this entry before it has an identity.
+fn precedes_identity(entry: &Entry) -> bool {
+    // A simulated disk keeps a file as `unnamed-N.tmp` until its directory is synced.
+    let is_unfinished =
+        |stem: &str| stem == IDENTITY || stem.starts_with("spare-") || stem.starts_with("unnamed-");
+    entry.kind.is_dir()
+        || entry.name == "LOCK"
+        || entry.name.strip_suffix(".tmp").is_some_and(is_unfinished)
 }
 
 /// The cluster name in an `IDENTITY` file.
