@@ -229,10 +229,12 @@ impl Setup {
         if extras.key_set.is_some() && cluster.has_key(last_key).await? {
             return Ok(()); // An earlier run has written the set.
         }
-        let puts = (0..workload.keys()).map(|number| Operation::Put {
+        let mut puts = (0..workload.keys()).map(|number| Operation::Put {
             key: workload.key(0, number),
             value: workload.payload(0, number),
         });
+        // If the client may not write, no other write is in flight, so there is nothing to delete.
+        cluster.execute_all(puts.next().into_iter(), extras.written.as_ref()).await?;
         cluster.execute_all(puts, extras.written.as_ref()).await
     }
 }

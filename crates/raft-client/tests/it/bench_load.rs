@@ -71,6 +71,11 @@ fn permission_denied_fails_expectations_and_reports_the_prefix() {
     for part in ["permission denied for the key prefix", "NOT MET: no write succeeded"] {
         assert!(report.contains(part), "{report}");
     }
+
+    let output = real.run_client(&["--cert", "certs/web.pem", "bench", "--mix", "get"]);
+    let report = text(&output);
+    assert_eq!(output.status.code(), Some(4), "{report}");
+    assert!(report.contains("could not write the keys") && !report.contains("delete"), "{report}");
 }
 
 /// An unpacked histogram takes 0.3 MiB, so 300 short intervals show how much memory an hours-long

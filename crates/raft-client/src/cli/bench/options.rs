@@ -289,7 +289,7 @@ pub(crate) struct BenchArguments {
     tui: bool,
 
     /// Minimum gap to report as an outage. The gap must also be at least 20 times the typical
-    /// interval between writes.
+    /// interval between writes. Only outages count for `unavail` and for the corrected latencies.
     #[arg(long, alias = "gaps-from", default_value = "100ms", value_name = "TIME", value_parser = parse_timeout)]
     #[arg(help_heading = REPORT, hide_short_help = true)]
     outages_from: HumanDuration,
