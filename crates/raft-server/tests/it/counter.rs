@@ -159,6 +159,7 @@ async fn status_and_hints_use_the_binary_name() {
     let recover =
         ["recover", "raft-server data", "-f", "raft-server new.yaml", "--accept-data-loss"];
     let steps = output(dir, &recover);
-    let reset = format!("  counter reset --id N --config {}/raft-server new.yaml\n", dir.display());
+    let reset =
+        format!("  counter reset --id N --config '{}/raft-server new.yaml'\n", dir.display());
     assert!(steps.contains(&reset), "{steps}");
 }

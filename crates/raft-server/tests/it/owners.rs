@@ -12,6 +12,8 @@ use tokio::net::TcpStream;
 use tonic::Code;
 use tonic::transport::{Channel, Endpoint};
 
+use crate::permissions::edit;
+
 async fn connect(cluster: &Cluster, client: &str, id: u64) -> Channel {
     let pem = std::fs::read(cluster.dir.path().join(format!("certs/{client}.pem"))).unwrap();
     let ca = std::fs::read(cluster.dir.path().join("certs/ca.crt")).unwrap();
@@ -75,6 +77,7 @@ async fn no_route_can_use_another_clients_session() {
     let made =
         certs.args(["certs", "admin", "web", "--config"]).arg(cluster.config()).output().unwrap();
     assert!(made.status.success(), "{made:?}");
+    edit(&cluster, |text| text + "access: {admin: all, web: all}\n");
     cluster.start_all();
     until("both nodes", async || cluster.ids().all(|id| cluster.log(id).contains("ready"))).await;
     let first = ManagementRpcClient::new(connect(&cluster, "admin", 1).await);
