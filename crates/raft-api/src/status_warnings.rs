@@ -5,9 +5,9 @@ use crate::pb::{DiskSpace, StatusResponse};
 /// The advice for a node that other machines can reach without TLS.
 pub const USE_TLS: &str = "docs/guides/tls.md shows how to enable TLS";
 
-/// The advice for a node that other machines can reach without TLS because `tls.optional` is set.
-pub const REQUIRE_TLS: &str = "once all nodes and clients use TLS, remove `optional: true` from the cluster file, and do a \
-     rolling restart";
+/// The advice for a node that has TLS, but that other machines can reach without a certificate.
+pub const REQUIRE_TLS: &str = "once all nodes and clients have certificates, require them: remove `optional: true`, or set a \
+     trusted CA for every client and peer address. Then do a rolling restart";
 
 /// Part of the error message for an exceeded quota. Older clients match on it.
 pub const OVER_QUOTA: &str = "(`storage.quota`)";

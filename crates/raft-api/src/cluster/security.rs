@@ -131,7 +131,7 @@ pub(super) fn check(
     if rules.is_some() && !mode.identifies_clients() {
         let error = source.error(&[Key("access")], "permissions require TLS to identify clients");
         return Err(error.with_hint(if has_ports {
-            "give both `tls.clients` and `tls.peers` a `ca`, and remove `plain`"
+            "`access` needs a `ca` in both `tls.clients` and `tls.peers`, and no `plain` addresses"
         } else {
             "add `tls: {dir: certs}`, and run `raft-server certs`"
         }));

@@ -106,7 +106,12 @@ pub(super) fn check_exposure(
         let Some(address) = exposed.filter(|_| scheme == "http") else { continue };
         let (enable, disable) = match &config.tls {
             TlsMode::Unset => {
-                (format!("run `{} certs` to enable TLS", program::name()), "`tls: off`".to_owned())
+                let enable = format!(
+                    "for a new cluster, run `{} certs` to enable TLS. For a running one, see \
+                     docs/guides/tls.md#enable-tls-on-a-running-cluster",
+                    program::name()
+                );
+                (enable, "`tls: off`".to_owned())
             }
             TlsMode::Ports(ports) if !ports.is_other_port_off => {
                 (format!("set certificates in `tls.{whom}`"), format!("`{whom}: off` under `tls`"))
@@ -143,18 +148,17 @@ pub(super) async fn warn_about_ports(
     warn_if_unreachable(config, node, &bound.peers).await;
 
     let is_remote = |address: &SocketAddr| !is_loopback(address.ip());
-    let is_open = |port: &Option<PortTls>| {
-        let is_closed =
-            |tls: &PortTls| tls.ca.is_some() && tls.plain.iter().all(|at| is_loopback_literal(at));
-        !port.as_ref().is_some_and(is_closed)
-    };
+    let is_closed =
+        |tls: &PortTls| tls.ca.is_some() && tls.plain.iter().all(|at| is_loopback_literal(at));
     let (open, advice) = match &config.tls {
         TlsMode::Unset => ([true; 2], USE_TLS),
         TlsMode::On(files) if files.optional => ([true; 2], REQUIRE_TLS),
-        TlsMode::Ports(ports) => (
-            [&ports.peers, &ports.clients].map(is_open),
-            "use TLS with a trusted CA on all client and peer addresses",
-        ),
+        TlsMode::Ports(ports) => {
+            // Like `tls: off`, `off` for one port confirms that it is meant to be open.
+            let is_open =
+                |port: &Option<PortTls>| !port.as_ref().map_or(ports.is_other_port_off, is_closed);
+            ([&ports.peers, &ports.clients].map(is_open), REQUIRE_TLS)
+        }
         _ => return,
     };
     let mut open = [&bound.peers, &bound.clients]

@@ -73,7 +73,7 @@ fn a_plaintext_port_beyond_loopback_prevents_startup() {
     }
 }
 
-/// A node that has TLS, but also admits connections without a certificate, warns about them.
+/// A node warns if a port with TLS also admits connections without a certificate.
 #[tokio::test]
 async fn tls_or_an_explicit_choice_allows_any_address() {
     for (more, warns) in [
@@ -81,8 +81,9 @@ async fn tls_or_an_explicit_choice_allows_any_address() {
         ("tls: {dir: certs}", false),
         ("tls: {dir: certs, optional: true}", true),
         ("tls: {clients: PORT, peers: PORT}", false),
-        ("tls: {clients: PORT, peers: off}", true),
-        ("tls: {clients: off, peers: PORT}", true),
+        ("tls: {clients: PORT, peers: off}", false),
+        ("tls: {clients: off, peers: PORT}", false),
+        ("tls: {clients: {cert: certs/n1.crt, key: certs/n1.key}, peers: PORT}", true),
     ] {
         let mut cluster = exposed(more);
         cluster.start(1);
