@@ -1,7 +1,7 @@
-//! Host name resolution in statically linked binaries.
+//! Host, user and group lookups in statically linked binaries.
 
-/// Restricts host name resolution to `/etc/hosts` and DNS in a statically linked binary. Call this
-/// at the start of `main`. It is a no-op in other builds.
+/// Restricts name lookups to the files in `/etc` and to DNS in a statically linked binary. Call
+/// this at the start of `main`. It is a no-op in other builds.
 ///
 /// Otherwise glibc would load the NSS modules listed in `/etc/nsswitch.conf`, along with the
 /// system's C library. A version mismatch would crash the process.
@@ -17,7 +17,14 @@ fn configure() {
     unsafe extern "C" {
         fn __nss_configure_lookup(database: *const c_char, services: *const c_char) -> c_int;
     }
-    // SAFETY: both arguments are constant, null-terminated strings.
-    let status = unsafe { __nss_configure_lookup(c"hosts".as_ptr(), c"files dns".as_ptr()) };
-    assert_eq!(status, 0, "the C library knows these names");
+    for (database, services) in [
+        (c"hosts", c"files dns"),
+        (c"passwd", c"files"),
+        (c"group", c"files"),
+        (c"initgroups", c"files"),
+    ] {
+        // SAFETY: both arguments are constant, null-terminated strings.
+        let status = unsafe { __nss_configure_lookup(database.as_ptr(), services.as_ptr()) };
+        assert_eq!(status, 0, "the C library knows these names");
+    }
 }
