@@ -4,13 +4,40 @@ import subprocess
 import tempfile
 import threading
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 
 from .machines import Failure, Lan, require, run, until
 
 PREFIX = "load/"
 PAUSE_S = 0.2
+
+
+class Watcher:
+    """An `etcdctl watch` process, and the file with its output."""
+
+    def __init__(self, command: list[str], output: Path) -> None:
+        self.command = command
+        self.output = output
+        self.process = self.start()
+
+    def start(self) -> subprocess.Popen[bytes]:
+        with self.output.open("w") as file:
+            return subprocess.Popen(self.command, stdout=file, stderr=file)
+
+    def restart_if_cancelled(self) -> None:
+        """A stopping etcd member that outlives the others cancels its watches. The new watch starts from the first revision."""
+        if self.process.poll() is not None:
+            self.process = self.start()
+
+    def keys(self) -> list[str]:
+        text = self.output.read_text()
+        require(self.process.poll() is None, f"the watcher has exited: {text[-300:]}")
+        return [line for line in text.splitlines() if line.startswith(PREFIX)]
+
+    def close(self) -> None:
+        self.process.kill()
+        self.process.wait()
 
 
 class Load:
@@ -53,24 +80,16 @@ class Load:
             writer.join()
 
     @contextmanager
-    def watched(self) -> Iterator[None]:
+    def watched(self) -> Iterator[Watcher]:
         """Runs one watcher until the block ends. It must receive each acknowledged write exactly once."""
         command = [*self.command, f"--endpoints={','.join(self.endpoints)}", "watch", PREFIX, "--prefix", "--rev=1"]
-        with tempfile.NamedTemporaryFile() as output, subprocess.Popen(command, stdout=output, stderr=output) as watcher:
-
-            def keys() -> list[str]:
-                text = Path(output.name).read_text()
-                require(watcher.poll() is None, f"the watcher has exited: {text[-300:]}")
-                return [line for line in text.splitlines() if line.startswith(PREFIX)]
-
-            try:
-                until("the watcher has started", keys)
-                yield
-                self.verify()
-                until("the watcher has every write", lambda: self.acknowledged <= set(keys()))
-                require(len(keys()) == len(set(keys())), "the watcher has received an event twice")
-            finally:
-                watcher.kill()
+        with tempfile.NamedTemporaryFile() as output, closing(Watcher(command, Path(output.name))) as watcher:
+            until("the watcher has started", watcher.keys)
+            yield watcher
+            self.verify()
+            until("the watcher has every write", lambda: self.acknowledged <= set(watcher.keys()))
+            keys = watcher.keys()
+            require(len(keys) == len(set(keys)), "the watcher has received an event twice")
 
     def go_back_to(self, keys: set[str]) -> None:
         """Expects only these of the acknowledged keys from now on."""

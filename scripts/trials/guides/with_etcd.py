@@ -102,8 +102,9 @@ class Etcd:
     def move(self) -> None:
         """the move from etcd, with a writer and a watcher"""
         load = self.site.load
-        with load.watched(), load.running():
+        with load.watched() as watcher, load.running():
             first = self.import_data()
+            watcher.restart_if_cancelled()
             self.follow(first, Section(PAGE, "Migrate from etcd").scripts()[4].splitlines()[1])
             self.add_members(first)
 
