@@ -155,6 +155,8 @@ class Release:
         pod["spec"]["containers"][0]["command"] += ["--json", "--warmup", "0s", "--expect", f"longest<={PAUSE_MAX}"]
         pod["spec"]["terminationGracePeriodSeconds"] = PATIENCE_S
         self.apply("Pod", "load", metadata={"name": "load", **pod["metadata"]}, spec=pod["spec"])
+        # The container can write before the kubelet reports it as running. Until then, `kubectl logs` fails.
+        self.kubectl("wait", "pod/load", "--for=condition=Ready", f"--timeout={PATIENCE_S}s")
         until("the load writes", lambda: self.read("bench/"))
         log = self.work / "load.log"
         with log.open("w") as out, ExitStack() as stack:
