@@ -25,6 +25,13 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: node {{ $labels.instance }} has restarted {{ $value }} times in 15 minutes"
           runbook: docs/reference/monitoring.md#raftnoderestarts
+      - alert: RaftNodeExcluded
+        expr: raft_in_doubt == 1 or raft_disputed == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: node {{ $labels.instance }} may have lost state, or its state is disputed"
+          runbook: docs/reference/monitoring.md#raftnodeexcluded
       # A rolling restart of five nodes changes the leader up to six times.
       - alert: RaftLeaderChanges
         expr: max by (job) (increase(raft_leader_changes_total[15m])) > 8

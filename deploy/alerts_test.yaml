@@ -207,6 +207,27 @@ tests:
               runbook: docs/reference/monitoring.md#raftdiskcorruption
       - {eval_time: 25h, alertname: RaftDiskCorruption}
 
+  - name: one node stays in doubt, one stays disputed, and one catches up
+    interval: 1m
+    input_series:
+      - {series: 'raft_in_doubt{job="raft", instance="a"}', values: '1x20'}
+      - {series: 'raft_in_doubt{job="raft", instance="b"}', values: '0x20'}
+      - {series: 'raft_disputed{job="raft", instance="b"}', values: '1x20'}
+      - {series: 'raft_in_doubt{job="raft", instance="c"}', values: '1x7 0x12'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: RaftNodeExcluded}
+      - eval_time: 15m
+        alertname: RaftNodeExcluded
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raft, instance: a}
+            exp_annotations:
+              summary: "raft: node a may have lost state, or its state is disputed"
+              runbook: docs/reference/monitoring.md#raftnodeexcluded
+          - exp_labels: {severity: warning, job: raft, instance: b}
+            exp_annotations:
+              summary: "raft: node b may have lost state, or its state is disputed"
+              runbook: docs/reference/monitoring.md#raftnodeexcluded
+
   - name: the data approaches the quota
     interval: 1m
     input_series:

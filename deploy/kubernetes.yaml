@@ -74,7 +74,7 @@ spec:
   selector: {app: raft}
   ports: [{name: client, port: 7101}]
 ---
-# Reconciles the membership with the cluster file, and lets a node rejoin after losing its volume. It never bootstraps a cluster.
+# Adds and removes members when the cluster file changes. It never bootstraps a cluster.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -246,7 +246,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: found
-          command: ["raft-client","set-config","--file","/etc/raft/cluster.yaml","--found","--timeout","24h"]
+          command: ["raft-client","set-config","--file","/etc/raft/cluster.yaml","--bootstrap","--timeout","24h"]
           image: raft:0.2.0
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:

@@ -169,24 +169,16 @@ demo() {
     local scenario=failure-modes
     local config=$cluster
     local home=$here
-    local link=$here/.raft/demo-run
-    if [[ -n "${RAFT_DEMO_DIR:-}" ]]; then place=(--dir "$RAFT_DEMO_DIR") home=$PWD link=; fi
+    if [[ -n "${RAFT_DEMO_DIR:-}" ]]; then place=(--dir "$RAFT_DEMO_DIR") home=$PWD; fi
     for option in "$@"; do
         case $option in
-            --dir | --dir=*) place=() home=$PWD link= ;;
+            --dir | --dir=*) place=() home=$PWD ;;
             --bin | --bin=*) home=$PWD ;; # The path may be relative.
             --system | --system=*) if [[ -z $file ]]; then config=; fi ;; # It has its own settings.
             --rounds | --rounds=* | --duration | --duration=*) scenario=kill-leader ;; # These count only kills.
         esac
     done
     if [[ $bin != /* ]]; then bin=$PWD/$bin; fi
-    # Without --dir, the run uses .raft/run-SCENARIO, and keeps any earlier failed run. Other tools may read the
-    # results at .raft/demo-run.
-    if [[ -n $link && (-L $link || ! -e $link) ]]; then
-        mkdir -p "$here/.raft"
-        # The demo works without the link, which a shared folder may not support.
-        ln -sfn "$home/.raft/run-$scenario" "$link" || true
-    fi
     # chaos-ctl prints its own path in the command to rerun the demo.
     if [[ $home == "$PWD" ]]; then bin=${bin#"$PWD"/}; fi
     if [[ $config != /* && -e $config ]]; then config=$PWD/$config; fi

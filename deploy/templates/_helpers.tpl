@@ -53,31 +53,6 @@ annotations:
   helm.sh/hook-output-log-policy: hook-failed
 {{- end }}
 
-{{/* Defaults for releases installed from an older chart, because `helm upgrade --reuse-values` ignores values.yaml. */}}
-{{- define "raft.newerValues" -}}
-jobResources:
-  requests: {cpu: 10m, memory: 32Mi}
-  limits: {memory: 512Mi}
-podSecurityContext:
-  runAsNonRoot: true
-  runAsUser: 65532
-  runAsGroup: 65532
-  fsGroup: 65532
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: {type: RuntimeDefault}
-containerSecurityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: {drop: [ALL]}
-{{- end }}
-
-{{/* Looks up one of these values. Takes the root context and the key. */}}
-{{- define "raft.newerValue" -}}
-{{- $key := last . -}}
-{{- $default := get (include "raft.newerValues" . | fromYaml) $key -}}
-{{ get (first .).Values $key | default $default | toYaml }}
-{{- end }}
-
 {{/* Pod metadata. Takes the root context, and the labels and annotations that the chart sets. */}}
 {{- define "raft.podMetadata" -}}
 {{- $values := (first .).Values -}}
@@ -92,7 +67,7 @@ annotations: {{ toJson . }}
 automountServiceAccountToken: false
 enableServiceLinks: false
 securityContext:
-  {{- include "raft.newerValue" (list . "podSecurityContext") | nindent 2 }}
+  {{- toYaml .Values.podSecurityContext | nindent 2 }}
 {{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
 {{- with get $.Values $key }}
 {{ $key }}: {{ toJson . }}
@@ -105,7 +80,7 @@ securityContext:
 image: {{ .Values.image }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
-  {{- include "raft.newerValue" (list . "containerSecurityContext") | nindent 2 }}
+  {{- toYaml .Values.containerSecurityContext | nindent 2 }}
 env:
   - {name: RAFT_CONFIG, value: /etc/raft/cluster.yaml}
   - {name: RAFT_CERT, value: /etc/raft-admin{{ if not .Values.tls.issuer }}/admin.pem{{ end }}}
@@ -151,7 +126,7 @@ spec:
       resources: {{ toJson .root.Values.resources }}
       {{- else }}
       resources:
-        {{- include "raft.newerValue" (list .root "jobResources") | nindent 8 }}
+        {{- toYaml .root.Values.jobResources | nindent 8 }}
       {{- end }}
       volumeMounts:
         - {name: config, mountPath: /etc/raft, readOnly: true}

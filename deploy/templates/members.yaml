@@ -1,6 +1,6 @@
 {{- $name := .Release.Name }}
 {{- $command := list "raft-client" "set-config" "--file" "/etc/raft/cluster.yaml" -}}
-# Reconciles the membership with the cluster file, and lets a node rejoin after losing its volume. It never bootstraps a cluster.
+# Adds and removes members when the cluster file changes. It never bootstraps a cluster.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -26,11 +26,11 @@ spec:
 {{- $isNew := and (include "raft.seesCluster" .) (not (lookup "v1" "ConfigMap" .Release.Namespace $name)) }}
 {{- $isNew = and $isNew (not .Values.restore.file) (not (.Values.recover | default dict).node) }}
 {{- if or .Values.found $isNew $isOpen }}
-{{- $job := dict "root" . "name" "found" "restartPolicy" "OnFailure" "command" (concat $command (list "--found" "--timeout" "24h")) }}
+{{- $job := dict "root" . "name" "found" "restartPolicy" "OnFailure" "command" (concat $command (list "--bootstrap" "--timeout" "24h")) }}
 {{- if not .Values.found }}
 {{- $_ := set $job "command" (concat $command (list "$(OPTION)" "--timeout" "24h")) }}
 {{- $_ := set $job "env" (dict "name" "OPTION" "valueFrom" (dict "configMapKeyRef" (dict "name" (print $name "-found") "key" "option"))) }}
-{{- range $events, $option := dict "pre-install,pre-upgrade" "--found" "pre-rollback" "--help" }}
+{{- range $events, $option := dict "pre-install,pre-upgrade" "--bootstrap" "pre-rollback" "--help" }}
 ---
 # A rollback to this revision reruns the job below, which must then be a no-op.
 apiVersion: v1

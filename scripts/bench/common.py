@@ -342,8 +342,8 @@ class Cluster:
     @contextlib.contextmanager
     def start_bench(self, *options):
         """Runs the load generator, at most until the end of the `with` block."""
-        command = [str(self.bin / "raft-client"), "--endpoints", self.endpoints, *self.client_options, "bench", "-o", "json"]
-        command += ["--target", self.system, "--wait", f"{READY_S}s", KEEP_KEYS]
+        command = [str(self.bin / "raft-client"), "--endpoints", self.endpoints, *self.client_options, "bench", "--json"]
+        command += ["--system", self.system, "--wait", f"{READY_S}s", KEEP_KEYS]
         if "--out" not in options:
             command.append("--no-files")
         command += [str(option) for option in options]
@@ -420,7 +420,7 @@ def floor(bin_dir, place):
     """Measures the disk and the loopback interface now."""
     place = Path(place)
     place.mkdir(parents=True, exist_ok=True)
-    command = [str(bin_dir / "raft-server"), "disk-probe", str(place), "-o", "json"]
+    command = [str(bin_dir / "raft-server"), "disk-probe", str(place), "--json"]
     done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True)
     if done.returncode:
         raise Refused(f"raft-server disk-probe failed: {done.stderr.strip()}")

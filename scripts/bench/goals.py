@@ -43,7 +43,7 @@ class Results(Protocol):
     """The results of a run: see `tables.py`."""
 
     kills: dict[str, dict[str, float]]
-    long: dict[str, float]
+    steady_state: dict[str, dict[str, dict[str, float]]]
 
     @property
     def cells(self) -> Mapping[Key, object]: ...
@@ -84,9 +84,9 @@ def findings(results: Results, figure: Callable[[float], str]) -> Iterator[tuple
         ours = results.kills["ours"]
         yield "outage after SIGKILL of the leader, median", ours["median_ms"], 11, 8, " ms"
         yield "the same, longest", ours["worst_ms"], 40, 25, " ms"
-    if run := results.long:
-        data, peak = run["state"] / MIB, run["peak"] / MIB
-        name = f"memory of a server with {figure(data)} MiB of data, {figure(run['minutes'])} min of large writes"
+    if run := results.steady_state.get("long", {}).get("raft"):
+        data, peak = run["data_mib"], run["peak_resident_mib"]
+        name = f"memory of a server with {figure(data)} MiB of data, {figure(run['duration_s'] / 60)} min of large writes"
         yield name, peak, 4 * data + 512, 3 * data + 256, " MiB"
 
 

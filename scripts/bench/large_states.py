@@ -95,7 +95,7 @@ def is_ok(url: str) -> bool:
 def overwrite(cluster: LargeCluster, values: list[str]) -> tuple[float, float, float]:
     """Returns the writes per second, their p99 latency and the longest pause, in milliseconds."""
     before, began = cluster.snapshots(), time.monotonic()
-    command = cluster.client("bench", "-o", "json", "--no-files", common.KEEP_KEYS, *values, "-c", "100", "-w", "0s", "-z", f"{WAIT_S}s")
+    command = cluster.client("bench", "--json", "--no-files", common.KEEP_KEYS, *values, "-c", "100", "-w", "0s", "-z", f"{WAIT_S}s")
     with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as bench:
         try:
             while bench.poll() is None and (

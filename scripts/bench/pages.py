@@ -21,6 +21,7 @@ DATA = "docs/measured/etcd.json"
 OUTPUTS = {
     "large states": "docs/measured/large-states.txt",
     "watches": "docs/measured/watches.txt",
+    "whole store": "docs/measured/whole-store.txt",
 }
 
 PERFORMANCE = "docs/reference/performance.md"
@@ -97,6 +98,7 @@ def generate(root: Path, figures: Run, page: str, text: str) -> str:
     if page == PERFORMANCE:
         parts["large states"] = (OUTPUTS["large states"], large_states(read(root / OUTPUTS["large states"]).strip()))
     if page == DETAILS:
+        parts["whole store"] = (OUTPUTS["whole store"], read(root / OUTPUTS["whole store"]).strip())
         parts["watches"] = (OUTPUTS["watches"], read(root / OUTPUTS["watches"]).strip())
     for name in re.findall("<!-- figures: (.*?) -->", text):
         if name not in parts:

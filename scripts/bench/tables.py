@@ -55,7 +55,6 @@ class Run:
         self.kills: dict[str, dict[str, Any]] = data["kills"]
         self.freezes: dict[str, dict[str, Any]] = data["freezes"]
         self.large_kills: dict[str, dict[str, Any]] = data["large_kills"]
-        self.long: dict[str, float] = data["long"]
         self.costs: costs.Costs = data.get("costs", {})
         self.steady_state: dict[str, dict[str, dict[str, float]]] = data.get("steady_state", {})
         self.distance: dict[str, Any] = data.get("distance", {})

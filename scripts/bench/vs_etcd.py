@@ -73,7 +73,7 @@ parts, for --only:
 `scripts/install-systems DIR etcd etcd-benchmark` installs both programs of etcd; put DIR/bin into PATH. ETCD=FILE names
 another etcd. The script builds the programs of the packages with scripts/build-dist, which needs llvm-profdata for the
 fastest build. With RAFT_BIN=DIR, the script uses the programs in DIR and builds nothing.
-A run without options and without RAFT_BIN also runs scripts/bench-etcd-api and scripts/bench-large-states,
+A run without options and without RAFT_BIN also runs scripts/bench-etcd-api, bench-large-states and bench-whole-store,
 and writes all figures into docs/measured, the manual and README.md. It needs 20 GiB of memory.
 Do not use the machine during the measurement. Compare only figures of the same table.
 """
@@ -92,7 +92,7 @@ PARTS_ALL = [
 PARTS_DEFAULT = [part for part in PARTS_ALL if part not in ("stale", "mixed", "long")]
 
 # The scripts that a complete run calls, by the names of their figures in the pages.
-OTHER_SCRIPTS = {"watches": "scripts/bench-etcd-api", "large states": "scripts/bench-large-states"}
+OTHER_SCRIPTS = {"watches": "scripts/bench-etcd-api", "large states": "scripts/bench-large-states", "whole store": "scripts/bench-whole-store"}
 
 # These systems are the clusters of other systems, with a client of etcd's API.
 THROUGH_API = {API: OURS, OTHER_API: OTHER}
@@ -159,7 +159,6 @@ class Results:
         self.kills = {}
         self.freezes = {}
         self.large_kills = {}
-        self.long = {}
         self.costs = {}
         self.steady_state = {}
         self.distance = {}
@@ -378,27 +377,22 @@ def measure(cluster, key, keys, measured_s):
 
 
 def long_run(args, servers, results):
-    """Writes large values without a pause. `results.long` repeats some results under their released JSON names."""
+    """Writes large values without a pause."""
     say(f"{args.long_s / 60:g} minutes of {common.bytes_in_words(LARGE_BYTES)} by {LARGE_CLIENTS} clients")
     options = ["--value-size", LARGE_BYTES, "--keys", args.keys, "-c", LARGE_CLIENTS]
     with servers:
         steady_state.await_members(servers)
         metrics = steady_state.sustain(servers, options, args.long_s, args.long_s)
+        metrics["data_mib"] = args.keys * LARGE_BYTES / goals.MIB
+        metrics["peak_resident_mib"] = servers.memory("VmHWM") / goals.MIB
         results.steady_state["long"] = {OURS: metrics}
-        results.long = {
-            "minutes": args.long_s / 60,
-            "state": args.keys * LARGE_BYTES,
-            "peak": servers.memory("VmHWM"),
-            **{name: metrics[name] for name in ("per_s", "not_done", "outages", "longest_pause_ms")},
-            "longest_gap_ms": metrics["max_ms"],
-        }
 
 
 def data(about, results):
     cells = [{**key._asdict(), "figures": figures} for key, figures in results.cells.items()]
     return {
         "about": about, "floors": results.floors, "rest_mib": results.rest_mib, "cells": cells, "kills": results.kills,
-        "freezes": results.freezes, "large_kills": results.large_kills, "long": results.long, "costs": results.costs,
+        "freezes": results.freezes, "large_kills": results.large_kills, "costs": results.costs,
         "steady_state": results.steady_state, "distance": results.distance,
     }
 

@@ -30,11 +30,7 @@ pub(crate) enum ControlCommand {
     /// Stops nodes with SIGTERM and restarts them immediately.
     Restart { target: Target },
     /// Pauses nodes.
-    Pause {
-        target: Target,
-        #[serde(rename = "lasts")]
-        duration: Option<HumanDuration>,
-    },
+    Pause { target: Target, duration: Option<HumanDuration> },
     /// Resumes paused nodes.
     Resume { target: Target },
     /// Partitions the cluster.
@@ -42,28 +38,16 @@ pub(crate) enum ControlCommand {
         cut: String,
         one_way: Option<Direction>,
         refuse: bool,
-        #[serde(rename = "lasts")]
         duration: Option<HumanDuration>,
     },
     /// Delays, throttles or cuts links, or makes them lossy.
-    Link {
-        links: String,
-        effect: LinkEffect,
-        #[serde(rename = "lasts")]
-        duration: Option<HumanDuration>,
-    },
+    Link { links: String, effect: LinkEffect, duration: Option<HumanDuration> },
     /// Heals faults.
     Heal { what: Scope },
     /// Kills nodes, which lose their unsynced data.
     PowerLoss { target: Target, restart_after: Option<HumanDuration> },
     /// Injects a fault into a disk.
-    Disk {
-        target: Target,
-        #[serde(rename = "trouble")]
-        effect: DiskEffect,
-        #[serde(rename = "lasts")]
-        duration: Option<HumanDuration>,
-    },
+    Disk { target: Target, effect: DiskEffect, duration: Option<HumanDuration> },
 }
 
 /// Signals that terminate a process.

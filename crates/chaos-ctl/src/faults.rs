@@ -20,6 +20,7 @@ mod clocks;
 mod commands;
 mod cost;
 mod custom;
+mod data_loss;
 mod disks;
 pub(crate) mod effect;
 mod guards;

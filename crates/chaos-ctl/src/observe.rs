@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use chaos_files::states::Role;
 use futures_util::future::join_all;
-use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_api::pb::{GetMessageTraceResponse, StatusResponse};
 use raft_api::status_warnings;
-use raft_sdk::health;
+use raft_config::{ClusterSpec, NodeConfig};
+use raft_sdk::internal::health;
 use tokio::time::{Instant, timeout};
 
 use self::requests::Requests;
@@ -198,7 +198,8 @@ impl View {
         let Some((leader, claim)) = self.leader() else { return false };
         let follows =
             |status: &NodeReport| status.leader_id == leader.0 && status.term == claim.term;
-        let following = self.responses().filter(|(_, status)| follows(status)).count();
+        let following =
+            self.responses().filter(|(_, status)| follows(status) && !status.is_excluded()).count();
         let nodes = self.nodes.keys().filter(|id| !self.is_removed(**id)).count();
         claim.commit_index > 0 && nodes < 2 * following
     }
@@ -230,6 +231,28 @@ impl View {
     }
 }
 
+/// A fixed target for the followers: the leader's log as it was when the leader was first seen.
+#[derive(Debug, Default)]
+pub(crate) struct LeaderLog {
+    /// The latest leader and its term.
+    leader: Option<(NodeId, u64)>,
+    /// That leader's last log index when it was first seen. This includes the no-op entry at the
+    /// start of its term.
+    last_index: u64,
+}
+
+impl LeaderLog {
+    /// Returns the index that the nodes must reach, or 0 if the view has no leader.
+    pub(crate) fn update(&mut self, view: &View) -> u64 {
+        let Some((leader, claim)) = view.leader() else { return 0 };
+        if self.leader != Some((leader, claim.term)) {
+            self.leader = Some((leader, claim.term));
+            self.last_index = claim.last_index;
+        }
+        self.last_index
+    }
+}
+
 /// Tracks which nodes are keeping up, that is, have recently applied all entries that the leader
 /// had committed in an earlier view. A busy node therefore qualifies, but a stalled one does not.
 #[derive(Clone, Debug, Default)]
@@ -251,7 +274,7 @@ impl CatchUp {
     /// Updates the progress from a view.
     pub(crate) fn record(&mut self, view: &View) {
         let commit = view.leader().map(|(_, claim)| claim.commit_index).filter(|index| *index > 0);
-        for (id, status) in view.responses() {
+        for (id, status) in view.responses().filter(|(_, status)| !status.is_excluded()) {
             let node = self.nodes.entry(id).or_default();
             let target_index = node.target_index.or(commit);
             if target_index.is_some_and(|target_index| target_index <= status.applied_index) {

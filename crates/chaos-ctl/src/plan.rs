@@ -19,8 +19,8 @@ pub(crate) use builtin::{BUILTINS, builtin};
 pub(crate) use custom::{Custom, FaultDefinition};
 pub(crate) use draw::{Draw, Plan, RandomFaults};
 pub(crate) use fault::{
-    Clock, DataFile, Fault, Flip, Kill, Links, LinksOf, MembershipChange, Mode, Partition, Pause,
-    Percent, Requirement, Shape,
+    Clock, DataFile, Fault, Flip, Kill, Links, LinksOf, LossMode, MembershipChange, Mode,
+    Partition, Pause, Percent, Requirement, Shape,
 };
 pub(crate) use scenario::{Expect, LoadPlan, MaxDown, NO_SNAPSHOTS, Scenario, default_snapshot};
 pub(crate) use step::{Condition, Step, Trigger};

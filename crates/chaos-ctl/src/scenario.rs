@@ -25,7 +25,7 @@ use chaos_files::check::CheckId;
 use chaos_files::cpu_time::CpuTime;
 use chaos_files::progress::PROGRESS_FILE;
 use chaos_files::results::Results;
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 
 use self::banner::Banner;
 use self::clients::ClientSetup;

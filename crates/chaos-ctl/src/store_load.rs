@@ -18,7 +18,7 @@ use std::time::Duration;
 use futures_util::future::{OptionFuture, join, join_all};
 use lin_check::store::{Action, Keys, Step, Tolerance, Txn};
 use raft_api::NodeId;
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 use raft_console::exit::{Failure, ProgramExit};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};

@@ -28,8 +28,8 @@ use std::time::Duration;
 use anyhow::Context as _;
 use chaos_files::events::LeaderLoss;
 use chaos_files::progress::Health;
-use raft_api::cluster::ClusterSpec;
-use raft_sdk::health::StateHashes;
+use raft_config::ClusterSpec;
+use raft_sdk::internal::health::StateHashes;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use self::cluster::{Cluster, ClusterSetup};
@@ -89,6 +89,8 @@ struct Node {
     phase: Phase,
     /// The node's last reported applied index.
     applied: u64,
+    /// The incarnation with which the node was last seen as a healthy voter.
+    voter_incarnation: Option<u64>,
     /// The times of the crashes in the last minute.
     crashes: VecDeque<Instant>,
     /// When the node was paused with SIGSTOP.
@@ -106,6 +108,7 @@ impl Node {
             membership,
             phase,
             applied: 0,
+            voter_incarnation: None,
             crashes: VecDeque::new(),
             paused_since: None,
             expected_exits: ExpectedExits::default(),
@@ -132,7 +135,8 @@ enum Phase {
     Up,
     /// The node is down. It is restarted only if `restart` is set.
     Down { since: Instant, restart: Option<Instant> },
-    /// The node has restarted. It must apply the entries that were committed when it started.
+    /// The node has restarted. It must apply the entries that were committed when it started, and
+    /// regain its vote if it has lost state.
     Joining {
         since: Instant,
         /// The index that the node must apply. `None` until a leader has reported its commit index.
@@ -345,9 +349,9 @@ impl Supervisor {
         }
     }
 
-    /// Consumes a pending signal, and returns whether there was one.
-    pub(crate) fn take_signal(&mut self) -> bool {
-        self.signals.take().is_some()
+    /// Whether a signal is pending. [`Supervisor::turn`] then reports it.
+    pub(crate) fn has_signal(&mut self) -> bool {
+        self.signals.has_arrived()
     }
 
     /// Performs any due restarts and polls. A poll waits at most `wait_max`.

@@ -25,7 +25,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use chaos_files::results::SystemKind;
-use raft_api::cluster::{ClusterSpec, ConfigError, NodeConfig};
+use raft_config::{ClusterSpec, ConfigError, NodeConfig};
 
 use self::adapter::{Adapter, Injection};
 use self::file::Builtin;

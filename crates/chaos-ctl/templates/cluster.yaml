@@ -31,8 +31,7 @@ storage:
   # scrub_interval: 1h          # Pause between background checks for corrupt files.
   # memory: 4GiB                # Default: half of the memory available to the process.
   # quota: 2GiB                 # Total size of keys and values. Default: two thirds of `memory`.
-  history: 64MiB                # History kept in memory, for watches and reads at old revisions.
-  history_saved: 1MiB           # History kept in snapshots and backups.
+  # history: 256MiB             # For watches and reads at old revisions. Default: 64MiB, or 1GiB with auto-compaction.
 
 etcd:
   # request_max: 1536KiB        # Default: `raft.command_max`.

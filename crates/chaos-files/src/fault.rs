@@ -23,6 +23,7 @@ named_enum! {
         DiskError = "disk_error",
         DiskFull = "disk_full",
         BitFlip = "bit_flip",
+        DataLoss = "data_loss",
         Clock = "clock",
         FileDescriptors = "fds",
         BlockLog = "block_log",

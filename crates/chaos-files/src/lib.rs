@@ -1,10 +1,7 @@
 //! Run file formats, outage attribution, and statistics for comparing runs.
 //!
 //! The load generator, `chaos-ctl` and the report share these definitions. The *supervisor* is the
-//! part of `chaos-ctl` that runs the cluster and injects faults. This crate is internal to the
-//! project.
-
-#![doc(hidden)]
+//! part of `chaos-ctl` that runs the cluster and injects faults.
 
 pub mod check;
 pub mod clock;

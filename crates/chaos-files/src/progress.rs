@@ -63,17 +63,17 @@ pub struct BenchProgress {
     pub gap_end_us: u64,
     /// How long writes have been pending since the last acknowledged write.
     pub waiting_us: u64,
-    /// How long the benchmark itself was stalled in this interval. Older versions do not send it.
+    /// How long the benchmark itself was stalled in this interval. Missing in older runs.
     #[serde(default)]
     pub stalled_us: u64,
     /// The longest failover that ended in this interval.
     pub failover: Option<Window>,
-    /// The outage threshold for this workload. Older versions do not send it.
+    /// The outage threshold for this workload. Missing in older runs.
     pub outage_min_us: Option<u64>,
-    /// When the workload started. Older versions do not send it.
+    /// When the workload started. Missing in older runs.
     pub started_us: Option<u64>,
     /// The end and the length of each pause that ended in this interval, and lasted at least
-    /// [`SHORT_PAUSE_US`](crate::outage::SHORT_PAUSE_US). Older versions send only the longest.
+    /// [`SHORT_PAUSE_US`](crate::outage::SHORT_PAUSE_US). Missing in older runs.
     pub pauses_us: Option<Vec<(u64, u64)>>,
 }
 
@@ -97,8 +97,7 @@ named_enum! {
 /// hang.
 pub const HEARTBEAT: Duration = Duration::from_millis(500);
 
-/// Sent by the supervisor when a benchmark connects, and after each change. Older supervisors send
-/// nothing.
+/// Sent by the supervisor when a benchmark connects, and after each change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HealthUpdate {
     /// The current health.

@@ -113,8 +113,10 @@ pub struct Results {
     /// The result of checking the Raft logs. `None` if they are not in the run directory.
     pub logs: Option<LogSummary>,
     /// The report of the register (shared-key) client.
+    #[serde(serialize_with = "LoadReport::serialize_abridged")]
     pub registers: Option<LoadReport>,
     /// The report of the workload that detects lost writes, using list appends or write-once keys.
+    #[serde(serialize_with = "LoadReport::serialize_abridged")]
     pub lists: Option<LoadReport>,
     /// The number of acknowledged writes that are missing. `None` if they were not read back.
     pub writes_lost: Option<u64>,

@@ -49,7 +49,7 @@ pub fn violation(description: &str) -> Violation {
 }
 
 /// Reduces a long list of operations to its conclusion. Returns any other text unchanged.
-pub fn in_short(description: &str) -> &str {
+fn in_short(description: &str) -> &str {
     if description.len() <= LINE_MAX || !description.contains("; client ") {
         return description;
     }
@@ -58,9 +58,41 @@ pub fn in_short(description: &str) -> &str {
 }
 
 /// The evidence of a check, without the name of the check.
-pub fn without_name<'a>(check_name: &str, description: &'a str) -> &'a str {
+fn without_name<'a>(check_name: &str, description: &'a str) -> &'a str {
     description
         .strip_prefix(check_name)
         .and_then(|rest| rest.strip_prefix(": "))
         .unwrap_or(description)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn violation_is_split_and_shortened() {
+        let two =
+            "client 3 wrote k=8 (acknowledged at 1 s); client 5 read k=7: it does not show it";
+        assert_eq!(
+            violation(two).lines(),
+            [
+                "client 3 wrote k=8 (acknowledged at 1 s)",
+                "client 5 read k=7",
+                "it does not show it"
+            ]
+        );
+        let many: Vec<String> = (0..700).map(|value| format!("client 1 wrote k={value}")).collect();
+        let many = format!("{}: no order", many.join("; "));
+        let lines = violation(&many).lines();
+        assert_eq!(lines.len(), 14);
+        assert_eq!(lines[3], "… 688 more operations, in history.jsonl …");
+        assert_eq!(lines[12], "client 1 wrote k=699");
+        assert_eq!(in_short(&many), "no order");
+        assert_eq!(in_short(two), two);
+        let proven = "linearizable: 9 operations on 2 keys, proven by certificate";
+        assert_eq!(without_name("linearizable", proven), &proven["linearizable: ".len()..]);
+        assert_eq!(without_name("recovered", "30 times"), "30 times");
+        let others = format!("{}most of fds left no trace: 1 block_log", "3 kill, ".repeat(40));
+        assert_eq!(in_short(&others), others);
+    }
 }

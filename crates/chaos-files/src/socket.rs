@@ -1,9 +1,8 @@
 //! Addressing and peer credential checks for the supervisor's Unix sockets.
 //!
-//! Each socket has two addresses. Its path works even across network namespaces, and is the only
-//! address that releases up to 0.1.3 support. Its abstract name works on every file system, such as
-//! a virtual machine's shared folder. Neither necessarily enforces permissions, so both ends check
-//! their peer.
+//! Each socket has two addresses. Its path works even across network namespaces. Its abstract name
+//! works on every file system, such as a virtual machine's shared folder. Neither necessarily
+//! enforces permissions, so both ends check their peer.
 
 use std::fs::File;
 use std::io;

@@ -1,14 +1,10 @@
 //! Runs an unmodified binary, and intercepts its connections and syncs with seccomp user
 //! notifications.
 //!
-//! This crate is internal to `chaos-ctl`. Its interface may change in any release.
-//!
 //! A *launcher* is `chaos-ctl` invoked with a hidden first argument. It runs a command as its
 //! child, and terminates all of that command's processes. It uses a seccomp filter to redirect
 //! their connections to proxies, and to keep a copy of their durable data for simulating power
 //! loss. docs/dev/syscall-interception.md describes the design.
-
-#![doc(hidden)]
 
 mod args;
 mod attempts;

@@ -16,7 +16,7 @@ const HOLD_INTERVAL: Duration = Duration::from_secs(3);
 const IDLE_THRESHOLD: Duration = Duration::from_millis(150);
 const IDLE_HOLD_PROBABILITY: f64 = 0.5;
 
-/// Internal to the project. How long a link holds back a connection.
+/// How long a link holds back a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Hold {
     /// The minimum duration.

@@ -54,7 +54,6 @@ mod net;
 pub mod partition;
 mod shape;
 mod shared;
-mod shared_port;
 mod target;
 mod throttle;
 
@@ -63,10 +62,7 @@ use test_support as _;
 
 pub use counters::Counters;
 pub use flow::HELD_MAX;
-#[doc(hidden)]
 pub use hold::Hold;
 pub use link::CONNECTIONS_MAX;
 pub use net::{Link, Net, NetError, Status};
 pub use shape::{Cut, Shape, Side, Stall};
-#[doc(hidden)]
-pub use shared_port::Who;

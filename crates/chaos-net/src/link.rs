@@ -40,14 +40,14 @@ impl Port {
         Ok(Self { address, _reserved: reserved })
     }
 
-    pub(crate) fn open(&self) -> io::Result<TcpListener> {
+    fn open(&self) -> io::Result<TcpListener> {
         bind_socket(self.address)?.listen(BACKLOG)
     }
 }
 
 /// Closes the port. Dropping the listener is not enough: a forked child holds a copy until it calls
 /// `exec`, and the kernel would keep accepting connections.
-pub(crate) fn close_listener(listener: &TcpListener) {
+fn close_listener(listener: &TcpListener) {
     // On systems that do not support this call, dropping the listener has to suffice.
     rustix::net::shutdown(listener, rustix::net::Shutdown::Read).ok();
 }
@@ -59,40 +59,17 @@ fn bind_socket(address: SocketAddr) -> io::Result<TcpSocket> {
     Ok(socket)
 }
 
-/// The source of a link's connections.
-pub(crate) enum Ingress {
-    /// A dedicated port, with its listener while the port is open.
-    Dedicated(Port, Option<TcpListener>),
-    /// A port shared by several links. Its task accepts and dispatches the connections.
-    Shared(mpsc::Receiver<TcpStream>),
-}
-
-impl Ingress {
-    /// Whether connections can arrive. With a shared port they always can, because the link applies
-    /// its shape after the connections were accepted.
-    fn is_open(&self) -> bool {
-        match self {
-            Self::Dedicated(_, listener) => listener.is_some(),
-            Self::Shared(_) => true,
-        }
-    }
-
-    async fn accept(&mut self) -> io::Result<TcpStream> {
-        match self {
-            Self::Dedicated(_, Some(listener)) => listener.accept().await.map(|(stream, _)| stream),
-            Self::Dedicated(_, None) => std::future::pending().await,
-            Self::Shared(incoming) => match incoming.recv().await {
-                Some(stream) => Ok(stream),
-                // The shared port has shut down, and the link is about to follow.
-                None => std::future::pending().await,
-            },
-        }
+/// Waits for a connection. A closed port never gets one.
+async fn accept(listener: Option<&TcpListener>) -> io::Result<TcpStream> {
+    match listener {
+        Some(listener) => listener.accept().await.map(|(stream, _)| stream),
+        None => std::future::pending().await,
     }
 }
 
 /// The parameters of a link's task.
 pub(crate) struct LinkTask {
-    pub(crate) ingress: Ingress,
+    pub(crate) port: Port,
     pub(crate) mirroring: Mirroring,
     pub(crate) seed: u64,
     /// Closed to shut the link down.
@@ -104,11 +81,12 @@ pub(crate) struct LinkTask {
 
 /// Runs a link until `configs` is closed.
 pub(crate) async fn serve(link: LinkTask) {
-    let LinkTask { ingress, mirroring, seed, configs, state, probes, shared } = link;
+    let LinkTask { port, mirroring, seed, configs, state, probes, shared } = link;
     let (sender, accepts) = watch::channel(None);
     let rng = ChaCha8Rng::seed_from_u64(seed);
     let connections = JoinSet::new();
-    let mut acceptor = Acceptor { ingress, rng, configs, state, accepts, shared, connections };
+    let mut acceptor =
+        Acceptor { port, listener: None, rng, configs, state, accepts, shared, connections };
     let shared = Arc::clone(&acceptor.shared);
     let watcher = async {
         match mirroring {
@@ -124,7 +102,9 @@ pub(crate) async fn serve(link: LinkTask) {
 
 /// A link's port and its connections.
 struct Acceptor {
-    ingress: Ingress,
+    port: Port,
+    /// `None` while the port is closed.
+    listener: Option<TcpListener>,
     rng: ChaCha8Rng,
     configs: watch::Receiver<LinkConfig>,
     state: watch::Sender<PortState>,
@@ -145,7 +125,7 @@ impl Acceptor {
                 Cut::Refuse => false,
             };
             self.open_or_close(should_listen, cut).await;
-            let open = self.ingress.is_open();
+            let open = self.listener.is_some();
             let is_forced = cut != Cut::None;
             let failed = should_listen && !open;
             self.state.send_modify(|state| {
@@ -169,9 +149,7 @@ impl Acceptor {
             }
         }
 
-        if let Ingress::Dedicated(_, listener) = &mut self.ingress
-            && let Some(listener) = listener.take()
-        {
+        if let Some(listener) = self.listener.take() {
             close_listener(&listener);
         }
         self.state.send_modify(|state| {
@@ -193,7 +171,9 @@ impl Acceptor {
                 // The sender lives as long as this task, so this channel never closes.
                 changed = self.accepts.changed() => return changed,
                 Some(result) = self.connections.join_next() => resume_panic(result),
-                accepted = self.ingress.accept(), if has_capacity => self.on_accept(accepted).await,
+                accepted = accept(self.listener.as_ref()), if has_capacity => {
+                    self.on_accept(accepted).await;
+                }
                 () = sleep(DIAL_INTERVAL), if failed => return Ok(()),
             }
         }
@@ -224,32 +204,30 @@ impl Acceptor {
     }
 
     async fn open_or_close(&mut self, should_listen: bool, cut: Cut) {
-        let Ingress::Dedicated(port, listener) = &mut self.ingress else { return };
         let counters = &self.shared.counters;
-        if should_listen && listener.is_none() {
-            match port.open() {
-                Ok(open) => *listener = Some(open),
+        if should_listen && self.listener.is_none() {
+            match self.port.open() {
+                Ok(open) => self.listener = Some(open),
                 Err(error) => {
-                    let context = format!("could not reopen {}", port.address);
+                    let context = format!("could not reopen {}", self.port.address);
                     self.shared.record_error(&context, &error);
                 }
             }
-        } else if !should_listen && let Some(listener) = listener.take() {
+        } else if !should_listen && let Some(listener) = self.listener.take() {
             close_listener(&listener);
             drop(listener);
             AtomicCounters::increment(&counters.closures);
             if cut == Cut::None {
                 AtomicCounters::increment(&counters.closures_mirrored);
             }
-            let address = port.address;
-            self.verify_closed(address).await;
+            self.verify_closed().await;
         }
     }
 
     /// Dials the closed port to prove that it refuses connections. The kernel refuses them, so the
     /// link cannot observe this otherwise.
-    async fn verify_closed(&self, address: SocketAddr) {
-        match timeout(DIAL_INTERVAL * 100, TcpStream::connect(address)).await {
+    async fn verify_closed(&self) {
+        match timeout(DIAL_INTERVAL * 100, TcpStream::connect(self.port.address)).await {
             Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused => {
                 AtomicCounters::increment(&self.shared.counters.refusals_seen);
             }

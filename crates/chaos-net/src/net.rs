@@ -1,6 +1,6 @@
 //! The control API for a cluster's links.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -15,10 +15,9 @@ use tokio::time::timeout;
 use crate::counters::Counters;
 use crate::hold::Hold;
 use crate::lag::{LagScheduler, Route};
-use crate::link::{Ingress, LinkTask, Port, serve};
+use crate::link::{LinkTask, Port, serve};
 use crate::shape::Shape;
 use crate::shared::{LinkConfig, LinkContext, PortState};
-use crate::shared_port::{SharedPort, Who, serve_shared};
 use crate::target::Mirroring;
 
 /// The connections that node `from` opens to node `to`. The link carries both directions of these
@@ -67,12 +66,12 @@ pub enum NetError {
     #[error("invalid shape: {0}")]
     Shape(&'static str),
     /// The link should be listening, but could not open its port. It retries every 10 ms.
-    #[error("link {link} could not open its port: {trouble}")]
+    #[error("link {link} could not open its port: {reason}")]
     Shut {
         /// The link.
         link: Link,
         /// The OS error.
-        trouble: String,
+        reason: String,
     },
     /// The link did not apply the shape in time, or was removed concurrently.
     #[error("link {0} did not apply its shape in time")]
@@ -94,7 +93,7 @@ pub struct Status {
     /// connections.
     pub target_accepts: bool,
     /// The last error not caused by an injected fault.
-    pub trouble: Option<String>,
+    pub last_error: Option<String>,
     /// The link's counters.
     pub counters: Counters,
 }
@@ -107,8 +106,6 @@ pub struct Net {
     mirroring: Mirroring,
     links: Mutex<BTreeMap<Link, Handle>>,
     lags: Arc<Mutex<LagScheduler>>,
-    /// The shared ports. Dropping an element closes its port.
-    shared_ports: Mutex<Vec<watch::Sender<()>>>,
     tasks: Mutex<JoinSet<()>>,
 }
 
@@ -124,9 +121,6 @@ struct Handle {
 /// Timeout for applying a shape. This is normally immediate, but the machine may be busy.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Maximum number of connections queued between a shared port and a link.
-const QUEUED_CONNECTIONS_MAX: usize = 64;
-
 impl Net {
     /// Creates an empty network. Each link's random decisions depend only on the seed and its two
     /// node IDs. The size and timing of the affected chunks still vary between runs.
@@ -136,7 +130,6 @@ impl Net {
             mirroring: Mirroring::On,
             links: Mutex::new(BTreeMap::new()),
             lags: Arc::new(Mutex::new(LagScheduler::new(seed))),
-            shared_ports: Mutex::new(Vec::new()),
             tasks: Mutex::new(JoinSet::new()),
         }
     }
@@ -160,55 +153,7 @@ impl Net {
         let port = Port::reserve(listen);
         let port = port.map_err(|source| NetError::Listen { link, address: listen, source })?;
         let address = port.address;
-        self.start_link(link, address, target, Ingress::Dedicated(port, None)).await?;
-        Ok(address)
-    }
 
-    /// Adds fault-free links from several nodes to one node on a shared port, and returns its
-    /// address.
-    ///
-    /// The port routes each connection to the originating node's link. It resets the connection if
-    /// the origin is unknown or the link is refusing connections. It always keeps an idle
-    /// connection to the target, and accepts connections whenever the target does.
-    #[doc(hidden)] // Kept only for backward compatibility.
-    pub async fn add_shared(
-        &self,
-        from: &BTreeSet<u64>,
-        to: u64,
-        target: SocketAddr,
-        who: Who,
-    ) -> Result<SocketAddr, NetError> {
-        let listen = (Ipv4Addr::LOCALHOST, 0).into();
-        let port = Port::reserve(listen).map_err(|source| {
-            let link = Link::new(from.first().copied().unwrap_or_default(), to);
-            NetError::Listen { link, address: listen, source }
-        })?;
-        let address = port.address;
-        let mut links = BTreeMap::new();
-        for &from in from {
-            let (to_link, incoming) = mpsc::channel(QUEUED_CONNECTIONS_MAX);
-            self.start_link(Link::new(from, to), address, target, Ingress::Shared(incoming))
-                .await?;
-            links.insert(from, to_link);
-        }
-        let (close, open) = watch::channel(());
-        let (probe_sender, probes) = mpsc::channel(1);
-        let (_state, opened) = watch::channel(PortState::default());
-        let lags = Arc::clone(&self.lags);
-        let shared = Arc::new(LinkContext::new(target, self.seed, lags, probe_sender, opened));
-        self.shared_ports.lock().push(close);
-        let port = SharedPort { port, who, links, open, probes, shared };
-        self.tasks.lock().spawn(serve_shared(port));
-        Ok(address)
-    }
-
-    async fn start_link(
-        &self,
-        link: Link,
-        address: SocketAddr,
-        target: SocketAddr,
-        ingress: Ingress,
-    ) -> Result<(), NetError> {
         let (probe_sender, probes) = mpsc::channel(64);
         let (config, configs) =
             watch::channel(LinkConfig { generation: 1, ..LinkConfig::default() });
@@ -223,21 +168,20 @@ impl Net {
             if links.contains_key(&link) {
                 return Err(NetError::Known(link));
             }
-            let has_own_port = matches!(ingress, Ingress::Dedicated(..));
-            if has_own_port && links.values().any(|other| other.address == address) {
+            if links.values().any(|other| other.address == address) {
                 // The kernel lets two links bind the same port as long as neither listens.
                 let source = io::ErrorKind::AddrInUse.into();
                 return Err(NetError::Listen { link, address, source });
             }
             links.insert(link, handle);
             let mirroring = self.mirroring;
-            let task = LinkTask { ingress, mirroring, seed, configs, state, probes, shared };
+            let task = LinkTask { port, mirroring, seed, configs, state, probes, shared };
             self.tasks.lock().spawn(serve(task));
         }
         let ready =
             opened.wait_for(|state| state.target_accepts.is_some() && state.generation == 1);
         match timeout(APPLY_TIMEOUT, ready).await {
-            Ok(Ok(_)) => Ok(()),
+            Ok(Ok(_)) => Ok(address),
             Ok(Err(_)) | Err(_) => Err(NetError::Stuck(link)),
         }
     }
@@ -280,15 +224,14 @@ impl Net {
                 Ok(Err(_)) | Err(_) => return Err(NetError::Stuck(link)),
             };
             if failed {
-                let trouble = shared.last_error().unwrap_or_default();
-                return Err(NetError::Shut { link, trouble });
+                let reason = shared.last_error().unwrap_or_default();
+                return Err(NetError::Shut { link, reason });
             }
         }
         Ok(())
     }
 
-    /// Internal to the project. Sets whether each link randomly holds back individual connections.
-    #[doc(hidden)]
+    /// Sets whether each link randomly holds back individual connections.
     pub fn hold(&self, hold_of: impl Fn(Link) -> Option<Hold>) {
         for (link, handle) in &*self.links.lock() {
             let hold = hold_of(*link);
@@ -298,8 +241,7 @@ impl Net {
         }
     }
 
-    /// Internal to the project. Sets the links on which one node at a time receives late replies.
-    #[doc(hidden)]
+    /// Sets the links on which one node at a time receives late replies.
     pub fn lag(&self, duration_of: impl Fn(Link) -> Option<Hold>) {
         for (link, handle) in &*self.links.lock() {
             let route = Route { sender: link.from, receiver: link.to };
@@ -338,7 +280,7 @@ impl Net {
                 shape: handle.configs.borrow().shape,
                 open: state.open,
                 target_accepts: state.target_accepts == Some(true),
-                trouble: handle.shared.last_error(),
+                last_error: handle.shared.last_error(),
                 counters: handle.shared.counters.snapshot(),
             }
         })
@@ -357,7 +299,6 @@ impl Net {
 
     /// Shuts down all links, and waits until their tasks have exited and their sockets are closed.
     pub async fn shutdown(&self) {
-        self.shared_ports.lock().clear();
         let links = std::mem::take(&mut *self.links.lock());
         drop(links);
         let mut tasks = std::mem::take(&mut *self.tasks.lock());

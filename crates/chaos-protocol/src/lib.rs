@@ -1,5 +1,4 @@
-//! The JSON Lines protocol between the chaos tools and a client of the system under test. This
-//! crate is internal: its items may change in any version.
+//! The JSON Lines protocol between the chaos tools and a client of the system under test.
 //!
 //! A client is a process that reads one line of JSON per request, and responds with one line of
 //! JSON:
@@ -8,8 +7,6 @@
 //! > {"id":7,"op":"put","key":"k1","value":"3-17"}
 //! < {"id":7,"result":"ok"}
 //! ```
-
-#![doc(hidden)]
 
 mod client;
 mod process;

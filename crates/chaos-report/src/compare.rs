@@ -16,10 +16,10 @@ use crate::run::{Run, clients, throughput};
 use crate::text::{as_float, micros};
 use crate::{ReportError, page};
 
-/// Internal: the subdirectory of a run that holds its baseline.
+/// The subdirectory of a run that holds its baseline.
 pub const CALM_DIR: &str = "calm";
 
-/// Internal: the display names of a baseline and a run with faults.
+/// The display names of a baseline and a run with faults.
 pub const CALM_NAMES: [&str; 2] = ["baseline", "chaos"];
 
 /// The metrics in display order. A baseline comparison shows only the first [`BASELINE_METRICS`].
@@ -104,14 +104,12 @@ impl Comparison {
         Ok(Self { runs, names, summaries, figures, notes })
     }
 
-    /// Internal: short names that distinguish the runs, such as `raft` and `etcd`.
-    #[doc(hidden)]
+    /// Short names that distinguish the runs, such as `raft` and `etcd`.
     pub fn names(&self) -> [&str; 2] {
         self.names.each_ref().map(String::as_str)
     }
 
-    /// Internal: the system of each run, with its settings.
-    #[doc(hidden)]
+    /// The system of each run, with its settings.
     pub fn systems(&self) -> [String; 2] {
         let title = |results: &Results| {
             results.foreign_title().unwrap_or_else(|| results.system.to_string())
@@ -119,8 +117,7 @@ impl Comparison {
         self.runs.each_ref().map(|run| title(&run.results))
     }
 
-    /// Internal: the metrics in display order.
-    #[doc(hidden)]
+    /// The metrics in display order.
     pub fn shown(&self) -> Vec<Figure> {
         select(&self.figures, &DISPLAYED_METRICS)
     }
@@ -166,7 +163,7 @@ impl Comparison {
     }
 }
 
-/// Internal: compares a run with its baseline, given the contents of `results.json`. Empty if there
+/// Compares a run with its baseline, given the contents of `results.json`. Empty if there
 /// was no baseline.
 pub fn calm_figures(results: &str) -> Vec<Figure> {
     Results::parse(results.as_bytes())

@@ -8,7 +8,7 @@ use chaos_files::outage::{Spread, WriteEffect};
 use chaos_files::results::Results;
 use raft_console::numbers::{HumanMicros, grouped};
 
-/// Internal: the cost of each failure mode in a run.
+/// The cost of each failure mode in a run.
 #[derive(Debug)]
 pub struct CostTable {
     /// The cells of each failure mode, in order of first occurrence.
@@ -133,7 +133,7 @@ fn explanation(fault: &FaultResult) -> String {
     text.to_owned()
 }
 
-/// Internal: how many acknowledged writes were lost. `None` if they were not read back.
+/// How many acknowledged writes were lost. `None` if they were not read back.
 pub fn lost_writes_text(results: &Results) -> Option<String> {
     let Some(Verification::Done(result)) = &results.lists.as_ref()?.verify else { return None };
     let lost = grouped(results.writes_lost?);

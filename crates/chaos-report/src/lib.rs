@@ -17,7 +17,6 @@ mod dashboard;
 mod page;
 mod run;
 mod text;
-mod violation;
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -25,22 +24,14 @@ use std::path::{Path, PathBuf};
 use chaos_files::results::Results;
 use raft_console::files;
 
-pub use chaos_files::check::is_busy;
-pub use chaos_files::load_report::LAG_US_MIN;
-pub use chaos_files::statistics::Trend;
 use chart::picture::{self, Scheme};
-#[doc(hidden)]
 pub use compare::{CALM_DIR, CALM_NAMES, calm_figures};
 pub use compare::{Comparison, Figure, RunSummary};
-#[doc(hidden)]
 pub use costs::{CostTable, lost_writes_text};
 pub use dashboard::dashboard_page;
-pub use raft_console::numbers::{HumanMicros as Shown, grouped};
 use run::Run;
-#[doc(hidden)]
 pub use run::clients::{client_findings, client_groups};
 use run::span::Span;
-pub use violation::{account, found, in_short, title, without_name};
 
 /// The report's file name in the run directory.
 pub const FILE_NAME: &str = "report.html";
@@ -122,8 +113,7 @@ pub fn write_pictures(dir: &Path, file: &Path) -> Result<Vec<PathBuf>, ReportErr
     Ok(vec![file.to_owned(), dark_file])
 }
 
-/// Internal: the scenario of a run, with the name of a third-party system: `power-loss on redis`.
-#[doc(hidden)]
+/// The scenario of a run, with the name of a third-party system: `power-loss on redis`.
 pub fn run_name(results: &Results) -> String {
     let Results { scenario, system, .. } = results;
     if results.is_foreign() { format!("{scenario} on {system}") } else { scenario.clone() }

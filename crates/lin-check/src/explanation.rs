@@ -21,8 +21,7 @@ impl Violation {
         format!("{}: {conclusion}", operations.join("; "))
     }
 
-    /// Internal. The description of each operation, and why they contradict each other.
-    #[doc(hidden)]
+    /// The description of each operation, and why they contradict each other.
     pub fn in_parts(&self) -> (Vec<String>, String) {
         let times = TimeFormat::for_operations(self.operations());
         let operations = self.origins().chain(&self.conflict);

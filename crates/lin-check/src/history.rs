@@ -275,8 +275,7 @@ impl History {
         &self.operations
     }
 
-    /// The error that the client reported. Internal: used in `chaos-ctl`'s messages.
-    #[doc(hidden)]
+    /// The error that the client reported.
     pub fn error(&self, op: OpId) -> Option<&str> {
         self.errors.get(&op).map(String::as_str)
     }

@@ -69,8 +69,7 @@ pub fn judge(history: &History, budget: Budget) -> Judgement {
 }
 
 /// Like [`judge`], but `steps_max` limits the search that inserts pending writes into the log
-/// order. Internal.
-#[doc(hidden)]
+/// order.
 pub fn judge_within(history: &History, budget: Budget, steps_max: u64) -> Judgement {
     match certify_with_budget(history, steps_max) {
         Ok(certificate) => Judgement {
@@ -117,8 +116,7 @@ impl Judgement {
         self.refusal.as_ref().filter(|refusal| !matches!(refusal, Refusal::NoIndex(_)))
     }
 
-    /// Internal. What was checked and how, without the verdict.
-    #[doc(hidden)]
+    /// What was checked and how, without the verdict.
     pub fn details(&self) -> String {
         let Counts { operations, keys, unknown_writes, .. } = self.counts;
         let proof = self.verdict.is_pass().then(|| format!(", proven by {}", self.method));

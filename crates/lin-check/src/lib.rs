@@ -38,14 +38,12 @@ mod explanation;
 mod history;
 mod json;
 mod judge;
-#[doc(hidden)]
 pub mod list;
 mod model;
 mod precondition;
 mod reduction;
 mod replay;
 mod search;
-#[doc(hidden)]
 pub mod store;
 
 pub use certificate::{Certificate, Refusal, certify};

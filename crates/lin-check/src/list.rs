@@ -1,4 +1,4 @@
-//! Checks list-append histories on one replicated list. Internal to this workspace.
+//! Checks list-append histories on one replicated list.
 //!
 //! Clients append unique values. At the end, each node lists the values that it has applied. A node
 //! may lag, so its list may show any earlier state. The lists reveal the order of the appends, so

@@ -1,4 +1,4 @@
-//! Checks the transactions, watches, leases and locks of an MVCC store. Internal to this workspace.
+//! Checks the transactions, watches, leases and locks of an MVCC store.
 //!
 //! Responses carry their revisions, so no search is needed: [`audit`] orders all writes by
 //! revision, replays them on a model, and compares each response and event with the model.
@@ -10,7 +10,6 @@ mod leases;
 mod ledger;
 mod locks;
 #[cfg(feature = "messages")]
-#[doc(hidden)]
 pub mod messages;
 mod nodes;
 mod record;

@@ -46,13 +46,20 @@ fn encoded(entries: &[Entry]) -> Vec<u8> {
 
 fn append(count: u64) -> Message {
     let entries = some(count).into();
-    let append = Append { prev: LogId::default(), entries, commit: Index(0), met: BTreeMap::new() };
+    let append = Append {
+        prev: LogId::default(),
+        entries,
+        commit: Index(0),
+        met: BTreeMap::new(),
+        clearance: None,
+    };
     Message {
         cluster: ClusterId(7),
         from: NodeId(1),
         incarnation: Incarnation(5),
         to: NodeId(2),
         term: Term(3),
+        doubt: None,
         body: Body::Append(append),
     }
 }

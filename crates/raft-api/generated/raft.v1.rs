@@ -196,6 +196,9 @@ pub struct ProposeResponse {
     /// See Header.
     #[prost(uint64, tag = "11")]
     pub members_as_of: u64,
+    /// Set in a rejection.
+    #[prost(enumeration = "Reason", optional, tag = "101")]
+    pub reason: ::core::option::Option<i32>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct QueryRequest {
@@ -307,6 +310,18 @@ pub struct StatusResponse {
     /// Per-stage write latencies since startup. Empty unless requested.
     #[prost(message, repeated, tag = "34")]
     pub stages: ::prost::alloc::vec::Vec<Stage>,
+    /// Whether the node may have lost state. It does not count towards a quorum until a
+    /// leader has caught it up, and its vote counts only in a unanimous election.
+    #[prost(bool, tag = "35")]
+    pub is_in_doubt: bool,
+    /// Whether the node's state hash differs from another member's, and no quorum has decided
+    /// which is right. The node serves no linearizable reads or writes meanwhile.
+    #[prost(bool, tag = "36")]
+    pub is_disputed: bool,
+    /// The former voters that lost their data directories, and are catching up as learners.
+    /// The leader promotes them again.
+    #[prost(uint64, repeated, tag = "37")]
+    pub readmitting: ::prost::alloc::vec::Vec<u64>,
 }
 /// A stage of a write, as measured by this node.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -340,6 +355,9 @@ pub struct PeerStatus {
     /// The time since the last message from the peer.
     #[prost(uint64, tag = "5")]
     pub heard_ms: u64,
+    /// Whether the leader excludes the peer from quorums, because it may have lost state.
+    #[prost(bool, tag = "6")]
+    pub is_in_doubt: bool,
 }
 /// The wire error code for a request that was not served. Except with
 /// REFUSAL_OUTCOME_UNKNOWN, the request had no effect and is safe to retry.
@@ -447,6 +465,51 @@ impl Refusal {
             "REFUSAL_TRANSFER" => Some(Self::Transfer),
             "REFUSAL_MEMBERSHIP_TOO_MANY" => Some(Self::MembershipTooMany),
             "REFUSAL_REMOVED" => Some(Self::Removed),
+            _ => None,
+        }
+    }
+}
+/// A subcode that distinguishes the causes of a Refusal or a gRPC status code.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum Reason {
+    /// The primary code is sufficient, or this version does not recognise the subcode.
+    Other = 0,
+    /// The write would exceed `storage.quota`.
+    OverQuota = 1,
+    /// Permission denied by the `access` section or by the user's roles.
+    Denied = 2,
+    /// A client called the peer port.
+    PeerPort = 3,
+    /// The certificate belongs neither to a client nor to a member of the cluster.
+    Certificate = 4,
+    /// The client has no token, an invalid token, or a wrong password.
+    Credentials = 5,
+}
+impl Reason {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Other => "REASON_OTHER",
+            Self::OverQuota => "REASON_OVER_QUOTA",
+            Self::Denied => "REASON_DENIED",
+            Self::PeerPort => "REASON_PEER_PORT",
+            Self::Certificate => "REASON_CERTIFICATE",
+            Self::Credentials => "REASON_CREDENTIALS",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "REASON_OTHER" => Some(Self::Other),
+            "REASON_OVER_QUOTA" => Some(Self::OverQuota),
+            "REASON_DENIED" => Some(Self::Denied),
+            "REASON_PEER_PORT" => Some(Self::PeerPort),
+            "REASON_CERTIFICATE" => Some(Self::Certificate),
+            "REASON_CREDENTIALS" => Some(Self::Credentials),
             _ => None,
         }
     }
@@ -921,7 +984,9 @@ pub mod management_rpc_server {
         ) -> std::result::Result<
             tonic::Response<super::GetLeaderResponse>,
             tonic::Status,
-        >;
+        > {
+            Err(tonic::Status::unimplemented("Not yet implemented"))
+        }
         /// Returns the members and their addresses.
         async fn get_configuration(
             &self,
@@ -929,7 +994,9 @@ pub mod management_rpc_server {
         ) -> std::result::Result<
             tonic::Response<super::GetConfigurationResponse>,
             tonic::Status,
-        >;
+        > {
+            Err(tonic::Status::unimplemented("Not yet implemented"))
+        }
         /// Changes the membership using joint consensus. The leader responds once the new
         /// configuration is committed.
         async fn set_configuration(
@@ -938,7 +1005,9 @@ pub mod management_rpc_server {
         ) -> std::result::Result<
             tonic::Response<super::SetConfigurationResponse>,
             tonic::Status,
-        >;
+        > {
+            Err(tonic::Status::unimplemented("Not yet implemented"))
+        }
         /// Transfers leadership. The leader responds once another node starts an election to
         /// replace it.
         async fn transfer_leadership(
@@ -947,7 +1016,9 @@ pub mod management_rpc_server {
         ) -> std::result::Result<
             tonic::Response<super::TransferLeadershipResponse>,
             tonic::Status,
-        >;
+        > {
+            Err(tonic::Status::unimplemented("Not yet implemented"))
+        }
         /// Opens a session, within which retried writes are applied exactly once. Only the
         /// leader serves this call.
         async fn open_session(
@@ -956,19 +1027,20 @@ pub mod management_rpc_server {
         ) -> std::result::Result<
             tonic::Response<super::OpenSessionResponse>,
             tonic::Status,
-        >;
+        > {
+            Err(tonic::Status::unimplemented("Not yet implemented"))
+        }
         /// Appends a command to the log, and returns its result when it is applied. All writes
         /// use this method or ProposeStream.
         async fn propose(
             &self,
             request: tonic::Request<super::ProposeRequest>,
-        ) -> std::result::Result<tonic::Response<super::ProposeResponse>, tonic::Status>;
-        /// Server streaming response type for the ProposeStream method.
-        type ProposeStreamStream: tonic::codegen::tokio_stream::Stream<
-                Item = std::result::Result<super::ProposeResponse, tonic::Status>,
-            >
-            + std::marker::Send
-            + 'static;
+        ) -> std::result::Result<
+            tonic::Response<super::ProposeResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("Not yet implemented"))
+        }
         /// Pipelines writes. The node appends them and responds in arrival order. A node that is
         /// shutting down or has lost leadership responds to the writes that it accepted, and
         /// closes the stream without an error. Any remaining writes were not accepted and had no
@@ -980,19 +1052,25 @@ pub mod management_rpc_server {
             &self,
             request: tonic::Request<tonic::Streaming<super::ProposeRequest>>,
         ) -> std::result::Result<
-            tonic::Response<Self::ProposeStreamStream>,
+            tonic::Response<BoxStream<super::ProposeResponse>>,
             tonic::Status,
-        >;
+        > {
+            Err(tonic::Status::unimplemented("Not yet implemented"))
+        }
         /// Reads the state machine.
         async fn query(
             &self,
             request: tonic::Request<super::QueryRequest>,
-        ) -> std::result::Result<tonic::Response<super::QueryResponse>, tonic::Status>;
+        ) -> std::result::Result<tonic::Response<super::QueryResponse>, tonic::Status> {
+            Err(tonic::Status::unimplemented("Not yet implemented"))
+        }
         /// Returns the status of this node.
         async fn status(
             &self,
             request: tonic::Request<super::StatusRequest>,
-        ) -> std::result::Result<tonic::Response<super::StatusResponse>, tonic::Status>;
+        ) -> std::result::Result<tonic::Response<super::StatusResponse>, tonic::Status> {
+            Err(tonic::Status::unimplemented("Not yet implemented"))
+        }
     }
     /// Manages the cluster, and gives access to any state machine.
     #[derive(Debug)]
@@ -1352,7 +1430,7 @@ pub mod management_rpc_server {
                     > tonic::server::StreamingService<super::ProposeRequest>
                     for ProposeStreamSvc<T> {
                         type Response = super::ProposeResponse;
-                        type ResponseStream = T::ProposeStreamStream;
+                        type ResponseStream = BoxStream<super::ProposeResponse>;
                         type Future = BoxFuture<
                             tonic::Response<Self::ResponseStream>,
                             tonic::Status,
@@ -1559,7 +1637,7 @@ pub struct GetIdentityResponse {
     /// Whether this is the first process to run on a copied data directory.
     #[prost(bool, tag = "11")]
     pub runs_on_copy: bool,
-    /// The cluster's current state machine version. 0: an older binary that uses version 1.
+    /// The cluster's current state machine version.
     #[prost(uint32, tag = "12")]
     pub rules: u32,
     /// The highest state machine version that the node supports.
@@ -1654,8 +1732,9 @@ pub struct FoundRequest {
     /// nodes.
     #[prost(fixed64, tag = "1")]
     pub incarnation: u64,
-    /// The IDs of the nodes that the client found empty. They must match the nodes in this
-    /// node's cluster file.
+    /// The IDs of the nodes that the client found empty. For a node that is waiting to join,
+    /// they must match its cluster file. For an initial member, they must be a majority of the
+    /// voters, including the node itself.
     #[prost(uint64, repeated, tag = "2")]
     pub empty_nodes: ::prost::alloc::vec::Vec<u64>,
 }
@@ -1675,10 +1754,8 @@ pub struct GetStopNoticeResponse {
     #[prost(bool, tag = "1")]
     pub is_announced: bool,
 }
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct GetTraceRequest {}
 #[derive(Clone, PartialEq, ::prost::Message)]
-pub struct GetTraceResponse {
+pub struct ElectionTrace {
     /// The last 32 steps, oldest first.
     #[prost(message, repeated, tag = "1")]
     pub steps: ::prost::alloc::vec::Vec<TraceStep>,
@@ -1721,7 +1798,6 @@ pub struct TraceEntry {
     #[prost(bool, tag = "3")]
     pub is_command: bool,
 }
-#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GetMessageTraceRequest {
     /// Whether to record every AppendEntries and heartbeat from now on. Otherwise the node
@@ -1729,16 +1805,14 @@ pub struct GetMessageTraceRequest {
     #[prost(bool, tag = "1")]
     pub all: bool,
 }
-#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GetMessageTraceResponse {
     #[prost(message, optional, tag = "1")]
-    pub trace: ::core::option::Option<GetTraceResponse>,
+    pub trace: ::core::option::Option<ElectionTrace>,
     /// The last 128 messages, oldest first.
     #[prost(message, repeated, tag = "2")]
     pub messages: ::prost::alloc::vec::Vec<TraceMessage>,
 }
-#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct TraceMessage {
     /// When the node sent or received the message. Strictly increasing across messages. A
@@ -1795,7 +1869,7 @@ pub mod cluster_rpc_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// Identifies clusters, processes and versions. Older versions do not implement it.
+    /// Identifies clusters, processes and versions.
     #[derive(Debug, Clone)]
     pub struct ClusterRpcClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -1980,33 +2054,8 @@ pub mod cluster_rpc_client {
                 .insert(GrpcMethod::new("raft.v1.ClusterRpc", "GetDigest"));
             self.inner.unary(req, path, codec).await
         }
-        /// Returns the node's recent election steps, its last entries and its election timer.
-        /// Steps are recorded only for 10 s after such a request, and after a restart.
-        pub async fn get_trace(
-            &mut self,
-            request: impl tonic::IntoRequest<super::GetTraceRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::GetTraceResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/raft.v1.ClusterRpc/GetTrace",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("raft.v1.ClusterRpc", "GetTrace"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// Like GetTrace, but also returns the node's recent peer messages.
+        /// Returns the node's recent election steps and peer messages, its last entries and its
+        /// election timer. It records them only for 10 s after such a request, and after a restart.
         pub async fn get_message_trace(
             &mut self,
             request: impl tonic::IntoRequest<super::GetMessageTraceRequest>,
@@ -2057,9 +2106,11 @@ pub mod cluster_rpc_client {
             req.extensions_mut().insert(GrpcMethod::new("raft.v1.ClusterRpc", "Backup"));
             self.inner.server_streaming(req, path, codec).await
         }
-        /// Bootstraps a single-member cluster on a node that is waiting to join. The node
-        /// responds, and then briefly closes its ports. Fails with FAILED_PRECONDITION unless
-        /// the node's data directory is unused and it has the lowest ID in its cluster file.
+        /// Bootstraps a cluster. Fails with FAILED_PRECONDITION unless the node's log is empty.
+        ///
+        /// A node that is waiting to join becomes the only member. It responds, and then briefly
+        /// closes its ports. It must have the lowest ID in its cluster file. An initial member
+        /// stops waiting for the voters that the request omits, and seeks election by the rest.
         pub async fn found(
             &mut self,
             request: impl tonic::IntoRequest<super::FoundRequest>,
@@ -2189,18 +2240,8 @@ pub mod cluster_rpc_server {
         > {
             Err(tonic::Status::unimplemented("Not yet implemented"))
         }
-        /// Returns the node's recent election steps, its last entries and its election timer.
-        /// Steps are recorded only for 10 s after such a request, and after a restart.
-        async fn get_trace(
-            &self,
-            request: tonic::Request<super::GetTraceRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::GetTraceResponse>,
-            tonic::Status,
-        > {
-            Err(tonic::Status::unimplemented("Not yet implemented"))
-        }
-        /// Like GetTrace, but also returns the node's recent peer messages.
+        /// Returns the node's recent election steps and peer messages, its last entries and its
+        /// election timer. It records them only for 10 s after such a request, and after a restart.
         async fn get_message_trace(
             &self,
             request: tonic::Request<super::GetMessageTraceRequest>,
@@ -2222,9 +2263,11 @@ pub mod cluster_rpc_server {
         > {
             Err(tonic::Status::unimplemented("Not yet implemented"))
         }
-        /// Bootstraps a single-member cluster on a node that is waiting to join. The node
-        /// responds, and then briefly closes its ports. Fails with FAILED_PRECONDITION unless
-        /// the node's data directory is unused and it has the lowest ID in its cluster file.
+        /// Bootstraps a cluster. Fails with FAILED_PRECONDITION unless the node's log is empty.
+        ///
+        /// A node that is waiting to join becomes the only member. It responds, and then briefly
+        /// closes its ports. It must have the lowest ID in its cluster file. An initial member
+        /// stops waiting for the voters that the request omits, and seeks election by the rest.
         async fn found(
             &self,
             request: tonic::Request<super::FoundRequest>,
@@ -2254,7 +2297,7 @@ pub mod cluster_rpc_server {
             Err(tonic::Status::unimplemented("Not yet implemented"))
         }
     }
-    /// Identifies clusters, processes and versions. Older versions do not implement it.
+    /// Identifies clusters, processes and versions.
     #[derive(Debug)]
     pub struct ClusterRpcServer<T> {
         inner: Arc<T>,
@@ -2496,51 +2539,6 @@ pub mod cluster_rpc_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = GetDigestSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/raft.v1.ClusterRpc/GetTrace" => {
-                    #[allow(non_camel_case_types)]
-                    struct GetTraceSvc<T: ClusterRpc>(pub Arc<T>);
-                    impl<
-                        T: ClusterRpc,
-                    > tonic::server::UnaryService<super::GetTraceRequest>
-                    for GetTraceSvc<T> {
-                        type Response = super::GetTraceResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::GetTraceRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as ClusterRpc>::get_trace(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = GetTraceSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -3604,7 +3602,28 @@ pub struct PeerFrame {
     /// may not know them.
     #[prost(message, optional, tag = "6")]
     pub contact: ::core::option::Option<Contact>,
+    /// The random ID generated at process startup.
+    #[prost(fixed64, tag = "101")]
+    pub process: u64,
+    /// The highest supported format version.
+    #[prost(uint32, tag = "102")]
+    pub level: u32,
+    /// The cluster's random ID, assigned at bootstrap or upgrade. 0: not known yet.
+    #[prost(fixed64, tag = "103")]
+    pub cluster_id: u64,
+    /// The highest supported state machine version.
+    #[prost(uint32, tag = "105")]
+    pub rules: u32,
+    /// The name of the state machine.
+    #[prost(string, tag = "106")]
+    pub machine: ::prost::alloc::string::String,
+    /// Whether the sender has watchers, and wants to be notified of each commit immediately.
+    #[prost(bool, tag = "107")]
+    pub has_watchers: bool,
+    #[prost(message, repeated, tag = "109")]
+    pub extensions: ::prost::alloc::vec::Vec<PeerExtension>,
 }
+/// A response on a peer's stream. All fields are empty in a progress notice.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct PeerNotice {
     #[prost(fixed64, tag = "1")]
@@ -3616,20 +3635,11 @@ pub struct PeerNotice {
     /// Empty if the stream is accepted. Otherwise the reason for closing it.
     #[prost(string, tag = "4")]
     pub refusal: ::prost::alloc::string::String,
-}
-/// Identifies the sending process. Its fields are piggybacked on a PeerFrame or a
-/// PeerNotice: on a stream's first frame, on an empty frame whenever a value changes, and
-/// on the first notice. The field numbers do not overlap, so the recipient decodes the
-/// same bytes as both messages. Older versions skip these fields.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct PeerProcess {
-    /// The random ID generated at process startup. 0: an older binary.
+    /// The responding process: see PeerFrame.
     #[prost(fixed64, tag = "101")]
     pub process: u64,
-    /// The highest supported format version. 0: an older binary that supports version 1.
     #[prost(uint32, tag = "102")]
     pub level: u32,
-    /// The cluster's random ID, assigned at bootstrap or upgrade. 0: not known yet.
     #[prost(fixed64, tag = "103")]
     pub cluster_id: u64,
     /// In a rejection: the address of another process using the same data directory or a
@@ -3637,15 +3647,68 @@ pub struct PeerProcess {
     /// on a copy. It is then accepted only at that address.
     #[prost(string, tag = "104")]
     pub in_use_at: ::prost::alloc::string::String,
-    /// The highest supported state machine version. 0: an older binary that supports
-    /// version 1.
     #[prost(uint32, tag = "105")]
     pub rules: u32,
+    #[prost(string, tag = "106")]
+    pub machine: ::prost::alloc::string::String,
+}
+/// An optional message between members. One field besides `term` is set.
+/// Unlike an unknown PeerMessage, an unknown extension is skipped.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PeerExtension {
+    #[prost(uint64, tag = "1")]
+    pub term: u64,
+    /// Every member has the entries up to this index, so the follower may drop them from
+    /// memory.
+    #[prost(uint64, optional, tag = "2")]
+    pub evict: ::core::option::Option<u64>,
+    #[prost(message, optional, tag = "3")]
+    pub delegate: ::core::option::Option<PeerDelegation>,
+    /// Clients of the follower are waiting for commits, so it asks for delegations.
+    #[prost(bool, tag = "4")]
+    pub subscribe: bool,
+    /// Asks the leader for a divergence check.
+    #[prost(bool, tag = "5")]
+    pub request_check: bool,
+    /// Every member is to report its state after applying this index.
+    #[prost(uint64, optional, tag = "6")]
+    pub check: ::core::option::Option<u64>,
+    #[prost(message, optional, tag = "7")]
+    pub report: ::core::option::Option<PeerReport>,
+}
+/// The sender's state after applying an index.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PeerReport {
+    #[prost(uint64, tag = "1")]
+    pub index: u64,
+    /// The hash of all commands and results.
+    #[prost(fixed64, tag = "2")]
+    pub hash: u64,
+    /// The state machine's own hash of its data.
+    #[prost(fixed64, optional, tag = "3")]
+    pub digest: ::core::option::Option<u64>,
+}
+/// Lets a follower commit entries after its own fsync, because it forms a quorum with the
+/// leader.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PeerDelegation {
+    /// The leader's log is durable up to this index.
+    #[prost(uint64, tag = "1")]
+    pub index: u64,
+    /// The incarnation of the follower.
+    #[prost(fixed64, tag = "2")]
+    pub recipient: u64,
+    /// A ReadIndex request whose reads may be served once `index` is committed.
+    #[prost(message, optional, tag = "3")]
+    pub read: ::core::option::Option<ReadId>,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct PeerMessage {
     #[prost(uint64, tag = "1")]
     pub term: u64,
+    /// Set while the sender may have lost state: a random number of its process.
+    #[prost(fixed64, optional, tag = "18")]
+    pub doubt: ::core::option::Option<u64>,
     #[prost(
         oneof = "peer_message::Body",
         tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17"
@@ -3690,6 +3753,15 @@ pub mod peer_message {
         Removed(super::Removed),
     }
 }
+/// Lets a process that may have lost state count towards quorums again.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Clearance {
+    #[prost(fixed64, tag = "1")]
+    pub doubt: u64,
+    /// The recipient's log must first match the leader's up to this index.
+    #[prost(uint64, tag = "2")]
+    pub index: u64,
+}
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LogId {
     #[prost(uint64, tag = "1")]
@@ -3727,6 +3799,9 @@ pub struct VoteReply {
     pub granted: bool,
     #[prost(uint64, tag = "2")]
     pub asked: u64,
+    /// Set instead of `granted` if the vote counts only in a unanimous election.
+    #[prost(bool, tag = "3")]
+    pub granted_in_doubt: bool,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Append {
@@ -3740,6 +3815,8 @@ pub struct Append {
     /// The member incarnations known to the leader.
     #[prost(message, repeated, tag = "4")]
     pub met: ::prost::alloc::vec::Vec<Acquaintance>,
+    #[prost(message, optional, tag = "5")]
+    pub clearance: ::core::option::Option<Clearance>,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Acquaintance {
@@ -3771,6 +3848,11 @@ pub struct Heartbeat {
     pub commit: u64,
     #[prost(message, repeated, tag = "3")]
     pub met: ::prost::alloc::vec::Vec<Acquaintance>,
+    /// The term of the entry at `commit`, if the leader still has it.
+    #[prost(uint64, optional, tag = "4")]
+    pub commit_term: ::core::option::Option<u64>,
+    #[prost(message, optional, tag = "5")]
+    pub clearance: ::core::option::Option<Clearance>,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct HeartbeatReply {
@@ -3787,6 +3869,9 @@ pub struct HeartbeatReply {
     /// directory of a node with the same ID.
     #[prost(bool, tag = "5")]
     pub founder: bool,
+    /// Whether the log is empty.
+    #[prost(bool, tag = "6")]
+    pub empty: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SnapshotMeta {
@@ -3874,309 +3959,293 @@ pub struct Contact {
     #[prost(string, tag = "3")]
     pub http: ::prost::alloc::string::String,
 }
-/// Generated client implementations.
-pub mod peer_rpc_client {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
-    use tonic::codegen::*;
-    use tonic::codegen::http::Uri;
-    /// Connects the members of a cluster. Each node serves it on a separate port.
-    #[derive(Debug, Clone)]
-    pub struct PeerRpcClient<T> {
-        inner: tonic::client::Grpc<T>,
-    }
-    impl PeerRpcClient<tonic::transport::Channel> {
-        /// Attempt to create a new client by connecting to a given endpoint.
-        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
-        where
-            D: TryInto<tonic::transport::Endpoint>,
-            D::Error: Into<StdError>,
-        {
-            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
-            Ok(Self::new(conn))
+/// A superset of ProposeRequest.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ForwardedRequest {
+    #[prost(bytes = "bytes", tag = "1")]
+    pub data: ::prost::bytes::Bytes,
+    #[prost(message, optional, tag = "2")]
+    pub session: ::core::option::Option<Session>,
+    /// The session owner. Ignored unless the sender may act on behalf of this owner.
+    #[prost(bytes = "bytes", optional, tag = "101")]
+    pub client: ::core::option::Option<::prost::bytes::Bytes>,
+    /// How long the leader may delay the request under backpressure.
+    #[prost(uint32, optional, tag = "102")]
+    pub delay_max_ms: ::core::option::Option<u32>,
+}
+/// A member's attributes, as stored in the Raft log. A superset of Contact.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MemberRecord {
+    #[prost(string, tag = "1")]
+    pub peer: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub client: ::prost::alloc::string::String,
+    #[prost(string, tag = "3")]
+    pub http: ::prost::alloc::string::String,
+    /// The name that the running member has published.
+    #[prost(string, tag = "16")]
+    pub name: ::prost::alloc::string::String,
+    /// The first URL corresponds to `peer`.
+    #[prost(string, repeated, tag = "17")]
+    pub peer_urls: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The first URL corresponds to `client`.
+    #[prost(string, repeated, tag = "18")]
+    pub client_urls: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Whether this learner becomes a voter as soon as it has caught up.
+    #[prost(bool, tag = "19")]
+    pub wants_vote: bool,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MemberChange {
+    #[prost(enumeration = "ChangeKind", tag = "1")]
+    pub kind: i32,
+    /// The member ID, or 0 for a new member.
+    #[prost(uint64, tag = "2")]
+    pub id: u64,
+    /// The member's new record.
+    #[prost(message, optional, tag = "3")]
+    pub record: ::core::option::Option<MemberRecord>,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ChangeResponse {
+    #[prost(message, optional, tag = "1")]
+    pub changed: ::core::option::Option<ChangedMembers>,
+    /// The reason, if `changed` is absent.
+    #[prost(enumeration = "MemberError", tag = "2")]
+    pub error: i32,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ChangedMembers {
+    /// The member that has changed.
+    #[prost(uint64, tag = "1")]
+    pub id: u64,
+    /// All members after the change.
+    #[prost(message, repeated, tag = "2")]
+    pub members: ::prost::alloc::vec::Vec<crate::etcd::Member>,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListMembersRequest {}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ClusterMembers {
+    /// The cluster name.
+    #[prost(string, tag = "1")]
+    pub cluster: ::prost::alloc::string::String,
+    /// The cluster's random ID. 0: not known yet.
+    #[prost(uint64, tag = "2")]
+    pub cluster_id: u64,
+    /// Whether the list is committed, and includes all changes completed before the request.
+    #[prost(bool, tag = "3")]
+    pub is_current: bool,
+    /// Empty if the node is waiting to join.
+    #[prost(message, repeated, tag = "4")]
+    pub members: ::prost::alloc::vec::Vec<ClusterMember>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClusterMember {
+    #[prost(uint64, tag = "1")]
+    pub id: u64,
+    /// Whether this is an initial member.
+    #[prost(bool, tag = "2")]
+    pub is_initial: bool,
+    #[prost(message, optional, tag = "3")]
+    pub record: ::core::option::Option<MemberRecord>,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LeaderQuery {
+    /// The lease to look up, or 0 to query only the quota.
+    #[prost(int64, tag = "1")]
+    pub lease: i64,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LeaderAnswer {
+    /// The lease's remaining TTL in whole seconds, if it exists.
+    #[prost(int64, optional, tag = "1")]
+    pub lease_seconds: ::core::option::Option<i64>,
+    /// Whether the leader's quota is exceeded.
+    #[prost(bool, tag = "2")]
+    pub is_full: bool,
+}
+/// What a node knows about its own problems.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Diagnostics {
+    /// The failed links to other members.
+    #[prost(message, repeated, tag = "1")]
+    pub links: ::prost::alloc::vec::Vec<LinkError>,
+    /// Whether a WAL or snapshot write has stalled.
+    #[prost(bool, tag = "2")]
+    pub is_disk_stalled: bool,
+    /// Whether the node was added to the cluster, and its log does not reach that change yet.
+    #[prost(bool, tag = "3")]
+    pub is_joining: bool,
+    /// The number of corrupt files that the node has found since it started.
+    #[prost(uint64, tag = "4")]
+    pub storage_repairs: u64,
+    /// Whether the node has yet to replace a corrupt file.
+    #[prost(bool, tag = "5")]
+    pub is_repairing: bool,
+    /// Without a leader: the other voters that the node is not connected to.
+    #[prost(uint64, repeated, tag = "6")]
+    pub waiting_for: ::prost::alloc::vec::Vec<u64>,
+    /// The number of members that the node has readmitted as leader since it started.
+    #[prost(uint64, tag = "7")]
+    pub readmissions: u64,
+    /// The number of generations of set-aside files in the data directory.
+    #[prost(uint64, tag = "8")]
+    pub set_aside: u64,
+}
+/// The last error on an outbound link.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LinkError {
+    /// The dialled node.
+    #[prost(uint64, tag = "1")]
+    pub peer: u64,
+    #[prost(enumeration = "LinkState", tag = "2")]
+    pub state: i32,
+    /// The dialled address.
+    #[prost(string, tag = "3")]
+    pub address: ::prost::alloc::string::String,
+    /// A human-readable cause.
+    #[prost(string, tag = "4")]
+    pub error: ::prost::alloc::string::String,
+}
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum ChangeKind {
+    /// A type introduced by a later version.
+    Unknown = 0,
+    /// Adds a learner with these peer URLs.
+    Add = 1,
+    /// Promotes a learner to voter.
+    Promote = 2,
+    /// Removes a member.
+    Remove = 3,
+    /// Replaces the peer URLs.
+    Update = 4,
+    /// Stores the attributes that a running member publishes.
+    Publish = 5,
+}
+impl ChangeKind {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unknown => "CHANGE_KIND_UNKNOWN",
+            Self::Add => "CHANGE_KIND_ADD",
+            Self::Promote => "CHANGE_KIND_PROMOTE",
+            Self::Remove => "CHANGE_KIND_REMOVE",
+            Self::Update => "CHANGE_KIND_UPDATE",
+            Self::Publish => "CHANGE_KIND_PUBLISH",
         }
     }
-    impl<T> PeerRpcClient<T>
-    where
-        T: tonic::client::GrpcService<tonic::body::Body>,
-        T::Error: Into<StdError>,
-        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
-        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
-    {
-        pub fn new(inner: T) -> Self {
-            let inner = tonic::client::Grpc::new(inner);
-            Self { inner }
-        }
-        pub fn with_origin(inner: T, origin: Uri) -> Self {
-            let inner = tonic::client::Grpc::with_origin(inner, origin);
-            Self { inner }
-        }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> PeerRpcClient<InterceptedService<T, F>>
-        where
-            F: tonic::service::Interceptor,
-            T::ResponseBody: Default,
-            T: tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-                Response = http::Response<
-                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
-                >,
-            >,
-            <T as tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
-        {
-            PeerRpcClient::new(InterceptedService::new(inner, interceptor))
-        }
-        /// Compress requests with the given encoding.
-        ///
-        /// This requires the server to support it otherwise it might respond with an
-        /// error.
-        #[must_use]
-        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.inner = self.inner.send_compressed(encoding);
-            self
-        }
-        /// Enable decompressing responses.
-        #[must_use]
-        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.inner = self.inner.accept_compressed(encoding);
-            self
-        }
-        /// Limits the maximum size of a decoded message.
-        ///
-        /// Default: `4MB`
-        #[must_use]
-        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
-            self.inner = self.inner.max_decoding_message_size(limit);
-            self
-        }
-        /// Limits the maximum size of an encoded message.
-        ///
-        /// Default: `usize::MAX`
-        #[must_use]
-        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
-            self.inner = self.inner.max_encoding_message_size(limit);
-            self
-        }
-        /// Each member keeps a stream open to every peer, and sends its messages as requests.
-        /// The only responses are an initial notice, empty notices while a frame is arriving
-        /// slowly, and possibly a rejection. The stream delivers each entry once and in order.
-        pub async fn stream(
-            &mut self,
-            request: impl tonic::IntoStreamingRequest<Message = super::PeerFrame>,
-        ) -> std::result::Result<
-            tonic::Response<tonic::codec::Streaming<super::PeerNotice>>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/raft.v1.PeerRpc/Stream");
-            let mut req = request.into_streaming_request();
-            req.extensions_mut().insert(GrpcMethod::new("raft.v1.PeerRpc", "Stream"));
-            self.inner.streaming(req, path, codec).await
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "CHANGE_KIND_UNKNOWN" => Some(Self::Unknown),
+            "CHANGE_KIND_ADD" => Some(Self::Add),
+            "CHANGE_KIND_PROMOTE" => Some(Self::Promote),
+            "CHANGE_KIND_REMOVE" => Some(Self::Remove),
+            "CHANGE_KIND_UPDATE" => Some(Self::Update),
+            "CHANGE_KIND_PUBLISH" => Some(Self::Publish),
+            _ => None,
         }
     }
 }
-/// Generated server implementations.
-pub mod peer_rpc_server {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
-    use tonic::codegen::*;
-    /// Generated trait containing gRPC methods that should be implemented for use with PeerRpcServer.
-    #[async_trait]
-    pub trait PeerRpc: std::marker::Send + std::marker::Sync + 'static {
-        /// Server streaming response type for the Stream method.
-        type StreamStream: tonic::codegen::tokio_stream::Stream<
-                Item = std::result::Result<super::PeerNotice, tonic::Status>,
-            >
-            + std::marker::Send
-            + 'static;
-        /// Each member keeps a stream open to every peer, and sends its messages as requests.
-        /// The only responses are an initial notice, empty notices while a frame is arriving
-        /// slowly, and possibly a rejection. The stream delivers each entry once and in order.
-        async fn stream(
-            &self,
-            request: tonic::Request<tonic::Streaming<super::PeerFrame>>,
-        ) -> std::result::Result<tonic::Response<Self::StreamStream>, tonic::Status>;
-    }
-    /// Connects the members of a cluster. Each node serves it on a separate port.
-    #[derive(Debug)]
-    pub struct PeerRpcServer<T> {
-        inner: Arc<T>,
-        accept_compression_encodings: EnabledCompressionEncodings,
-        send_compression_encodings: EnabledCompressionEncodings,
-        max_decoding_message_size: Option<usize>,
-        max_encoding_message_size: Option<usize>,
-    }
-    impl<T> PeerRpcServer<T> {
-        pub fn new(inner: T) -> Self {
-            Self::from_arc(Arc::new(inner))
-        }
-        pub fn from_arc(inner: Arc<T>) -> Self {
-            Self {
-                inner,
-                accept_compression_encodings: Default::default(),
-                send_compression_encodings: Default::default(),
-                max_decoding_message_size: None,
-                max_encoding_message_size: None,
-            }
-        }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> InterceptedService<Self, F>
-        where
-            F: tonic::service::Interceptor,
-        {
-            InterceptedService::new(Self::new(inner), interceptor)
-        }
-        /// Enable decompressing requests with the given encoding.
-        #[must_use]
-        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.accept_compression_encodings.enable(encoding);
-            self
-        }
-        /// Compress responses with the given encoding, if the client supports it.
-        #[must_use]
-        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.send_compression_encodings.enable(encoding);
-            self
-        }
-        /// Limits the maximum size of a decoded message.
-        ///
-        /// Default: `4MB`
-        #[must_use]
-        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
-            self.max_decoding_message_size = Some(limit);
-            self
-        }
-        /// Limits the maximum size of an encoded message.
-        ///
-        /// Default: `usize::MAX`
-        #[must_use]
-        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
-            self.max_encoding_message_size = Some(limit);
-            self
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum MemberError {
+    /// The change may still take effect.
+    TimedOut = 0,
+    /// No leader has accepted the change, so it is safe to retry.
+    NoLeader = 1,
+    /// The node is shutting down, or is no longer a member.
+    Stopped = 2,
+    /// A URL is invalid, or the URLs are too long.
+    InvalidUrls = 3,
+    /// A URL belongs to another member, or matches any member's client address.
+    UrlExists = 5,
+    /// No member has this ID.
+    NotFound = 6,
+    /// The member is a voter, or was added as one.
+    NotLearner = 7,
+    /// The learner is unresponsive or is missing committed entries.
+    NotInSync = 8,
+    /// The cluster has the maximum number of members.
+    TooMany = 9,
+    /// No voter would remain.
+    LastVoter = 10,
+    /// The new voters would not have a responsive quorum.
+    Unhealthy = 11,
+}
+impl MemberError {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::TimedOut => "MEMBER_ERROR_TIMED_OUT",
+            Self::NoLeader => "MEMBER_ERROR_NO_LEADER",
+            Self::Stopped => "MEMBER_ERROR_STOPPED",
+            Self::InvalidUrls => "MEMBER_ERROR_INVALID_URLS",
+            Self::UrlExists => "MEMBER_ERROR_URL_EXISTS",
+            Self::NotFound => "MEMBER_ERROR_NOT_FOUND",
+            Self::NotLearner => "MEMBER_ERROR_NOT_LEARNER",
+            Self::NotInSync => "MEMBER_ERROR_NOT_IN_SYNC",
+            Self::TooMany => "MEMBER_ERROR_TOO_MANY",
+            Self::LastVoter => "MEMBER_ERROR_LAST_VOTER",
+            Self::Unhealthy => "MEMBER_ERROR_UNHEALTHY",
         }
     }
-    impl<T, B> tonic::codegen::Service<http::Request<B>> for PeerRpcServer<T>
-    where
-        T: PeerRpc,
-        B: Body + std::marker::Send + 'static,
-        B::Error: Into<StdError> + std::marker::Send + 'static,
-    {
-        type Response = http::Response<tonic::body::Body>;
-        type Error = std::convert::Infallible;
-        type Future = BoxFuture<Self::Response, Self::Error>;
-        fn poll_ready(
-            &mut self,
-            _cx: &mut Context<'_>,
-        ) -> Poll<std::result::Result<(), Self::Error>> {
-            Poll::Ready(Ok(()))
-        }
-        fn call(&mut self, req: http::Request<B>) -> Self::Future {
-            match req.uri().path() {
-                "/raft.v1.PeerRpc/Stream" => {
-                    #[allow(non_camel_case_types)]
-                    struct StreamSvc<T: PeerRpc>(pub Arc<T>);
-                    impl<T: PeerRpc> tonic::server::StreamingService<super::PeerFrame>
-                    for StreamSvc<T> {
-                        type Response = super::PeerNotice;
-                        type ResponseStream = T::StreamStream;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::ResponseStream>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<tonic::Streaming<super::PeerFrame>>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as PeerRpc>::stream(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = StreamSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.streaming(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                _ => {
-                    Box::pin(async move {
-                        let mut response = http::Response::new(
-                            tonic::body::Body::default(),
-                        );
-                        let headers = response.headers_mut();
-                        headers
-                            .insert(
-                                tonic::Status::GRPC_STATUS,
-                                (tonic::Code::Unimplemented as i32).into(),
-                            );
-                        headers
-                            .insert(
-                                http::header::CONTENT_TYPE,
-                                tonic::metadata::GRPC_CONTENT_TYPE,
-                            );
-                        Ok(response)
-                    })
-                }
-            }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "MEMBER_ERROR_TIMED_OUT" => Some(Self::TimedOut),
+            "MEMBER_ERROR_NO_LEADER" => Some(Self::NoLeader),
+            "MEMBER_ERROR_STOPPED" => Some(Self::Stopped),
+            "MEMBER_ERROR_INVALID_URLS" => Some(Self::InvalidUrls),
+            "MEMBER_ERROR_URL_EXISTS" => Some(Self::UrlExists),
+            "MEMBER_ERROR_NOT_FOUND" => Some(Self::NotFound),
+            "MEMBER_ERROR_NOT_LEARNER" => Some(Self::NotLearner),
+            "MEMBER_ERROR_NOT_IN_SYNC" => Some(Self::NotInSync),
+            "MEMBER_ERROR_TOO_MANY" => Some(Self::TooMany),
+            "MEMBER_ERROR_LAST_VOTER" => Some(Self::LastVoter),
+            "MEMBER_ERROR_UNHEALTHY" => Some(Self::Unhealthy),
+            _ => None,
         }
     }
-    impl<T> Clone for PeerRpcServer<T> {
-        fn clone(&self) -> Self {
-            let inner = self.inner.clone();
-            Self {
-                inner,
-                accept_compression_encodings: self.accept_compression_encodings,
-                send_compression_encodings: self.send_compression_encodings,
-                max_decoding_message_size: self.max_decoding_message_size,
-                max_encoding_message_size: self.max_encoding_message_size,
-            }
+}
+/// What has failed on a link.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum LinkState {
+    /// The Raft stream cannot be opened.
+    Down = 0,
+    /// The Raft stream can be opened, but keeps breaking.
+    Interrupted = 1,
+    /// The connection for forwarding writes to the leader cannot be opened, or keeps breaking.
+    NotForwarding = 2,
+}
+impl LinkState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Down => "LINK_STATE_DOWN",
+            Self::Interrupted => "LINK_STATE_INTERRUPTED",
+            Self::NotForwarding => "LINK_STATE_NOT_FORWARDING",
         }
     }
-    /// Generated gRPC service name
-    pub const SERVICE_NAME: &str = "raft.v1.PeerRpc";
-    impl<T> tonic::server::NamedService for PeerRpcServer<T> {
-        const NAME: &'static str = SERVICE_NAME;
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "LINK_STATE_DOWN" => Some(Self::Down),
+            "LINK_STATE_INTERRUPTED" => Some(Self::Interrupted),
+            "LINK_STATE_NOT_FORWARDING" => Some(Self::NotForwarding),
+            _ => None,
+        }
     }
 }

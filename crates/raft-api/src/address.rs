@@ -4,9 +4,11 @@ use std::fmt;
 use std::net::Ipv6Addr;
 
 /// A host and a port.
-pub(crate) struct Address {
-    pub(crate) host: String,
-    pub(crate) port: u16,
+pub struct Address {
+    /// A name or an IP address.
+    pub host: String,
+    /// The TCP port.
+    pub port: u16,
 }
 
 /// Maximum length of a DNS name.
@@ -20,13 +22,11 @@ pub fn check(text: &str) -> Result<(), String> {
     Address::parse(text).map(drop)
 }
 
-/// The prefix of a Unix socket address. Internal to this workspace.
-#[doc(hidden)]
+/// The prefix of a Unix socket address.
 pub const UNIX: &str = "unix://";
 
 /// Validates a listen address, which may also be a Unix socket or use port 0.
-#[cfg(feature = "config")]
-pub(crate) fn check_listen(text: &str) -> Result<(), String> {
+pub fn check_listen(text: &str) -> Result<(), String> {
     match (text.strip_prefix(UNIX), text.strip_suffix(":0")) {
         (Some(path), _) if !path.is_empty() => Ok(()),
         (None, Some(host)) => check_host(host),
@@ -35,7 +35,7 @@ pub(crate) fn check_listen(text: &str) -> Result<(), String> {
 }
 
 impl Address {
-    pub(crate) fn new(host: &str, port: u64) -> Result<Self, String> {
+    pub fn new(host: &str, port: u64) -> Result<Self, String> {
         match u16::try_from(port) {
             Ok(0) => Err("port 0 is not a fixed port".to_owned()),
             Ok(port) => Ok(Self { host: host.to_owned(), port }),
@@ -43,7 +43,7 @@ impl Address {
         }
     }
 
-    pub(crate) fn parse(text: &str) -> Result<Self, String> {
+    pub fn parse(text: &str) -> Result<Self, String> {
         let example = "expected host:port, such as 127.0.0.1:7001";
         let parsed = || {
             if let Some((scheme, _)) = text.split_once("://") {
@@ -71,7 +71,7 @@ impl fmt::Display for Address {
 }
 
 /// Checks whether the text is a host name, an IPv4 address, or an IPv6 address in brackets.
-pub(crate) fn check_host(host: &str) -> Result<(), String> {
+pub fn check_host(host: &str) -> Result<(), String> {
     if host.is_empty() {
         return Err("the host is missing".to_owned());
     }

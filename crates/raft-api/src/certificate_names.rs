@@ -32,8 +32,7 @@ pub fn client_and_cluster(name: &str) -> Option<(&str, &str)> {
     name.strip_suffix(CLIENT_DOMAIN)?.strip_suffix('.')?.split_once('.')
 }
 
-/// Whether the name identifies a node of any cluster. Internal to this workspace.
-#[doc(hidden)]
+/// Whether the name identifies a node of any cluster.
 pub fn is_of_node(name: &str) -> bool {
     name.strip_suffix(NODE_DOMAIN).is_some_and(|rest| rest.ends_with('.'))
 }

@@ -1,16 +1,14 @@
 //! Member addresses as stored in the Raft log, and member lists in gRPC messages.
 
+use std::sync::LazyLock;
+
 use bytes::Bytes;
 use prost::Message as _;
 use raft_core::{LogId, Member, Membership, NodeId};
 
 use crate::address;
 use crate::pb;
-use crate::pb::MemberRole;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `NodeAddresses`")]
-pub use self::NodeAddresses as Contact;
+use crate::pb::{MemberRecord, MemberRole};
 
 /// The addresses of a member, each as `host:port`. An unknown address is empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -21,34 +19,6 @@ pub struct NodeAddresses {
     pub client: String,
     /// The health check address.
     pub http: String,
-}
-
-/// Everything the Raft log stores about a member: the fields of [`NodeAddresses`], plus etcd API
-/// details that older versions ignore. Internal to this workspace.
-#[doc(hidden)]
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-pub struct MemberRecord {
-    /// The peer address.
-    #[prost(string, tag = "1")]
-    pub peer: String,
-    /// The client address.
-    #[prost(string, tag = "2")]
-    pub client: String,
-    /// The health check address.
-    #[prost(string, tag = "3")]
-    pub http: String,
-    /// The name that the running member has published.
-    #[prost(string, tag = "16")]
-    pub name: String,
-    /// The peer URLs, verbatim. The first corresponds to `peer`.
-    #[prost(string, repeated, tag = "17")]
-    pub peer_urls: Vec<String>,
-    /// The client URLs, verbatim. The first corresponds to `client`.
-    #[prost(string, repeated, tag = "18")]
-    pub client_urls: Vec<String>,
-    /// Whether this learner becomes a voter as soon as it has caught up.
-    #[prost(bool, tag = "19")]
-    pub wants_vote: bool,
 }
 
 impl MemberRecord {
@@ -62,13 +32,35 @@ impl MemberRecord {
     }
 }
 
-/// Preserves names, URLs and `wants_vote` across a membership change. Internal to this workspace.
+/// Stands in for a record that a message omits.
+static EMPTY_RECORD: LazyLock<MemberRecord> = LazyLock::new(MemberRecord::default);
+
+impl pb::MemberChange {
+    /// Creates a change.
+    pub fn new(kind: pb::ChangeKind, id: u64, record: MemberRecord) -> Self {
+        Self { kind: kind.into(), id, record: Some(record) }
+    }
+
+    /// The member's new record.
+    pub fn record(&self) -> &MemberRecord {
+        self.record.as_ref().unwrap_or(&EMPTY_RECORD)
+    }
+}
+
+impl pb::ClusterMember {
+    /// The member's name and addresses.
+    pub fn record(&self) -> &MemberRecord {
+        self.record.as_ref().unwrap_or(&EMPTY_RECORD)
+    }
+}
+
+/// Preserves names, URLs and `wants_vote` across a membership change.
 ///
 /// They are copied from `current` to each member for which `target` has only addresses. Changing an
 /// address clears the corresponding URLs.
-#[doc(hidden)]
 pub fn keep_details(target: &mut Membership, current: &Membership) {
-    for (&id, member) in target.seats.iter_mut().filter(|(_, member)| !member.contact.is_empty()) {
+    for (&id, member) in target.records.iter_mut().filter(|(_, member)| !member.contact.is_empty())
+    {
         let new = MemberRecord::decode(member.contact.clone()).unwrap_or_default();
         let mut record = MemberRecord::of(current, id);
         if new.has_details() || !record.has_details() {
@@ -193,7 +185,7 @@ pub fn members_from_wire(members: Vec<pb::Member>) -> Result<Membership, Members
         let contact = NodeAddresses { peer, client, http };
         contact.check().map_err(|why| MembersError::Address { id, why })?;
         let contact = contact.encode();
-        membership.seats.insert(node, Member { since: LogId::ZERO, contact });
+        membership.records.insert(node, Member { since: LogId::ZERO, contact });
     }
     Ok(membership)
 }

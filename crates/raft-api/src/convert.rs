@@ -3,17 +3,19 @@
 //! Encoding is infallible. Decoding only checks that a message is well-formed; the core validates
 //! it against the protocol.
 
+mod extension;
 mod outgoing;
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use raft_core::{
-    Append, AppendReply, Body, ClusterId, Entries, Entry, Heartbeat, HeartbeatReply, Incarnation,
-    Index, LogId, MemberId, Message, NodeId, ReadId, SnapshotChunk, SnapshotMeta, SnapshotReply,
-    Term, VoteReply, VoteRequest, codec, pack::BytesArena,
+    Append, AppendReply, Body, Clearance, ClusterId, Doubt, Entries, Entry, Heartbeat,
+    HeartbeatReply, Incarnation, Index, LogId, MemberId, Message, NodeId, ReadId, SnapshotChunk,
+    SnapshotMeta, SnapshotReply, Term, VoteReply, VoteRequest, codec, pack::BytesArena,
 };
 
+pub use self::extension::extensions_of;
 pub use self::outgoing::OutgoingFrame;
 use crate::pb;
 use crate::pb::peer_message::Body as Wire;
@@ -47,7 +49,7 @@ pub fn to_frame(messages: Vec<Message>) -> pb::PeerFrame {
     let (cluster, from, to, incarnation) = header;
     let messages = messages.into_iter().map(|message| {
         assert_eq!(self::header(&message), header, "one frame has one sender and one recipient");
-        pb::PeerMessage { term: message.term.0, body: Some(body_to_wire(message.body)) }
+        message_to_wire(message)
     });
     pb::PeerFrame {
         cluster: cluster.0,
@@ -55,7 +57,7 @@ pub fn to_frame(messages: Vec<Message>) -> pb::PeerFrame {
         to: to.0,
         incarnation: incarnation.0,
         messages: messages.collect(),
-        contact: None,
+        ..pb::PeerFrame::default()
     }
 }
 
@@ -72,6 +74,7 @@ pub fn from_frame(frame: pb::PeerFrame, arena: &mut BytesArena) -> Result<Vec<Me
             incarnation: Incarnation(frame.incarnation),
             to: NodeId(frame.to),
             term: Term(message.term),
+            doubt: message.doubt.map(Doubt),
             body,
         })
     };
@@ -82,7 +85,12 @@ fn header(message: &Message) -> (ClusterId, NodeId, NodeId, Incarnation) {
     (message.cluster, message.from, message.to, message.incarnation)
 }
 
-fn body_to_wire(body: Body) -> Wire {
+fn message_to_wire(Message { term, doubt, body, .. }: Message) -> pb::PeerMessage {
+    let body = Some(body_to_wire(body, doubt));
+    pb::PeerMessage { term: term.0, doubt: doubt.map(|doubt| doubt.0), body }
+}
+
+fn body_to_wire(body: Body, doubt: Option<Doubt>) -> Wire {
     match body {
         Body::PreVote(VoteRequest { last, since, yours, handed_over: _ }) => {
             Wire::PreVote(pb::PreVote {
@@ -91,20 +99,23 @@ fn body_to_wire(body: Body) -> Wire {
                 yours: Some(yours.into()),
             })
         }
-        Body::PreVoteReply(reply) => Wire::PreVoteReply(vote_reply_to_wire(&reply)),
+        Body::PreVoteReply(reply) => Wire::PreVoteReply(vote_reply_to_wire(&reply, doubt)),
         Body::Vote(VoteRequest { last, since, yours, handed_over }) => Wire::Vote(pb::Vote {
             last: Some(last.into()),
             since: Some(since.into()),
             yours: Some(yours.into()),
             handed_over,
         }),
-        Body::VoteReply(reply) => Wire::VoteReply(vote_reply_to_wire(&reply)),
-        Body::Append(Append { prev, entries, commit, met }) => Wire::Append(pb::Append {
-            prev: Some(prev.into()),
-            entries: entries_to_wire(&entries),
-            commit: commit.0,
-            met: incarnations_to_wire(&met),
-        }),
+        Body::VoteReply(reply) => Wire::VoteReply(vote_reply_to_wire(&reply, doubt)),
+        Body::Append(Append { prev, entries, commit, met, clearance }) => {
+            Wire::Append(pb::Append {
+                prev: Some(prev.into()),
+                entries: entries_to_wire(&entries),
+                commit: commit.0,
+                met: incarnations_to_wire(&met),
+                clearance: clearance.map(Into::into),
+            })
+        }
         Body::AppendReply(AppendReply::Matched { index }) => {
             Wire::AppendMatched(pb::AppendMatched { index: index.0 })
         }
@@ -114,15 +125,14 @@ fn body_to_wire(body: Body) -> Wire {
                 hint: Some(hint.into()),
             })
         }
-        Body::Heartbeat(Heartbeat { round, commit, met }) => {
-            let met = incarnations_to_wire(&met);
-            Wire::Heartbeat(pb::Heartbeat { round, commit: commit.0, met })
-        }
-        Body::HeartbeatReply(HeartbeatReply { round, received, matched, slow, founder }) => {
-            let received = received.0;
-            let matched = matched.0;
-            Wire::HeartbeatReply(pb::HeartbeatReply { round, received, matched, slow, founder })
-        }
+        Body::Heartbeat(heartbeat) => Wire::Heartbeat(pb::Heartbeat {
+            round: heartbeat.round,
+            commit: heartbeat.commit.0,
+            commit_term: heartbeat.commit_term.map(|term| term.0),
+            met: incarnations_to_wire(&heartbeat.met),
+            clearance: heartbeat.clearance.map(Into::into),
+        }),
+        Body::HeartbeatReply(reply) => Wire::HeartbeatReply(reply.into()),
         Body::SnapshotChunk(chunk) => {
             let SnapshotChunk { meta, offset, data, checksum, met } = *chunk;
             Wire::SnapshotChunk(pb::SnapshotChunk {
@@ -168,6 +178,7 @@ fn body_from_wire(body: Wire, arena: &mut BytesArena) -> Result<Body, WireError>
             entries: entries_from_wire(append.entries, arena)?,
             commit: Index(append.commit),
             met: incarnations_from_wire(append.met)?,
+            clearance: append.clearance.map(Into::into),
         }),
         Wire::AppendMatched(pb::AppendMatched { index }) => {
             Body::AppendReply(AppendReply::Matched { index: Index(index) })
@@ -176,15 +187,14 @@ fn body_from_wire(body: Wire, arena: &mut BytesArena) -> Result<Body, WireError>
             rejected: log_id(conflict.rejected, "rejected")?,
             hint: log_id(conflict.hint, "hint")?,
         }),
-        Wire::Heartbeat(pb::Heartbeat { round, commit, met }) => {
-            let met = incarnations_from_wire(met)?;
-            Body::Heartbeat(Heartbeat { round, commit: Index(commit), met })
-        }
-        Wire::HeartbeatReply(pb::HeartbeatReply { round, received, matched, slow, founder }) => {
-            let received = Index(received);
-            let matched = Index(matched);
-            Body::HeartbeatReply(HeartbeatReply { round, received, matched, slow, founder })
-        }
+        Wire::Heartbeat(heartbeat) => Body::Heartbeat(Heartbeat {
+            round: heartbeat.round,
+            commit: Index(heartbeat.commit),
+            commit_term: heartbeat.commit_term.map(Term),
+            met: incarnations_from_wire(heartbeat.met)?,
+            clearance: heartbeat.clearance.map(Into::into),
+        }),
+        Wire::HeartbeatReply(reply) => Body::HeartbeatReply(reply.into()),
         Wire::SnapshotChunk(pb::SnapshotChunk { meta, offset, data, checksum, met }) => {
             let meta = meta.ok_or(WireError::Missing("meta"))?.try_into()?;
             let met = incarnations_from_wire(met)?;
@@ -228,12 +238,17 @@ fn read_id(id: Option<pb::ReadId>) -> Result<ReadId, WireError> {
     Ok(ReadId { start, number })
 }
 
-fn vote_reply_to_wire(reply: &VoteReply) -> pb::VoteReply {
-    pb::VoteReply { granted: reply.granted, asked: reply.asked.0 }
+/// A candidate that overlooks the doubt must not count the vote, so `granted` stays unset.
+fn vote_reply_to_wire(reply: &VoteReply, doubt: Option<Doubt>) -> pb::VoteReply {
+    pb::VoteReply {
+        granted: reply.granted && doubt.is_none(),
+        granted_in_doubt: reply.granted && doubt.is_some(),
+        asked: reply.asked.0,
+    }
 }
 
 fn vote_reply_from_wire(reply: pb::VoteReply) -> VoteReply {
-    VoteReply { granted: reply.granted, asked: Term(reply.asked) }
+    VoteReply { granted: reply.granted || reply.granted_in_doubt, asked: Term(reply.asked) }
 }
 
 fn entries_to_wire(entries: &[Entry]) -> Bytes {
@@ -255,6 +270,32 @@ fn entries_from_wire(mut input: Bytes, arena: &mut BytesArena) -> Result<Entries
 
 fn log_id(id: Option<pb::LogId>, field: &'static str) -> Result<LogId, WireError> {
     id.map(LogId::from).ok_or(WireError::Missing(field))
+}
+
+impl From<HeartbeatReply> for pb::HeartbeatReply {
+    fn from(reply: HeartbeatReply) -> Self {
+        let HeartbeatReply { round, received, matched, slow, founder, empty } = reply;
+        Self { round, received: received.0, matched: matched.0, slow, founder, empty }
+    }
+}
+
+impl From<pb::HeartbeatReply> for HeartbeatReply {
+    fn from(reply: pb::HeartbeatReply) -> Self {
+        let pb::HeartbeatReply { round, received, matched, slow, founder, empty } = reply;
+        Self { round, received: Index(received), matched: Index(matched), slow, founder, empty }
+    }
+}
+
+impl From<Clearance> for pb::Clearance {
+    fn from(clearance: Clearance) -> Self {
+        Self { doubt: clearance.doubt.0, index: clearance.index.0 }
+    }
+}
+
+impl From<pb::Clearance> for Clearance {
+    fn from(clearance: pb::Clearance) -> Self {
+        Self { doubt: Doubt(clearance.doubt), index: Index(clearance.index) }
+    }
 }
 
 impl From<ReadId> for pb::ReadId {

@@ -1,11 +1,12 @@
-//! What a node knows about its own problems. Internal.
+//! What a node knows about its own problems.
 //!
-//! The report travels in the metadata of a `Status` response, because a new field or method would
-//! break code that uses the generated types. It is sent only on request, because some gRPC clients
-//! accept little metadata.
+//! The report travels in the metadata of a `Status` response. It is sent only on request, because
+//! some gRPC clients accept little metadata.
 
 use prost::Message as _;
 use tonic::metadata::{MetadataMap, MetadataValue};
+
+use crate::pb::{Diagnostics, LinkError, LinkState};
 
 /// The metadata key. Its value is empty in a request.
 const KEY: &str = "raft-diagnostics-bin";
@@ -13,56 +14,7 @@ const KEY: &str = "raft-diagnostics-bin";
 /// The maximum length of an error, which may quote a remote process.
 const ERROR_CHARS_MAX: usize = 400;
 
-/// A node's report.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-pub struct Diagnostics {
-    /// The failed links to other members.
-    #[prost(message, repeated, tag = "1")]
-    pub links: Vec<LinkError>,
-    /// Whether a WAL or snapshot write has stalled.
-    #[prost(bool, tag = "2")]
-    pub is_disk_stalled: bool,
-    /// Whether the node was added to the cluster, and its log does not reach that change yet.
-    #[prost(bool, tag = "3")]
-    pub is_joining: bool,
-    /// The number of corrupt files that the node has found since it started.
-    #[prost(uint64, tag = "4")]
-    pub storage_repairs: u64,
-    /// Whether the node has yet to replace a corrupt file.
-    #[prost(bool, tag = "5")]
-    pub is_repairing: bool,
-}
-
-/// The last error on an outbound link.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-pub struct LinkError {
-    /// The dialled node.
-    #[prost(uint64, tag = "1")]
-    pub peer: u64,
-    /// What has failed.
-    #[prost(enumeration = "LinkState", tag = "2")]
-    pub state: i32,
-    /// The dialled address.
-    #[prost(string, tag = "3")]
-    pub address: String,
-    /// A human-readable cause.
-    #[prost(string, tag = "4")]
-    pub error: String,
-}
-
-/// What has failed on a link.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration)]
-#[repr(i32)]
-pub enum LinkState {
-    /// The Raft stream cannot be opened.
-    Down = 0,
-    /// The Raft stream can be opened, but keeps breaking.
-    Interrupted = 1,
-    /// The connection for forwarding writes to the leader cannot be opened, or keeps breaking.
-    NotForwarding = 2,
-}
-
-/// A report that cannot be decoded. The node may have any problem.
+/// A report that is missing or cannot be decoded. The node may have any problem.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("invalid diagnostics report")]
 pub struct InvalidReport;
@@ -92,9 +44,9 @@ impl Diagnostics {
         metadata.insert_bin(KEY, MetadataValue::from_bytes(&self.encode_to_vec()));
     }
 
-    /// Reads the report from a response. It is empty for older versions, which send none.
+    /// Reads the report from a response.
     pub fn from_metadata(metadata: &MetadataMap) -> Result<Self, InvalidReport> {
-        let Some(value) = metadata.get_bin(KEY) else { return Ok(Self::default()) };
+        let value = metadata.get_bin(KEY).ok_or(InvalidReport)?;
         let bytes = value.to_bytes().or(Err(InvalidReport))?;
         Self::decode(bytes).or(Err(InvalidReport))
     }
@@ -107,9 +59,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_missing_report_is_empty() {
+    fn a_missing_or_corrupt_report_is_an_error() {
         let mut metadata = MetadataMap::new();
-        assert_eq!(Diagnostics::from_metadata(&metadata), Ok(Diagnostics::default()));
+        assert_eq!(Diagnostics::from_metadata(&metadata), Err(InvalidReport));
 
         let report = Diagnostics { is_disk_stalled: true, ..Diagnostics::default() };
         report.attach(&mut metadata);

@@ -1,5 +1,5 @@
 //! etcd's v3 API, generated from `proto/etcd/`. Messages handled by the store itself come from
-//! `raft_kv::messages`. Internal to this workspace.
+//! `raft_kv::messages`.
 
 #![expect(
     unused_qualifications,

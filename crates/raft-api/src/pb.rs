@@ -1,7 +1,6 @@
 //! Code generated from `proto/`. Regenerate it with `UPDATE_GOLDENFILES=1 cargo codegen`.
 
 #![expect(
-    missing_docs,
     unused_qualifications,
     clippy::pedantic,
     clippy::all,
@@ -12,26 +11,14 @@
 
 include!("../generated/raft.v1.rs");
 
-/// A small subset of etcd's API.
-#[cfg(feature = "etcd")]
-#[deprecated(note = "use an etcd client library, or `raft_sdk`")]
-#[expect(deprecated, reason = "the generated code uses its own items")]
-pub mod etcd {
-    include!("../generated/etcdserverpb.rs");
-}
-
 /// The metadata key that asks a follower to forward `ManagementRpc.OpenSession` or `Propose`.
-/// Internal to this workspace.
-#[doc(hidden)]
 pub const FORWARD: &str = "raft-forward";
 
 /// The streaming method for linearizable reads. It takes [`QueryRequest`]s and responds in order,
-/// with the same messages as `ProposeStream`. Internal to this workspace.
-#[doc(hidden)]
+/// with the same messages as `ProposeStream`.
 pub const QUERY_STREAM: &str = "/raft.v1.Reads/QueryStream";
 
-/// The upper bound for the `raft.command_max` setting, in bytes. Internal to this workspace.
-#[doc(hidden)]
+/// The upper bound for the `raft.command_max` setting, in bytes.
 pub const COMMAND_BYTES_MAX: usize = 16 << 20;
 
 /// The descriptors of all services, for gRPC reflection.

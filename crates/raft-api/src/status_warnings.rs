@@ -9,39 +9,24 @@ pub const USE_TLS: &str = "docs/guides/tls.md shows how to enable TLS";
 pub const REQUIRE_TLS: &str = "once all nodes and clients have certificates, require them: remove `optional: true`, or set a \
      trusted CA for every client and peer address. Then do a rolling restart";
 
-/// Part of the error message for an exceeded quota. Older clients match on it.
-pub const OVER_QUOTA: &str = "(`storage.quota`)";
-
-/// The error prefix for a client that calls the peer port. Older clients match on it.
-pub const PEER_PORT: &str = "this port is for the nodes of the cluster";
-
-/// The error prefix for a missing permission. Older clients match on it.
-pub const DENIED: &str = "access denied";
-
-/// The permissions checksum of a node with TLS but no `access` section. Internal to this workspace.
-#[doc(hidden)]
+/// The permissions checksum of a node with TLS but no `access` section.
 pub const UNRESTRICTED_CHECKSUM: u32 = 0x147e_9acc;
 
-/// `GetIdentity` response metadata: the file that `certificate_days_left` refers to. Internal.
-#[doc(hidden)]
+/// `GetIdentity` response metadata: the file that `certificate_days_left` refers to.
 pub const EXPIRING_FILE: &str = "raft-expiring-file";
 
-/// `GetIdentity` response metadata: the name of the node's state machine. Internal.
-#[doc(hidden)]
+/// `GetIdentity` response metadata: the name of the node's state machine.
 pub const STATE_MACHINE: &str = "raft-state-machine-bin";
 
 /// `GetIdentity` response metadata: `ADDRESS=IP:PORT` for each member that has connected to the
-/// node and whose client address has a host name. Internal.
-#[doc(hidden)]
+/// node and whose client address has a host name.
 pub const DETOURS: &str = "raft-detours";
 
 /// `GetIdentity` response metadata: present if the node serves
-/// [`QUERY_STREAM`](crate::pb::QUERY_STREAM). Internal.
-#[doc(hidden)]
+/// [`QUERY_STREAM`](crate::pb::QUERY_STREAM).
 pub const HAS_QUERY_STREAM: &str = "raft-has-query-stream";
 
-/// `GetMemory` response metadata: the history size in bytes. Internal.
-#[doc(hidden)]
+/// `GetMemory` response metadata: the history size in bytes.
 pub const HISTORY_BYTES: &str = "raft-history-bytes";
 
 /// If a member's disk is full, describes the impact and the fix.

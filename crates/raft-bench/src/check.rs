@@ -32,7 +32,7 @@ impl FromIterator<Duration> for LostWriteTimes {
 }
 
 /// Locks a file or directory against other runs until `file` is closed.
-pub(crate) fn lock(file: &File) -> io::Result<()> {
+pub fn lock(file: &File) -> io::Result<()> {
     match file.try_lock() {
         Err(TryLockError::WouldBlock) => {
             Err(io::Error::new(io::ErrorKind::ResourceBusy, "another run is writing there"))

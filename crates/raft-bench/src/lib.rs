@@ -7,57 +7,38 @@
 //! Without a rate, the workload is closed-loop: each worker waits for a response before sending its
 //! next operation. With a rate, it is open-loop: latency is measured from each operation's
 //! scheduled time, which avoids coordinated omission (see [`ArrivalRate`]).
+//!
+//! A release build optimizes this crate, but not `raft-client`, which calls it and writes the
+//! reports. An `async fn` is compiled in the crate that polls it, so the steps of a run cost little
+//! build time. A future must instead be boxed here if it runs for each request, or if it may open a
+//! connection, whose background task would otherwise slow down every later request.
 
 mod check;
 mod load;
 mod measure;
-mod report;
 mod run;
 mod target;
 
 #[cfg(test)]
 use test_support as _;
 
-pub use chaos_files::load_report::{
-    Cluster, GapSummary, Latency, Service, Stall, Verification, VerifyResult,
-};
+pub use check::lock;
 pub use load::arrivals::{ArrivalRate, Arrivals};
 pub use load::keys::{KeyChoice, Sizes};
 pub use load::operation::{Kind, Mix, MixError};
 pub use load::workload::Shape;
-pub use measure::failover::{Failover, FaultEvent};
-pub use measure::latency::Bin;
-pub use raft_console::files::write_whole;
-pub use report::compare::{CompareError, Comparison, Ending, Run};
-pub use report::expect::{Expectation, Judged, Kept};
-pub use report::summary::{Load, OpSummary, Summary};
-pub use report::{brief, detailed, sparkline, text};
+pub use measure::intervals::{Intervals, PackedLatencies, histogram};
+pub use measure::latency::{NANOS_PER_MICRO, percentiles};
+pub use measure::omission::Omitted;
+pub use measure::outages::{Gap, LeaderTerm};
+pub use measure::recorder::{OpStats, Recorder, SLOT};
+pub use measure::series::TimeSeries;
 pub use run::Bench;
+pub use run::measurement::Measurement;
 pub use run::prepare::PrepareError;
 pub use run::progress::Progress;
+pub use run::quorum_probe::query_leadership;
 pub use run::stop::StopHandle;
 pub use target::Reads;
-#[doc(hidden)]
 pub use target::clean::WrittenKeys;
-pub use target::cpu::{Cpu, NodeCpu};
-#[doc(hidden)]
-pub use target::extras::Extras;
-#[doc(hidden)]
-pub use target::plan::SMALL_VALUE_BYTES_MAX;
-pub use target::plan::{GRACE, InvalidPlan, Plan, System};
-
-/// The former name of [`ArrivalRate`].
-#[deprecated(note = "renamed to `ArrivalRate`")]
-pub type Pace = ArrivalRate;
-
-/// The former name of [`StopHandle`].
-#[deprecated(note = "renamed to `StopHandle`")]
-pub type Brake = StopHandle;
-
-/// The former name of [`InvalidPlan`].
-#[deprecated(note = "renamed to `InvalidPlan`")]
-pub type PlanError = InvalidPlan;
-
-/// The former name of [`VerifyResult`].
-#[deprecated(note = "renamed to `VerifyResult`")]
-pub type Verdict = VerifyResult;
+pub use target::plan::{Plan, SMALL_VALUE_BYTES_MAX, System};

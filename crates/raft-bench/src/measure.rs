@@ -1,6 +1,5 @@
 //! Records latency, throughput and outages.
 
-pub(crate) mod failover;
 pub(crate) mod intervals;
 pub(crate) mod latency;
 pub(crate) mod omission;
@@ -8,5 +7,5 @@ pub(crate) mod outages;
 pub(crate) mod phases;
 pub(crate) mod recent;
 pub(crate) mod recorder;
+pub(crate) mod series;
 pub(crate) mod stall;
-pub(crate) mod variation;

@@ -1,20 +1,20 @@
-//! A benchmark run, from preparation to summary.
+//! A benchmark run, from preparation to read-back.
 //!
-//! [`Bench::prepare`] discovers the cluster and runs the warm-up. [`Bench::run`] then spawns a task
-//! for each worker. A worker chooses an operation, sends it to the [`Target`], and passes the
+//! [`Bench::prepare`] discovers the cluster and runs the warm-up. [`Bench::measure`] then spawns a
+//! task for each worker. A worker chooses an operation, sends it to the [`Target`], and passes the
 //! result to the shared [`Recorder`]. Monitors run alongside the workers, and may stop the run
-//! early. Once all workers have finished, the run builds its summary, and reads its writes back if
-//! the plan requires it.
+//! early. Once all workers have finished, the caller summarises [`Bench::measurement`], and
+//! [`Bench::read_back`] checks the writes.
 
 mod final_lists;
 mod live_report;
+pub(crate) mod measurement;
 pub(crate) mod prepare;
 pub(crate) mod progress;
-mod quorum_probe;
+pub(crate) mod quorum_probe;
 mod read_back;
 mod stage;
 pub(crate) mod stop;
-mod summarise;
 
 use std::convert::Infallible;
 use std::io;
@@ -24,11 +24,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
 
 use chaos_files::clock::monotonic_us;
-use chaos_files::load_report::Cluster;
+use chaos_files::load_report::{Cluster, LoadReport};
 use chaos_files::progress::is_rest;
-use futures_util::FutureExt as _;
+use futures_util::future::BoxFuture;
 use hdrhistogram::Histogram;
 use parking_lot::{Mutex, MutexGuard};
+use raft_console::exit::Failure;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
@@ -43,13 +44,10 @@ use crate::check::worker::Worker;
 use crate::load::operation::{Kind, OpError, OpResult};
 use crate::load::queue::DueOperation;
 use crate::load::workload::Workload;
-use crate::measure::failover::{FaultEvent, FaultLog};
 use crate::measure::omission::{Completion, Sender};
 use crate::measure::recorder::{Recorder, Success};
 use crate::measure::stall;
-use crate::report::summary::Summary;
 use crate::target::cpu::CpuMeter;
-use crate::target::extras::Extras;
 use crate::target::plan::{GRACE, Plan};
 use crate::target::scripts::RETRY_BACKOFF;
 use crate::target::{OpResponse, Target};
@@ -64,7 +62,7 @@ const FAULT_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// Interval at which a run checks for missing permissions.
 const PERMISSION_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A benchmark run, from preparation to summary.
+/// A benchmark run, from preparation to read-back.
 #[derive(Debug)]
 pub struct Bench {
     pub(crate) shared: Arc<RunState>,
@@ -83,7 +81,6 @@ pub struct Bench {
 pub(crate) struct RunState {
     pub(crate) target: Target,
     pub(crate) plan: Plan,
-    pub(crate) extras: Extras,
     /// Timeout for a read after the workload.
     wait: Duration,
     /// Round-trip times of requests that the leader serves locally, in nanoseconds.
@@ -119,12 +116,12 @@ impl Bench {
         Ok(())
     }
 
-    /// Runs all workers until the stage completes.
-    async fn run_workers(
+    /// Starts all workers, and returns them once the stage has completed.
+    fn run_workers(
         shared: &Arc<RunState>,
         stage: &Arc<Stage>,
         workers: Vec<Worker>,
-    ) -> Vec<Worker> {
+    ) -> BoxFuture<'static, Vec<Worker>> {
         let mut tasks = JoinSet::new();
         for mut worker in workers {
             let shared = Arc::clone(shared);
@@ -134,9 +131,11 @@ impl Bench {
                 worker
             });
         }
-        let mut workers = tasks.join_all().await;
-        workers.sort_by_key(|worker| worker.id);
-        workers
+        Box::pin(async {
+            let mut workers = tasks.join_all().await;
+            workers.sort_unstable_by_key(|worker| worker.id);
+            workers
+        })
     }
 
     /// Planned and actual duration of the warm-up, if it took much longer than planned.
@@ -163,12 +162,14 @@ impl Bench {
         }
     }
 
-    /// Returns a function that reads the event log of the chaos run, and returns all faults since
-    /// the start of the run.
-    pub fn watch_faults(&self) -> impl FnMut() -> Vec<FaultEvent> + Send + use<> {
-        let RunState { plan, started_mono_us, .. } = &*self.shared;
-        let mut log = plan.events.clone().map(|path| FaultLog::new(path, *started_mono_us));
-        move || log.as_mut().map_or_else(Vec::new, |log| log.read().to_vec())
+    /// The settings, with their durations clamped to the supported range.
+    pub fn plan(&self) -> &Plan {
+        &self.shared.plan
+    }
+
+    /// The start of the run on the machine's monotonic clock.
+    pub fn started_mono_us(&self) -> u64 {
+        self.shared.started_mono_us
     }
 
     /// The cluster as it was before the run.
@@ -176,7 +177,7 @@ impl Bench {
         &self.cluster
     }
 
-    /// The prefix of this run's keys. [`Bench::run`] leaves them in the store.
+    /// The prefix of this run's keys. [`Bench::measure`] leaves them in the store.
     pub fn key_prefix(&self) -> String {
         self.shared.workload.stored_prefix()
     }
@@ -192,38 +193,24 @@ impl Bench {
         }
     }
 
-    /// The former name of [`Bench::stop_handle`].
-    #[deprecated(note = "renamed to `stop_handle`")]
-    pub fn brake(&self) -> StopHandle {
-        self.stop_handle()
-    }
-
     /// Returns a function that reports the progress of the run.
     pub fn watch(&self) -> impl Fn() -> Progress + Send + use<> {
         let shared = Arc::clone(&self.shared);
         move || shared.progress()
     }
 
-    /// Internal. Returns a function that reports the completed and the planned reads of write-once
+    /// Returns a function that reports the completed and the planned reads of write-once
     /// keys, once the run reads them back.
-    #[doc(hidden)]
     pub fn watch_final_reads(&self) -> impl Fn() -> Option<[u64; 2]> + Send + use<> {
         let shared = Arc::clone(&self.shared);
         move || shared.read_counts.get()
     }
 
-    /// Runs all operations, reads the acknowledged writes back if the plan requires it, and returns
-    /// the summary.
-    pub fn run(self) -> impl Future<Output = Summary> {
-        // Without the box, the future would be compiled as part of the caller's crate, which may
-        // be built without optimization.
-        self.measure().boxed_local()
-    }
-
-    async fn measure(mut self) -> Summary {
+    /// Runs all operations.
+    pub async fn measure(&mut self) {
         let stage = Arc::new(Stage::measurement(&self.shared));
         let workers = std::mem::take(&mut self.workers);
-        let workers = tokio::select! {
+        self.workers = tokio::select! {
             workers = Self::run_workers(&self.shared, &stage, workers) => workers,
             never = self.shared.abort_on_stall() => match never {},
             never = self.shared.stop_on_permission_denied() => match never {},
@@ -244,31 +231,13 @@ impl Bench {
             }
         }
         self.shared.recorder().finish();
-
-        let cpu = self.meter.read();
-        let elapsed = self.shared.recorder().elapsed();
-        let events = self.shared.plan.events.as_ref().map(|path| {
-            let mut log = FaultLog::new(path.clone(), self.shared.started_mono_us);
-            log.read().iter().filter(|event| event.at <= elapsed).cloned().collect()
-        });
-        let mut summary = self.summarise(&workers, events.unwrap_or_default(), cpu);
-        self.shared.read_back(workers, &mut summary).await;
-        summary
-    }
-}
-
-impl Plan {
-    /// Maximum number of operations in flight. Each has its own [`Worker`], so a pipeline depth of
-    /// 10 multiplies the workers by 10.
-    pub(crate) fn workers(&self) -> usize {
-        let needed = usize::try_from(self.requests.unwrap_or(u64::MAX)).unwrap_or(usize::MAX);
-        self.concurrency.saturating_mul(self.pipeline.max(1)).min(needed)
     }
 
-    /// The index of the client that a worker belongs to. With pipelining, each client has several
-    /// workers.
-    fn client_of(&self, worker: usize) -> usize {
-        worker / self.pipeline.max(1)
+    /// Completes the history, reads the acknowledged writes back if the plan requires it, and adds
+    /// the results to the summary. Returns a usage error if a client program violated the
+    /// protocol. The run then has no valid results.
+    pub async fn read_back(self, summary: &mut LoadReport) -> Result<(), Failure> {
+        self.shared.read_back(self.workers, summary).await
     }
 }
 
@@ -310,7 +279,7 @@ impl RunState {
     }
 
     fn is_resting(&self) -> bool {
-        self.extras.has_rests && is_rest(monotonic_us())
+        self.plan.has_rests && is_rest(monotonic_us())
     }
 
     /// The invocation and response times, for the history.
@@ -347,12 +316,12 @@ impl RunState {
         };
 
         let timeout = self.operation_timeout(stage, sent);
-        if let Some(keys) = &self.extras.written {
+        if let Some(keys) = &self.plan.written {
             keys.record_start(&task.operation);
         }
         let client = self.plan.client_of(worker.id);
         let result = self.target.execute(client, &task.operation, timeout, aborted).await;
-        if let Some(keys) = &self.extras.written {
+        if let Some(keys) = &self.plan.written {
             keys.record_result(&task.operation, &result);
         }
 

@@ -4,7 +4,6 @@ pub(crate) mod calibration;
 pub(crate) mod clean;
 pub(crate) mod cpu;
 pub(crate) mod etcd;
-pub(crate) mod extras;
 mod other_processes;
 pub(crate) mod plan;
 pub(crate) mod scripts;
@@ -18,18 +17,20 @@ use std::time::Duration;
 
 use chaos_files::load_report::Cluster;
 use futures_util::FutureExt as _;
-use futures_util::future::try_join_all;
+use futures_util::future::{BoxFuture, try_join_all};
 use raft_api::pb;
 use raft_kv::{Answer, Command, Query, Reply};
+use raft_sdk::internal::NodeStatus;
+use raft_sdk::{
+    Applied, Client, ClientError, Consistency, Counters, FaultCause, Found, LeaderInfo, ReadFrom,
+    Receipt,
+};
+use tokio_util::sync::CancellationToken;
 
 use self::etcd::Etcd;
 use self::scripts::Scripts;
 use crate::load::operation::{OpError, OpResult, Operation};
 use crate::measure::outages::LeaderTerm;
-use raft_sdk::{
-    Applied, Client, ClientError, Consistency, Counters, FaultCause, Found, LeaderInfo, ReadFrom,
-    Receipt,
-};
 
 /// Settings for gets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -117,6 +118,20 @@ impl Target {
         })
     }
 
+    /// Like [`Self::execute`], for the requests outside the workload.
+    pub(crate) fn request<'a>(
+        &'a self,
+        client: usize,
+        operation: &'a Operation,
+        timeout: Duration,
+        stop: &'a CancellationToken,
+    ) -> BoxFuture<'a, Result<OpResponse, OpError>> {
+        // The workers pass the same type, so `execute` is compiled only once.
+        Box::pin(
+            async move { self.execute(client, operation, timeout, pin!(stop.cancelled())).await },
+        )
+    }
+
     /// Measures the round-trip time with a request that the leader serves locally.
     pub(crate) async fn round_trip(&self) -> Result<(), String> {
         match self {
@@ -169,11 +184,16 @@ impl Raft {
     /// Discovers the cluster and its leader, and opens the connections. `timeout` is a per-client
     /// timeout.
     pub(crate) async fn ready(&self, timeout: Duration) -> Result<Cluster, ClientError> {
-        let leader = self.client().ready(timeout).await?;
+        let leader = connect(self.client(), timeout).await?;
         for batch in self.clients[1..].chunks(CONNECT_CONCURRENCY) {
-            try_join_all(batch.iter().map(|client| client.ready(timeout))).await?;
+            try_join_all(batch.iter().map(|client| connect(client, timeout))).await?;
         }
-        Ok(describe_cluster(self.client(), &leader).await)
+        Ok(describe_cluster(&self.status_all().await, &leader))
+    }
+
+    /// Queries every node. The workload reuses the connections that this opens.
+    fn status_all(&self) -> BoxFuture<'_, Vec<NodeStatus>> {
+        Box::pin(self.client().status_all())
     }
 
     /// The sum of the counters of all clients.
@@ -187,7 +207,8 @@ impl Raft {
                 *faults.entry(kind).or_default() += count;
             }
         }
-        Counters { faults: faults.into_iter().collect(), ..sum }
+        sum.faults = faults.into_iter().collect();
+        sum
     }
 
     async fn round_trip(&self) -> Result<(), String> {
@@ -216,7 +237,7 @@ impl Raft {
             Operation::Propose { data } => Command::Propose { data },
         };
         let response = client.propose_until(command.encode(), timeout, cancelled).await;
-        let Applied { result, receipt } = response.map_err(|error| op_error(&error))?;
+        let Applied { result, receipt, .. } = response.map_err(|error| op_error(&error))?;
         let outcome = match Reply::decode(&result) {
             Ok(Reply::Invalid(reason)) => {
                 return Err(OpError::Rejected(format!("the store rejected the write: {reason}")));
@@ -241,7 +262,7 @@ impl Raft {
         let Some(found) = run_until_cancelled(cancelled, call).await else {
             return Err(OpError::Failed("the run ended before a response arrived".to_owned()));
         };
-        let Found { value, receipt } = found.map_err(|error| op_error(&error))?;
+        let Found { value, receipt, .. } = found.map_err(|error| op_error(&error))?;
         match Answer::decode(&value) {
             Ok(Answer::Value(value)) => Ok(to_response(OpResult::Value(value), &receipt)),
             Ok(Answer::Pairs { .. }) => Err(OpError::Failed(invalid_response(&"pairs"))),
@@ -285,7 +306,7 @@ fn op_error(error: &ClientError) -> OpError {
             OpError::Rejected(error.to_string())
         }
         ClientError::Failed(_) => OpError::Failed(error.to_string()),
-        ClientError::Unknown(_) => OpError::Unknown(error.to_string()),
+        _ => OpError::Unknown(error.to_string()),
     }
 }
 
@@ -293,8 +314,12 @@ fn invalid_response(reason: &dyn Display) -> String {
     format!("invalid response from the store: {reason}")
 }
 
-async fn describe_cluster(client: &Client, leader: &LeaderInfo) -> Cluster {
-    let nodes = client.status_all().await;
+/// Opens a client's session, and its connection to the leader.
+fn connect(client: &Client, timeout: Duration) -> BoxFuture<'_, Result<LeaderInfo, ClientError>> {
+    Box::pin(client.ready(timeout))
+}
+
+fn describe_cluster(nodes: &[NodeStatus], leader: &LeaderInfo) -> Cluster {
     let reports: Vec<&pb::StatusResponse> =
         nodes.iter().filter_map(|node| node.status.as_ref().ok()).collect();
     Cluster {

@@ -51,15 +51,16 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 use raft_console::command_line::{self, Heading};
 use raft_console::exit::{self, ProgramExit};
 use raft_console::pages;
 use raft_console::units::{HumanDuration, UnitError};
+use raft_output::escape_controls;
 use raft_sdk::{Client, Login};
 use tracing_subscriber::EnvFilter;
 
-use bytes::{bare_value, escape_controls, into_bytes, printable, quoted, shortened};
+use bytes::{bare_value, into_bytes, quoted, shortened};
 use failure::Failure;
 use format::{Format, RequestedFormat};
 use output::{CommandOutput, emit, finish, print_message, print_stderr};
@@ -252,11 +253,8 @@ enum Command {
     /// Prints a diff and waits for the change to be committed.
     SetConfig(Box<set_config::SetConfig>),
     /// List, add, remove, promote or demote members.
-    #[command(subcommand, hide = true)]
+    #[command(subcommand)]
     Member(member::MemberCommand),
-    /// Same as `get-config` and `set-config`.
-    #[command(subcommand, hide = true)]
-    Config(member::ConfigCommand),
     /// Transfer leadership and wait for the new leader.
     TransferLeader(transfer_leader::TransferLeader),
     /// Upgrade the cluster to a new format version.
@@ -300,7 +298,7 @@ pub(crate) fn main() -> ExitCode {
 /// Runs the command line.
 fn run_command_line() -> ExitCode {
     tracing_subscriber::fmt()
-        .with_env_filter(EnvFilter::from_env("RAFT_LOG"))
+        .with_env_filter(EnvFilter::from_default_env())
         .with_writer(|| output::Stderr)
         .with_ansi(std::io::stderr().is_terminal())
         // If a log line cannot be written, drop it. Otherwise the library reports this on standard
@@ -470,7 +468,6 @@ impl Command {
             Self::Lock(command) => Box::pin(command.run(context)).await,
             Self::Status(command) => command.run(context).await,
             Self::Member(command) => Box::pin(command.run(context)).await,
-            Self::Config(command) => Box::pin(command.run(context)).await,
             Self::Health(command) => command.run(context).await,
             Self::Hash(command) => command.run(context).await,
             Self::Shell(command) => Box::pin(command.run(context)).await,
@@ -514,7 +511,6 @@ impl Command {
             Self::Lease(command) => command.is_write(),
             Self::SetConfig(command) => command.change_options.is_write(),
             Self::Member(command) => command.is_write(),
-            Self::Config(command) => command.is_write(),
             Self::GetLeader(_)
             | Self::GetConfig(_)
             | Self::Get(_)

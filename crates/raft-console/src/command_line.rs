@@ -1,4 +1,4 @@
-//! Command-line parsing shared by all binaries. This module is internal to the project.
+//! Command-line parsing shared by all binaries.
 
 use std::ffi::OsString;
 use std::fmt::Write as _;
@@ -12,15 +12,12 @@ pub struct JsonFlag {
     /// Print JSON instead of text
     #[arg(long)]
     json: bool,
-    /// The older spelling of --json
-    #[arg(short, long, hide = true, value_parser = ["text", "json"], conflicts_with = "json")]
-    output: Option<String>,
 }
 
 impl JsonFlag {
     /// Whether the user wants JSON.
     pub fn is_set(&self) -> bool {
-        self.json || self.output.as_deref() == Some("json")
+        self.json
     }
 }
 

@@ -14,7 +14,6 @@ use std::process::ExitCode;
 /// Commands that run no checks use the same exit codes, and exit with [`Done`](Self::Done) on
 /// success.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[non_exhaustive]
 pub enum ProgramExit {
     /// The run completed, and all checks passed.
     #[default]

@@ -1,8 +1,6 @@
 //! User-facing input and output: YAML files, units, numbers, command lines, exit codes and signals.
 //!
-//! This crate is internal to the project, and independent of Raft and the store.
-
-#![doc(hidden)]
+//! This crate is independent of Raft and the store.
 
 #[cfg(feature = "command-line")]
 pub mod command_line;
@@ -15,6 +13,7 @@ pub mod numbers;
 pub mod owners;
 #[cfg(feature = "command-line")]
 pub mod pages;
+pub mod password;
 pub mod process_stat;
 pub mod queued_writer;
 #[cfg(feature = "schema")]
@@ -23,6 +22,7 @@ pub mod signals;
 pub mod static_nss;
 #[cfg(feature = "command-line")]
 pub mod table;
+pub mod text;
 #[cfg(feature = "config")]
 pub mod units;
 #[cfg(feature = "command-line")]

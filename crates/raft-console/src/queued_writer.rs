@@ -10,10 +10,6 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-#[doc(hidden)]
-#[deprecated(note = "renamed to `QueuedWriter`")]
-pub use self::QueuedWriter as Outlet;
-
 /// A message queue and its writer thread. When the queue is full, the oldest messages are dropped.
 #[derive(Debug)]
 pub struct QueuedWriter {

@@ -1,16 +1,14 @@
 //! Reads hand-written YAML files: `cluster.yaml` and chaos scenarios.
 //!
-//! All common encodings and line endings are accepted. Every error reports the line, the cause and,
-//! if possible, a fix. The parser reports error positions, but does not keep spans for values. To
-//! locate a value, this module parses the text again with a visitor that deliberately fails on
-//! reaching it.
+//! Every error reports the line, the cause and, if possible, a fix. The parser reports error
+//! positions, but does not keep spans for values. To locate a value, this module parses the text
+//! again with a visitor that deliberately fails on reaching it.
 
 mod common_mistakes;
 mod error;
 mod links;
 mod messages;
 mod nesting;
-mod text;
 mod visitors;
 
 use std::cell::{Cell, RefCell};
@@ -20,11 +18,11 @@ use std::path::{Path, PathBuf};
 
 use serde::de::{DeserializeOwned, DeserializeSeed as _};
 
+use crate::text;
 use common_mistakes::Mistake;
 pub use error::ConfigError;
 use error::Position;
 use nesting::NESTING_MAX;
-use text::EncodingError;
 use visitors::{Lint, Linter, PositionFinder};
 
 /// The maximum file size. No hand-written file comes close, but a device such as `/dev/zero` is
@@ -49,7 +47,6 @@ pub enum Step {
 
 /// Like [`Step`], but the key may come from the file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Part<'a> {
     Key(&'a str),
     Item(usize),
@@ -79,16 +76,21 @@ impl Source {
 
     /// Uses file contents that have already been read. Errors refer to `path`.
     pub fn of_bytes(path: &Path, bytes: &[u8]) -> Result<Self, ConfigError> {
-        let text = text::decode(bytes).map_err(|EncodingError { before, message, hint }| {
-            let last_line = before.rsplit('\n').next().unwrap_or_default();
-            let position = Position {
-                line: before.matches('\n').count() + 1,
-                column: last_line.chars().count() + 1,
-                text: last_line.to_owned(),
-            };
-            let position = if before.is_empty() { None } else { Some(position) };
-            ConfigError::new(path, position, &message).with_hint(hint)
+        let with_line_feeds = |text: &str| text.replace("\r\n", "\n").replace('\r', "\n");
+        let error_after = |before: &str, message: &str| {
+            ConfigError::new(path, Some(Position::after(before)), message)
+        };
+        let text = text::decode(bytes).map_err(|error| {
+            error_after(&with_line_feeds(&error.before), &error.to_string())
+                .with_hint("save the file in UTF-8. UTF-16 needs a byte-order mark")
         })?;
+        let text = with_line_feeds(&text);
+        let is_forbidden = |ch: char| ch.is_control() && !['\t', '\n', '\u{85}'].contains(&ch);
+        if let Some((offset, ch)) = text.char_indices().find(|(_, ch)| is_forbidden(*ch)) {
+            let message = format!("an invisible control character ({:#04x})", u32::from(ch));
+            let hint = "remove it, or save the file in UTF-8. UTF-16 needs a byte-order mark";
+            return Err(error_after(&text[..offset], &message).with_hint(hint));
+        }
         Ok(Self { path: path.to_owned(), text })
     }
 
@@ -128,7 +130,6 @@ impl Source {
     }
 
     /// Like [`Source::error`], for a path with keys from the file.
-    #[doc(hidden)]
     pub fn error_at(&self, at: &[Part<'_>], message: impl Into<String>) -> ConfigError {
         let position = (0..=at.len()).rev().find_map(|len| self.find(&at[..len]));
         let mut message = message.into();
@@ -146,7 +147,6 @@ impl Source {
     }
 
     /// Whether a value starts with a quotation mark.
-    #[doc(hidden)]
     pub fn is_quoted(&self, at: &[Part<'_>]) -> bool {
         let first =
             self.find(at).and_then(|position| position.text.chars().nth(position.column - 1));

@@ -9,12 +9,13 @@
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
-use crate::message::{Body, Heartbeat, Message};
+use crate::message::{Body, Message};
 use crate::node::Node;
+use crate::progress::Peer;
 use crate::role::Role;
 use crate::types::{Index, NodeId, Term};
 
-/// Tracks the commit index last sent to each peer. Internal.
+/// Tracks the commit index last sent to each peer.
 #[derive(Clone, Debug, Default)]
 pub struct CommitAnnouncer {
     sent: BTreeMap<NodeId, Index>,
@@ -44,28 +45,26 @@ impl CommitAnnouncer {
     /// Returns announcements for the `wanted` peers whose commit index is stale.
     pub fn announce(&mut self, node: &Node, wanted: impl Fn(NodeId) -> bool) -> Vec<Message> {
         let due = self.unannounced(node).filter(|&(to, ..)| wanted(to));
-        let messages: Vec<Message> = due
-            .map(|(to, round, commit)| {
-                let heartbeat = Heartbeat { round, commit, met: node.known_incarnations() };
-                node.message(to, node.hard_state.term, Body::Heartbeat(heartbeat))
-            })
-            .collect();
+        let messages: Vec<Message> =
+            due.map(|(to, peer, round)| node.heartbeat(to, peer, round)).collect();
         self.note_sent(&messages);
         messages
     }
 
-    /// The peers whose commit index is stale, each with the round and commit index to send.
-    fn unannounced(&self, node: &Node) -> impl Iterator<Item = (NodeId, u64, Index)> {
+    /// The peers whose commit index is stale, each with the current round.
+    fn unannounced<'a>(&self, node: &'a Node) -> impl Iterator<Item = (NodeId, &'a Peer, u64)> {
         let leader = match &node.role {
             Role::Leader(leader) if !node.failed => Some(leader),
             Role::Leader(_) | Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(..) => {
                 None
             }
         };
-        let all = leader.into_iter().flat_map(|leader| {
-            leader.peers.iter().map(|(id, peer)| (id, leader.round, peer.matched.min(node.commit)))
-        });
-        all.filter(|(id, _, commit)| self.sent.get(id).copied().unwrap_or_default() < *commit)
+        let all = leader
+            .into_iter()
+            .flat_map(|leader| leader.peers.iter().map(|(id, peer)| (id, peer, leader.round)));
+        all.filter(|(id, peer, _)| {
+            self.sent.get(id).copied().unwrap_or_default() < peer.matched.min(node.commit)
+        })
     }
 }
 

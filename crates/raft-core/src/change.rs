@@ -33,6 +33,8 @@ pub(crate) struct Change {
     pub(crate) token: Token,
     target: Membership,
     force: bool,
+    /// The learner that has yet to get a new membership entry.
+    replaced: Option<NodeId>,
     /// The catch-up rounds of the learners awaiting promotion.
     rounds: BTreeMap<NodeId, Round>,
 }
@@ -61,14 +63,15 @@ const REMOVAL_TRUSTED_TIMEOUTS: u32 = 10;
 /// Accepting a change request.
 impl Node {
     pub(crate) fn on_change_membership(&mut self, change: MembershipChange) {
-        let MembershipChange { token, target, from, force } = change;
+        let MembershipChange { token, target, from, force, replaced } = change;
         if let Err(refusal) = self.check_change(&target, from.as_ref()) {
             self.reject(token, refusal);
             return;
         }
         let rounds = BTreeMap::new();
+        let replaced = replaced.filter(|id| target.learners.contains(id));
         let Role::Leader(leader) = &mut self.role else { return };
-        leader.change = Some(Change { token, target, force, rounds });
+        leader.change = Some(Change { token, target, force, replaced, rounds });
     }
 
     fn check_change(&self, target: &Membership, from: Option<&Membership>) -> Result<(), Refusal> {
@@ -129,7 +132,8 @@ impl Node {
         let Some(mut change) = leader.change.take() else { return };
         let active = self.members.active();
         let next = active.replaced_by(&change.target, entry);
-        if next.has_roles_of(active) && next.has_members_of(active) {
+        let is_reached = next.has_roles_of(active) && next.has_members_of(active);
+        if is_reached && change.replaced.is_none() {
             self.effects.done.push(change.token);
             return;
         }
@@ -137,7 +141,9 @@ impl Node {
         // New members, and members with a new address, must be reachable before they vote.
         let reachable =
             next.voters.iter().all(|&id| active.contains(id)) && staged.has_members_of(active);
-        let step = if next.voters == active.voters {
+        let step = if let Some(id) = change.replaced.take_if(|_| is_reached) {
+            Ok(Some(active.with_readded(id, entry)))
+        } else if next.voters == active.voters {
             Ok(Some(next))
         } else if !reachable {
             Ok(Some(staged))
@@ -206,7 +212,10 @@ impl Node {
             return Ok(self.is_incarnation_known(id));
         }
         // An old match index does not prove that the member is still alive.
-        if peer.matched < round.goal || !peer.is_alive(now, timeout) {
+        if peer.matched < round.goal
+            || !peer.is_alive(now, timeout)
+            || peer.is_in_doubt(self.commit)
+        {
             return Ok(false);
         }
         round.caught_up = now < round.since.after(timeout);
@@ -225,7 +234,7 @@ impl Node {
             // A peer is not considered alive until it responds to this leader, even early in the
             // term.
             let timeout = self.config.election_timeout;
-            let peer = leader.peers.get(id);
+            let peer = leader.peers.get(id).filter(|peer| peer.counts(self.commit));
             id == self.config.id || peer.is_some_and(|peer| peer.is_alive(self.now, timeout))
         };
         quorum::reached(target, alive)
@@ -242,6 +251,13 @@ impl Node {
         let round = leader.round;
         let removed = leader.peers.set_members(&others, || Peer::new(next, now, round));
         leader.removed_peers.extend(removed);
+        // The progress of a re-added member belongs to its former disk.
+        for (id, peer) in leader.peers.iter_mut() {
+            let member = self.members.active().member_id(id);
+            if member.is_some_and(|member| member.since == self.members.since()) {
+                *peer = Peer::new(next, now, round);
+            }
+        }
         leader.removed_peers.retain(|id| !members.contains(id));
         // New members need to know the leader and the incarnations of the other members.
         leader.heartbeat_due = now;

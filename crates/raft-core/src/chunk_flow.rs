@@ -16,7 +16,7 @@ use crate::config::Config;
 use crate::types::Instant;
 
 /// Slows window growth after a loss to 1/8 of the acknowledged bytes. The peer may have less memory
-/// than the leader, or run an older version that accepts one chunk at a time.
+/// than the leader.
 const GROWTH_AFTER_LOSS_DIVISOR: u64 = 8;
 
 /// When a message was sent.

@@ -9,14 +9,16 @@
 //! entry       len u32 (of what follows) · kind u8 · term u64 · index u64 · body
 //! body        noop: empty · data: the bytes · config: membership
 //! membership  three lists (voters, outgoing, learners), each: count u32 · ids u64…
-//!             · count u32 · seats (node u64 · since log id · len u32 · contact)…
+//!             · count u32 · records (node u64 · since log id · len u32 · contact)…
 //! log id      term u64 · index u64
 //! hard state  term u64 · has vote u8 · vote u64
-//!             · count u32 · (node u64 · since log id · incarnation u64)…
+//!             · count u32 · (node u64 · since log id · incarnation u64)…,
+//!             including the row `IN_DOUBT` if the node is in doubt
 //! snapshot    log id · membership · size u64 · checksum u32
 //! ```
 
 mod config;
+mod extension;
 mod input;
 mod message;
 #[cfg(test)]
@@ -27,8 +29,9 @@ use alloc::vec::Vec;
 
 use bytes::{Buf as _, Bytes};
 
-pub use self::config::{put_config, put_restored, take_config, take_restored};
-pub use self::input::{put_input, take_input};
+pub(crate) use self::config::{put_config, put_restored, take_config, take_restored};
+pub use self::input::take_timed_input;
+pub(crate) use self::input::{put_step, take_step};
 pub use self::message::{put_message, take_message};
 use crate::membership::{Member, MemberId, Membership};
 use crate::types::{
@@ -38,6 +41,11 @@ use crate::types::{
 const KIND_NOOP: u8 = 0;
 const KIND_DATA: u8 = 1;
 const KIND_CONFIG: u8 = 2;
+
+/// The row of the incarnation table that marks a node in doubt. No cluster has this member, and no
+/// log reaches its entry, so a binary without that rule keeps the row and ignores it.
+const IN_DOUBT: MemberId =
+    MemberId { node: NodeId(0), since: LogId { term: Term(u64::MAX), index: Index(u64::MAX) } };
 
 /// Kind, term and index.
 const ENTRY_HEADER_BYTES: usize = 17;
@@ -115,13 +123,10 @@ pub fn take_log_id(input: &mut Bytes) -> Option<LogId> {
 /// Appends a membership.
 pub fn put_membership(out: &mut Vec<u8>, membership: &Membership) {
     for ids in [&membership.voters, &membership.outgoing, &membership.learners] {
-        put_count(out, ids.len());
-        for id in ids {
-            out.extend_from_slice(&id.0.to_le_bytes());
-        }
+        put_ids(out, ids);
     }
-    put_count(out, membership.seats.len());
-    for (&node, Member { since, contact }) in &membership.seats {
+    put_count(out, membership.records.len());
+    for (&node, Member { since, contact }) in &membership.records {
         put_member_id(out, MemberId { node, since: *since });
         put_bytes(out, contact);
     }
@@ -132,29 +137,22 @@ pub fn take_membership(input: &mut Bytes) -> Option<Membership> {
     let voters = take_ids(input)?;
     let outgoing = take_ids(input)?;
     let learners = take_ids(input)?;
-    let mut seats = BTreeMap::new();
+    let mut records = BTreeMap::new();
     for _ in 0..take_u32(input)? {
         let MemberId { node, since } = take_member_id(input)?;
-        seats.insert(node, Member { since, contact: take_bytes(input)? });
+        records.insert(node, Member { since, contact: take_bytes(input)? });
     }
-    Some(Membership { voters, outgoing, learners, seats })
+    Some(Membership { voters, outgoing, learners, records })
 }
 
-#[doc(hidden)]
-#[deprecated(note = "renamed to `put_member_id`")]
-pub use self::put_member_id as put_seat_id;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `take_member_id`")]
-pub use self::take_member_id as take_seat_id;
-
 /// Appends a member ID.
-pub fn put_member_id(out: &mut Vec<u8>, member: MemberId) {
+fn put_member_id(out: &mut Vec<u8>, member: MemberId) {
     out.extend_from_slice(&member.node.0.to_le_bytes());
     put_log_id(out, member.since);
 }
 
 /// Decodes the next member ID.
-pub fn take_member_id(input: &mut Bytes) -> Option<MemberId> {
+fn take_member_id(input: &mut Bytes) -> Option<MemberId> {
     Some(MemberId { node: NodeId(take_u64(input)?), since: take_log_id(input)? })
 }
 
@@ -163,8 +161,9 @@ pub fn put_hard_state(out: &mut Vec<u8>, state: &HardState) {
     out.extend_from_slice(&state.term.0.to_le_bytes());
     out.push(u8::from(state.vote.is_some()));
     out.extend_from_slice(&state.vote.unwrap_or_default().0.to_le_bytes());
-    put_count(out, state.peers.len());
-    for (&member, incarnation) in &state.peers {
+    put_count(out, state.peers.len().saturating_add(state.in_doubt.into()));
+    let doubt = state.in_doubt.then_some((&IN_DOUBT, &Incarnation(0)));
+    for (&member, incarnation) in doubt.into_iter().chain(&state.peers) {
         put_member_id(out, member);
         out.extend_from_slice(&incarnation.0.to_le_bytes());
     }
@@ -184,7 +183,8 @@ pub fn take_hard_state(input: &mut Bytes) -> Option<HardState> {
     for _ in 0..take_u32(input)? {
         peers.insert(take_member_id(input)?, Incarnation(take_u64(input)?));
     }
-    Some(HardState { term, vote, peers })
+    let in_doubt = peers.remove(&IN_DOUBT).is_some();
+    Some(HardState { term, vote, peers, in_doubt })
 }
 
 /// Appends snapshot metadata.
@@ -234,6 +234,13 @@ fn put_option<T>(out: &mut Vec<u8>, value: Option<&T>, put: impl FnOnce(&mut Vec
 fn put_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
     put_count(out, bytes.len());
     out.extend_from_slice(bytes);
+}
+
+fn put_ids(out: &mut Vec<u8>, ids: &BTreeSet<NodeId>) {
+    put_count(out, ids.len());
+    for id in ids {
+        put_u64(out, id.0);
+    }
 }
 
 fn take_ids(input: &mut Bytes) -> Option<BTreeSet<NodeId>> {

@@ -55,8 +55,8 @@ impl Node {
     /// Handles a delegation from the current leader.
     pub(crate) fn on_delegation(&mut self, Delegation { index, recipient, read }: Delegation) {
         let Role::Follower(follower) = &mut self.role else { return };
-        // The leader would not count the acknowledgement of another disk.
-        if recipient != self.config.incarnation {
+        // The leader would not count the acknowledgement of another disk, or of a node in doubt.
+        if recipient != self.config.incarnation || self.hard_state.in_doubt {
             return;
         }
         follower.delegated = follower.delegated.max(index);

@@ -1,8 +1,8 @@
-//! Human-readable formatting of messages, entries, effects and events for logs and traces. The
-//! format may change in any version.
+//! Human-readable formatting of messages, entries, effects and events for logs and traces.
 
 use core::fmt::{self, Display, Formatter};
 
+use crate::doubt::Clearance;
 use crate::effects::{Apply, Event, Persist, Refusal, SnapshotCommand};
 use crate::input::Input;
 use crate::message::{Append, AppendReply, Body, HeartbeatReply, Message};
@@ -13,8 +13,9 @@ const DISPLAYED_BYTES_MAX: usize = 48;
 
 impl Display for Message {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let Self { from, to, term, body, .. } = self;
-        write!(f, "{from} → {to} term={term} {body}")
+        let Self { from, to, term, doubt, body, .. } = self;
+        let doubt = if doubt.is_some() { " in doubt" } else { "" };
+        write!(f, "{from} → {to} term={term} {body}{doubt}")
     }
 }
 
@@ -33,15 +34,17 @@ impl Display for Body {
             Self::VoteReply(reply) => {
                 write!(f, "VoteReply {} {}", reply.asked, outcome(reply.granted))
             }
-            Self::Append(Append { prev, entries, commit, met: _ }) => {
-                write!(f, "Append prev={prev} commit={commit} [{}]", SpaceSeparated(entries))
+            Self::Append(Append { prev, entries, commit, met: _, clearance }) => {
+                write!(f, "Append prev={prev} commit={commit} [{}]", SpaceSeparated(entries))?;
+                write_clearance(f, *clearance)
             }
             Self::AppendReply(AppendReply::Matched { index }) => write!(f, "Matched {index}"),
             Self::AppendReply(AppendReply::Conflict { rejected, hint }) => {
                 write!(f, "Conflict rejected={rejected} hint={hint}")
             }
             Self::Heartbeat(heartbeat) => {
-                write!(f, "Heartbeat round={} commit={}", heartbeat.round, heartbeat.commit)
+                write!(f, "Heartbeat round={} commit={}", heartbeat.round, heartbeat.commit)?;
+                write_clearance(f, heartbeat.clearance)
             }
             Self::HeartbeatReply(reply) => {
                 let HeartbeatReply { round, received, matched, .. } = reply;
@@ -75,6 +78,10 @@ impl Display for Body {
     }
 }
 
+fn write_clearance(f: &mut Formatter<'_>, clearance: Option<Clearance>) -> fmt::Result {
+    clearance.map_or(Ok(()), |clearance| write!(f, " cleared at {}", clearance.index))
+}
+
 impl Display for Entry {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let id = self.id;
@@ -106,13 +113,16 @@ impl Display for Persist {
         if let Some(from) = truncate_from {
             write!(f, " cut from {from}")?;
         }
-        if let Some(HardState { term, vote, peers }) = hard_state {
+        if let Some(HardState { term, vote, peers, in_doubt }) = hard_state {
             match vote {
                 Some(vote) => write!(f, " term={term} vote={vote} met=")?,
                 None => write!(f, " term={term} vote=nobody met=")?,
             }
             for (position, member) in peers.keys().enumerate() {
                 write!(f, "{}{member}", if position == 0 { "" } else { "," })?;
+            }
+            if *in_doubt {
+                f.write_str(" in doubt")?;
             }
         }
         if !entries.is_empty() {
@@ -209,6 +219,7 @@ impl Display for Event {
             Self::Stranger { by, known } => {
                 write!(f, "is a stranger to {by}, who knows incarnation {}", known.0)
             }
+            Self::Cleared { by } => write!(f, "is cleared by {by}"),
             Self::SnapshotStarted { to, last } => {
                 write!(f, "starts sending snapshot {last} to {to}")
             }
@@ -242,6 +253,7 @@ impl Display for Input {
             Self::PeerDown { peer } => write!(f, "{peer} is down"),
             Self::Persisted { seq } => write!(f, "persisted #{seq}"),
             Self::PersistFailed => f.write_str("the disk failed"),
+            Self::SnapshotPlanned(meta) => write!(f, "planned snapshot {}", meta.last),
             Self::SnapshotBuilt(meta) => write!(f, "built snapshot {}", meta.last),
             Self::SnapshotRead { to, meta, offset, data, checksum: _ } => {
                 let len = data.len();
@@ -256,6 +268,13 @@ impl Display for Input {
                 write!(f, "staged snapshot {} up to {next_offset}{complete}", meta.last)
             }
             Self::SnapshotFailed { last } => write!(f, "snapshot {last} failed"),
+            Self::Extension(extension) => extension.fmt(f),
+            Self::LimitKeptBytes(bytes) => write!(f, "keep at most {bytes} bytes of entries"),
+            Self::LearnCommit { index, term } => write!(f, "{index} is committed in term {term}"),
+            Self::Evict(index) => write!(f, "evict {index}"),
+            Self::RestoreEvicted(entries) => write!(f, "restore {} evicted entries", entries.len()),
+            Self::Delegate(to) => write!(f, "delegate to {to}"),
+            Self::Excuse(voters) => write!(f, "excuse {} voters", voters.len()),
         }
     }
 }

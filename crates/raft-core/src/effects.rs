@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 use bytes::Bytes;
 
 use crate::entries::Entries;
+use crate::extension::Extension;
 use crate::membership::Membership;
 use crate::message::Message;
 use crate::types::{
@@ -19,6 +20,9 @@ pub struct Effects {
     /// responses, and requests), or whose data is already durable. They are sent in parallel with
     /// the disk write (dissertation §10.2.1).
     pub send: Vec<Message>,
+    /// Extensions, which are also sent immediately. There are none unless the application or a
+    /// peer uses delegation or eviction.
+    pub extensions: Vec<Extension>,
     /// The data to make durable, and the messages to send afterwards. A single writer processes
     /// persists in `seq` order. It may merge several into one write and fsync (group commit), and
     /// report only the last.
@@ -41,8 +45,10 @@ impl Effects {
     /// Moves all effects to `other`. Discards the old contents of `other`, and reuses their
     /// buffers.
     pub(crate) fn move_to(&mut self, other: &mut Self) {
-        let Self { send, persist, apply, reads, done, refused, snapshots, events } = self;
+        let Self { send, extensions, persist, apply, reads, done, refused, snapshots, events } =
+            self;
         move_vec(send, &mut other.send);
+        move_vec(extensions, &mut other.extensions);
         if persist.is_some() || other.persist.is_some() {
             other.persist = persist.take();
         }
@@ -258,7 +264,6 @@ pub enum SnapshotCommand {
 
 /// An event, for logs, metrics and tests.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Event {
     /// The node's role or term changed.
     Became {
@@ -338,6 +343,11 @@ pub enum Event {
         /// The incarnation that the peer has recorded for this node.
         known: Incarnation,
     },
+    /// This node is no longer in doubt, and counts towards quorums again.
+    Cleared {
+        /// The leader. It is this node if it has won a unanimous election.
+        by: NodeId,
+    },
     /// The leader started sending a snapshot to a peer that needs compacted entries.
     SnapshotStarted {
         /// The peer.
@@ -345,8 +355,7 @@ pub enum Event {
         /// The last entry of the snapshot.
         last: LogId,
     },
-    /// A peer has lost entries that it had acknowledged. The leader sends them again. Internal.
-    #[doc(hidden)]
+    /// A peer has lost entries that it had acknowledged. The leader sends them again.
     PeerLostEntries {
         /// The peer.
         peer: NodeId,
@@ -362,7 +371,6 @@ pub enum Event {
 
 /// Why a node dropped a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum DropReason {
     /// The cluster ID does not match.
     WrongCluster,
@@ -377,6 +385,7 @@ pub enum DropReason {
     /// The message is inconsistent, or its term is implausibly high.
     Malformed,
     /// The message contradicts committed entries, or comes from a second leader in the same term.
+    /// This proves that some member has lost state, and the application should stop the node.
     Contradiction,
     /// The leader and this node have recorded different incarnations for a member. One of the two
     /// disks is missing the member's votes and acknowledged entries.
@@ -399,7 +408,7 @@ pub enum ElectionCause {
     /// The leader is transferring leadership to this node.
     Transfer,
     /// The node received a removal notice, and is checking whether it still holds.
-    Doubt,
+    RemovalCheck,
 }
 
 /// The name of a role.

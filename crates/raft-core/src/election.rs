@@ -18,16 +18,18 @@
 //!   leadership transfer.
 //! * A new leader immediately appends a no-op entry. Committing it also commits the entries from
 //!   earlier terms.
+//! * A node that may have lost state helps only in a unanimous election: see [`crate::doubt`].
 //! * Timeouts affect only liveness, never safety.
 
-use alloc::collections::{BTreeSet, VecDeque};
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use core::time::Duration;
 
+use crate::doubt::{Ballot, Doubt};
 use crate::effects::{ElectionCause, Event};
 use crate::message::{Body, Message, VoteReply, VoteRequest};
 use crate::node::Node;
 use crate::progress::Peer;
-use crate::quorum::{self, VoteResult};
+use crate::quorum::VoteResult;
 use crate::role::{Campaign, Follower, Leader, Role};
 use crate::types::{Index, Instant, LogId, NodeId, Payload, Term};
 
@@ -60,7 +62,7 @@ impl Node {
         }
         let request_term = self.next_term();
         let cause = match self.removed {
-            Some(_) => ElectionCause::Doubt,
+            Some(_) => ElectionCause::RemovalCheck,
             None if self.is_leader_lost() => ElectionCause::LeaderLost,
             None => ElectionCause::Timeout,
         };
@@ -179,11 +181,16 @@ impl Node {
         }
     }
 
-    pub(crate) fn on_pre_vote_reply(&mut self, from: NodeId, reply: &VoteReply) {
+    pub(crate) fn on_pre_vote_reply(
+        &mut self,
+        from: NodeId,
+        reply: &VoteReply,
+        doubt: Option<Doubt>,
+    ) {
         let request_term = self.next_term();
         let Role::PreCandidate(campaign) = &mut self.role else { return };
         if reply.asked == request_term {
-            campaign.votes.insert(from, reply.granted);
+            campaign.votes.insert(from, Ballot::new(reply.granted, doubt));
             self.campaign_if_pre_vote_won();
         }
     }
@@ -229,9 +236,8 @@ impl Node {
         }
     }
 
-    /// Internal, for traces. Returns the main reason why this node rejects a RequestVote or PreVote
+    /// Returns the main reason why this node rejects a RequestVote or PreVote
     /// that it has just received, if it does.
-    #[doc(hidden)]
     pub fn reason_to_refuse(&self, message: &Message) -> Option<&'static str> {
         let (Body::PreVote(request) | Body::Vote(request)) = &message.body else { return None };
         let is_pre_vote = matches!(message.body, Body::PreVote(_));
@@ -258,10 +264,9 @@ impl Node {
         reasons.into_iter().find(|(_, applies)| *applies).map(|(name, _)| name)
     }
 
-    /// Whether a log that ends with `last` is at least as up to date as this node's (§5.4.1), and
-    /// also covers any entries that this node acknowledged and then lost.
+    /// Whether a log that ends with `last` is at least as up to date as this node's (§5.4.1).
     fn is_up_to_date(&self, last: LogId) -> bool {
-        self.log.last() <= last && self.lost_commit <= last.index
+        self.log.last() <= last
     }
 
     pub(crate) fn reject_vote(&mut self, to: NodeId, request_term: Term) {
@@ -271,18 +276,18 @@ impl Node {
         );
     }
 
-    pub(crate) fn on_vote_reply(&mut self, from: NodeId, reply: &VoteReply) {
+    pub(crate) fn on_vote_reply(&mut self, from: NodeId, reply: &VoteReply, doubt: Option<Doubt>) {
         let request_term = self.hard_state.term;
         let Role::Candidate(campaign, _) = &mut self.role else { return };
         if reply.asked == request_term {
-            campaign.votes.insert(from, reply.granted);
+            campaign.votes.insert(from, Ballot::new(reply.granted, doubt));
             self.become_leader_if_elected();
         }
     }
 
     fn campaign_if_pre_vote_won(&mut self) {
         let Role::PreCandidate(campaign) = &self.role else { return };
-        match quorum::tally(self.members.active(), &campaign.votes) {
+        match self.tally(&campaign.votes) {
             VoteResult::Won => self.campaign(false),
             // Too many rejections. Wait to hear from a leader, or for the next timeout.
             VoteResult::Lost => self.lose_election(),
@@ -304,16 +309,17 @@ impl Node {
     /// and two different entries could be committed at the same index.
     pub(crate) fn become_leader_if_elected(&mut self) {
         let Role::Candidate(campaign, vote_seq) = &self.role else { return };
-        match quorum::tally(self.members.active(), &campaign.votes) {
+        match self.tally(&campaign.votes) {
             VoteResult::Won if self.disk.is_durable(*vote_seq) => {
-                self.become_leader();
+                self.become_leader(&campaign.votes.clone());
             }
             VoteResult::Lost => self.lose_election(),
             VoteResult::Won | VoteResult::Pending => (),
         }
     }
 
-    fn become_leader(&mut self) {
+    fn become_leader(&mut self, votes: &BTreeMap<NodeId, Ballot>) {
+        let is_unanimous = self.is_unanimous(votes);
         let next = self.log.last().index.next();
         let mut members = self.members.active().members();
         members.remove(&self.config.id);
@@ -338,6 +344,7 @@ impl Node {
         let event =
             Event::LeaderChanged { leader: Some(self.config.id), term: self.hard_state.term };
         self.effects.events.push(event);
+        self.inherit_doubts(votes, is_unanimous);
         // A leader can commit only entries from its own term by counting replicas (§5.4.2, Figure
         // 8), and reads must wait for such an entry (§8). It therefore appends a no-op immediately.
         self.append_as_leader(Payload::Noop);

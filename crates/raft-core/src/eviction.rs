@@ -21,8 +21,6 @@ use crate::types::Index;
 /// without a snapshot.
 const TRAILING_BYTES_MAX: u64 = 2 << 20;
 
-/// Internal.
-#[doc(hidden)]
 impl Node {
     /// The last entry that is evicted or compacted.
     pub fn evicted_index(&self) -> Index {

@@ -13,6 +13,7 @@ use alloc::vec::Vec;
 use core::fmt;
 
 use crate::config::{Config, Restored};
+use crate::doubt::Ballot;
 use crate::effects::{DropReason, Event};
 use crate::membership::{MemberId, Membership};
 use crate::message::{Append, AppendReply, Body, Heartbeat, Message, VoteReply};
@@ -87,11 +88,12 @@ impl Node {
                 self.record_incarnation(claimed, message.incarnation);
                 self.verify_readded_member(message)
             }
-            (Some(_), None) => {
+            (Some(_), None) if !self.is_bootstrapping() => {
                 self.report_incarnation_mismatch(message, member);
                 Err(DropReason::WrongIncarnation)
             }
-            (None, None) => self.verify_new_member(message, member),
+            // The first election needs every voter, even one whose disk has changed since.
+            (_, None) => self.verify_new_member(message, member),
         }
     }
 
@@ -293,14 +295,15 @@ impl Node {
     }
 
     /// Whether a node may have relied on this member's recorded incarnation. This holds for initial
-    /// members and for voters in the committed configuration. It does not hold for learners: two
+    /// members after the first election, and for voters in the committed configuration. It does not
+    /// hold for learners: two
     /// leaders may record different incarnations for the same learner, if the first leader fails
     /// before propagating its record. If that leader also promoted the learner, the change was
     /// never committed.
     fn relies_on_incarnation(&self, member: &MemberId) -> bool {
         let committed = self.members.at(self.commit);
         if member.is_initial() {
-            return true;
+            return !self.is_bootstrapping();
         }
         committed.is_voter(member.node) && committed.member_id(member.node) == Some(*member)
     }
@@ -322,7 +325,7 @@ impl Node {
         let votes = |member: &MemberId| {
             let votes_in =
                 |config: &Membership| config.is_voter(member.node) && includes(config, member);
-            member.is_initial() || members.all().any(votes_in)
+            !self.is_bootstrapping() && (member.is_initial() || members.all().any(votes_in))
         };
         // A report about this node's ID matters even before the corresponding configuration
         // arrives.
@@ -391,14 +394,10 @@ impl Node {
     /// configuration is committed. It may be the only node with that configuration entry, and would
     /// never vote for nodes without it (dissertation §4.2.2). In that case, it does not count its
     /// own vote.
-    ///
-    /// A node that has lost acknowledged entries must not be elected until it has recovered them.
     pub(crate) fn is_eligible(&self) -> bool {
         let mut configs = self.members.possibly_active(self.commit);
-        let may_campaign = configs
-            .any(|config| config.is_voter(self.config.id) && self.is_member_in(config))
-            || self.now < self.promotable_until;
-        may_campaign && !self.has_lost_entries()
+        configs.any(|config| config.is_voter(self.config.id) && self.is_member_in(config))
+            || self.now < self.promotable_until
     }
 
     /// Whether this incarnation is the member that a configuration lists under this node's ID. A
@@ -424,11 +423,29 @@ impl Node {
         }
     }
 
+    /// Whether this node is on an empty disk, and a leader with this table expects another one. The
+    /// node then takes no entries until the leader has readmitted it.
+    pub(crate) fn is_replacement(&self, met: &BTreeMap<MemberId, Incarnation>) -> bool {
+        let is_other_disk = |(member, incarnation): (&MemberId, &Incarnation)| {
+            member.node == self.config.id && *incarnation != self.config.incarnation
+        };
+        self.log.last() == LogId::ZERO && met.iter().any(is_other_disk)
+    }
+
+    /// Whether a learner has a new membership entry that is not committed yet. Its disk must stay
+    /// empty until then: a later leader may discard the entry, and readmits only an empty disk.
+    pub(crate) fn awaits_readmission(&self, id: NodeId) -> bool {
+        let active = self.members.active();
+        let committed = self.members.at(self.commit).member_id(id);
+        !active.is_voter(id)
+            && committed.zip(active.member_id(id)).is_some_and(|(old, new)| old != new)
+    }
+
     /// This node's own vote, if it counts in the active configuration.
-    pub(crate) fn own_vote(&self) -> BTreeMap<NodeId, bool> {
+    pub(crate) fn own_vote(&self) -> BTreeMap<NodeId, Ballot> {
         let mut votes = BTreeMap::new();
         if self.is_member_in(self.members.active()) {
-            votes.insert(self.config.id, true);
+            votes.insert(self.config.id, Ballot::new(true, self.doubt()));
         }
         votes
     }

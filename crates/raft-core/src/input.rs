@@ -1,17 +1,19 @@
 //! The inputs of a node.
 
+use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
 use bytes::Bytes;
 
+use crate::extension::Extension;
 use crate::membership::Membership;
 use crate::message::Message;
-use crate::types::{Index, LogId, NodeId, SnapshotMeta, Token};
+use crate::types::{Entry, Index, LogId, NodeId, SnapshotMeta, Term, Token};
 
 /// An input to a node. Only inputs change a node's state, so replaying them reproduces a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// Time has passed. Every step advances the clock; this input does nothing else.
+    /// Time has passed. This input only advances the clock.
     Tick,
     /// A message arrived from a peer.
     Message(Message),
@@ -48,6 +50,11 @@ pub enum Input {
     /// The disk failed, and all data that was not reported as durable may be lost. The node sends
     /// nothing more.
     PersistFailed,
+    /// A snapshot of this node's state machine is being written, and its chunks can be requested.
+    /// This optional input lets a leader start the transfers that would wait for
+    /// [`Input::SnapshotBuilt`]. If the snapshot is not completed, [`Input::SnapshotFailed`] must
+    /// follow.
+    SnapshotPlanned(SnapshotMeta),
     /// A snapshot of this node's state machine is durable.
     SnapshotBuilt(SnapshotMeta),
     /// The requested chunk of the local snapshot.
@@ -77,6 +84,47 @@ pub enum Input {
         /// The last entry of the snapshot.
         last: LogId,
     },
+    /// An extension arrived from a peer.
+    Extension(Extension),
+    /// Limits the size of the entries retained behind a snapshot for lagging peers.
+    LimitKeptBytes(u64),
+    /// Another node has reported that the log is committed up to `index`. This has no effect unless
+    /// the log ends with an entry of that node's term or a later term.
+    LearnCommit {
+        /// The committed index.
+        index: Index,
+        /// The term of the reporting node.
+        term: Term,
+    },
+    /// Frees the applied entries up to this index. A leader tells its peers to do the same. From
+    /// then on, the application must build a snapshot whenever
+    /// [`crate::Node::peer_needs_new_snapshot`].
+    Evict(Index),
+    /// Puts evicted entries back into memory, as one batch. Ignores those that do not match the
+    /// log.
+    RestoreEvicted(Vec<Entry>),
+    /// Makes a leader delegate the commit of its durable entries to this peer, if that is safe.
+    Delegate(NodeId),
+    /// Lets the first election proceed without these voters, if the others are a quorum. This is
+    /// safe only if they have no data. Replaces the previous set.
+    Excuse(BTreeSet<NodeId>),
+}
+
+impl Input {
+    /// Whether a step with this input advances the node's clock and handles its timeouts. The other
+    /// inputs are optional, and never change the node's term, role or leader.
+    pub fn advances_clock(&self) -> bool {
+        !matches!(
+            self,
+            Self::Extension(_)
+                | Self::LimitKeptBytes(_)
+                | Self::LearnCommit { .. }
+                | Self::Evict(_)
+                | Self::RestoreEvicted(_)
+                | Self::Delegate(_)
+                | Self::Excuse(_)
+        )
+    }
 }
 
 /// A command proposed by a client.
@@ -89,7 +137,7 @@ pub struct Proposal {
 }
 
 /// A membership change request.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MembershipChange {
     /// Identifies the request in its outcome.
     pub token: Token,
@@ -103,4 +151,7 @@ pub struct MembershipChange {
     /// up. Each new voter must still have responded once, because otherwise any disk with its ID
     /// could vote.
     pub force: bool,
+    /// A learner of `target` whose disk has been replaced. The last step gives it a new membership
+    /// entry, so that its new incarnation is accepted.
+    pub replaced: Option<NodeId>,
 }

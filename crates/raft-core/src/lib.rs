@@ -40,7 +40,7 @@
 //! 2. Call [`Node::step`] for every input, with the time from a monotonic clock.
 //! 3. After one or more steps, call [`Node::take_effects`], or [`Node::take_effects_into`] to reuse
 //!    allocations, and process the fields in order.
-//! 4. Send `send` immediately. Messages may be lost, duplicated and reordered.
+//! 4. Send `send` and `extensions` immediately. Messages may be lost, duplicated and reordered.
 //! 5. Pass `persist` to a single, sequential writer. It may merge several persists into one fsync
 //!    (group commit).
 //! 6. When a persist is durable, send its `then_send`, and step [`Input::Persisted`].
@@ -69,7 +69,8 @@
 //!   removed members are notified ([`Input::ChangeMembership`]).
 //! * Chunked, resumable snapshot transfer ([`SnapshotCommand`]).
 //! * Protection against wiped disks: the other members detect such a member and ignore its votes
-//!   ([`Incarnation`]).
+//!   ([`Incarnation`]). A node that may have lost state never helps to form a mere majority
+//!   ([`HardState::in_doubt`]).
 //!
 //! # Guarantees
 //!
@@ -88,28 +89,17 @@
 //! * Byzantine faults are not tolerated: a node trusts any well-formed, consistent message. An
 //!   attacker who can forge members' messages can break the cluster, but cannot make it panic. The
 //!   transport must keep attackers out.
-//! * A node learns a member's incarnation from the member's first message, or from a leader. If a
-//!   majority of the disks are lost or were never used, no node knows the incarnations, and the
-//!   members bootstrap a new cluster.
-//! * A new member with an empty disk must be created without a bootstrap membership. Otherwise, it
-//!   would consider itself an initial member.
+//! * A node cannot tell that its disk has been reverted to an older state. It is in doubt only if
+//!   the application says so, or once a leader expects an entry that it has lost.
 //! * The log since the last snapshot is kept in memory. An application that never takes snapshots
 //!   runs out of memory.
 //! * If no node detects that the leader's process has exited, failover takes an election timeout.
 //! * Lease-based reads are not supported, because leases depend on clocks. A read takes at least
 //!   one round trip, which all pending reads share.
-//!
-//! # Stability
-//!
-//! [`Input`], [`Effects`], [`Body`], [`SnapshotCommand`] and [`Refusal`] are deliberately
-//! exhaustive: an application that ignored a new variant or field would be incorrect, and should
-//! fail to compile. Extending them therefore requires a new major version. [`Event`] and
-//! [`DropReason`] are informational, and may gain variants at any time, as may the errors. Create a
-//! [`Config`] with [`Config::new`] and change its fields. The message encoding and the text
-//! formatting of values may change in any version.
 #![no_std]
 #![deny(clippy::wildcard_enum_match_arm, clippy::indexing_slicing, clippy::as_conversions)]
 #![cfg_attr(test, expect(clippy::as_conversions, reason = "tests may be brief"))]
+#![warn(missing_docs)]
 
 extern crate alloc;
 #[cfg(test)]
@@ -122,6 +112,7 @@ pub mod codec;
 mod config;
 mod delegation;
 mod display;
+mod doubt;
 mod effects;
 mod election;
 mod entries;
@@ -151,17 +142,16 @@ mod snapshot;
 mod transfer;
 mod types;
 
-#[doc(hidden)]
 pub use announce::CommitAnnouncer;
 pub use config::{Config, Restored};
+pub use doubt::{Clearance, Doubt};
 pub use effects::{
     Apply, Committed, Compact, DropReason, Effects, ElectionCause, Event, MembershipRefusal,
     Persist, ReadReady, Refusal, RoleName, SnapshotCommand, TransferRefusal,
 };
 pub use entries::Entries;
 pub use error::RestoreError;
-#[doc(hidden)]
-pub use extension::{Delegation, Extension, ExtensionBody, InternalInput};
+pub use extension::{Delegation, Extension, ExtensionBody, Fingerprint};
 pub use input::{Input, MembershipChange, Proposal};
 pub use membership::{MEMBERS_MAX, Member, MemberId, Membership};
 pub use message::{
@@ -176,17 +166,3 @@ pub use types::{
     ClusterId, Entry, HardState, Incarnation, Index, Instant, LogId, NodeId, Payload, SnapshotMeta,
     Term, Token,
 };
-
-// Former names of public items, kept for backward compatibility.
-#[doc(hidden)]
-#[deprecated(note = "renamed to `Member`")]
-pub use membership::Member as Seat;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `MemberId`")]
-pub use membership::MemberId as SeatId;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `ProcessFence`")]
-pub use process_fence::ProcessFence as Speakers;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `TransferReadiness`")]
-pub use transfer::TransferReadiness as Succession;

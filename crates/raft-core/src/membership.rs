@@ -29,7 +29,7 @@ pub struct Membership {
     pub learners: BTreeSet<NodeId>,
     /// Per-member metadata. A member without any is an initial member, whose address is not in the
     /// log.
-    pub seats: BTreeMap<NodeId, Member>,
+    pub records: BTreeMap<NodeId, Member>,
 }
 
 /// A member's metadata.
@@ -105,15 +105,9 @@ impl Membership {
         self.contains(id).then(|| MemberId { node: id, since: self.since(id) })
     }
 
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `member_id`")]
-    pub fn seat_id(&self, id: NodeId) -> Option<MemberId> {
-        self.member_id(id)
-    }
-
     /// The address of a member, or an empty string if it is not known.
     pub fn contact(&self, id: NodeId) -> Bytes {
-        self.seats.get(&id).map(|member| member.contact.clone()).unwrap_or_default()
+        self.records.get(&id).map(|member| member.contact.clone()).unwrap_or_default()
     }
 
     /// Whether both configurations have the same members in the same roles. Metadata is ignored.
@@ -129,14 +123,17 @@ impl Membership {
     }
 
     fn since(&self, id: NodeId) -> LogId {
-        self.seats.get(&id).map(|member| member.since).unwrap_or_default()
+        self.records.get(&id).map(|member| member.since).unwrap_or_default()
     }
 
     /// An estimate of the configuration's size in memory, on the wire and on disk, in bytes.
     pub(crate) fn size(&self) -> usize {
         const MEMBER_OVERHEAD: usize = 32;
-        let contacts =
-            self.seats.values().map(|member| MEMBER_OVERHEAD + member.contact.len()).sum::<usize>();
+        let contacts = self
+            .records
+            .values()
+            .map(|member| MEMBER_OVERHEAD + member.contact.len())
+            .sum::<usize>();
         contacts.saturating_add(self.len().saturating_mul(size_of::<NodeId>()))
     }
 
@@ -166,13 +163,21 @@ impl Membership {
         target.clone().with_members_of(target, self, entry)
     }
 
+    /// This configuration with `entry` as a learner's membership entry, as if the learner had been
+    /// removed and re-added.
+    pub(crate) fn with_readded(&self, id: NodeId, entry: LogId) -> Self {
+        let mut next = self.clone();
+        next.records.entry(id).or_default().since = entry;
+        next
+    }
+
     /// The successor of this joint configuration. Outgoing voters are dropped, unless they remain
     /// as learners.
     pub(crate) fn leave_joint(&self) -> Self {
         let mut new_config = self.clone();
         new_config.outgoing.clear();
         let members = new_config.members();
-        new_config.seats.retain(|id, _| members.contains(id));
+        new_config.records.retain(|id, _| members.contains(id));
         new_config
     }
 
@@ -187,7 +192,7 @@ impl Membership {
             let contact = if contact.is_empty() { before.contact(id) } else { contact };
             (id, Member { since, contact })
         };
-        self.seats = members.iter().map(member).collect();
+        self.records = members.iter().map(member).collect();
         self
     }
 }

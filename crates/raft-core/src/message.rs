@@ -5,6 +5,7 @@ use alloc::collections::BTreeMap;
 
 use bytes::Bytes;
 
+use crate::doubt::{Clearance, Doubt};
 use crate::entries::Entries;
 use crate::membership::MemberId;
 use crate::types::{ClusterId, Incarnation, Index, LogId, NodeId, SnapshotMeta, Term};
@@ -23,6 +24,8 @@ pub struct Message {
     pub to: NodeId,
     /// The sender's term. For PreVote, the term in which the sender would campaign.
     pub term: Term,
+    /// Set while the sender may have lost state.
+    pub doubt: Option<Doubt>,
     /// The contents of the message.
     pub body: Body,
 }
@@ -110,7 +113,7 @@ pub struct VoteReply {
 }
 
 /// An AppendEntries request, which replicates the entries after `prev`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Append {
     /// The entry just before the first of `entries`.
     pub prev: LogId,
@@ -121,6 +124,8 @@ pub struct Append {
     /// The member incarnations that the leader has recorded. Empty unless the append is a probe or
     /// contains a configuration.
     pub met: BTreeMap<MemberId, Incarnation>,
+    /// Lets a recipient in doubt count again.
+    pub clearance: Option<Clearance>,
 }
 
 /// The AppendEntries response.
@@ -142,23 +147,27 @@ pub enum AppendReply {
 }
 
 /// A leader's heartbeat.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Heartbeat {
     /// The round number, which increases within a term. A response confirms reads from this and
     /// earlier rounds, but never from later ones (etcd #20418).
     pub round: u64,
     /// The leader's commit index, capped at the recipient's match index.
     pub commit: Index,
+    /// The term of that entry, if the leader still has it.
+    pub commit_term: Option<Term>,
     /// The member incarnations that the leader has recorded. Followers may never have exchanged
     /// messages, but must still detect a member that has lost its disk.
     pub met: BTreeMap<MemberId, Incarnation>,
+    /// Lets a recipient in doubt count again.
+    pub clearance: Option<Clearance>,
 }
 
 /// The [`HeartbeatReply::round`] of a reply that confirms nothing. Real rounds count from 1.
 pub(crate) const NO_ROUND: u64 = 0;
 
 /// The heartbeat response.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HeartbeatReply {
     /// The acknowledged round. 0 confirms nothing: either the leader's term is stale, or the leader
     /// is relying on entries that the sender has lost.
@@ -176,6 +185,9 @@ pub struct HeartbeatReply {
     /// removed initial member's ID. This field lets nodes that are unaware of the removal tell the
     /// two apart.
     pub founder: bool,
+    /// Whether the sender's log is empty. Only such a disk can replace a member's without an
+    /// operator, because any other may hold data of its own.
+    pub empty: bool,
 }
 
 /// An InstallSnapshot request, which carries one chunk.

@@ -19,14 +19,13 @@
 
 mod view;
 
-use alloc::collections::VecDeque;
+use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
 
 use crate::config::{Config, Restored};
 use crate::effects::{DropReason, Effects, Event, Persist, Spare};
 use crate::entries::Entries;
 use crate::error::RestoreError;
-use crate::extension::Extension;
 use crate::incarnations::{VerifiedSenders, is_bootstrap_member};
 use crate::input::Input;
 use crate::log::{Log, RESTORED_BATCH_MAX};
@@ -34,6 +33,7 @@ use crate::membership::Membership;
 use crate::membership_history::MembershipHistory;
 use crate::message::{Body, HeartbeatReply, Message, NO_ROUND, SnapshotChunk};
 use crate::pending_writes::PendingWrites;
+use crate::quorum::VoteResult;
 use crate::rng::Rng;
 use crate::role::{Follower, Role};
 use crate::transfer::AwaitedSuccessor;
@@ -53,7 +53,7 @@ const TERMS_AHEAD_MAX: u64 = 1 << 32;
 #[derive(Clone, Debug)]
 pub struct Node {
     pub(crate) config: Config,
-    /// The latest time in any input.
+    /// The node's clock.
     pub(crate) now: Instant,
     pub(crate) hard_state: HardState,
     pub(crate) role: Role,
@@ -76,8 +76,6 @@ pub struct Node {
     pub(crate) applied: Index,
     pub(crate) disk: PendingWrites,
     pub(crate) effects: Effects,
-    /// The extensions to send.
-    pub(crate) extensions: Vec<Extension>,
     /// The entries for the next write, in their original batches.
     pub(crate) entries_to_persist: Vec<Entries>,
     /// Buffers recycled from earlier effects.
@@ -92,10 +90,8 @@ pub struct Node {
     pub(crate) voted_at: Option<Instant>,
     /// The number of consecutive elections in which this node campaigned and nobody won.
     pub(crate) undecided: u32,
-    /// The highest index that this node acknowledged, according to a leader, and has since lost. A
-    /// quorum may depend on that acknowledgement, so the node votes only for candidates whose log
-    /// reaches this index. 0 if no entry is known to be lost.
-    pub(crate) lost_commit: Index,
+    /// The voters that the first election does not wait for.
+    pub(crate) excused: BTreeSet<NodeId>,
     /// The time until which this node may campaign although it is not a voter in its own log: see
     /// [`Node::allow_campaign`].
     pub(crate) promotable_until: Instant,
@@ -163,14 +159,13 @@ impl Node {
             applying: since.index,
             applied: since.index,
             effects: Effects::default(),
-            extensions: Vec::new(),
             entries_to_persist: Vec::new(),
             spare: Spare::default(),
             failed_leader: None,
             heard_term: Term(0),
             voted_at: None,
             undecided: 0,
-            lost_commit: Index(0),
+            excused: BTreeSet::new(),
             promotable_until: Instant(0),
             awaited_successor: None,
             removed: None,
@@ -188,16 +183,18 @@ impl Node {
     }
 
     /// Processes an input. Never fails or blocks. The resulting effects accumulate until the
-    /// application takes them.
+    /// application takes them. `now` matters only if the input [advances the
+    /// clock](Input::advances_clock).
     pub fn step(&mut self, now: Instant, input: Input) {
-        self.now = self.now.max(now);
+        // Handle deadlines first, so that a late message cannot cancel a timeout that has already
+        // expired.
+        if input.advances_clock() {
+            self.advance_clock(now);
+        }
         if self.failed {
             self.reject_input(input);
             return;
         }
-        // Handle deadlines first, so that a late message cannot cancel a timeout that has already
-        // expired.
-        self.handle_timeouts();
         match input {
             Input::Tick => (),
             Input::Message(message) => self.on_message(message),
@@ -209,6 +206,7 @@ impl Node {
             Input::PeerDown { peer } => self.on_peer_down(peer),
             Input::Persisted { seq } => self.on_persisted(seq),
             Input::PersistFailed => self.on_persist_failed(),
+            Input::SnapshotPlanned(meta) => self.on_snapshot_planned(&meta),
             Input::SnapshotBuilt(meta) => self.on_snapshot_built(meta),
             Input::SnapshotRead { to, meta, offset, data, checksum } => {
                 let met = self.known_incarnations();
@@ -218,6 +216,13 @@ impl Node {
                 self.on_snapshot_staged(&meta, next_offset, complete);
             }
             Input::SnapshotFailed { last } => self.on_snapshot_failed(last),
+            Input::Extension(extension) => self.on_extension(extension),
+            Input::LimitKeptBytes(bytes) => self.kept_bytes_max = bytes,
+            Input::LearnCommit { index, term } => self.learn_commit(index, term),
+            Input::Evict(index) => self.evict(index),
+            Input::RestoreEvicted(entries) => self.log.restore_evicted(&entries),
+            Input::Delegate(to) => self.delegate(to),
+            Input::Excuse(voters) => self.excused = voters,
         }
         // Debug builds check the invariants after every input. Other builds check them only when
         // the effects are taken, which is still before anything is sent.
@@ -263,7 +268,7 @@ impl Node {
         self.effects.move_to(effects);
     }
 
-    /// The latest time passed to the node.
+    /// The time of the latest step that advanced the clock.
     pub fn now(&self) -> Instant {
         self.now
     }
@@ -286,6 +291,13 @@ impl Node {
         self.awaited_successor
             .as_ref()
             .map_or(role_deadline, |awaited| role_deadline.min(awaited.until))
+    }
+
+    fn advance_clock(&mut self, now: Instant) {
+        self.now = self.now.max(now);
+        if !self.failed {
+            self.handle_timeouts();
+        }
     }
 
     fn handle_timeouts(&mut self) {
@@ -351,11 +363,12 @@ impl Node {
         if self.hard_state.term < message.term && !self.adopt_term(&message) {
             return;
         }
+        self.note_doubt(from, message.doubt);
         match message.body {
             Body::PreVote(request) => self.on_pre_vote(from, message.term, &request),
-            Body::PreVoteReply(reply) => self.on_pre_vote_reply(from, &reply),
+            Body::PreVoteReply(reply) => self.on_pre_vote_reply(from, &reply, message.doubt),
             Body::Vote(request) => self.on_vote(from, &request),
-            Body::VoteReply(reply) => self.on_vote_reply(from, &reply),
+            Body::VoteReply(reply) => self.on_vote_reply(from, &reply, message.doubt),
             Body::Append(append) => self.on_append(from, append),
             Body::AppendReply(reply) => self.on_append_reply(from, &reply),
             Body::Heartbeat(heartbeat) => self.on_heartbeat(from, &heartbeat),
@@ -384,7 +397,7 @@ impl Node {
             }
             // A PreVote response is about this node's prospective term, so it is valid even if the
             // sender's own term is stale.
-            Body::PreVoteReply(reply) => self.on_pre_vote_reply(message.from, reply),
+            Body::PreVoteReply(reply) => self.on_pre_vote_reply(message.from, reply, message.doubt),
             // A committed entry stays committed, whatever the term of the message.
             Body::Removed { as_of } => self.on_removed(message.from, *as_of),
             Body::VoteReply(_)
@@ -406,7 +419,8 @@ impl Node {
         matched: Index,
     ) -> HeartbeatReply {
         let slow = self.disk.is_slow(self.now, self.config.election_timeout);
-        HeartbeatReply { round, received, matched, slow, founder: self.is_bootstrap_member }
+        let empty = self.log.last() == LogId::ZERO;
+        HeartbeatReply { round, received, matched, slow, founder: self.is_bootstrap_member, empty }
     }
 
     /// Advances to a message's higher term. Returns whether the node may process the message.
@@ -479,7 +493,7 @@ impl Node {
         // Nothing that depends on the lost write may be sent. Rejections of client requests are
         // still valid, so they are kept.
         self.effects.send.clear();
-        self.extensions.clear();
+        self.effects.extensions.clear();
         self.effects.persist = None;
         self.entries_to_persist.clear();
         self.effects.apply.clear();
@@ -561,7 +575,7 @@ impl Node {
 
     pub(crate) fn message(&self, to: NodeId, term: Term, body: Body) -> Message {
         let Config { cluster, id: from, incarnation, .. } = self.config;
-        Message { cluster, from, incarnation, to, term, body }
+        Message { cluster, from, incarnation, to, term, doubt: self.doubt(), body }
     }
 
     /// The write currently being assembled.
@@ -580,8 +594,7 @@ impl Node {
     }
 
     fn is_only_voter(&self) -> bool {
-        let result = crate::quorum::tally(self.members.active(), &self.own_vote());
-        self.is_promotable() && result == crate::quorum::VoteResult::Won
+        self.is_promotable() && self.tally(&self.own_vote()) == VoteResult::Won
     }
 
     /// Whether this node has recently heard from a leader other than `id`, or is the leader itself.

@@ -16,10 +16,6 @@ const BLOCK: usize = 16 << 10;
 /// wastes less than this.
 pub const SMALL_MAX: usize = BLOCK / 8;
 
-#[doc(hidden)]
-#[deprecated(note = "renamed to `BytesArena`")]
-pub use self::BytesArena as Packer;
-
 /// An arena for byte strings. A block is freed when the last string in it is dropped.
 #[derive(Debug, Default)]
 pub struct BytesArena {
@@ -52,12 +48,6 @@ impl BytesArena {
                 *data = self.pack(&[data]);
             }
         }
-    }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `take_out`")]
-    pub fn repack(&mut self, entries: &mut [Entry], _bytes: usize) {
-        self.take_out(entries);
     }
 }
 

@@ -80,6 +80,8 @@ impl Node {
             next: peer.next(),
             state: peer.state(),
             heard: peer.heard,
+            is_in_doubt: peer.is_in_doubt(self.commit),
+            is_caught_up: self.check_caught_up(peer).is_ok(),
         };
         leader.peers.iter().map(view).collect()
     }
@@ -98,4 +100,8 @@ pub struct PeerView {
     pub state: &'static str,
     /// When the peer last responded.
     pub heard: Instant,
+    /// Whether the peer may have lost state, and has not been cleared yet.
+    pub is_in_doubt: bool,
+    /// Whether the peer is responding, is not in doubt, and has nearly the whole log.
+    pub is_caught_up: bool,
 }

@@ -18,7 +18,7 @@ use alloc::collections::BTreeMap;
 
 use crate::types::{Incarnation, NodeId};
 
-/// A random ID that a process chooses at startup. 0 for older binaries, which do not report one.
+/// A random ID that a process chooses at startup.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ProcessId(pub u64);
 
@@ -113,7 +113,7 @@ impl ProcessFence {
     }
 
     /// The active process for the member and incarnation of `peer`.
-    pub fn process_of(&self, peer: Speaker) -> Option<ProcessId> {
+    fn process_of(&self, peer: Speaker) -> Option<ProcessId> {
         self.heard.get(&(peer.node, peer.incarnation)).map(|heard| heard.process)
     }
 

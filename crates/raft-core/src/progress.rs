@@ -5,6 +5,7 @@ use alloc::collections::VecDeque;
 use core::time::Duration;
 
 use crate::chunk_flow::ChunkFlow;
+use crate::doubt::PeerDoubt;
 use crate::types::{Index, Instant, SnapshotMeta};
 
 /// The leader's view of a peer. `matched` decreases only in [`Peer::verify_match`].
@@ -27,6 +28,8 @@ pub(crate) struct Peer {
     pub(crate) slow: bool,
     /// Whether the peer has installed a snapshot, and is still far behind on the entries after it.
     pub(crate) catches_up: bool,
+    /// The latest doubt that the peer has reported in this term.
+    pub(crate) doubt: Option<PeerDoubt>,
     /// The replication state.
     pub(crate) progress: Progress,
 }
@@ -89,6 +92,7 @@ impl Peer {
             down: false,
             slow: false,
             catches_up: false,
+            doubt: None,
             progress,
         }
     }

@@ -1,21 +1,22 @@
 //! Quorum arithmetic. A joint configuration needs a majority of each half (§6). All functions
 //! operate on ID sets, so that no node is counted twice (openraft #1802).
 
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
 use crate::membership::Membership;
 use crate::types::NodeId;
 
-/// The state of an election.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The state of an election, from the worst to the best for the candidate.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum VoteResult {
-    /// A quorum has voted for the candidate.
-    Won,
-    /// The candidate can no longer reach a quorum.
+    /// The candidate can no longer win.
+    #[default]
     Lost,
     /// The election is not decided.
     Pending,
+    /// The candidate has enough votes.
+    Won,
 }
 
 /// The highest value that a quorum of voters has reached or exceeded, where `value` returns each
@@ -32,20 +33,13 @@ pub(crate) fn reached<T: Ord + Copy + Default>(
     }
 }
 
-/// Counts votes.
-pub(crate) fn tally(membership: &Membership, votes: &BTreeMap<NodeId, bool>) -> VoteResult {
-    // Map each voter to 2 if it granted its vote, 1 if it has not responded, and 0 if it rejected.
-    // If a quorum has reached 2, the election is won. If no quorum has reached 1, it is lost.
-    let score = reached(membership, |id| match votes.get(&id) {
-        Some(true) => 2_u8,
-        None => 1,
-        Some(false) => 0,
-    });
-    match score {
-        2 => VoteResult::Won,
-        1 => VoteResult::Pending,
-        _ => VoteResult::Lost,
-    }
+/// Counts votes. `vote` returns whether a voter has granted its vote, if it has responded.
+pub(crate) fn tally(membership: &Membership, vote: impl Fn(NodeId) -> Option<bool>) -> VoteResult {
+    reached(membership, |id| match vote(id) {
+        Some(true) => VoteResult::Won,
+        None => VoteResult::Pending,
+        Some(false) => VoteResult::Lost,
+    })
 }
 
 fn reached_by_majority<T: Ord + Copy + Default>(
@@ -126,7 +120,7 @@ mod tests {
             } else {
                 VoteResult::Lost
             };
-            prop_assert_eq!(tally(&membership, &votes), expected);
+            prop_assert_eq!(tally(&membership, |id| votes.get(&id).copied()), expected);
         }
     }
 }

@@ -23,7 +23,6 @@
 use crate::effects::{DropReason, ReadReady, Refusal};
 use crate::message::{Body, ReadId};
 use crate::node::Node;
-use crate::quorum;
 use crate::role::{Asked, PendingRead, Reader, Role};
 use crate::types::{Index, NodeId, Token};
 
@@ -114,13 +113,7 @@ impl Node {
     /// The latest round that a quorum has acknowledged.
     fn confirmed_round(&self) -> u64 {
         let Role::Leader(leader) = &self.role else { return 0 };
-        quorum::reached(self.members.active(), |id| {
-            if id == self.config.id {
-                leader.round
-            } else {
-                leader.peers.get(id).map_or(0, |peer| peer.acked_round)
-            }
-        })
+        self.reached_by_quorum(leader.round, |peer| peer.acked_round)
     }
 }
 

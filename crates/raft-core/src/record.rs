@@ -12,13 +12,14 @@
 //! recording  frame…
 //! frame      len u32 · len u32, inverted · checksum u64 · kind u8 · body (len: kind and body)
 //! start      format u32 · version (len u32 · text) · now u64 · configuration · restored state
-//! step       now u64 · input
+//! timed      now u64 · an input that advances the clock
 //! keep       byte limit for the entries retained behind a snapshot u64
 //! commit     committed index u64 · term of the reporting node u64
 //! evict      last entry to evict u64
 //! restore    evicted entries that were read from the WAL
 //! extension  cluster u64 · from u64 · incarnation u64 · to u64 · term u64 · kind u64 · fields u64…
 //! delegate   the peer that may commit u64
+//! excuse     count u32 · voters u64…
 //! turn       digest of the effects u64 · digest of the state summary u64
 //! state      digest of the state without the log's entries u64
 //! end        digest of the state with them u64
@@ -30,7 +31,6 @@
 
 mod digest;
 mod frame;
-mod internal;
 mod player;
 
 use alloc::vec::Vec;
@@ -40,19 +40,16 @@ use core::ops::Deref;
 
 use self::digest::Digest;
 pub use self::player::{Difference, Moment, Player, ReplayError, Summary, replay};
-use crate::codec::{put_config, put_input, put_restored};
+use crate::codec::{put_config, put_restored, put_step};
 use crate::config::{Config, Restored};
 use crate::effects::Effects;
 use crate::error::RestoreError;
-use crate::extension::{Extension, InternalInput};
 use crate::input::Input;
 use crate::node::Node;
 use crate::types::Instant;
 
-/// The recording format version, incremented on every format change. Format 2 added the `keep`
-/// frame, format 3 the `commit` frame, format 4 `evict`, format 5 `restore`, and format 6
-/// `extension` and `delegate`.
-const FORMAT: u32 = 6;
+/// The recording format version, incremented on every format change.
+const FORMAT: u32 = 7;
 
 /// The number of turns between full state digests, which exclude the log entries. A turn ends each
 /// time the application takes the node's effects.
@@ -111,7 +108,8 @@ impl<S: Sink> Recorder<S> {
     pub fn start(sink: S, config: &Config, restored: &Restored, now: Instant) -> Self {
         let mut recorder =
             Self { sink, frames: 0, turns: 0, frame: Vec::new(), digest: Digest::default() };
-        recorder.write(frame::START, |out| {
+        recorder.write(|out| {
+            out.push(frame::START);
             let version = env!("CARGO_PKG_VERSION").as_bytes();
             out.extend_from_slice(&FORMAT.to_le_bytes());
             out.extend_from_slice(&u32::try_from(version.len()).unwrap_or(0).to_le_bytes());
@@ -125,24 +123,25 @@ impl<S: Sink> Recorder<S> {
 
     /// Records an input. Call this before stepping the node.
     pub fn step(&mut self, now: Instant, input: &Input) {
-        self.write(frame::STEP, |out| {
-            out.extend_from_slice(&now.0.to_le_bytes());
-            put_input(out, input);
-        });
+        self.write(|out| put_step(out, now, input));
     }
 
     /// Records the effects that were taken from the node.
     pub fn turn(&mut self, node: &Node, effects: &Effects) {
         let effects = self.digest.hash_effects(effects);
         let summary = Digest::hash_summary(node);
-        self.write(frame::TURN, |out| {
+        self.write(|out| {
+            out.push(frame::TURN);
             out.extend_from_slice(&effects.to_le_bytes());
             out.extend_from_slice(&summary.to_le_bytes());
         });
         self.turns = self.turns.wrapping_add(1);
         if self.turns.is_multiple_of(TURNS_BETWEEN_STATES) {
             let state = self.digest.hash_state(node);
-            self.write(frame::STATE, |out| out.extend_from_slice(&state.to_le_bytes()));
+            self.write(|out| {
+                out.push(frame::STATE);
+                out.extend_from_slice(&state.to_le_bytes());
+            });
         }
     }
 
@@ -150,11 +149,14 @@ impl<S: Sink> Recorder<S> {
     /// but may be incomplete.
     pub fn end(&mut self, node: &Node) {
         let state = self.digest.hash_state_and_log(node);
-        self.write(frame::END, |out| out.extend_from_slice(&state.to_le_bytes()));
+        self.write(|out| {
+            out.push(frame::END);
+            out.extend_from_slice(&state.to_le_bytes());
+        });
     }
 
-    fn write(&mut self, kind: u8, body: impl FnOnce(&mut Vec<u8>)) {
-        frame::put(&mut self.frame, self.frames, kind, body);
+    fn write(&mut self, content: impl FnOnce(&mut Vec<u8>)) {
+        frame::put(&mut self.frame, self.frames, content);
         self.frames = self.frames.wrapping_add(1);
         self.sink.write(&self.frame);
     }
@@ -184,21 +186,6 @@ impl<S: Sink> Recorded<S> {
             recorder.step(now, &input);
         }
         self.node.step(now, input);
-    }
-
-    /// Like [`Node::step_internal`]. Internal.
-    #[doc(hidden)]
-    pub fn step_internal(&mut self, input: InternalInput) {
-        if let Some(recorder) = &mut self.recorder {
-            recorder.write(internal::kind(&input), |out| internal::put(out, &input));
-        }
-        self.node.step_internal(input);
-    }
-
-    /// Like [`Node::take_extensions`]. Internal.
-    #[doc(hidden)]
-    pub fn take_extensions(&mut self) -> Vec<Extension> {
-        self.node.take_extensions()
     }
 
     /// Like [`Node::take_effects`].

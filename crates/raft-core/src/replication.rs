@@ -32,10 +32,9 @@ use crate::effects::{DropReason, Event, Refusal};
 use crate::entries::Entries;
 use crate::input::Proposal;
 use crate::membership::Membership;
-use crate::message::{Append, AppendReply, Body, Heartbeat, HeartbeatReply, NO_ROUND};
+use crate::message::{Append, AppendReply, Body, Heartbeat, HeartbeatReply, Message, NO_ROUND};
 use crate::node::Node;
 use crate::progress::{Inflight, Peer, Progress};
-use crate::quorum;
 use crate::role::Role;
 use crate::types::{Entry, Index, LogId, NodeId, Payload};
 
@@ -122,8 +121,11 @@ impl Node {
         let last = self.log.last().index;
         let Role::Leader(leader) = &self.role else { return false };
         let Some(peer) = leader.peers.get(to) else { return false };
+        let clearance = peer.clearance(self.commit);
         let (next, is_probe) = match &peer.progress {
-            Progress::Probe { next, waiting: None } => (*next, true),
+            Progress::Probe { next, waiting: None } if !self.awaits_readmission(to) => {
+                (*next, true)
+            }
             Progress::Replicate { next, inflight } => {
                 if last < *next || self.config.inflight_messages_max <= inflight.len() {
                     return false;
@@ -142,8 +144,10 @@ impl Node {
 
         let Some(prev) = self.log.id_at(next.prev()).filter(|_| self.log.evicted() < next) else {
             // The peer needs entries that have been compacted or evicted.
-            if self.snapshot_covers_evicted() {
-                self.start_snapshot(to);
+            if self.snapshot_covers_evicted()
+                && let Some(meta) = self.snapshot.clone()
+            {
+                self.start_snapshot(to, meta);
             }
             return false;
         };
@@ -156,7 +160,7 @@ impl Node {
         let met = if sends_incarnations { self.known_incarnations() } else { BTreeMap::new() };
         let sent = entries.last().map_or(prev.index, |entry| entry.id.index);
         self.record_sent(to, prev.index, sent);
-        self.send(to, Body::Append(Append { prev, entries, commit: self.commit, met }));
+        self.send(to, Body::Append(Append { prev, entries, commit: self.commit, met, clearance }));
         !is_probe && sent < last
     }
 
@@ -269,13 +273,7 @@ impl Node {
         if !is_any_peer_ahead && self.members.active().voters.len() > 1 {
             return;
         }
-        let quorum_index = quorum::reached(self.members.active(), |id| {
-            if id == self.config.id {
-                self.disk.durable()
-            } else {
-                leader.peers.get(id).map_or(Index(0), |peer| peer.matched)
-            }
-        });
+        let quorum_index = self.reached_by_quorum(self.disk.durable(), |peer| peer.matched);
         if self.commit < quorum_index
             && self.log.term_at(quorum_index) == Some(self.hard_state.term)
         {
@@ -288,19 +286,27 @@ impl Node {
     /// reads.
     pub(crate) fn broadcast_heartbeat(&mut self) {
         let due = self.now.after(self.config.heartbeat);
-        let commit = self.commit;
         let Role::Leader(leader) = &mut self.role else { return };
         leader.round = leader.round.saturating_add(1);
         leader.heartbeat_due = due;
-        let round = leader.round;
-        let commit_for = |peer: &Peer| peer.matched.min(commit);
-        let heartbeats: Vec<(NodeId, Index)> =
-            leader.peers.iter().map(|(id, peer)| (id, commit_for(peer))).collect();
-        for (to, commit) in heartbeats {
-            let met = self.known_incarnations();
-            self.send(to, Body::Heartbeat(Heartbeat { round, commit, met }));
+        let Role::Leader(leader) = &self.role else { return };
+        for (to, peer) in leader.peers.iter() {
+            self.effects.send.push(self.heartbeat(to, peer, leader.round));
         }
         self.release_reads(); // A leader without peers confirms the round itself.
+    }
+
+    /// Builds the heartbeat of `round` for a peer.
+    pub(crate) fn heartbeat(&self, to: NodeId, peer: &Peer, round: u64) -> Message {
+        let commit = peer.matched.min(self.commit);
+        let heartbeat = Heartbeat {
+            round,
+            commit,
+            commit_term: self.log.term_at(commit),
+            met: self.known_incarnations(),
+            clearance: peer.clearance(self.commit),
+        };
+        self.message(to, self.hard_state.term, Body::Heartbeat(heartbeat))
     }
 
     pub(crate) fn on_heartbeat_reply(&mut self, from: NodeId, reply: &HeartbeatReply) {
@@ -335,19 +341,14 @@ impl Node {
     /// have been elected by now, and clients should retry elsewhere (CheckQuorum, dissertation
     /// §6.2).
     pub(crate) fn has_lost_quorum(&mut self) -> bool {
-        let Role::Leader(leader) = &mut self.role else { return false };
+        let Role::Leader(leader) = &self.role else { return false };
         if self.now < leader.quorum_until {
-            // Last-contact times never decrease, so the quorum cannot be lost before the deadline
+            // Last-contact times never decrease, so there is no need to check before the deadline
             // that the previous check computed.
             return false;
         }
-        let heard = quorum::reached(self.members.active(), |id| {
-            if id == self.config.id {
-                self.now
-            } else {
-                leader.peers.get(id).map(|peer| peer.heard).unwrap_or_default()
-            }
-        });
+        let heard = self.reached_by_quorum(self.now, |peer| peer.heard);
+        let Role::Leader(leader) = &mut self.role else { return false };
         leader.quorum_until = heard.after(self.config.election_timeout);
         leader.quorum_until <= self.now
     }

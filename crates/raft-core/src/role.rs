@@ -4,6 +4,7 @@ use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
 
 use crate::change::Change;
+use crate::doubt::Ballot;
 use crate::effects::RoleName;
 use crate::membership::MemberId;
 use crate::message::ReadId;
@@ -68,7 +69,7 @@ pub(crate) struct Asked {
 #[derive(Clone, Debug)]
 pub(crate) struct Campaign {
     /// The responses, and the node's own vote. Keyed by node, so that none is counted twice.
-    pub(crate) votes: BTreeMap<NodeId, bool>,
+    pub(crate) votes: BTreeMap<NodeId, Ballot>,
     /// When the campaign times out and is retried.
     pub(crate) deadline: Instant,
 }

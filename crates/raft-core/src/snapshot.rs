@@ -28,15 +28,7 @@ impl Node {
     /// for slightly lagging peers, and the entries that peers will need after their in-flight
     /// snapshots. A snapshot at the same index as the newest replaces it.
     pub(crate) fn on_snapshot_built(&mut self, meta: SnapshotMeta) {
-        let newest = self.snapshot.as_ref().map_or(Index(0), |snapshot| snapshot.last.index);
-        let usable = newest <= meta.last.index
-            && meta.last.index <= self.applied
-            && meta.last.index <= self.disk.durable()
-            && self.log.contains(meta.last)
-            // A new member may not have received a configuration entry yet. Such a snapshot would
-            // be unusable.
-            && !meta.membership.voters.is_empty();
-        if !usable {
+        if !self.is_usable(&meta) {
             return;
         }
         let trailing = self.log.first_retained_index(meta.last.index, &self.config);
@@ -52,14 +44,40 @@ impl Node {
         self.next_persist().compact = Some(Compact { snapshot: meta, first_kept });
     }
 
+    /// Starts sending a snapshot that is still being written to the peers that wait for it. The log
+    /// is compacted only once the snapshot is durable.
+    pub(crate) fn on_snapshot_planned(&mut self, meta: &SnapshotMeta) {
+        let Role::Leader(leader) = &self.role else { return };
+        let evicted = self.log.evicted();
+        if !self.is_usable(meta) || meta.last.index < evicted {
+            return;
+        }
+        let waiting = leader.peers.iter().filter(|(_, peer)| peer.next() <= evicted);
+        let waiting =
+            waiting.filter(|(_, peer)| !matches!(peer.progress, Progress::Snapshot { .. }));
+        for to in waiting.map(|(id, _)| id).collect::<Vec<_>>() {
+            self.start_snapshot(to, meta.clone());
+        }
+    }
+
+    /// Whether a local snapshot can become the newest.
+    fn is_usable(&self, meta: &SnapshotMeta) -> bool {
+        let newest = self.snapshot.as_ref().map_or(Index(0), |snapshot| snapshot.last.index);
+        newest <= meta.last.index
+            && meta.last.index <= self.applied
+            && meta.last.index <= self.disk.durable()
+            && self.log.contains(meta.last)
+            // A new member may not have received a configuration entry yet.
+            && !meta.membership.voters.is_empty()
+    }
+
     /// The last entry of each snapshot being sent, once per peer. These snapshot files must be
     /// kept.
     pub fn snapshots_being_sent(&self) -> impl Iterator<Item = LogId> {
         self.transfers().map(|(_, meta, _)| meta.last)
     }
 
-    /// The snapshots that live peers are receiving, and how many bytes each peer has. Internal.
-    #[doc(hidden)]
+    /// The snapshots that live peers are receiving, and how many bytes each peer has.
     pub fn live_transfers(&self) -> impl Iterator<Item = (&SnapshotMeta, u64)> {
         let live = self.transfers().filter(|(id, ..)| self.is_alive(*id));
         live.map(|(_, meta, offset)| (meta, offset))
@@ -139,11 +157,10 @@ impl Node {
         }
     }
 
-    /// Starts sending the newest snapshot to a peer that needs compacted entries. The peer may
-    /// already have a prefix from before either node restarted, so the leader first probes for the
-    /// resume offset.
-    pub(crate) fn start_snapshot(&mut self, to: NodeId) {
-        let Some(meta) = self.snapshot.clone() else { return };
+    /// Starts sending a snapshot to a peer that needs compacted entries. The peer may already have
+    /// a prefix from before either node restarted, so the leader first probes for the resume
+    /// offset.
+    pub(crate) fn start_snapshot(&mut self, to: NodeId, meta: SnapshotMeta) {
         let Role::Leader(leader) = &mut self.role else { return };
         let Some(peer) = leader.peers.get_mut(to) else { return };
         let last = meta.last;
@@ -273,6 +290,10 @@ impl Node {
 impl Node {
     pub(crate) fn on_snapshot_chunk(&mut self, from: NodeId, chunk: SnapshotChunk) {
         if !self.check_incarnations(from, &chunk.met) || !self.accept_leader(from) {
+            return;
+        }
+        if self.is_replacement(&chunk.met) {
+            self.drop_message(from, DropReason::Forgotten);
             return;
         }
         let SnapshotChunk { meta, offset, data, checksum, met } = chunk;

@@ -104,12 +104,6 @@ impl Node {
         self.most_up_to_date(leader, has_acked_heartbeat)
     }
 
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `transfer_readiness`")]
-    pub fn succession(&self) -> TransferReadiness {
-        self.transfer_readiness()
-    }
-
     fn start_transfer(&mut self, request: Option<TransferRequest>, to: NodeId) {
         // The votes must be persisted, probably on disks similar to this node's.
         let syncs = self.disk.latency().saturating_mul(SYNCS_PER_ELECTION);
@@ -162,12 +156,15 @@ impl Node {
         if peer.slow { Err(TransferRefusal::Slow) } else { Ok(()) }
     }
 
-    fn check_caught_up(&self, peer: &Peer) -> Result<(), TransferRefusal> {
+    pub(crate) fn check_caught_up(&self, peer: &Peer) -> Result<(), TransferRefusal> {
         let lag = self.log.bytes_between(peer.matched, self.log.last().index);
         let lag_max = u64::try_from(self.config.transfer_lag_bytes_max).unwrap_or(u64::MAX);
         if !peer.is_alive(self.now, self.config.election_timeout) {
             Err(TransferRefusal::Silent)
-        } else if lag_max < lag || !matches!(peer.progress, Progress::Replicate { .. }) {
+        } else if lag_max < lag
+            || !matches!(peer.progress, Progress::Replicate { .. })
+            || peer.is_in_doubt(self.commit)
+        {
             Err(TransferRefusal::Behind)
         } else {
             Ok(())
@@ -259,7 +256,7 @@ impl Node {
             &self.role,
             Role::Follower(Follower { leader: Some(leader), .. }) if *leader == from
         );
-        if is_following && self.is_promotable() {
+        if is_following && self.is_promotable() && !self.hard_state.in_doubt {
             self.fail_pending_requests();
             let term = self.next_term();
             self.effects.events.push(Event::Campaigning { cause: ElectionCause::Transfer, term });

@@ -82,6 +82,10 @@ pub struct HardState {
     /// The recorded incarnation of each member. A node with a different incarnation has lost its
     /// disk, and with it the member's votes and acknowledged entries.
     pub peers: BTreeMap<MemberId, Incarnation>,
+    /// Whether this node may have lost votes or acknowledged entries. It then never helps to form a
+    /// mere majority, until a leader clears it. The application sets this for an initial member
+    /// with an empty log, and for a copy of a disk.
+    pub in_doubt: bool,
 }
 
 /// The metadata of a snapshot, which covers everything up to and including `last`.

@@ -7,6 +7,7 @@ use raft_api::etcd::{
     DowngradeInfo, HashKvRequest, HashKvResponse, HashRequest, HashResponse, MoveLeaderRequest,
     MoveLeaderResponse, ResponseHeader, SnapshotRequest, StatusRequest, StatusResponse,
 };
+use raft_api::pb::LeaderQuery;
 use raft_kv::{ReadBudget, Store};
 use tokio::time::{Instant, timeout};
 use tonic::{Code, Request, Response, Status};
@@ -15,7 +16,7 @@ use crate::backend::LONG_READ_STEPS;
 use crate::caller::Caller;
 use crate::errors::etcd_error;
 use crate::snapshot::SnapshotChunks;
-use crate::{Backend, Freshness, LeaderQuery, NodeError, check_admin, until_of};
+use crate::{Backend, Freshness, NodeError, check_admin, until_of};
 
 /// The etcd version whose API the services implement. Clients use it for feature detection,
 /// and some cannot parse a suffix.

@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use raft_api::cluster::Retention;
 use raft_api::etcd::CompactionRequest;
+use raft_config::Retention;
 use raft_kv::Store;
 use raft_kv::request::Request;
 use tokio::time::{Instant, sleep};

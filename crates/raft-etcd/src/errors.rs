@@ -3,7 +3,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use raft_api::reason::Reason;
+use raft_api::pb::Reason;
 use raft_kv::auth::AuthError;
 use raft_kv::request::StoreError;
 use tonic::{Code, Status};

@@ -15,7 +15,7 @@ use bytes::Bytes;
 use futures_util::stream::{self, Stream, StreamExt as _, TryStreamExt as _};
 use http_body::Frame;
 use http_body_util::{Full, StreamBody};
-use raft_rpc::server::{Handler, HttpRequest, ResponseBody};
+use raft_rpc::server::{Dispatch, Handler, HttpRequest, ResponseBody, Target, UnaryHandler};
 use raft_rpc::{Overloaded, Permit, Received, ResponseBudget, timeout_of};
 use serde_json::json;
 use tokio::sync::Semaphore;
@@ -34,10 +34,8 @@ use self::messages::{Messages, PREFIX_BYTES, message_len};
 use self::response::JsonWriter;
 use crate::admin::{MINOR_VERSION, VERSION};
 use crate::caller::DEFAULT_TIMEOUT;
-use crate::kv::KvMethod;
 use crate::schema::{MessageType, MethodType, SCHEMA};
-use crate::services::MESSAGE_SLACK;
-use crate::{Backend, Client, NodeError};
+use crate::{Backend, NodeError};
 
 /// Larger conversions are offloaded to another thread, because they would delay heartbeats.
 const INLINE_BYTES_MAX: usize = 4 << 10;
@@ -53,6 +51,18 @@ const BODY_READ_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Limits long conversions to one at a time.
 static CONVERSION_PERMITS: Semaphore = Semaphore::const_new(1);
+
+/// An authorized call, without its message.
+struct AdmittedCall {
+    method: &'static MethodType,
+    head: Parts,
+    /// `None` if tonic serves the method.
+    handler: Option<UnaryHandler>,
+    /// See [`Dispatch::bytes_max`].
+    bytes_max: Option<usize>,
+    /// See [`Dispatch::is_exempt`].
+    is_exempt: bool,
+}
 
 impl Backend {
     /// Whether [`Backend::serve_json`] handles this request. It rejects all requests from web
@@ -83,35 +93,36 @@ impl Backend {
         let received_at = Instant::now();
         let timeout = timeout_of(&head.headers);
         let body_deadline = received_at + timeout.unwrap_or(DEFAULT_TIMEOUT).min(BODY_READ_TIMEOUT);
-        let (method, mut call) = match admit(handler, &head).await {
+        let mut call = match admit(handler, &head).await {
             Ok(admitted) => admitted,
             Err(status) => {
                 drop(body.read(0, body_deadline).await);
                 return json_error(&status);
             }
         };
-        call.extensions_mut().insert(Received(received_at));
-        call.extensions_mut().insert(budget.clone());
+        let method = call.method;
+        call.head.extensions.insert(Received(received_at));
+        call.head.extensions.insert(budget.clone());
 
         let deadline = timeout.and_then(|timeout| received_at.checked_add(timeout));
         let serving = async {
-            let message_max = self.settings().request_bytes_max + MESSAGE_SLACK;
+            let message_max = self.message_bytes_max();
             // Allow twice the message size: Base64 adds a third, and the remainder covers JSON
             // field names.
             let body_max = if method.streams_requests { STREAM_BODY_MAX } else { 2 * message_max };
             let (json, mut permit) = body.read(body_max, body_deadline).await?;
-            let admitted = match handler.unary_route(&method.path) {
-                Some(route) if route.is_exempt => permit.admit_exempt(json.len()),
-                _ => permit.admit(json.len()),
-            };
-            admitted.map_err(|Overloaded| self.overloaded(&method.path))?;
+            let admit = if call.is_exempt { Permit::admit_exempt } else { Permit::admit };
+            admit(&mut permit, json.len()).map_err(|Overloaded| self.overloaded(&method.path))?;
             let body = convert(json.len(), move || request::to_grpc(method, &json)).await;
             let body = body.map_err(|status| redact_password(method, status))?;
-            if body.len() > PREFIX_BYTES + message_max {
-                let reason = format!("the request exceeds {message_max} bytes");
+            // The service limits each request of a stream.
+            let bytes_max =
+                call.bytes_max.filter(|_| !method.streams_requests).unwrap_or(message_max);
+            if body.len() > PREFIX_BYTES + bytes_max {
+                let reason = format!("the request exceeds {bytes_max} bytes");
                 return Err(Status::resource_exhausted(reason));
             }
-            self.call(method, call.map(|()| body), permit, routes, budget, deadline).await
+            self.call(call, body, permit, routes, budget, deadline).await
         };
         match with_deadline(deadline, Box::pin(serving)).await {
             Ok(body) => respond(StatusCode::OK, body),
@@ -125,25 +136,15 @@ impl Backend {
     /// Makes the gRPC call and returns the response body as soon as the first message arrives.
     async fn call(
         &self,
-        method: &'static MethodType,
-        call: Request<Bytes>,
+        AdmittedCall { method, head, handler, .. }: AdmittedCall,
+        body: Bytes,
         permit: Permit,
         mut routes: Routes,
         budget: ResponseBudget,
         deadline: Option<Instant>,
     ) -> Result<Body, Status> {
-        if let Some(kv) = KvMethod::from_path(&method.path) {
-            let client = call.extensions().get::<Client>().ok_or(NodeError::Stopped)?;
-            let response = self.kv_call(
-                kv,
-                call.headers(),
-                &client.identity,
-                client.address,
-                client.admission_delay,
-            );
-            let message = call.into_body().slice(PREFIX_BYTES..);
-            let response = response.serve(message, permit, budget).await?;
-            return match response {
+        if let Some(handler) = handler {
+            return match handler.call(body.slice(PREFIX_BYTES..), permit, budget).await? {
                 ResponseBody::Message(message) => {
                     message_body(method.response, message.slice(PREFIX_BYTES..))
                 }
@@ -155,7 +156,7 @@ impl Backend {
                 }
             };
         }
-        let Ok(response) = routes.call(call.map(Full::new)).await;
+        let Ok(response) = routes.call(Request::from_parts(head, Full::new(body))).await;
         drop(permit);
         let messages = Messages::from_response(response, self.clone(), budget)?;
         if !method.streams_responses {
@@ -184,10 +185,7 @@ fn gateway_path(head: &Parts) -> Option<&str> {
 }
 
 /// Authorizes the gRPC method through `handler`, which also populates the request extensions.
-async fn admit(
-    handler: &(impl Handler + Sync),
-    head: &Parts,
-) -> Result<(&'static MethodType, Request<()>), Status> {
+async fn admit(handler: &(impl Handler + Sync), head: &Parts) -> Result<AdmittedCall, Status> {
     if head.headers.contains_key(ORIGIN) {
         return Err(Status::permission_denied("requests with an Origin header are not allowed"));
     }
@@ -196,22 +194,27 @@ async fn admit(
     if head.method != Method::POST {
         return Err(Status::unimplemented("Method Not Allowed"));
     }
-    let metadata = metadata(&head.headers);
-    let call_handler = handler.admit(path, &metadata).handler().await?;
-    let handler = call_handler.as_ref().unwrap_or(handler);
-    handler.permit(path)?;
+    let (mut call, ()) = Request::new(()).into_parts();
+    call.method = Method::POST;
+    call.uri = Uri::from_static(path);
+    call.headers = metadata(&head.headers);
+    let (route, admission) = handler.admit(path, &call.headers)?;
+    let call_handler = admission.handler().await?;
+    let Dispatch { target, bytes_max, is_exempt, check } =
+        call_handler.as_ref().unwrap_or(handler).dispatch(route, &mut call);
     // The services check key permissions themselves. Fail closed instead of silently skipping an
     // additional check.
-    if handler.message_check(path).is_some() {
-        return Err(Status::permission_denied("the client may only call this method over gRPC"));
-    }
+    let handler = match (target, check) {
+        (Target::Unary(handler), None) => Some(handler),
+        (Target::Tonic | Target::TonicStream, None) => None,
+        _ => {
+            return Err(Status::permission_denied(
+                "the client may only call this method over gRPC",
+            ));
+        }
+    };
     let method = &SCHEMA.methods[SCHEMA.position(path).ok_or_else(unknown)?];
-    let mut call = Request::new(());
-    *call.method_mut() = Method::POST;
-    *call.uri_mut() = Uri::from_static(path);
-    *call.headers_mut() = metadata;
-    handler.describe(call.extensions_mut());
-    Ok((method, call))
+    Ok(AdmittedCall { method, head: call, handler, bytes_max, is_exempt })
 }
 
 /// Redacts the parse error for a request with a password, because the error can quote a value.

@@ -29,7 +29,6 @@ pub use self::slow::SlowRequest;
 use self::slow::Stopwatch;
 use crate::caller::{WriteDeadline, requires_leader, send_timeout, time_limit};
 use crate::errors::CallError;
-use crate::services::MESSAGE_SLACK;
 use crate::{Backend, Freshness, NodeError};
 
 /// The memory overhead of a decoded comparison or operation, excluding keys and values.
@@ -46,8 +45,9 @@ const UNREAD_RESPONSES: &str = "timed out, because unread responses fill their s
 /// The field number of `header` in every response.
 const HEADER_TAG: u32 = 1;
 
+/// A method of the `KV` service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum KvMethod {
+pub enum KvMethod {
     Range,
     RangeStream,
     Put,
@@ -136,20 +136,17 @@ impl KvMethod {
 }
 
 impl Backend {
-    /// Returns the handler for this path, if it is a `KV` method.
+    /// Returns the handler for a `KV` call.
     pub fn kv_handler(
         &self,
-        path: &str,
+        method: KvMethod,
         headers: &HeaderMap,
         identity: &Identity,
         client: Option<SocketAddr>,
         admission_delay: Duration,
-    ) -> Option<UnaryHandler> {
-        let method = KvMethod::from_path(path)?;
+    ) -> UnaryHandler {
         let call = self.kv_call(method, headers, identity, client, admission_delay);
-        let message_max = self.settings().request_bytes_max + MESSAGE_SLACK;
-        let serve = |message, permit, connection| call.serve(message, permit, connection);
-        Some(UnaryHandler::new(message_max, serve))
+        UnaryHandler::new(|message, permit, connection| call.serve(message, permit, connection))
     }
 
     pub(crate) fn kv_call(

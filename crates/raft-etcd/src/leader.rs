@@ -1,29 +1,11 @@
 //! Queries that only the leader can serve: a lease's remaining TTL, and whether the quota is
 //! exceeded.
 
+use raft_api::pb::{LeaderAnswer, LeaderQuery};
 use raft_kv::Store;
 use tokio::time::Instant;
 
 use crate::{Backend, Freshness, NodeError};
-
-/// A query for the leader.
-#[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
-pub struct LeaderQuery {
-    /// The lease to look up, or 0 to query only the quota.
-    #[prost(int64, tag = "1")]
-    pub lease: i64,
-}
-
-/// The leader's response.
-#[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
-pub struct LeaderAnswer {
-    /// The lease's remaining TTL in whole seconds, if it exists.
-    #[prost(int64, optional, tag = "1")]
-    pub lease_seconds: Option<i64>,
-    /// Whether the leader's quota is exceeded.
-    #[prost(bool, tag = "2")]
-    pub is_full: bool,
-}
 
 impl Backend {
     /// Serves another member's query. Fails unless this node is the leader.

@@ -14,6 +14,7 @@ use raft_api::etcd::{
     LeaseLeasesRequest, LeaseLeasesResponse, LeaseRevokeRequest, LeaseRevokeResponse, LeaseStatus,
     LeaseTimeToLiveRequest, LeaseTimeToLiveResponse,
 };
+use raft_api::pb::LeaderQuery;
 use raft_kv::auth::Identity;
 use raft_kv::request::{self, KeyUse, Revoke, StoreError};
 use raft_kv::{KeyRange, ReadBudget, Store};
@@ -23,7 +24,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 use crate::errors::CallError;
 use crate::responses::{ResponseSender, Responses};
-use crate::{Backend, Client, Freshness, LeaderQuery, NodeError, WriteDeadline, check_admin};
+use crate::{Backend, Client, Freshness, NodeError, WriteDeadline, check_admin};
 
 /// The maximum number of renewals per stream that are in flight or have an unsent response.
 const STREAM_RENEWALS_MAX: usize = 128;

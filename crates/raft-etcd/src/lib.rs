@@ -1,10 +1,8 @@
-//! etcd's v3 API on top of the key-value store. This crate is internal to the project.
+//! etcd's v3 API on top of the key-value store.
 //!
-//! The crate holds everything that exists only for etcd compatibility. It is independent of the
-//! event loop and a node's files: the server implements [`Node`], and the tests use an in-memory
-//! node. The store in `raft-kv` determines all responses.
-
-#![doc(hidden)]
+//! The crate holds etcd's services and its snapshot files. It is independent of the event loop and
+//! a node's files: the server implements [`Node`], and the tests use an in-memory node. The store
+//! in `raft-kv` determines all responses.
 
 mod admin;
 mod auth;
@@ -13,7 +11,6 @@ mod caller;
 mod compaction;
 mod election;
 mod errors;
-pub mod flags;
 mod json;
 mod kv;
 mod leader;
@@ -38,13 +35,10 @@ pub use self::backend::Backend;
 pub use self::caller::{Client, WriteDeadline, send_timeout, time_limit, until_of};
 pub use self::errors::{count_denial, denials, status_of};
 pub use self::json::json_error;
-pub use self::kv::SlowRequest;
-pub use self::leader::{LeaderAnswer, LeaderQuery};
-pub use self::members::{
-    ChangeKind, ChangedMembers, ClusterMember, ClusterMembers, MemberChange, MemberError, split_url,
-};
+pub use self::kv::{KvMethod, SlowRequest};
+pub use self::members::split_url;
 pub use self::metrics::{CallCounters, MethodCounts};
 pub use self::node::{
     Freshness, Inspection, Node, NodeError, NodeStatus, QuotaUse, Settings, View,
 };
-pub use self::services::{add_services, call_bytes_max};
+pub use self::services::{add_admin_services, add_services, call_bytes_max};

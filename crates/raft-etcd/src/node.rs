@@ -7,18 +7,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_api::cluster::Retention;
 use raft_api::etcd::Member;
+use raft_api::pb::{ChangedMembers, LeaderAnswer, LeaderQuery, MemberChange, MemberError};
+use raft_config::Retention;
 use raft_kv::Store;
 use raft_kv::auth::Auth;
-use raft_rpc::Limit;
+use raft_rpc::{Limit, Pace};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use crate::{
-    ChangedMembers, LeaderAnswer, LeaderQuery, MemberChange, MemberError, SigningKey, SlowRequest,
-    WriteDeadline,
-};
+use crate::{SigningKey, SlowRequest, WriteDeadline};
 
 /// A node of the cluster, with the key-value store as its state machine.
 #[tonic::async_trait]
@@ -44,8 +42,7 @@ pub trait Node: Debug + Send + Sync + 'static {
     ) -> Result<(), NodeError>;
 
     /// Waits for a leader, and forwards a query to its [`crate::Backend::answer_as_leader`]. `None`
-    /// if this node must serve the query itself, because it is the leader or the leader runs an
-    /// older version.
+    /// if this node must serve the query itself, because it is the leader.
     async fn ask_other_leader(
         &self,
         query: LeaderQuery,
@@ -233,6 +230,8 @@ pub struct Settings {
     pub stream_bytes_max: Limit,
     /// The memory limit for one read, and for all unsent large responses combined.
     pub response_bytes_max: Limit,
+    /// The pace of `Maintenance.Snapshot`.
+    pub pace: Arc<Pace>,
     /// The bcrypt cost for new passwords.
     pub bcrypt_cost: u32,
     /// The key that signs tokens.

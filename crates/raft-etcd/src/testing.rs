@@ -9,9 +9,10 @@ use std::time::Duration;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use raft_api::etcd::{Member, PutRequest};
+use raft_api::pb::{ChangedMembers, LeaderAnswer, LeaderQuery, MemberChange, MemberError};
 use raft_kv::auth::{Auth, Identity, Rights};
 use raft_kv::request::{Request, Response, StoreError};
-use raft_kv::{RULES_MAX, Store};
+use raft_kv::{MACHINE_VERSION_MAX, Store};
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
@@ -19,9 +20,8 @@ use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
 
 use crate::{
-    Backend, ChangedMembers, Client, Freshness, Inspection, LeaderAnswer, LeaderQuery,
-    MemberChange, MemberError, Node, NodeError, NodeStatus, QuotaUse, Settings, SigningKey, View,
-    WriteDeadline, add_services,
+    Backend, Client, Freshness, Inspection, Node, NodeError, NodeStatus, QuotaUse, Settings,
+    SigningKey, View, WriteDeadline, add_services,
 };
 
 /// The member and cluster IDs.
@@ -320,7 +320,7 @@ impl Fixture {
     /// Like [`Fixture::start`], with custom settings.
     pub(crate) fn with(change: impl FnOnce(&mut Settings)) -> Self {
         let fixture = Self::bootstrapping(change);
-        fixture.node.change(|store| store.use_rules(RULES_MAX));
+        fixture.node.change(|store| store.use_version(MACHINE_VERSION_MAX));
         fixture
     }
 
@@ -337,6 +337,7 @@ impl Fixture {
             login_bytes_max: (32 << 20).into(),
             stream_bytes_max: (64 << 20).into(),
             response_bytes_max: (64 << 20).into(),
+            pace: Arc::default(),
             bcrypt_cost: 4,
             token_key: SigningKey::new(None).unwrap().into(),
             token_ttl: Duration::from_mins(5),
@@ -370,6 +371,7 @@ impl Fixture {
         let mut routes = Routes::builder();
         let mut tasks = JoinSet::new();
         add_services(&backend, &mut routes, &mut tasks);
+        crate::add_admin_services(&backend, &mut routes);
         Self {
             node,
             backend,

@@ -1,4 +1,4 @@
-//! Role-based access control (RBAC), added in state machine version 3. Internal.
+//! Role-based access control (RBAC), added in state machine version 3.
 //!
 //! A node only authenticates a client, and prefixes its command with the resulting [`Identity`].
 //! The store authorizes the command at apply time. A lagging node therefore can neither use a

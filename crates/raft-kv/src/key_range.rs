@@ -4,7 +4,7 @@ use std::ops::Bound;
 
 use bytes::Bytes;
 
-/// A single key or a range of keys. Internal.
+/// A single key or a range of keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KeyRange<'a> {
     /// The first key.
@@ -33,7 +33,7 @@ impl<'a> KeyRange<'a> {
     }
 
     /// Whether the range specifies a single key.
-    pub fn is_single(&self) -> bool {
+    pub(crate) fn is_single(&self) -> bool {
         self.range_end.is_empty()
     }
 
@@ -52,7 +52,7 @@ impl<'a> KeyRange<'a> {
     }
 }
 
-/// The `range_end` that selects all keys starting with `prefix`. Internal.
+/// The `range_end` that selects all keys starting with `prefix`.
 pub fn prefix_end(prefix: &[u8]) -> Bytes {
     let Some(last) = prefix.iter().rposition(|&byte| byte != 0xff) else {
         return Bytes::from_static(&[0]); // The range is unbounded.

@@ -1,4 +1,4 @@
-//! Lease expiry. Time is passed in, so that the simulator can run this code. Internal.
+//! Lease expiry. Time is passed in, so that the simulator can run this code.
 //!
 //! Each grant or renewal gives the lease a new *serial number*. Every node has its own
 //! [`LeaseClock`], which starts a timer when it sees a new serial number. The client sent its

@@ -5,14 +5,10 @@
 //! has exactly one encoding. The decoders accept untrusted bytes: they return a value or a
 //! [`DecodeError`], never panic, and never allocate more memory than the length of the input.
 //!
-//! Revisions, transactions, watches, leases and users are in hidden modules, which are internal to
-//! the project. Applications use them through `raft-sdk` or etcd's API.
-//!
 //! The store is deterministic: the same commands in the same order give the same replies and the
 //! same snapshot, byte for byte.
 
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod auth;
 mod codec;
 mod command;
@@ -20,36 +16,28 @@ mod command;
 mod key;
 mod key_range;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod lease_clock;
-#[doc(hidden)]
 pub mod locks;
-#[doc(hidden)]
 pub mod messages;
 mod query;
-#[doc(hidden)]
 pub mod request;
 #[cfg(feature = "store")]
 mod store;
 #[cfg(feature = "store")]
 mod tree;
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub mod watchers;
 
 pub use codec::DecodeError;
 pub use command::{Command, InvalidCommand, Reply, validate};
-#[doc(hidden)]
 pub use key_range::{KeyRange, prefix_end};
 pub use query::{Answer, Query};
 #[cfg(feature = "store")]
-#[doc(hidden)]
 pub use store::{
-    Change, HistoryImport, HistoryLimits, KeyInfo, Lease, LongCommands, RULES_MAX, RangeScan,
-    RangeView, ReadBudget, Version, WINDOW_BYTES,
+    ByRevision, Change, HistoryImport, HistoryLimits, KeyInfo, Lease, LongCommands,
+    MACHINE_VERSION_MAX, RangeScan, RangeView, ReadBudget, Store, StoreImage, Version,
+    WINDOW_BYTES,
 };
-#[cfg(feature = "store")]
-pub use store::{Store, StoreImage};
 
 /// Maximum length of a key in bytes. A key must not be empty.
 pub const KEY_BYTES_MAX: usize = 4 << 10;

@@ -1,5 +1,5 @@
 //! Distributed lock and leader election recipes. They match those of etcd's clients, so all locks
-//! with the same name are mutually exclusive. Internal.
+//! with the same name are mutually exclusive.
 //!
 //! Each client puts the key `NAME/LEASE` with its lease. The key with the lowest create revision
 //! holds the lock, and every other client waits for its predecessor's key to be deleted. An
@@ -184,7 +184,7 @@ mod tests {
 
     fn store_with_leases() -> Store {
         let mut store = Store::new();
-        store.use_rules(2);
+        store.use_version(2);
         for id in 1..=3 {
             store.apply_bytes(&Request::Grant(LeaseGrantRequest { ttl: 9, id }).encode());
         }

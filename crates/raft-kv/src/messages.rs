@@ -1,5 +1,5 @@
 //! The store's request and response messages, which are also those of etcd's API. Generated from
-//! `store.proto` and `auth.proto` in `proto/etcd`. Internal.
+//! `store.proto` and `auth.proto` in `proto/etcd`.
 
 #![expect(clippy::pedantic, reason = "generated code")]
 

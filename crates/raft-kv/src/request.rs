@@ -1,4 +1,4 @@
-//! The commands added in state machine version 2, and their responses. Internal.
+//! The commands added in state machine version 2, and their responses.
 //!
 //! ```text
 //! request   tag · Protobuf message
@@ -16,7 +16,6 @@ use prost::Message;
 use prost::encoding::{WireType, decode_varint};
 
 pub use self::check::{check_range, check_txn, decode_txn, has_filter, is_read_only};
-#[doc(hidden)]
 pub use self::outline::Outline;
 use crate::messages::request_op::Request as Op;
 use crate::messages::{
@@ -72,7 +71,6 @@ pub struct Revoke {
 
 /// The result of a [`Request`]. Its headers contain only revisions.
 #[derive(Clone, Debug, PartialEq)]
-#[expect(missing_docs, reason = "each variant matches the request of the same name")]
 pub enum Response {
     Put(PutResponse),
     DeleteRange(DeleteRangeResponse),
@@ -87,7 +85,6 @@ pub enum Response {
 /// responses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, prost::Enumeration)]
 #[repr(i32)]
-#[expect(missing_docs, reason = "the messages describe the variants")]
 pub enum StoreError {
     #[error("the request is malformed")]
     Malformed = 0,

@@ -10,6 +10,7 @@
 //! A new store starts at state machine version 1, which has only keys and values. Version 2 adds
 //! revisions, history, leases and the commands in [`crate::request`]. Version 3 adds the users and
 //! roles in [`crate::auth`]. Since version 4, a compare-and-swap or append keeps the key's lease.
+//! Version 5 has a smaller image.
 //!
 //! # Invariants
 //!
@@ -22,6 +23,7 @@
 //!   all that every node is guaranteed to retain.
 
 mod authorization;
+mod by_revision;
 mod execution;
 mod history;
 mod image;
@@ -38,6 +40,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
+pub use self::by_revision::ByRevision;
 pub(crate) use self::history::History;
 pub use self::history::{HistoryLimits, WINDOW_BYTES};
 pub use self::image::StoreImage;
@@ -68,7 +71,7 @@ pub struct Store {
     /// A running hash over the data and the order of all proposals.
     proposals_hash: u64,
     /// The state machine version.
-    rules: u32,
+    version: u32,
     /// Incremented by each command that changes a key.
     revision: i64,
     /// The store revision before the current command started.
@@ -81,16 +84,19 @@ pub struct Store {
 }
 
 /// The first state machine version with revisions, history and leases.
-const RULES_WITH_REVISIONS: u32 = 2;
+const VERSION_WITH_REVISIONS: u32 = 2;
 
 /// The first state machine version with users and roles.
-const RULES_WITH_USERS: u32 = 3;
+const VERSION_WITH_USERS: u32 = 3;
 
 /// The first state machine version in which a read-modify-write keeps the key's lease.
-const RULES_KEEPING_LEASES: u32 = 4;
+const VERSION_KEEPING_LEASES: u32 = 4;
+
+/// The first state machine version whose image holds each value once.
+const VERSION_WITH_UNDO_LOG: u32 = 5;
 
 /// The latest state machine version.
-pub const RULES_MAX: u32 = 4;
+pub const MACHINE_VERSION_MAX: u32 = 5;
 
 impl Default for Store {
     fn default() -> Self {
@@ -99,7 +105,7 @@ impl Default for Store {
             bytes: 0,
             proposals: 0,
             proposals_hash: 0,
-            rules: 1,
+            version: 1,
             revision: 1,
             base_revision: 1,
             compacted: -1,
@@ -118,7 +124,7 @@ impl PartialEq for Store {
             (
                 store.proposals,
                 store.proposals_hash,
-                store.rules,
+                store.version,
                 store.revision,
                 store.compacted,
                 store.window_start(),
@@ -194,14 +200,9 @@ impl Store {
     /// How many bytes an encoded command would currently add to the store. 0 if it is invalid or
     /// frees space. A compare-and-swap is assumed to succeed, because earlier commands may still
     /// write the expected value.
-    pub fn growth(&self, command: &[u8]) -> u64 {
-        self.growth_with(command, 0)
-    }
-
-    /// Like [`Store::growth`], but adds `overhead` bytes per new item (see [`Store::items`]).
-    /// Internal.
-    #[doc(hidden)]
-    pub fn growth_with(&self, command: &[u8], overhead: u64) -> u64 {
+    ///
+    /// Each new [item](Store::items) counts `overhead` more bytes.
+    pub fn growth(&self, command: &[u8], overhead: u64) -> u64 {
         let command = self.strip_identity(command);
         if self.is_auth_change(command) {
             let adds_item =
@@ -284,7 +285,11 @@ impl Store {
     }
 
     fn entry(&self, key: &[u8]) -> Option<&Entry> {
-        self.pairs.get(key).map(|(_, entry)| entry)
+        let found = match Key::short(key) {
+            Some(short) => self.pairs.get(&short),
+            None => self.pairs.get(key),
+        };
+        found.map(|(_, entry)| entry)
     }
 
     /// Applies a valid command. If `buffer` holds the command, a large value may share it.
@@ -318,7 +323,7 @@ impl Store {
     /// The lease of a key after a read-modify-write of this entry.
     fn kept_lease(&self, entry: Option<&Entry>) -> i64 {
         match entry {
-            Some(entry) if self.rules >= RULES_KEEPING_LEASES => entry.info.lease,
+            Some(entry) if self.version >= VERSION_KEEPING_LEASES => entry.info.lease,
             Some(_) | None => NO_LEASE,
         }
     }
@@ -336,7 +341,7 @@ impl Store {
             .or_else(|| History::is_shared(value).then(|| Bytes::copy_from_slice(value)));
 
         let mut info = KeyInfo::FIRST;
-        if self.rules >= RULES_WITH_REVISIONS {
+        if self.version >= VERSION_WITH_REVISIONS {
             let revision = self.base_revision + 1;
             let old = existing.as_ref().map(|(_, entry)| entry.version());
             info = KeyInfo::after_put(old.map(|old| old.info), revision, lease);
@@ -369,7 +374,7 @@ impl Store {
     fn remove(&mut self, key: &[u8]) -> bool {
         let Some((key, old)) = self.pairs.remove(key) else { return false };
         self.bytes -= (key.as_slice().len() + old.value.len()) as u64;
-        if self.rules >= RULES_WITH_REVISIONS {
+        if self.version >= VERSION_WITH_REVISIONS {
             self.revision = self.base_revision + 1;
             self.history.push_deletion(self.revision, &key, &old);
             self.leases.reattach(&key, old.info.lease, NO_LEASE);
@@ -486,11 +491,11 @@ mod tests {
         ];
         for (command, growth, bytes) in commands {
             let encoded = command.encode();
-            assert_eq!(store.growth(&encoded), growth, "{command:?}");
+            assert_eq!(store.growth(&encoded, 0), growth, "{command:?}");
             store.apply_bytes(&encoded);
             assert_eq!(store.bytes(), bytes, "{command:?}");
         }
-        assert_eq!(store.growth(b"no command"), 0);
+        assert_eq!(store.growth(b"no command", 0), 0);
     }
 
     /// A new value reuses the buffer of an old value of the same length, unless an image or a
@@ -506,7 +511,7 @@ mod tests {
         };
         let first = put(&mut store, 1);
         assert_eq!(put(&mut store, 2), first);
-        let image = store.image();
+        let image = store.image(WINDOW_BYTES);
         let response = store.get(b"key").unwrap().clone();
         assert_ne!(put(&mut store, 3), first);
         assert_eq!(response, [2; 100][..]);

@@ -1,5 +1,4 @@
 //! Watch fan-out with per-stream backpressure: which client receives which events, and when.
-//! Internal.
 //!
 //! [`Watchers`] is sans-I/O and has no clock. Its driver passes in requests, the time and the
 //! store, and drains the responses.
@@ -237,8 +236,6 @@ impl Watchers {
     }
 
     /// Changes the limits. Existing watchers and responses are kept, even if they exceed them.
-    /// Internal.
-    #[doc(hidden)]
     pub fn set_limits(&mut self, limits: WatchLimits) {
         self.memory.limits = limits;
     }

@@ -17,8 +17,7 @@ pub(crate) fn entry<T>(index: Index, apply: impl FnOnce() -> T) -> T {
     outcome
 }
 
-/// After a panic, takes the index of the entry that this thread was applying. Internal.
-#[doc(hidden)]
+/// After a panic, takes the index of the entry that this thread was applying.
 pub fn take_unfinished_entry() -> Option<Index> {
     APPLYING.take()
 }

@@ -3,6 +3,7 @@
 //! A [`Backup`] requests a snapshot from a replica. The snapshot file stays pinned for as long as
 //! the request or its [`BackupFile`] exists.
 
+use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
@@ -11,7 +12,7 @@ use raft_core::{Index, SnapshotMeta};
 
 use crate::disk::DiskFile;
 use crate::error::{IoContext as _, StorageError};
-use crate::snapshot::SnapshotStore;
+use crate::snapshot::{Tail, read_exact};
 
 /// A backup request, served by [`crate::Replica::back_up`]. Clones refer to the same request.
 #[derive(Clone, Debug, Default)]
@@ -34,6 +35,8 @@ pub(crate) struct OpenedSnapshot {
     pub(crate) file: Box<dyn DiskFile>,
     pub(crate) head: Vec<u8>,
     pub(crate) meta: SnapshotMeta,
+    /// Set if the file was still being written when it was opened.
+    pub(crate) tail: Option<Tail>,
 }
 
 /// A sequential reader for a whole snapshot file.
@@ -87,10 +90,10 @@ impl BackupRequest {
         }
     }
 
-    /// Opens a snapshot for the requester. An error affects only the requester.
-    pub(crate) fn open(&self, store: &SnapshotStore, meta: &SnapshotMeta) {
+    /// Passes a snapshot to the requester. An error affects only the requester.
+    pub(crate) fn provide(&self, opened: Result<OpenedSnapshot, StorageError>) {
         if let Some(state) = self.0.upgrade() {
-            lock(&state).opened = Some(store.open_for_backup(meta));
+            lock(&state).opened = Some(opened);
         }
     }
 }
@@ -115,12 +118,21 @@ impl BackupFile {
         self.checksum
     }
 
+    /// Blocks until the node has written the next `len` bytes, or has given up.
+    pub fn wait_for(&self, len: usize) {
+        // The next read reports an error.
+        drop(self.opened.wait_for(self.payload_offset(), len));
+    }
+
+    fn payload_offset(&self) -> u64 {
+        self.position.saturating_sub(self.opened.head.len() as u64)
+    }
+
     /// Reads up to `len` more bytes. At the end of the file, returns an empty buffer, or an error
     /// if the payload checksum does not match.
     pub fn read(&mut self, len: usize) -> Result<Bytes, StorageError> {
-        let OpenedSnapshot { path, file, head, meta } = &self.opened;
-        let rest = usize::try_from(self.bytes() - self.position).unwrap_or(usize::MAX);
-        if rest == 0 && self.payload_checksum != meta.checksum {
+        let OpenedSnapshot { path, file, head, meta, .. } = &self.opened;
+        if self.position == self.bytes() && self.payload_checksum != meta.checksum {
             let start = head.len() as u64;
             let reason = "checksum mismatch in the payload";
             return Err(StorageError::corrupt(path, Some(start), reason));
@@ -129,13 +141,8 @@ impl BackupFile {
         let data = if is_head {
             Bytes::copy_from_slice(head)
         } else {
-            let mut data = vec![0; len.min(rest)];
-            let count = file.read_at(self.position, &mut data).during("read", path)?;
-            if count < data.len() {
-                let end = self.position + count as u64;
-                return Err(StorageError::corrupt(path, Some(end), "unexpected end of file"));
-            }
-            data.into()
+            let len = self.opened.wait_for(self.payload_offset(), len).during("read", path)?;
+            read_exact(&**file, path, self.position, len)?
         };
         if !is_head {
             self.payload_checksum = crc32c::crc32c_append(self.payload_checksum, &data);
@@ -143,6 +150,17 @@ impl BackupFile {
         self.checksum = crc32c::crc32c_append(self.checksum, &data);
         self.position += data.len() as u64;
         Ok(data)
+    }
+}
+
+impl OpenedSnapshot {
+    /// Blocks until up to `len` payload bytes at `offset` are readable, and returns their number.
+    pub(crate) fn wait_for(&self, offset: u64, len: usize) -> io::Result<usize> {
+        let len = usize::try_from(self.meta.size - offset).map_or(len, |rest| rest.min(len));
+        if let Some(tail) = &self.tail {
+            tail.wait_for(offset + len as u64)?;
+        }
+        Ok(len)
     }
 }
 

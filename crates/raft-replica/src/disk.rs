@@ -5,13 +5,14 @@
 //! for created, renamed and removed directory entries. Only [`RealDisk`] uses `std::fs`.
 
 mod blocks;
+mod lock;
 mod real_file;
 pub(crate) mod uncached;
 #[cfg(feature = "fault-injection")]
 mod volatile;
 
-use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
-use std::io::{self, Read as _, Write as _};
+use std::fs::{self, DirBuilder, File, OpenOptions};
+use std::io;
 use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
@@ -19,18 +20,12 @@ use std::thread;
 
 use rustix::fs::{IFlags, ioctl_getflags, ioctl_setflags};
 
+pub use self::lock::{DirUser, LOCK_FILE};
 use self::real_file::RealFile;
-#[cfg(feature = "fault-injection")]
-#[doc(hidden)]
-#[deprecated(note = "renamed to `FaultInjector`")]
-pub use self::volatile::FaultInjector as Trouble;
 #[cfg(feature = "fault-injection")]
 pub use self::volatile::{FaultInjector, SyncFate, Unsynced, VolatileDisk};
 pub use crate::error::UNFINISHED_RECOVERY;
-use crate::error::{DiskError, IoContext as _, LockError, is_full};
-
-/// The file in a data directory that contains the lock holder's PID.
-pub const LOCK_FILE: &str = "LOCK";
+use crate::error::{DiskError, IoContext as _, LockError};
 
 /// The modes of new directories and files. Only the owner can read the data, regardless of the
 /// umask.
@@ -92,8 +87,7 @@ pub trait DiskFile: Send {
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize>;
 
     /// Like [`DiskFile::read_at`], but from the disk itself. The offset, and the buffer's address
-    /// and length, are multiples of 4 KiB. Internal.
-    #[doc(hidden)]
+    /// and length, are multiples of 4 KiB.
     fn read_uncached_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
         self.drop_cache();
         self.read_at(offset, buffer)
@@ -103,8 +97,7 @@ pub trait DiskFile: Send {
     fn write_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()>;
 
     /// Like [`DiskFile::write_at`], for a log in a preallocated file. The bytes after the data may
-    /// be zeroed. Internal.
-    #[doc(hidden)]
+    /// be zeroed.
     fn append_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()> {
         self.write_at(offset, data)
     }
@@ -126,8 +119,7 @@ pub trait DiskFile: Send {
         Ok(false)
     }
 
-    /// Whether the file has lost its last name. Internal.
-    #[doc(hidden)]
+    /// Whether the file has lost its last name.
     fn is_deleted(&self) -> io::Result<bool> {
         Ok(false)
     }
@@ -135,12 +127,15 @@ pub trait DiskFile: Send {
     /// Truncates the file, or extends it with zeros.
     fn set_len(&mut self, len: u64) -> io::Result<()>;
 
-    /// Preallocates an empty file without writing the zeros. The first sync after a write to this
-    /// space can be slower than in a previously written file. Returns
+    /// Preallocates the first `len` bytes without writing the zeros. The first sync after a write
+    /// to this space can be slower than in a previously written file. Returns
     /// [`io::ErrorKind::Unsupported`] if the file system does not support this.
     fn reserve(&mut self, _len: u64) -> io::Result<()> {
         Err(io::ErrorKind::Unsupported.into())
     }
+
+    /// Advises the kernel to start writing a range to the disk, so that the next sync is shorter.
+    fn start_writeback(&self, _offset: u64, _len: u64) {}
 
     /// Advises the kernel to evict the synced content from the page cache, because the node does
     /// not expect to read it. Does not change any data, but may block.
@@ -157,15 +152,6 @@ pub struct RealDisk;
 /// A read-only view of the local file system. All changes are rejected, so `sync_dir` is a no-op.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ReadOnlyDisk;
-
-/// The process that is using a directory.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct DirUser {
-    /// The PID, if the process has written it to the lock file.
-    pub pid: Option<u32>,
-}
-
-struct RealLock(File);
 
 impl Disk for RealDisk {
     fn create_dir(&self, dir: &Path) -> io::Result<()> {
@@ -216,64 +202,8 @@ impl Disk for RealDisk {
         sync_files_in_threads(files)
     }
 
-    /// Takes an advisory lock, which the kernel releases however the process exits. The lock is on
-    /// the directory itself, because a lock file could be deleted and recreated while the process
-    /// is running. The PID in `LOCK` is only informational. The file outlives the process, so it
-    /// may be stale.
     fn lock(&self, dir: &Path) -> Result<Box<dyn DirLock>, LockError> {
-        let lock = ReadOnlyDisk::hold(dir)?;
-        let path = dir.join(LOCK_FILE);
-        // The caller has not checked yet that this is a node's directory.
-        if is_foreign_lock_file(&path) {
-            return Ok(lock);
-        }
-        let file = private_file_options().create(true).truncate(true).open(&path);
-        let pid = std::process::id();
-        match file.and_then(|mut file| file.write_all(format!("{pid}\n").as_bytes())) {
-            // The PID is only informational, so a full disk need not prevent startup.
-            Err(error) if is_full(&error) => (),
-            written => written.during("write", &path)?,
-        }
-        Ok(lock)
-    }
-}
-
-/// Whether something other than a PID is at this path. A power loss may leave zeros instead.
-fn is_foreign_lock_file(path: &Path) -> bool {
-    const BYTES_MAX: u64 = 16;
-    let Ok(found) = fs::symlink_metadata(path) else { return false };
-    let is_other = |byte: &u8| !matches!(byte, b'0'..=b'9' | b'\n' | 0);
-    !found.is_file()
-        || found.len() > BYTES_MAX
-        || fs::read(path).is_ok_and(|text| text.iter().any(is_other))
-}
-
-impl ReadOnlyDisk {
-    /// Locks a directory like [`RealDisk`], but without modifying it: the PID is not written to
-    /// `LOCK`.
-    pub fn hold(dir: &Path) -> Result<Box<dyn DirLock>, LockError> {
-        let locked = File::open(dir).during("open", dir)?;
-        match locked.try_lock() {
-            Ok(()) => Ok(Box::new(RealLock(locked))),
-            Err(TryLockError::WouldBlock) => {
-                Err(LockError::Held { dir: dir.into(), pid: read_holder_pid(&dir.join(LOCK_FILE)) })
-            }
-            Err(TryLockError::Error(error)) => Err(DiskError::new("lock", dir, error).into()),
-        }
-    }
-
-    /// The process that is using a directory, if any.
-    pub fn user(dir: &Path) -> Result<Option<DirUser>, DiskError> {
-        // Test for a holder by briefly taking a shared lock, which does not conflict with other
-        // processes doing the same test.
-        let lock = RealLock(File::open(dir).during("open", dir)?);
-        match lock.0.try_lock_shared() {
-            Ok(()) => Ok(None),
-            Err(TryLockError::WouldBlock) => {
-                Ok(Some(DirUser { pid: read_holder_pid(&dir.join(LOCK_FILE)) }))
-            }
-            Err(TryLockError::Error(error)) => Err(DiskError::new("lock", dir, error)),
-        }
+        lock::lock(dir)
     }
 }
 
@@ -334,32 +264,11 @@ fn dangling_symlink_error(path: &Path) -> Option<io::Error> {
     Some(io::Error::new(io::ErrorKind::NotFound, reason))
 }
 
-/// The PID in the lock file, if valid. The current lock holder may not have written the file, so
-/// the PID of an exited process is ignored.
-fn read_holder_pid(path: &Path) -> Option<u32> {
-    let mut text = String::new();
-    File::open(path).ok()?.take(32).read_to_string(&mut text).ok()?;
-    let pid = text.trim().parse().ok()?;
-    let processes = Path::new("/proc");
-    let has_exited = processes.join("self").exists() && !processes.join(format!("{pid}")).exists();
-    (!has_exited).then_some(pid)
-}
-
-impl DirLock for RealLock {}
-
-impl Drop for RealLock {
-    /// Closing the file is not enough: a child that another thread is spawning holds a copy of the
-    /// descriptor until it calls `exec`, and the lock would last as long.
-    fn drop(&mut self) {
-        self.0.unlock().unwrap_or(());
-    }
-}
-
-/// Lists a directory without `lost+found`, which every new file system contains: the directory may
-/// be the mount point of a disk.
-pub(crate) fn list_without_lost_found(disk: &dyn Disk, dir: &Path) -> io::Result<Vec<String>> {
+/// Lists a directory without the files that were [set aside](crate::set_aside), and without
+/// `lost+found`, which every new file system contains: the directory may be a mount point.
+pub(crate) fn list_current(disk: &dyn Disk, dir: &Path) -> io::Result<Vec<String>> {
     let mut names = disk.list(dir)?;
-    names.retain(|name| name != "lost+found");
+    names.retain(|name| name != "lost+found" && crate::set_aside::generation_of(name).is_none());
     Ok(names)
 }
 
@@ -469,48 +378,6 @@ pub(crate) fn remove_if_exists(disk: &dyn Disk, path: &Path) -> Result<(), DiskE
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    /// `LOCK` still contains the previous PID, because `hold` does not update it.
-    #[test]
-    fn a_process_that_has_exited_holds_no_lock() {
-        let dir = tempfile::tempdir().unwrap();
-        let mut exited = std::process::Command::new("true").spawn().unwrap();
-        exited.wait().unwrap();
-        let text = format!("{}\n", exited.id());
-        fs::write(dir.path().join(LOCK_FILE), &text).unwrap();
-        let held = ReadOnlyDisk::hold(dir.path()).unwrap();
-        let error = RealDisk.lock(dir.path()).err().unwrap().to_string();
-        assert!(error.ends_with("is in use by another process"), "{error}");
-        assert_eq!(fs::read_to_string(dir.path().join(LOCK_FILE)).unwrap(), text);
-        drop(held);
-        RealDisk.lock(dir.path()).unwrap();
-    }
-
-    #[test]
-    fn a_lock_overwrites_no_other_file() {
-        let dir = tempfile::tempdir().unwrap();
-        let [lock, numbers] = [LOCK_FILE, "numbers"].map(|name| dir.path().join(name));
-        fs::write(&lock, "code 1234").unwrap();
-        RealDisk.lock(dir.path()).unwrap();
-        assert_eq!(fs::read_to_string(&lock).unwrap(), "code 1234");
-
-        fs::remove_file(&lock).unwrap();
-        fs::write(&numbers, "0\n").unwrap();
-        std::os::unix::fs::symlink(&numbers, &lock).unwrap();
-        RealDisk.lock(dir.path()).unwrap();
-        assert_eq!(fs::read_to_string(&numbers).unwrap(), "0\n");
-    }
-
-    /// A child process holds a copy of every descriptor until it calls `exec`.
-    #[test]
-    fn a_copy_of_its_descriptor_does_not_prolong_a_lock() {
-        let dir = tempfile::tempdir().unwrap();
-        let file = File::open(dir.path()).unwrap();
-        let _inherited = file.try_clone().unwrap();
-        file.try_lock().unwrap();
-        drop(RealLock(file));
-        RealDisk.lock(dir.path()).unwrap();
-    }
 
     /// This happens if a data directory is a link to a disk that is not mounted yet.
     #[test]

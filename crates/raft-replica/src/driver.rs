@@ -1,5 +1,4 @@
 //! The driver: a sans-I/O state machine that decides when requests and messages reach the replica.
-//! Internal.
 //!
 //! The server and the simulator both run it, from event loops that only move data. Each time an
 //! event loop wakes up, it does the following:
@@ -32,16 +31,19 @@ mod pacing;
 mod parked;
 mod peers;
 mod pressure;
+mod readmission;
 mod request;
 mod shutdown;
 mod submission;
 mod subscriptions;
 mod watchdog;
 
+use std::collections::BTreeSet;
 use std::mem;
 use std::time::Duration;
 
-use raft_core::{Extension, Index, Instant, Membership, Message, NodeId, Token};
+use bytes::Bytes;
+use raft_core::{Instant, Membership, Message, NodeId, Token};
 
 use self::clock::Pauses;
 use self::delayed::DelayedWrites;
@@ -56,6 +58,7 @@ use self::pacing::Pacer;
 pub use self::parked::PARK_TIMEOUT;
 use self::parked::ParkedRequests;
 use self::pressure::Pressure;
+use self::readmission::Readmission;
 pub use self::request::{
     ClientRequest, DELAY_MAX_DEFAULT, Operation, REQUEST_OVERHEAD_BYTES, Rejection,
     SMALL_REQUEST_BYTES_MAX, Write, Writes,
@@ -65,8 +68,7 @@ use self::subscriptions::Subscriptions;
 use self::watchdog::Watchdog;
 pub use self::watchdog::{DiskEvent, DiskKind, STALL_THRESHOLD, Space, WAL_JOBS_MAX};
 use crate::{
-    Corruption, Owner, Reachability, RepairEvent, Replica, Request, SlowCall, SnapshotDone,
-    StateMachine, Status, Turn,
+    Owner, RepairReport, Replica, Request, SlowCall, SnapshotDone, StateMachine, Status, Turn,
 };
 
 /// Owns a replica, and applies admission control and backpressure to its inputs.
@@ -95,6 +97,7 @@ pub struct Driver<S: StateMachine> {
     /// When to announce the commit index to all followers that have not seen it.
     announce_at: Option<Instant>,
     subscriptions: Subscriptions,
+    readmission: Readmission,
     /// When to look for cancelled [`Operation::AwaitWrite`] requests next.
     cancellation_check_at: Instant,
     eviction: EvictionRound,
@@ -138,6 +141,12 @@ pub trait Environment<S: StateMachine> {
 
     /// Fills in the contact details that a requested membership omits.
     fn complete_contacts(&self, _target: &mut Membership, _current: &Membership) {}
+
+    /// Whether a learner with this contact is to be promoted once it has caught up.
+    fn wants_vote(&self, contact: &Bytes) -> bool;
+
+    /// The same contact, with or without that mark.
+    fn with_wants_vote(&self, contact: &Bytes, wants: bool) -> Bytes;
 }
 
 /// The limits that the simulator lowers in order to reach them. The server uses the defaults.
@@ -172,14 +181,12 @@ pub struct Effects<S: StateMachine> {
     pub submitted: Vec<Token>,
     /// The requests that will never reach the replica.
     pub rejected: Vec<(Token, Rejection)>,
-    /// The replica's output, including commit announcements.
+    /// The replica's output, including commit announcements and subscriptions.
     pub turn: Turn<S>,
-    /// The extensions to send.
-    pub extensions: Vec<Extension>,
     /// The disks that have stalled or recovered.
     pub disk_events: Vec<DiskEvent>,
-    /// The repairs of corrupt files that have started or completed.
-    pub repair_events: Vec<RepairEvent>,
+    /// The member with a replaced disk that this leader has readmitted.
+    pub readmitted: Option<NodeId>,
     /// The input for the [`Gauge`], the snapshot worker and the metrics.
     pub memory: MemoryReport,
 }
@@ -208,6 +215,7 @@ impl<S: StateMachine> Driver<S> {
             heartbeat: None,
             announce_at: None,
             subscriptions: Subscriptions::default(),
+            readmission: Readmission::default(),
             cancellation_check_at: Instant::default(),
             eviction: EvictionRound::default(),
             wal_watchdog: Watchdog::default(),
@@ -230,9 +238,9 @@ impl<S: StateMachine> Driver<S> {
         self.replica.keep_history_from(revision);
     }
 
-    /// See [`Replica::note_reachability`].
-    pub fn note_reachability(&mut self, reachability: impl Fn(NodeId) -> Reachability) {
-        self.replica.note_reachability(reachability);
+    /// See [`Replica::excuse`].
+    pub fn excuse(&mut self, voters: BTreeSet<NodeId>) {
+        self.replica.excuse(voters);
     }
 
     /// See [`Replica::take_slow_call`].
@@ -264,15 +272,10 @@ impl<S: StateMachine> Driver<S> {
         self.replica.snapshot_done(now, done);
     }
 
-    /// Handles a finding that [`crate::Wal::on_corruption`] has returned.
-    pub fn on_corruption(&mut self, now: Instant, corruption: Corruption) {
+    /// Handles a report of [`crate::Wal::repair`].
+    pub fn on_repair_report(&mut self, now: Instant, report: RepairReport) {
         let now = self.advance_clock(now);
-        self.replica.on_corruption(now, corruption);
-    }
-
-    /// Reports a change of [`crate::Wal::corrupt_entries`].
-    pub fn set_corrupt_entries(&mut self, last: Option<Index>) {
-        self.replica.set_corrupt_entries(last);
+        self.replica.on_repair_report(now, report);
     }
 
     /// Handles timeouts, and appends the writes that were submitted since the last turn.
@@ -287,12 +290,13 @@ impl<S: StateMachine> Driver<S> {
             if self.time_offset_ms > 0 {
                 self.replica.skip_time(now, wall_ms.saturating_add(self.time_offset_ms));
             }
-            self.replica.propose_for(now, wall_ms, mem::take(&mut self.proposals));
+            self.replica.propose(now, wall_ms, mem::take(&mut self.proposals));
         }
         if self.replica.next_deadline() <= now {
             self.replica.tick(now);
         }
         self.send_first_heartbeat(now);
+        self.readmit(now, env);
     }
 
     /// Applies the committed entries, and takes the effects since the last turn.
@@ -300,8 +304,7 @@ impl<S: StateMachine> Driver<S> {
         self.evict_if_due(now);
         self.delegate_commits(now);
         let mut turn = self.replica.take();
-        let mut extensions = self.replica.take_extensions();
-        extensions.extend(self.renew_subscription(now, env));
+        turn.extensions.extend(self.renew_subscription(now, env));
         self.announce_commit(now, &mut turn.send, env);
         if let Some(persist) = &turn.persist {
             self.wal_watchdog.record_started(self.replica_time(now), persist.seq);
@@ -317,9 +320,8 @@ impl<S: StateMachine> Driver<S> {
             submitted: mem::take(&mut self.submitted),
             rejected: mem::take(&mut self.rejected),
             turn,
-            extensions,
             disk_events: mem::take(&mut self.disk_events),
-            repair_events: self.replica.take_repair_events(),
+            readmitted: self.readmission.take_readmitted(self.replica.node()),
             memory: self.report_memory(),
         }
     }

@@ -23,7 +23,6 @@ use bytes::{Buf as _, Bytes, TryGetError};
 use raft_core::pack::BytesArena;
 use raft_core::{Entry, Index, NodeId, Payload};
 
-use crate::check::Check;
 use crate::request::SessionHeader;
 use crate::sessions::Owner;
 
@@ -53,21 +52,34 @@ pub(crate) enum Content {
         /// Only encoded if there is an ID.
         client: Owner,
     },
-    /// A hash of the leader's state.
+    /// A hash of the leader's state. Only stored logs contain these, and they have no effect.
     Check(Check),
     /// Switches the cluster to a new format version, starting at this entry.
     Upgrade(Upgrade),
+}
+
+/// The hash of a leader's state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Check {
+    /// The applied index at which the hash was taken.
+    pub(crate) index: Index,
+    pub(crate) hash: u64,
+    /// The leader that appended the entry.
+    pub(crate) by: NodeId,
+    /// The digest of its state machine.
+    pub(crate) digest: Option<u64>,
 }
 
 /// Raises the format version and the state machine version, and assigns the random cluster ID if
 /// there is none yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Upgrade {
-    pub(crate) level: u64,
+    pub(crate) format_version: u64,
     pub(crate) cluster_id: u64,
     /// The new state machine version, or `None` if it is unchanged.
-    pub(crate) rules: Option<u64>,
-    /// The state machine's name. Empty before format version 4. Only encoded along with `rules`.
+    pub(crate) machine_version: Option<u64>,
+    /// The state machine's name. Empty before format version 4. Only encoded along with
+    /// `machine_version`.
     pub(crate) machine: Bytes,
 }
 
@@ -114,12 +126,15 @@ impl Envelope {
             Content::OpenSession { ttl_ms, id: Some(id), client: Owner(name) } => {
                 (OPEN_SESSION, &[*ttl_ms, *id], name, &[])
             }
-            Content::Upgrade(Upgrade { level, cluster_id, rules: None, .. }) => {
-                (UPGRADE, &[*level, *cluster_id], &[], &[])
-            }
-            Content::Upgrade(Upgrade { level, cluster_id, rules: Some(rules), machine }) => {
-                (UPGRADE, &[*level, *cluster_id, *rules], machine, &[])
-            }
+            Content::Upgrade(Upgrade {
+                format_version, cluster_id, machine_version: None, ..
+            }) => (UPGRADE, &[*format_version, *cluster_id], &[], &[]),
+            Content::Upgrade(Upgrade {
+                format_version,
+                cluster_id,
+                machine_version: Some(machine_version),
+                machine,
+            }) => (UPGRADE, &[*format_version, *cluster_id, *machine_version], machine, &[]),
             Content::Check(Check { index, hash, by, digest: None }) => {
                 (CHECK, &[index.0, *hash, by.0], &[], &[])
             }
@@ -166,13 +181,13 @@ impl Envelope {
                 Content::OpenSession { ttl_ms, id, client: Owner(mem::take(&mut data)) }
             }
             UPGRADE => {
-                let level = data.try_get_u64_le().ok()?;
+                let format_version = data.try_get_u64_le().ok()?;
                 let cluster_id = data.try_get_u64_le().ok()?;
-                let rules = take_trailing_number(&mut data).ok()?;
+                let machine_version = take_trailing_number(&mut data).ok()?;
                 Content::Upgrade(Upgrade {
-                    level,
+                    format_version,
                     cluster_id,
-                    rules,
+                    machine_version,
                     machine: mem::take(&mut data),
                 })
             }
@@ -236,7 +251,7 @@ mod tests {
             }
             for more in [None, Some(clock_ms ^ 7)] {
                 let machine = name_if(more.is_some());
-                let upgrade = Upgrade { level: clock_ms, cluster_id: !clock_ms, rules: more, machine };
+                let upgrade = Upgrade { format_version: clock_ms, cluster_id: !clock_ms, machine_version: more, machine };
                 let index = Index(clock_ms);
                 let by = NodeId(clock_ms ^ 5);
                 let check = Check { index, hash: !clock_ms, by, digest: more };

@@ -128,14 +128,12 @@ impl DiskError {
         self.source.raw_os_error() == Some(EIO)
     }
 
-    /// Whether the disk works, but the data belongs to another state machine. Internal.
-    #[doc(hidden)]
+    /// Whether the disk works, but the data belongs to another state machine.
     pub fn is_of_other_machine(&self) -> bool {
         is_mismatch(&self.source)
     }
 
-    /// Advice for the operator, if the cause is evident. Internal.
-    #[doc(hidden)]
+    /// Advice for the operator, if the cause is evident.
     pub fn hint(&self) -> Option<&'static str> {
         let is_os_error = self.source.raw_os_error().is_some();
         let hint = match self.source.kind() {
@@ -148,6 +146,10 @@ impl DiskError {
             }
             _ if self.is_of_other_machine() => {
                 "the data is unchanged: use the binary built for its state machine"
+            }
+            _ if Errno::from_io_error(&self.source) == Some(Errno::NOLCK) => {
+                "the file system cannot lock files: enable locking on the NFS server, or use a \
+                 local file system"
             }
             // `fsync` fails with `EINVAL` if the file system does not support it.
             io::ErrorKind::InvalidInput | io::ErrorKind::Unsupported if is_os_error => {
@@ -180,8 +182,10 @@ impl StorageError {
         match self {
             Self::Disk(error) => error.hint(),
             Self::Damaged(_) => Some(
-                "restore the file as it was when the node stopped. Do not delete it, and do not start the node with \
-                 an older copy or an empty directory: the cluster could lose acknowledged writes",
+                "check the disk, and keep the files. A node with corrupt data sets its files aside \
+                 and rejoins by itself once the other members have a quorum. Without a quorum, \
+                 restore the file as it was when the node stopped, or recover the cluster from \
+                 another node or a backup",
             ),
             Self::Version { .. } => Some(
                 "start the node with the version that wrote the file. If no version writes this \

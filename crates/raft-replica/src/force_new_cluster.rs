@@ -18,19 +18,18 @@ use raft_core::{
 
 use crate::disk::{self, Disk};
 use crate::error::{IoContext as _, StorageError};
-use crate::format_version::LEVEL_MAX;
+use crate::format_version::FORMAT_VERSION_MAX;
 use crate::identity::Identity;
 use crate::inspection::{Inspection, inspect};
 use crate::machine_name;
 use crate::random::mix;
 use crate::snapshot::SnapshotStore;
 use crate::state::State;
-use crate::state_machine::StateMachine;
+use crate::state_machine::{MachineLimits, StateMachine};
 use crate::wal::Wal;
 
 /// The default revision bump after a restore or recovery. Clients may have seen revisions newer
-/// than the restored data, and those must not be reused for different changes. Internal.
-#[doc(hidden)]
+/// than the restored data, and those must not be reused for different changes.
 pub const REVISION_BUMP: i64 = 1_000_000_000;
 
 /// Settings of the new cluster.
@@ -46,6 +45,8 @@ pub struct NewCluster {
     pub incarnation: Incarnation,
     /// The WAL segment size in bytes.
     pub segment_bytes: u64,
+    /// The node's memory budget in bytes, which limits the history that it takes over.
+    pub memory_budget: u64,
 }
 
 /// A summary of the data carried over to the new cluster.
@@ -57,6 +58,10 @@ pub struct ForcedNewCluster {
     pub last: LogId,
     /// Hash of the replicated state after this entry.
     pub state_hash: u64,
+    /// The random ID of the new cluster.
+    pub cluster_id: u64,
+    /// The state machine version, which is that of the old cluster.
+    pub machine_version: u32,
     /// Number of items in the state machine.
     pub items: u64,
     /// Number of client sessions.
@@ -116,8 +121,7 @@ pub fn force_new_cluster<S: StateMachine>(
 }
 
 /// Returns the state machine that [`force_new_cluster`] would start from, and the last entry that
-/// it has applied. Internal.
-#[doc(hidden)]
+/// it has applied.
 pub fn read_final_state<S: StateMachine + Default>(
     disk: &Arc<dyn Disk>,
     dir: &Path,
@@ -136,10 +140,12 @@ fn replay<S: StateMachine>(
     let identity = old.identity.as_ref().expect("it has been read");
     machine_name::check_log::<S>(&old.log.entries, dir)?;
     let store = SnapshotStore::read_only(Arc::clone(disk), dir, identity.cluster);
-    let mut state = match &old.log.snapshot {
-        Some(meta) => store.load(meta)?,
-        None => State::new(empty()),
-    };
+    // Only a writer needs the segment size, so 0 will do.
+    let wal = identity.wal_options(0);
+    // Neither a revision bump nor an export keeps the history.
+    let limits = MachineLimits::for_loading(0);
+    let (mut state, _rebuild) =
+        store.load_or_rebuild(old.log.snapshot.as_ref(), &wal, limits, empty)?;
     for entry in &old.log.entries {
         if state.applied.index < entry.id.index {
             state.apply(entry);
@@ -163,10 +169,10 @@ pub(crate) fn create_cluster<S: StateMachine>(
     term: Term,
     revision_bump: i64,
 ) -> Result<ForcedNewCluster, ForceNewClusterError> {
-    // Clear the old cluster ID, so that `set_level` assigns a new one. Otherwise, old clients and
-    // nodes would mistake the new cluster for theirs.
+    // Clear the old cluster ID, so that `set_format_version` assigns a new one. Otherwise, old
+    // clients and nodes would mistake the new cluster for theirs.
     state.cluster_id = 0;
-    state.set_level(LEVEL_MAX, mix(new.incarnation.0).max(1));
+    state.set_format_version(FORMAT_VERSION_MAX, mix(new.incarnation.0).max(1));
     state.machine.on_new_cluster(state.cluster_id, revision_bump);
 
     let member = Member { contact: new.contact.clone(), ..Member::default() };
@@ -174,15 +180,15 @@ pub(crate) fn create_cluster<S: StateMachine>(
     // same ID do not count.
     let peers = [(MemberId { node, since: member.since }, new.incarnation)].into();
     let mut membership =
-        Membership { seats: [(node, member)].into(), ..Membership::of_voters([node]) };
+        Membership { records: [(node, member)].into(), ..Membership::of_voters([node]) };
     for (id, contact) in learners {
         membership.learners.insert(id);
         // A node with an empty directory can only join as a member that was added by a log entry.
-        membership.seats.insert(id, Member { since: state.applied, contact });
+        membership.records.insert(id, Member { since: state.applied, contact });
     }
 
     let term = term.max(state.applied.term);
-    let hard_state = HardState { term, vote: None, peers };
+    let hard_state = HardState { term, vote: None, peers, in_doubt: false };
     write_new(disk, into, node, new, |store, wal| {
         let image = state.image();
         let meta = store.write(state.applied, &membership, |sink| image.write_to(sink))?;
@@ -192,13 +198,15 @@ pub(crate) fn create_cluster<S: StateMachine>(
         node,
         last: state.applied,
         state_hash: state.hash,
+        cluster_id: state.cluster_id,
+        machine_version: state.machine_version,
         items: state.machine.len(),
         sessions: state.sessions.len(),
         membership,
     })
 }
 
-/// Reads the old directory. Any corruption is an error.
+/// Reads the old directory. Corruption is an error if it would prevent a start.
 fn read_old(disk: &Arc<dyn Disk>, from: &Path) -> Result<Inspection, ForceNewClusterError> {
     let mut old = inspect(disk, from)?;
     if !old.problems.is_empty() {
@@ -233,7 +241,7 @@ fn write_new(
         bootstrap: Membership::default(),
     };
     disk::create_dir_all(&**disk, into).map_err(StorageError::from)?;
-    identity.create_at_level(&**disk, into, new.segment_bytes, LEVEL_MAX)?;
+    identity.create_at_format_version(&**disk, into, new.segment_bytes, FORMAT_VERSION_MAX)?;
     let mut store = SnapshotStore::open(Arc::clone(disk), into, new.cluster)?;
     let options = identity.wal_options(new.segment_bytes);
     let (mut wal, ..) = Wal::open(Arc::clone(disk), into, &options)?;
@@ -249,5 +257,6 @@ fn start_log_after(
     let hard_state = Some(hard_state);
     let persist = Persist { seq: 1, install: Some(meta), hard_state, ..Persist::default() };
     wal.run(vec![persist])?;
-    Ok(())
+    // Otherwise, corruption of this write would look like a crash during it.
+    Ok(wal.write_trailer()?)
 }

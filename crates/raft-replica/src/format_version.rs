@@ -9,14 +9,14 @@
 /// * 3: since release 0.1.1: the state machine is versioned, and its digest is compared.
 /// * 4: a session belongs to a client and caches more results, and the data records the state
 ///   machine's name.
-pub const LEVEL_MAX: u32 = 4;
+pub const FORMAT_VERSION_MAX: u32 = 4;
 
 /// The first format version with random cluster and session IDs, and a bounded response cache.
-pub(crate) const LEVEL_WITH_IDS: u32 = 2;
+pub(crate) const FORMAT_WITH_IDS: u32 = 2;
 
 /// The first format version with a versioned state machine. Before it, the state machine is at
 /// version 1.
-pub(crate) const LEVEL_WITH_RULES: u32 = 3;
+pub(crate) const FORMAT_WITH_MACHINE_VERSIONS: u32 = 3;
 
 /// The first format version whose entries and snapshots record client and state machine names.
-pub(crate) const LEVEL_WITH_NAMES: u32 = 4;
+pub(crate) const FORMAT_WITH_NAMES: u32 = 4;

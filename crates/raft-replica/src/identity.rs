@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! IDENTITY    magic 8 bytes · version u32 · cluster u64 · node u64 · incarnation u64
-//!             · name len u32 · cluster name · bootstrap membership · in version 3: level u32
+//!             · name len u32 · cluster name · bootstrap membership · in version 3: format version u32
 //!             · crc32c u32 of all preceding bytes
 //! ```
 //!
@@ -31,7 +31,7 @@ pub(crate) const FILE: &str = "IDENTITY";
 
 const MAGIC: [u8; 8] = *b"RAFTID\r\n";
 const VERSION: u32 = 2;
-const VERSION_WITH_LEVEL: u32 = 3;
+const VERSION_WITH_FORMAT_VERSION: u32 = 3;
 
 /// The content of the file `IDENTITY` in a data directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,12 +52,12 @@ impl Identity {
     /// Reads the identity of a data directory. Returns `None` if the directory is new: missing,
     /// empty, or left by an interrupted creation. Rejects a directory with any other content.
     pub fn load(disk: &dyn Disk, dir: &Path) -> Result<Option<Self>, StorageError> {
-        Ok(Self::load_with_level(disk, dir)?.map(|(identity, _)| identity))
+        Ok(Self::load_with_format_version(disk, dir)?.map(|(identity, _)| identity))
     }
 
     /// Like [`Identity::load`], but also returns the format version at which the node bootstrapped
     /// its cluster. This is 1 if the node joined, or if an older binary created the directory.
-    pub(crate) fn load_with_level(
+    pub(crate) fn load_with_format_version(
         disk: &dyn Disk,
         dir: &Path,
     ) -> Result<Option<(Self, u32)>, StorageError> {
@@ -68,12 +68,12 @@ impl Identity {
         Ok(found)
     }
 
-    /// Like [`Identity::load_with_level`], but the caller must sync the directory before changing
-    /// anything. The process that renamed the file to `IDENTITY` may have exited before syncing the
-    /// rename. If the rename were later lost, the next start would treat the WAL as left over from
-    /// an interrupted creation.
+    /// Like [`Identity::load_with_format_version`], but the caller must sync the directory before
+    /// changing anything. The process that renamed the file to `IDENTITY` may have exited before
+    /// syncing the rename. If the rename were later lost, the next start would treat the WAL as
+    /// left over from an interrupted creation.
     pub(crate) fn find(disk: &dyn Disk, dir: &Path) -> Result<Option<(Self, u32)>, StorageError> {
-        let names = match disk::list_without_lost_found(disk, dir) {
+        let names = match disk::list_current(disk, dir) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             names => names.during("read", dir)?,
         };
@@ -89,7 +89,7 @@ impl Identity {
         let temporary = disk::temporary(Path::new(FILE));
         let unfinished = names.iter().any(|name| Path::new(name) == temporary);
         let is_empty = |name: &str| {
-            disk::list_without_lost_found(disk, &dir.join(name)).is_ok_and(|names| names.is_empty())
+            disk::list_current(disk, &dir.join(name)).is_ok_and(|names| names.is_empty())
         };
         let is_expected = |name: &str| match name {
             LOCK_FILE => true,
@@ -116,52 +116,74 @@ impl Identity {
         dir: &Path,
         segment_bytes: u64,
     ) -> Result<(), StorageError> {
-        self.create_at_level(disk, dir, segment_bytes, 1)
+        self.create_at_format_version(disk, dir, segment_bytes, 1)
     }
 
     /// Like [`Identity::create`], for a node that bootstraps a cluster at this format version.
-    pub(crate) fn create_at_level(
+    pub(crate) fn create_at_format_version(
         &self,
         disk: &dyn Disk,
         dir: &Path,
         segment_bytes: u64,
-        level: u32,
+        format_version: u32,
     ) -> Result<(), StorageError> {
         disk::create_dir_all(disk, dir)?;
+        let temporary = disk::temporary(&dir.join(FILE));
+        self.create_from(disk, dir, &temporary, segment_bytes, format_version)
+    }
+
+    /// Creates the WAL and the identity in an existing directory. Until both are durable, the
+    /// identity is in the file `temporary`.
+    pub(crate) fn create_from(
+        &self,
+        disk: &dyn Disk,
+        dir: &Path,
+        temporary: &Path,
+        segment_bytes: u64,
+        format_version: u32,
+    ) -> Result<(), StorageError> {
         let path = dir.join(FILE);
-        let temporary = disk::temporary(&path);
         let write = || -> Result<(), DiskError> {
             // Overwrite an existing temporary file rather than removing it: it marks the WAL as
             // left over from an interrupted creation.
-            let mut file = match disk.create_new(&temporary) {
-                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => disk.open(&temporary),
+            let mut file = match disk.create_new(temporary) {
+                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => disk.open(temporary),
                 created => created,
             }
-            .during("create", &temporary)?;
-            file.set_len(0).during("write", &temporary)?;
-            file.write_at(0, &self.encode(level)).during("write", &temporary)?;
-            file.sync_data().during("sync", &temporary)?;
+            .during("create", temporary)?;
+            file.set_len(0).during("write", temporary)?;
+            file.write_at(0, &self.encode(format_version)).during("write", temporary)?;
+            file.sync_data().during("sync", temporary)?;
             // The temporary file must be durable before the directory may contain a WAL without an
             // identity.
             disk.sync_dir(dir).during("sync", dir)?;
             Wal::create(disk, dir, &self.wal_options(segment_bytes))?;
-            disk.rename(&temporary, &path).during("rename", &temporary)?;
+            disk.rename(temporary, &path).during("rename", temporary)?;
             disk.sync_dir(dir).during("sync", dir)
         };
         write()?;
-        match Self::load_with_level(disk, dir)? {
-            Some((stored, stored_level)) if stored == *self && stored_level == level => Ok(()),
+        match Self::load_with_format_version(disk, dir)? {
+            Some((stored, stored_format_version))
+                if stored == *self && stored_format_version == format_version =>
+            {
+                Ok(())
+            }
             _ => Err(StorageError::corrupt(&path, Some(0), "read-back verification failed")),
         }
     }
 
     /// Atomically replaces a directory's identity.
-    pub(crate) fn replace(&self, disk: &dyn Disk, dir: &Path, level: u32) -> Result<(), DiskError> {
+    pub(crate) fn replace(
+        &self,
+        disk: &dyn Disk,
+        dir: &Path,
+        format_version: u32,
+    ) -> Result<(), DiskError> {
         let path = dir.join(FILE);
         let temporary = disk::temporary(&path);
         disk::remove_if_exists(disk, &temporary)?;
         let mut file = disk.create_new(&temporary).during("create", &temporary)?;
-        file.write_at(0, &self.encode(level)).during("write", &temporary)?;
+        file.write_at(0, &self.encode(format_version)).during("write", &temporary)?;
         file.sync_data().during("sync", &temporary)?;
         disk.rename(&temporary, &path).during("rename", &temporary)?;
         disk.sync_dir(dir).during("sync", dir)
@@ -173,8 +195,8 @@ impl Identity {
         WalOptions { cluster, node, incarnation, segment_bytes }
     }
 
-    fn encode(&self, level: u32) -> Vec<u8> {
-        let version = if level > 1 { VERSION_WITH_LEVEL } else { VERSION };
+    fn encode(&self, format_version: u32) -> Vec<u8> {
+        let version = if format_version > 1 { VERSION_WITH_FORMAT_VERSION } else { VERSION };
         let mut bytes = Vec::new();
         bytes.extend_from_slice(&MAGIC);
         bytes.extend_from_slice(&version.to_le_bytes());
@@ -185,8 +207,8 @@ impl Identity {
         bytes.extend_from_slice(&len.to_le_bytes());
         bytes.extend_from_slice(self.cluster_name.as_bytes());
         codec::put_membership(&mut bytes, &self.bootstrap);
-        if version == VERSION_WITH_LEVEL {
-            bytes.extend_from_slice(&level.to_le_bytes());
+        if version == VERSION_WITH_FORMAT_VERSION {
+            bytes.extend_from_slice(&format_version.to_le_bytes());
         }
         let checksum = crc32c::crc32c(&bytes);
         bytes.extend_from_slice(&checksum.to_le_bytes());
@@ -212,18 +234,18 @@ impl Identity {
         let len = len.filter(|&len| len <= input.len()).ok_or(TRUNCATED)?;
         let cluster_name = String::from_utf8_lossy(&input.split_to(len)).into_owned();
         let bootstrap = codec::take_membership(&mut input).ok_or(TRUNCATED)?;
-        let level = match version {
+        let format_version = match version {
             VERSION => 1,
             _ => input.try_get_u32_le().ok().ok_or(TRUNCATED)?,
         };
-        Ok((Self { cluster_name, cluster, node, incarnation, bootstrap }, level))
+        Ok((Self { cluster_name, cluster, node, incarnation, bootstrap }, format_version))
     }
 }
 
 /// Verifies an identity's checksum and returns its version if it is supported.
 fn verify(bytes: &[u8], checksum: u32) -> Result<u32, Unreadable> {
-    match Unreadable::verify(bytes, checksum, VERSION_WITH_LEVEL) {
-        Ok(()) => Ok(VERSION_WITH_LEVEL),
+    match Unreadable::verify(bytes, checksum, VERSION_WITH_FORMAT_VERSION) {
+        Ok(()) => Ok(VERSION_WITH_FORMAT_VERSION),
         Err(unknown @ Unreadable::Version { .. }) => {
             match Unreadable::verify(bytes, checksum, VERSION) {
                 Ok(()) => Ok(VERSION),
@@ -238,7 +260,7 @@ fn verify(bytes: &[u8], checksum: u32) -> Result<u32, Unreadable> {
 /// Finds a file that an interrupted creation cannot have left.
 fn find_used_file(disk: &dyn Disk, dir: &Path) -> Result<Option<String>, DiskError> {
     let snapshots = dir.join("snapshots");
-    let first = match disk::list_without_lost_found(disk, &snapshots) {
+    let first = match disk::list_current(disk, &snapshots) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => None,
         names => names.during("read", &snapshots)?.into_iter().next(),
     };

@@ -7,18 +7,19 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use fnv::FnvHasher;
-use raft_core::{ClusterId, Entry, Index, LogId, Membership, NodeId, Payload, SnapshotMeta};
+use raft_core::{Entry, Index, LogId, Membership, NodeId, Payload, SnapshotMeta};
 
-use crate::check::Check;
 use crate::disk::{Disk, is_temporary};
-use crate::envelope::{Content, Envelope, Upgrade};
+use crate::envelope::{Check, Content, Envelope, Upgrade};
 use crate::error::{IoContext as _, StorageError};
 use crate::identity::Identity;
 use crate::machine_name;
 use crate::request::SessionHeader;
-use crate::snapshot::SnapshotStore;
+use crate::set_aside::generation_of;
+use crate::snapshot::{Rebuild, SnapshotStore};
 use crate::state;
-use crate::state_machine::StateMachine;
+use crate::state_machine::{MachineLimits, StateMachine};
+use crate::wal::WalOptions;
 use crate::wal::inspection::{self as log, LogInspection};
 
 /// The content of a data directory.
@@ -36,8 +37,15 @@ pub struct Inspection {
     pub leftovers: Vec<PathBuf>,
     /// Corruption that prevents the node from starting.
     pub problems: Vec<StorageError>,
-    /// Corruption in files that are not needed at startup.
+    /// Corruption that does not prevent the node from starting.
     pub flaws: Vec<StorageError>,
+    /// Set if the next start must rebuild the snapshot that the WAL refers to, and can. This is the
+    /// last entry of the snapshot that it starts from, or [`LogId::ZERO`] for the empty state.
+    pub rebuilds_from: Option<LogId>,
+    /// The corrupt snapshots that earlier starts have set aside.
+    pub set_aside: Vec<PathBuf>,
+    /// The upgrade entries that the rebuild replays. The log may no longer have them.
+    replayed_upgrades: Vec<Entry>,
 }
 
 /// A snapshot file.
@@ -84,18 +92,22 @@ impl Inspection {
         let prefixes = self.prefixes(disk, root)?;
         let in_snapshot = prefixes.iter().filter_map(|prefix| state::parse_cluster_id(prefix));
         // The first ID wins, and later ones are ignored. 0 means none.
-        let in_log = self.log.entries.iter().filter_map(EntryInspection::upgrade);
-        in_snapshot.chain(in_log.map(|(_level, id)| id)).find(|&id| id != 0)
+        let in_log = self.known_entries().filter_map(EntryInspection::upgrade);
+        in_snapshot.chain(in_log.map(|(_format_version, id)| id)).find(|&id| id != 0)
     }
 
     /// The state machine version after the last log entry. `disk` and `root` must match the
-    /// inspection. Internal.
-    #[doc(hidden)]
-    pub fn rules(&self, disk: &Arc<dyn Disk>, root: &Path) -> u64 {
+    /// inspection.
+    pub fn machine_version(&self, disk: &Arc<dyn Disk>, root: &Path) -> u64 {
         let prefixes = self.prefixes(disk, root).unwrap_or_default();
-        let in_snapshot = prefixes.iter().filter_map(|prefix| state::parse_rules(prefix));
-        let in_log = self.log.entries.iter().filter_map(EntryInspection::rules);
+        let in_snapshot = prefixes.iter().filter_map(|prefix| state::parse_machine_version(prefix));
+        let in_log = self.known_entries().filter_map(EntryInspection::machine_version);
         in_snapshot.chain(in_log).fold(1, u64::max)
+    }
+
+    /// Entries that include all upgrades since the newest intact snapshot.
+    fn known_entries(&self) -> impl Iterator<Item = &Entry> {
+        self.replayed_upgrades.iter().chain(&self.log.entries)
     }
 
     /// The payload prefixes of the intact snapshots, newest first.
@@ -113,21 +125,23 @@ impl Inspection {
     }
 
     /// Loads the state as a node with state machine `S` would at startup, and records a problem if
-    /// that fails. `disk` and `root` must match the inspection. Internal.
-    #[doc(hidden)]
-    pub fn check_state<S: StateMachine>(&mut self, disk: &Arc<dyn Disk>, root: &Path) {
+    /// that fails. `disk` and `root` must match the inspection.
+    pub fn check_state<S: StateMachine + Default>(&mut self, disk: &Arc<dyn Disk>, root: &Path) {
         let Some(identity) = &self.identity else { return };
         if !self.problems.is_empty() {
             return;
         }
         let store = SnapshotStore::read_only(Arc::clone(disk), root, identity.cluster);
-        if let Err(error) = machine_name::check_log::<S>(&self.log.entries, root) {
-            self.problems.push(error);
-        } else if let Some(meta) = &self.log.snapshot
-            && let Err(error) = store.load::<S>(meta)
-        {
-            self.problems.push(error);
-        }
+        let snapshot = self.log.snapshot.as_ref();
+        let loaded = machine_name::check_log::<S>(&self.log.entries, root).and_then(|()| {
+            store.load_or_rebuild(
+                snapshot,
+                &identity.wal_options(0),
+                MachineLimits::for_loading(0),
+                S::default,
+            )
+        });
+        self.problems.extend(loaded.err());
     }
 
     /// Whether the directory is new, so that a node can start in it.
@@ -212,8 +226,7 @@ impl EntryInspection {
         Self { id: entry.id, hash: hash.finish(), clock_ms, content }
     }
 
-    /// Whether an entry has a command for the state machine. Internal.
-    #[doc(hidden)]
+    /// Whether an entry has a command for the state machine.
     pub fn is_command(entry: &Entry) -> bool {
         matches!(Content::from_entry(entry), Some(Content::Command { .. }))
     }
@@ -230,16 +243,17 @@ impl EntryInspection {
     /// unless the entry is an upgrade.
     pub fn upgrade(entry: &Entry) -> Option<(u64, u64)> {
         match Content::from_entry(entry)? {
-            Content::Upgrade(Upgrade { level, cluster_id, .. }) => Some((level, cluster_id)),
+            Content::Upgrade(Upgrade { format_version, cluster_id, .. }) => {
+                Some((format_version, cluster_id))
+            }
             Content::Command { .. } | Content::Check(_) | Content::OpenSession { .. } => None,
         }
     }
 
-    /// The state machine version that an entry activates. Internal.
-    #[doc(hidden)]
-    pub fn rules(entry: &Entry) -> Option<u64> {
+    /// The state machine version that an entry activates.
+    pub fn machine_version(entry: &Entry) -> Option<u64> {
         let Content::Upgrade(upgrade) = Content::from_entry(entry)? else { return None };
-        upgrade.rules
+        upgrade.machine_version
     }
 }
 
@@ -270,7 +284,7 @@ pub fn inspect(disk: &Arc<dyn Disk>, root: &Path) -> Result<Inspection, StorageE
         } else {
             inspection.flaws.extend(error);
         }
-        inspect_snapshots(disk, root, options.cluster, &mut inspection)?;
+        inspect_snapshots(disk, root, &options, &mut inspection)?;
     }
     Ok(inspection)
 }
@@ -278,11 +292,10 @@ pub fn inspect(disk: &Arc<dyn Disk>, root: &Path) -> Result<Inspection, StorageE
 fn inspect_snapshots(
     disk: &Arc<dyn Disk>,
     root: &Path,
-    cluster: ClusterId,
+    wal: &WalOptions,
     inspection: &mut Inspection,
 ) -> Result<(), StorageError> {
-    let store = SnapshotStore::read_only(Arc::clone(disk), root, cluster);
-    let last = inspection.log.last();
+    let store = SnapshotStore::read_only(Arc::clone(disk), root, wal.cluster);
     let referenced = referenced_snapshot(inspection);
     let dir = root.join("snapshots");
     let names = match disk.list(&dir) {
@@ -292,6 +305,11 @@ fn inspect_snapshots(
     inspection
         .leftovers
         .extend(names.iter().filter(|name| is_temporary(name)).map(|n| dir.join(n)));
+    inspection.set_aside = names
+        .iter()
+        .filter(|name| generation_of(name).is_some())
+        .map(|name| dir.join(name))
+        .collect();
     if !names.is_empty() {
         for id in store.list()? {
             inspect_snapshot(&store, id, inspection);
@@ -301,8 +319,32 @@ fn inspect_snapshots(
     if let Some(meta) = referenced
         && let Err(error) = store.reader(&meta)
     {
-        inspection.problems.push(error.with_last_good(last));
+        let last = inspection.log.last();
+        if let Err(error) = check_rebuild(&store, wal, &meta, error, inspection) {
+            inspection.problems.push(error.with_last_good(last));
+        }
     }
+    Ok(())
+}
+
+/// Checks that a start could rebuild the snapshot `meta`, which failed to load with `cause`.
+fn check_rebuild(
+    store: &SnapshotStore,
+    wal: &WalOptions,
+    meta: &SnapshotMeta,
+    cause: StorageError,
+    inspection: &mut Inspection,
+) -> Result<(), StorageError> {
+    let mut upgrades = Vec::new();
+    let rebuild = Rebuild::plan(store, meta, cause)?.replay(store, wal, |entry| {
+        if EntryInspection::upgrade(entry).is_some() {
+            upgrades.push(entry.clone());
+        }
+        Ok(())
+    })?;
+    inspection.replayed_upgrades = upgrades;
+    inspection.rebuilds_from = Some(rebuild.start());
+    inspection.flaws.push(rebuild.into_cause());
     Ok(())
 }
 

@@ -1,15 +1,23 @@
-//! Background snapshot jobs. They run in FIFO order, concurrently with WAL writes.
+//! Background snapshot jobs. They run concurrently with WAL writes, and in FIFO order, except that
+//! the readers of a snapshot need not wait for the job that writes it.
+
+mod build;
+mod preload;
 
 use std::io;
 use std::path::Path;
 
-use raft_core::{Entry, Index, Input, LogId, Membership, SnapshotCommand, SnapshotMeta, Token};
+use bytes::Bytes;
+use raft_core::{Entry, Index, Input, LogId, NodeId, SnapshotCommand, SnapshotMeta, Token};
 
+pub(crate) use self::build::Build;
+pub use self::build::JobQueue;
+pub use self::preload::Preloader;
 use crate::backup::BackupRequest;
 use crate::error::{DiskError, StorageError, is_mismatch};
 use crate::snapshot::{SnapshotReader, SnapshotStore, Staged};
-use crate::state::{State, StateImage};
-use crate::state_machine::StateMachine;
+use crate::state::State;
+use crate::state_machine::{MachineLimits, StateMachine};
 use crate::wal::{self, WalOptions};
 
 /// A job on snapshot files.
@@ -19,20 +27,23 @@ pub struct SnapshotJob<S: StateMachine>(pub(crate) Job<S>);
 pub struct SnapshotDone<S: StateMachine>(pub(crate) Done<S>);
 
 impl<S: StateMachine> SnapshotJob<S> {
-    /// Whether a peer is waiting for the result.
-    pub fn is_for_a_peer(&self) -> bool {
-        matches!(self.0, Job::Core(_) | Job::ReadLog { .. })
+    /// Whether a peer is waiting for this job, and not just for more of the snapshot `building`.
+    pub fn is_for_a_peer(&self, building: Option<LogId>) -> bool {
+        match &self.0 {
+            Job::Core(SnapshotCommand::Read { meta, .. }) => Some(meta.last) != building,
+            job => matches!(job, Job::Core(_) | Job::ReadLog { .. }),
+        }
     }
 
-    /// Whether this job writes a snapshot of the current state.
-    pub fn is_build(&self) -> bool {
-        matches!(self.0, Job::Build { .. })
+    /// The last entry of the snapshot that this job writes from the current state.
+    pub fn builds(&self) -> Option<LogId> {
+        let Job::Build(build) = &self.0 else { return None };
+        Some(build.image.applied())
     }
 
-    /// Whether this job loads a state from a snapshot. Internal.
-    #[doc(hidden)]
+    /// Whether this job loads a state from a snapshot.
     pub fn is_load(&self) -> bool {
-        matches!(self.0, Job::Load(_))
+        matches!(self.0, Job::Load(..))
     }
 
     /// Number of snapshot bytes from the leader that this job writes.
@@ -40,8 +51,10 @@ impl<S: StateMachine> SnapshotJob<S> {
         match &self.0 {
             Job::Core(SnapshotCommand::Stage { data, .. }) => data.len(),
             Job::Core(SnapshotCommand::Read { .. })
-            | Job::Build { .. }
-            | Job::Load(_)
+            | Job::Build(_)
+            | Job::Load(..)
+            | Job::Preload(..)
+            | Job::CancelPreload
             | Job::Open { .. }
             | Job::Verify(_)
             | Job::ReadLog { .. }
@@ -52,21 +65,29 @@ impl<S: StateMachine> SnapshotJob<S> {
 }
 
 pub(crate) enum Job<S: StateMachine> {
-    /// Writes a frozen state to a new snapshot. If `retained` is set, the job may recycle the file
-    /// of any snapshot that it does not list.
-    Build {
-        membership: Membership,
-        image: Box<StateImage<S::Image>>,
-        retained: Option<RetainedSnapshots>,
-    },
+    Build(Box<Build<S::Image>>),
     /// Loads the state from a snapshot.
-    Load(SnapshotMeta),
-    /// Opens a snapshot for a backup.
-    Open { meta: SnapshotMeta, token: Token, request: BackupRequest },
+    Load(SnapshotMeta, MachineLimits),
+    /// Lets a [`Preloader`] start on the snapshot that is arriving.
+    Preload(SnapshotMeta, MachineLimits),
+    /// Makes a [`Preloader`] free its state.
+    CancelPreload,
+    /// Opens a snapshot for a backup. Unless the file is new, the job first verifies it, so that
+    /// the node can still replace it. The backup's reader verifies what it sends in any case.
+    Open {
+        meta: SnapshotMeta,
+        is_new: bool,
+        token: Token,
+        request: BackupRequest,
+    },
     /// Checks that a snapshot's file is intact.
     Verify(SnapshotMeta),
     /// Reads the entries after `after`, up to `last`, from the WAL.
-    ReadLog { wal: WalOptions, after: Index, last: LogId },
+    ReadLog {
+        wal: WalOptions,
+        after: Index,
+        last: LogId,
+    },
     /// Reads or stores a chunk of a snapshot for a transfer.
     Core(SnapshotCommand),
     /// Removes all snapshots except these.
@@ -83,6 +104,8 @@ pub(crate) struct RetainedSnapshots {
 
 pub(crate) enum Done<S: StateMachine> {
     Input(Input),
+    /// This snapshot is being written. [`Done::Built`] or [`Done::Full`] follows.
+    Planned(SnapshotMeta),
     Built(SnapshotMeta),
     Loaded(SnapshotMeta, Box<State<S>>),
     /// This backup request has completed.
@@ -114,54 +137,40 @@ impl SnapshotStore {
         &mut self,
         job: SnapshotJob<S>,
     ) -> Result<SnapshotDone<S>, StorageError> {
-        self.run_and_keep(job, &mut None)
+        self.run_ahead_of(&mut Vec::new(), job, &mut None)
     }
 
-    /// Like [`SnapshotStore::run`], but moves the written image to `kept`, so that the caller can
-    /// report the result before dropping it. Freeing a large state's old data takes a second, and
-    /// writes may be waiting for the result. Internal.
-    #[doc(hidden)]
-    pub fn run_and_keep<S: StateMachine>(
+    /// Like [`SnapshotStore::run`], but serves the jobs in `queue` that read a snapshot while this
+    /// job writes it.
+    ///
+    /// Moves the written image to `kept`, so that the caller can report the result before dropping
+    /// it. Freeing a large state's old data takes a second, and writes may be waiting.
+    pub fn run_ahead_of<S: StateMachine>(
         &mut self,
+        queue: &mut dyn JobQueue<S>,
         job: SnapshotJob<S>,
         kept: &mut Option<S::Image>,
     ) -> Result<SnapshotDone<S>, StorageError> {
         let done = match job.0 {
-            Job::Build { membership, image, retained } => {
-                let last = image.applied();
-                let old = match retained {
-                    Some(RetainedSnapshots { newest, needed }) => {
-                        self.newest_obsolete(&newest, &needed)?
-                    }
-                    None => None,
-                };
-                let write = |sink: &mut dyn io::Write| image.write_to(sink);
-                let written = match self.write_over(old, last, &membership, write) {
-                    // The unfinished file was deleted.
-                    Err(error) if error.is_not_found() => self.write(last, &membership, write),
-                    written => written,
-                };
-                *kept = Some(image.machine);
-                match written {
-                    Ok(meta) => Done::Built(meta),
-                    Err(StorageError::Disk(error)) if error.is_full() => {
-                        self.remove_unfinished(last)?;
-                        Done::Full { error, response: None }
-                    }
-                    Err(error) => return Err(error),
-                }
+            Job::Build(build) => {
+                let done = self.build(&build, queue)?;
+                *kept = Some(build.image.machine);
+                done
             }
-            Job::Load(meta) => {
-                let state = self.load(&meta)?;
+            Job::Preload(..) | Job::CancelPreload => Done::Nothing,
+            Job::Load(meta, limits) => {
+                let state = self.load(&meta, limits)?;
                 Done::Loaded(meta, Box::new(state))
             }
-            Job::Open { meta, token, request } => match self.find_corruption(&meta) {
-                Some(error) => Done::Corrupt { meta, error, backup: Some((token, request)) },
-                None => {
-                    request.open(self, &meta);
-                    Done::Opened(token)
+            Job::Open { meta, is_new, token, request } => {
+                match (!is_new).then(|| self.find_corruption(&meta)).flatten() {
+                    Some(error) => Done::Corrupt { meta, error, backup: Some((token, request)) },
+                    None => {
+                        request.provide(self.open_for_backup(&meta));
+                        Done::Opened(token)
+                    }
                 }
-            },
+            }
             Job::Verify(meta) => match self.find_corruption(&meta) {
                 Some(error) => Done::Corrupt { meta, error, backup: None },
                 None => Done::Verified(meta),
@@ -187,8 +196,9 @@ impl SnapshotStore {
     pub(crate) fn load<S: StateMachine>(
         &self,
         meta: &SnapshotMeta,
+        limits: MachineLimits,
     ) -> Result<State<S>, StorageError> {
-        read_state(&mut self.reader(meta)?, &self.path(meta.last), meta.last)
+        read_state(&mut self.reader(meta)?, &self.path(meta.last), meta.last, limits)
     }
 
     /// Verifies a snapshot. A failed read is tried again: the replacement may have the same name,
@@ -208,8 +218,7 @@ impl SnapshotStore {
         Ok(match command {
             SnapshotCommand::Read { to, meta, offset, len } => {
                 if let Ok(data) = self.read(&meta, offset, len) {
-                    let checksum = crc32c::crc32c(&data);
-                    Done::Input(Input::SnapshotRead { to, meta, offset, data, checksum })
+                    chunk_read(to, meta, offset, data)
                 } else if let Some(error) = self.find_corruption(&meta) {
                     Done::Corrupt { meta, error, backup: None }
                 } else {
@@ -243,17 +252,28 @@ impl SnapshotStore {
     }
 }
 
+fn chunk_read<S: StateMachine>(
+    to: NodeId,
+    meta: SnapshotMeta,
+    offset: u64,
+    data: Bytes,
+) -> Done<S> {
+    let checksum = crc32c::crc32c(&data);
+    Done::Input(Input::SnapshotRead { to, meta, offset, data, checksum })
+}
+
 /// Reads the state after the entry `last` from the verified payload of the file `path`.
 pub(crate) fn read_state<S: StateMachine>(
     payload: &mut SnapshotReader,
     path: &Path,
     last: LogId,
+    limits: MachineLimits,
 ) -> Result<State<S>, StorageError> {
     let offset = payload.position();
     // The checksum matches, so the file is intact. A different application or version wrote the
     // state.
     let version_error = |reason| StorageError::Version { path: path.into(), offset, what: reason };
-    let state = State::restore(payload).map_err(|error| match error.kind() {
+    let state = State::restore(payload, limits).map_err(|error| match error.kind() {
         _ if error.raw_os_error().is_some() => DiskError::new("read", path, error).into(),
         _ if is_mismatch(&error) => DiskError::new("use", path, error).into(),
         io::ErrorKind::Unsupported => version_error(error.to_string()),
@@ -284,8 +304,6 @@ impl<S: StateMachine> SnapshotDone<S> {
     }
 
     /// Whether the event loop should delay this result, because a peer would retry immediately.
-    /// Internal.
-    #[doc(hidden)]
     pub fn needs_backoff(&self) -> bool {
         matches!(self.0, Done::Full { .. } | Done::Restart(_))
     }
@@ -294,8 +312,10 @@ impl<S: StateMachine> SnapshotDone<S> {
 impl<S: StateMachine> std::fmt::Debug for SnapshotJob<S> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match &self.0 {
-            Job::Build { image, .. } => f.debug_tuple("Build").field(image).finish(),
-            Job::Load(meta) => f.debug_tuple("Load").field(&meta.last).finish(),
+            Job::Build(build) => f.debug_tuple("Build").field(&build.image).finish(),
+            Job::Preload(meta, _) => f.debug_tuple("Preload").field(&meta.last).finish(),
+            Job::CancelPreload => f.write_str("CancelPreload"),
+            Job::Load(meta, _) => f.debug_tuple("Load").field(&meta.last).finish(),
             Job::Open { meta, .. } => f.debug_tuple("Open").field(&meta.last).finish(),
             Job::Verify(meta) => f.debug_tuple("Verify").field(&meta.last).finish(),
             Job::ReadLog { last, .. } => f.debug_tuple("ReadLog").field(last).finish(),
@@ -315,6 +335,7 @@ impl<S: StateMachine> std::fmt::Debug for SnapshotDone<S> {
             Done::Verified(meta) => f.debug_tuple("Verified").field(&meta.last).finish(),
             Done::Corrupt { error, .. } => f.debug_tuple("Corrupt").field(error).finish(),
             Done::LogRead(entries) => f.debug_tuple("LogRead").field(&entries.len()).finish(),
+            Done::Planned(meta) => f.debug_tuple("Planned").field(&meta.last).finish(),
             Done::Built(meta) => f.debug_tuple("Built").field(&meta.last).finish(),
             Done::Loaded(meta, _) => f.debug_tuple("Loaded").field(&meta.last).finish(),
             Done::Opened(token) => f.debug_tuple("Opened").field(token).finish(),

@@ -6,17 +6,17 @@ use bytes::Bytes;
 use raft_core::pack::SMALL_MAX;
 use raft_kv::auth::{AuthChange, without_identity};
 use raft_kv::request::Outline;
-use raft_kv::{HistoryLimits, LongCommands, RULES_MAX, Store, StoreImage};
+use raft_kv::{HistoryLimits, LongCommands, MACHINE_VERSION_MAX, Store, StoreImage};
 
-use crate::{Image, Invalid, MachineLimits, StateMachine};
+use crate::{HistorySize, Image, Invalid, MachineLimits, StateMachine};
 
 /// The key-value store of raft-kv as a replicated state machine.
 #[derive(Debug, Default)]
 pub struct KvStore {
     store: Store,
     long_commands: LongCommands,
-    /// How many bytes of MVCC history to include in a snapshot. The most recent 1 MiB, which all
-    /// nodes must have, is included regardless.
+    /// The most MVCC history to include in a snapshot. The most recent 1 MiB, which all nodes must
+    /// have, is included regardless.
     history_saved: u64,
     /// Under memory pressure, a long command runs in one step, because running it incrementally
     /// keeps the old tree in memory until it completes.
@@ -40,8 +40,7 @@ impl KvStore {
         Self { store, ..Self::default() }
     }
 
-    /// The store, for reads with revisions, watches and leases. Internal.
-    #[doc(hidden)]
+    /// The store, for reads with revisions, watches and leases.
     pub fn store(&self) -> &Store {
         &self.store
     }
@@ -70,24 +69,29 @@ impl StateMachine for KvStore {
         }
     }
 
+    fn apply_at_version(&mut self, command: &Bytes, _version: u32, time_ms: u64) -> Bytes {
+        self.store.set_time(time_ms);
+        self.apply(command)
+    }
+
     fn changes_permissions(command: &[u8]) -> bool {
         AuthChange::has_tag(without_identity(command))
     }
 
     fn version(&self) -> u32 {
-        RULES_MAX
+        MACHINE_VERSION_MAX
     }
 
     fn use_version(&mut self, version: u32) {
-        self.store.use_rules(version);
+        self.store.use_version(version);
     }
 
     fn validate(&self, command: &[u8]) -> Result<(), Invalid> {
-        self.store.validate(command).map_err(Invalid)
+        self.store.validate(&Bytes::copy_from_slice(command)).map_err(Invalid)
     }
 
-    fn validate_by_rules(&self, command: &Bytes, _version: u32) -> Result<(), Invalid> {
-        self.store.validate_bytes(command).map_err(Invalid)
+    fn validate_at_version(&self, command: &Bytes, _version: u32) -> Result<(), Invalid> {
+        self.store.validate(command).map_err(Invalid)
     }
 
     fn query(&self, query: &[u8]) -> Result<Bytes, Invalid> {
@@ -95,11 +99,17 @@ impl StateMachine for KvStore {
     }
 
     fn image(&self) -> KvImage {
-        KvImage(self.store.image_with_history(self.history_saved))
+        KvImage(self.store.image(self.history().saved))
     }
 
     fn restore(source: &mut dyn Read) -> io::Result<Self> {
         Store::restore(source).map(Self::with_store)
+    }
+
+    fn restore_within(source: &mut dyn Read, limits: MachineLimits) -> io::Result<Self> {
+        let mut restored = Self::with_store(Store::restore_within(source, limits.retained_bytes)?);
+        restored.limit_memory(limits);
+        Ok(restored)
     }
 
     fn digest(&self) -> Option<u64> {
@@ -119,7 +129,7 @@ impl StateMachine for KvStore {
     }
 
     fn growth(&self, command: &[u8]) -> u64 {
-        self.store.growth_with(command, KEY_OVERHEAD)
+        self.store.growth(command, KEY_OVERHEAD)
     }
 
     fn items_in_memory(&self) -> u64 {
@@ -130,13 +140,18 @@ impl StateMachine for KvStore {
         Outline::of(without_identity(command)).items_written_max
     }
 
-    fn history_bytes(&self) -> u64 {
-        self.long_commands.history_bytes(&self.store)
+    fn history(&self) -> HistorySize {
+        HistorySize {
+            held: self.long_commands.history_bytes(&self.store),
+            saved: self.store.history_bytes_to_save().min(self.history_saved),
+            dropped: self.store.history_bytes_dropped(),
+        }
     }
 
     fn limit_memory(&mut self, limits: MachineLimits) {
-        let MachineLimits { history: bytes, unread_from, unread_bytes, .. } = limits;
-        self.store.limit_history(HistoryLimits { bytes, unread_from, unread_bytes });
+        let MachineLimits { history: bytes, unread_from, retained_bytes, .. } = limits;
+        self.store.set_time(limits.time_ms);
+        self.store.limit_history(HistoryLimits { bytes, unread_from, retained_bytes });
         self.long_commands.free_some();
         self.history_saved = limits.history_saved;
         self.is_short_of_memory = limits.is_short;
@@ -145,6 +160,7 @@ impl StateMachine for KvStore {
     fn on_new_cluster(&mut self, cluster_id: u64, revision_bump: i64) {
         self.store.skip_revisions(revision_bump);
         // The first snapshot has all the history that remains. The node then applies its limits.
+        self.store.limit_history(HistoryLimits::of(u64::MAX));
         self.history_saved = u64::MAX;
         self.store.end_tokens(cluster_id);
     }

@@ -11,6 +11,8 @@
 //!   [`Replica::persisted`].
 //! * [`SnapshotStore`] runs the snapshot jobs in order, concurrently with the WAL. After each job,
 //!   the event loop calls [`Replica::snapshot_done`].
+//! * [`Wal::repair`] takes the findings of a [`ScrubJob`], and replaces corrupt files. The event
+//!   loop passes its reports to [`Replica::on_repair_report`].
 //! * Any WAL or snapshot store error is fatal: the node must not acknowledge anything after it, and
 //!   the process exits. An unreadable snapshot is not an error: the replica builds another.
 //!
@@ -25,7 +27,6 @@ mod backup;
 mod bytes_io;
 mod check;
 pub mod disk;
-#[doc(hidden)]
 pub mod driver;
 mod envelope;
 mod error;
@@ -47,6 +48,7 @@ mod request;
 mod restore;
 mod scrub;
 mod sessions;
+pub mod set_aside;
 mod snapshot;
 mod snapshot_schedule;
 mod state;
@@ -62,79 +64,37 @@ pub use check::Divergence;
 pub use disk::{Disk, DiskFile, ReadOnlyDisk, RealDisk};
 pub use error::{Damage, DiskError, LockError, StorageError};
 pub use force_new_cluster::{
-    ForceNewClusterError, ForcedNewCluster, NewCluster, force_new_cluster,
+    ForceNewClusterError, ForcedNewCluster, NewCluster, REVISION_BUMP, force_new_cluster,
+    read_final_state,
 };
-#[doc(hidden)]
-pub use force_new_cluster::{REVISION_BUMP, read_final_state};
-pub use format_version::LEVEL_MAX;
+pub use format_version::FORMAT_VERSION_MAX;
 pub use identity::Identity;
 pub use inspection::{EntryContent, EntryInspection, Inspection, SnapshotInspection, inspect};
-pub use jobs::{SnapshotDone, SnapshotJob};
+pub use jobs::{JobQueue, Preloader, SnapshotDone, SnapshotJob};
 #[cfg(feature = "kv")]
 pub use kv_store::{KvImage, KvStore};
-pub use open::{OpenError, OpenReport, Opened, Options, open, open_at_level, set_initial_members};
+pub use open::{
+    OpenError, OpenReport, Opened, Options, open, open_at_format_version, set_initial_members,
+};
 pub use panic_guard::guarded_method;
 pub use recording::RecordSink;
-#[doc(hidden)]
-pub use replica::Reachability;
-#[doc(hidden)]
-pub use replica::RepairEvent;
-#[doc(hidden)]
-pub use replica::SlowCall;
-#[doc(hidden)]
-pub use replica::is_bootstrap_probe;
-#[doc(hidden)]
-pub use replica::{AppliedCommand, CommandSink};
-#[doc(hidden)]
-pub use replica::{HISTORY_DIVISOR, PressureLevel};
-pub use replica::{MemoryUse, Replica, Turn};
+pub use replica::{
+    AppliedCommand, CommandSink, HISTORY_DIVISOR, Halt, MemoryUse, PressureLevel, RepairEvent,
+    Replica, SlowCall, Turn,
+};
 pub use request::{Answer, Consistency, Outcome, Refused, Request, RequestKind, SessionHeader};
-#[doc(hidden)]
-pub use restore::restore_backup_with_bump;
 #[cfg(feature = "kv")]
-#[doc(hidden)]
 pub use restore::restore_store;
 pub use restore::{BackupError, BackupInspection, inspect_backup, restore_backup};
-#[doc(hidden)]
 pub use scrub::{Corruption, ScrubJob};
 pub use sessions::Owner;
-pub use snapshot::{SnapshotReader, SnapshotStore, Staged, check_snapshot};
-#[doc(hidden)]
-pub use state_machine::MachineLimits;
-pub use state_machine::{Image, Invalid, StateMachine};
+pub use snapshot::{
+    Clients, RebuiltSnapshot, SnapshotReader, SnapshotStore, Staged, check_snapshot,
+};
+pub use state_machine::{HistorySize, Image, Invalid, MachineLimits, StateMachine};
 pub use status::{PeerStatus, Status};
-#[doc(hidden)]
-pub use wal::TRAILER_DELAY;
 pub use wal::inspection::{LogInspection, SegmentInspection};
 pub use wal::{
-    Cut, Durable, PrepareJob, Prepared, Recovered, RecoveryReport, Wal, WalOptions, WalStats,
+    Cut, Durable, PrepareJob, Prepared, RETRY_INTERVAL, Recovered, RecoveryReport, RepairReport,
+    TRAILER_DELAY, Wal, WalOptions, WalStats,
 };
-
-// Former names of public items, kept for backward compatibility.
-#[doc(hidden)]
-#[deprecated(note = "renamed to `ForceNewClusterError`")]
-pub use force_new_cluster::ForceNewClusterError as RefoundError;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `ForcedNewCluster`")]
-pub use force_new_cluster::ForcedNewCluster as Refounded;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `force_new_cluster`")]
-pub use force_new_cluster::force_new_cluster as refound;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `EntryInspection`")]
-pub use inspection::EntryInspection as EntrySurvey;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `Inspection`")]
-pub use inspection::Inspection as Survey;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `SnapshotInspection`")]
-pub use inspection::SnapshotInspection as SnapshotSurvey;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `inspect`")]
-pub use inspection::inspect as survey;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `LogInspection`")]
-pub use wal::inspection::LogInspection as LogSurvey;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `SegmentInspection`")]
-pub use wal::inspection::SegmentInspection as SegmentSurvey;

@@ -1,28 +1,27 @@
 //! Opens a data directory: checks its identity, runs crash recovery, and builds the replica.
 
-use std::collections::BTreeSet;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 use raft_core::record::Recorded;
 use raft_core::{
-    ClusterId, Config, HardState, Incarnation, Index, Instant, Membership, NodeId, RestoreError,
-    Restored,
+    ClusterId, Config, Entry, HardState, Incarnation, Index, Instant, LogId, Membership, NodeId,
+    RestoreError, Restored,
 };
 
-use crate::check::CheckPolicy;
 use crate::disk::{DirLock, Disk, create_dir_all};
 use crate::error::{IoContext as _, LockError, StorageError};
-use crate::format_version::LEVEL_MAX;
+use crate::format_version::FORMAT_VERSION_MAX;
 use crate::identity::Identity;
 use crate::machine_name;
 use crate::random::{Random, mix};
 use crate::recording::RecordSink;
 use crate::replica::{Policy, Replica};
-use crate::snapshot::SnapshotStore;
+use crate::snapshot::{RebuiltSnapshot, SnapshotStore};
 use crate::state::State;
-use crate::state_machine::StateMachine;
+use crate::state_machine::{MachineLimits, StateMachine};
 use crate::wal::{Recovered, RecoveryReport, Wal};
 
 /// Settings of a replica that are not stored in its data directory.
@@ -46,12 +45,15 @@ pub struct Options {
     pub snapshot_entries: u64,
     /// ...or after this many bytes of entries, whichever comes first.
     pub snapshot_bytes: u64,
+    /// See [`Replica::set_memory_budget`]. It already applies while the snapshot is loaded.
+    pub memory_budget: u64,
     /// The TTL of an idle session, in milliseconds.
     pub session_ttl_ms: u64,
-    /// The leader appends its state hash to the log every `check_entries` entries. 0 disables this.
-    pub check_entries: u64,
-    /// Nodes whose hashes are ignored, because their state is known to be wrong.
-    pub distrust: BTreeSet<NodeId>,
+    /// The interval between divergence checks while the log does not grow.
+    pub check_interval: Duration,
+    /// Whether the directory is a copy, which may be stale. The node is then in doubt, also after a
+    /// restart, until a leader clears it.
+    pub is_copy: bool,
     /// Receives a recording of all the node's inputs, starting with its creation.
     pub record: Option<RecordSink>,
 }
@@ -83,6 +85,8 @@ pub struct OpenReport {
     pub snapshot: Index,
     /// The outcome of WAL recovery.
     pub log: RecoveryReport,
+    /// Set if the snapshot was corrupt or missing, and has been rebuilt. No data was lost.
+    pub rebuilt_snapshot: Option<RebuiltSnapshot>,
 }
 
 /// Why a data directory cannot be used.
@@ -168,26 +172,25 @@ pub fn open<S: StateMachine>(
     empty: impl FnOnce() -> S,
     now: Instant,
 ) -> Result<Opened<S>, OpenError> {
-    open_at_level(disk, dir, options, LEVEL_MAX, empty, now)
+    open_at_format_version(disk, dir, options, FORMAT_VERSION_MAX, empty, now)
 }
 
-/// Like [`open()`], but a new cluster starts at format version `level`, as it would with an older
-/// binary. Internal: for tests and the simulator.
-#[doc(hidden)]
-pub fn open_at_level<S: StateMachine>(
+/// Like [`open()`], but a new cluster starts at format version `format_version`, as it would with
+/// an older binary. For tests and the simulator.
+pub fn open_at_format_version<S: StateMachine>(
     disk: &Arc<dyn Disk>,
     dir: &Path,
     options: Options,
-    level: u32,
+    format_version: u32,
     empty: impl FnOnce() -> S,
     now: Instant,
 ) -> Result<Opened<S>, OpenError> {
     create_dir_all(&**disk, dir).map_err(StorageError::Disk)?;
     let lock = disk.lock(dir)?;
-    let (identity, bootstrap_level, created) =
-        load_or_create_identity(&**disk, dir, &options, level)?;
-    let Contents { mut wal, recovered, recovery_report, snapshots, state } =
-        read(disk, dir, &identity, options.segment_bytes, empty)?;
+    let (identity, bootstrap_format_version, created) =
+        load_or_create_identity(&**disk, dir, &options, format_version)?;
+    let Contents { mut wal, recovered, recovery_report, snapshots, state, rebuilt_snapshot } =
+        read(disk, dir, &identity, &options, empty)?;
     let last = recovered.entries.last().map_or(recovered.base, |entry| entry.id);
     let report = OpenReport {
         created,
@@ -195,16 +198,29 @@ pub fn open_at_level<S: StateMachine>(
         last: last.index,
         snapshot: state.applied.index,
         log: recovery_report,
+        rebuilt_snapshot,
     };
 
-    wal.scrub_identity(identity.clone(), bootstrap_level);
+    wal.scrub_identity(identity.clone(), bootstrap_format_version);
+
+    // An initial member cannot tell a new cluster from one that it has forgotten.
+    let is_empty_member = last == LogId::ZERO && identity.bootstrap.contains(identity.node);
+    let mut hard_state = recovered.hard_state;
+    if !hard_state.in_doubt && (options.is_copy || is_empty_member) {
+        // A new directory can wait for its first hard state, which precedes any entry.
+        let is_new = hard_state == HardState::default() && !options.is_copy;
+        hard_state.in_doubt = true;
+        if !is_new {
+            wal.write_hard_state(hard_state.clone()).map_err(StorageError::Disk)?;
+        }
+    }
 
     let mut core = options.core;
     core.cluster = identity.cluster;
     core.id = identity.node;
     core.incarnation = identity.incarnation;
     let restored = Restored {
-        hard_state: recovered.hard_state,
+        hard_state,
         bootstrap: identity.bootstrap,
         snapshot: recovered.snapshot,
         base: recovered.base,
@@ -217,19 +233,18 @@ pub fn open_at_level<S: StateMachine>(
         snapshot_entries: options.snapshot_entries,
         snapshot_bytes: options.snapshot_bytes,
         session_ttl_ms: options.session_ttl_ms,
-        check: CheckPolicy { entries: options.check_entries, distrust: options.distrust },
+        check_interval: options.check_interval,
     };
-    let mut replica = Replica::new(node, state, policy, bootstrap_level, random);
-    if let Some(corruption) = wal.take_skipped_corruption() {
-        replica.set_corrupt_entries(wal.corrupt_entries());
-        replica.on_corruption(now, corruption);
+    let mut replica = Replica::new(node, state, policy, bootstrap_format_version, random);
+    replica.set_memory_budget(options.memory_budget);
+    if let Some(report) = wal.repair(Vec::new()).map_err(StorageError::Disk)? {
+        replica.on_repair_report(now, report);
     }
     Ok(Opened { replica, wal, snapshots, lock, report })
 }
 
 /// Sets the initial members of a node that has been waiting to join a cluster. Returns `false` and
-/// changes nothing if it has already heard from one. Internal: for the server.
-#[doc(hidden)]
+/// changes nothing if it has already heard from one. For the server.
 pub fn set_initial_members(
     disk: &Arc<dyn Disk>,
     dir: &Path,
@@ -241,12 +256,12 @@ pub fn set_initial_members(
     let (_, log, _) =
         Wal::open_without_dir_sync(Arc::clone(disk), dir, &identity.wal_options(segment_bytes))?;
     let is_unused = identity.bootstrap.is_empty()
-        && log.hard_state == HardState::default()
+        && HardState { in_doubt: false, ..log.hard_state } == HardState::default()
         && log.snapshot.is_none()
         && log.entries.is_empty();
     if is_unused {
         let identity = Identity { bootstrap, ..identity };
-        identity.replace(&**disk, dir, LEVEL_MAX).map_err(StorageError::Disk)?;
+        identity.replace(&**disk, dir, FORMAT_VERSION_MAX).map_err(StorageError::Disk)?;
     }
     Ok(is_unused)
 }
@@ -258,6 +273,7 @@ struct Contents<S> {
     recovery_report: RecoveryReport,
     snapshots: SnapshotStore,
     state: State<S>,
+    rebuilt_snapshot: Option<RebuiltSnapshot>,
 }
 
 /// Reads the directory and syncs any directory entries that an earlier process may have left
@@ -266,10 +282,10 @@ fn read<S: StateMachine>(
     disk: &Arc<dyn Disk>,
     dir: &Path,
     identity: &Identity,
-    segment_bytes: u64,
+    &Options { segment_bytes, memory_budget, .. }: &Options,
     empty: impl FnOnce() -> S,
 ) -> Result<Contents<S>, StorageError> {
-    let read = || {
+    let read = || -> Result<_, StorageError> {
         let options = identity.wal_options(segment_bytes);
         let (wal, recovered, recovery_report) =
             Wal::open_without_dir_sync(Arc::clone(disk), dir, &options)?;
@@ -277,11 +293,14 @@ fn read<S: StateMachine>(
             SnapshotStore::open_without_dir_sync(Arc::clone(disk), dir, identity.cluster)?;
         machine_name::check_log::<S>(&recovered.entries, dir)?;
         let last = recovered.entries.last().map_or(recovered.base, |entry| entry.id);
-        let state = match &recovered.snapshot {
-            Some(meta) => snapshots.load(meta).map_err(|error| error.with_last_good(last))?,
-            None => State::new(empty()),
-        };
-        Ok(Contents { wal, recovered, recovery_report, snapshots, state })
+        let log_bytes: usize = recovered.entries.iter().map(Entry::size).sum();
+        let limits = MachineLimits::for_loading_beside(memory_budget, log_bytes as u64);
+        let (state, rebuild) = snapshots
+            .load_or_rebuild(recovered.snapshot.as_ref(), &options, limits, empty)
+            .map_err(|error| error.with_last_good(last))?;
+        let contents =
+            Contents { wal, recovered, recovery_report, snapshots, state, rebuilt_snapshot: None };
+        Ok((contents, rebuild))
     };
     let dirs = [dir.to_owned(), dir.join("wal"), dir.join("snapshots")];
     let dirs: Vec<PathBuf> = dirs.into_iter().filter(|dir| disk.list(dir).is_ok()).collect();
@@ -290,7 +309,16 @@ fn read<S: StateMachine>(
     let mut result = None;
     let mut work = || result = read.take().map(|read| read());
     disk.sync_dirs_beside(&dirs, &mut work).during("sync", dir)?;
-    result.expect("the disk ran the closure")
+    let (mut contents, rebuild) = result.expect("the disk ran the closure")?;
+
+    // This writes to the WAL, so it must wait for the syncs.
+    if let Some(rebuild) = rebuild {
+        let Contents { wal, snapshots, state, .. } = &mut contents;
+        let (meta, report) = rebuild.save(state, snapshots, wal)?;
+        contents.recovered.snapshot = Some(meta);
+        contents.rebuilt_snapshot = Some(report);
+    }
+    Ok(contents)
 }
 
 /// Reads the directory's identity, or writes this node's if the directory is new. Returns the
@@ -299,9 +327,9 @@ fn load_or_create_identity(
     disk: &dyn Disk,
     dir: &Path,
     options: &Options,
-    level: u32,
+    format_version: u32,
 ) -> Result<(Identity, u32, bool), OpenError> {
-    let Some((found, bootstrap_level)) = Identity::find(disk, dir)? else {
+    let Some((found, bootstrap_format_version)) = Identity::find(disk, dir)? else {
         let identity = Identity {
             cluster_name: options.cluster_name.clone(),
             cluster: options.cluster,
@@ -310,9 +338,9 @@ fn load_or_create_identity(
             bootstrap: options.bootstrap.clone(),
         };
         // A joining node learns the format version from the leader.
-        let level = if identity.bootstrap.is_empty() { 1 } else { level };
-        identity.create_at_level(disk, dir, options.segment_bytes, level)?;
-        return Ok((identity, level, true));
+        let format_version = if identity.bootstrap.is_empty() { 1 } else { format_version };
+        identity.create_at_format_version(disk, dir, options.segment_bytes, format_version)?;
+        return Ok((identity, format_version, true));
     };
     if found.cluster != options.cluster {
         return Err(OpenError::WrongCluster {
@@ -328,5 +356,5 @@ fn load_or_create_identity(
             expected: options.id.0,
         });
     }
-    Ok((found, bootstrap_level, false))
+    Ok((found, bootstrap_format_version, false))
 }

@@ -30,8 +30,6 @@ pub(crate) fn catch<T>(
 }
 
 /// The state machine method that this thread is running, if the replica catches its panics.
-/// Internal.
-#[doc(hidden)]
 pub fn guarded_method() -> Option<&'static str> {
     GUARDED.get()
 }

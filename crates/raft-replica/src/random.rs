@@ -1,17 +1,14 @@
 //! Random numbers for session and cluster IDs.
 
 use std::fmt;
-use std::sync::{Mutex, PoisonError};
 
-type Source = Box<dyn FnMut() -> u64 + Send>;
-
-/// A replica's random number source. The mutex is never locked: it only makes the replica `Sync`.
-pub(crate) struct Random(Mutex<Source>);
+/// A replica's random number source.
+pub(crate) struct Random(Box<dyn FnMut() -> u64 + Send>);
 
 impl Random {
     /// Takes the numbers from `next`.
     pub(crate) fn new(next: impl FnMut() -> u64 + Send + 'static) -> Self {
-        Self(Mutex::new(Box::new(next)))
+        Self(Box::new(next))
     }
 
     /// A seeded, non-cryptographic generator. It is good enough to distinguish clusters and
@@ -25,16 +22,9 @@ impl Random {
 
     /// Returns the next number. It is never 0, which means "no ID".
     pub(crate) fn next(&mut self) -> u64 {
-        let source = self.0.get_mut().unwrap_or_else(PoisonError::into_inner);
-        source().max(1)
+        (self.0)().max(1)
     }
 }
-
-/// Applications written for version 0.1.0 may rely on a replica being `Sync`.
-const _: fn() = || {
-    fn is_sync<T: Sync>() {}
-    is_sync::<Random>();
-};
 
 impl fmt::Debug for Random {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

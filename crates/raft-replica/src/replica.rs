@@ -9,14 +9,15 @@
 
 mod apply;
 mod backups;
-mod bootstrap;
 mod catch_up;
+mod checks;
 mod command_sink;
 mod forwarded;
 mod leader;
 mod memory;
 mod pending_reads;
 mod permissions;
+mod pipeline;
 mod quota;
 mod repairs;
 mod results;
@@ -28,21 +29,22 @@ mod space;
 mod turn_limits;
 mod writes;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::pack::BytesArena;
 use raft_core::record::Recorded;
 use raft_core::{
-    Apply, CommitAnnouncer, Effects, Event, Extension, Index, Input, Instant, InternalInput,
-    MembershipChange, Message, Node, NodeId, Persist, Refusal, SnapshotMeta, Term, Token,
+    Apply, CommitAnnouncer, Effects, Event, Extension, Index, Input, Instant, MembershipChange,
+    Message, Node, NodeId, Persist, Refusal, SnapshotMeta, Term, Token,
 };
 
 use self::backups::Backups;
-use self::bootstrap::BootstrapGuard;
-pub use self::bootstrap::{Reachability, is_bootstrap_probe};
 use self::catch_up::CatchUp;
+use self::checks::CheckSchedule;
+pub use self::checks::Halt;
 pub use self::command_sink::{AppliedCommand, CommandSink};
 use self::forwarded::ForwardedWrites;
 use self::leader::UnappliedLog;
@@ -50,6 +52,7 @@ use self::memory::Memory;
 pub use self::memory::{HISTORY_DIVISOR, MemoryUse, PressureLevel};
 use self::pending_reads::{PendingReads, ReadKind};
 use self::permissions::PermissionChanges;
+use self::pipeline::Pipeline;
 use self::quota::Quota;
 pub use self::repairs::RepairEvent;
 use self::repairs::Repairs;
@@ -59,8 +62,8 @@ use self::snapshot_markers::SnapshotMarkers;
 use self::snapshots::{FailedSnapshots, NextSnapshot};
 use self::space::Space;
 use self::turn_limits::TurnLimits;
-use crate::check::{CheckPolicy, Checks, Divergence};
-use crate::format_version::LEVEL_WITH_RULES;
+use crate::check::Checks;
+use crate::format_version::FORMAT_WITH_MACHINE_VERSIONS;
 use crate::jobs::{Done, Job, SnapshotDone, SnapshotJob};
 use crate::log_time::LogTime;
 use crate::random::Random;
@@ -81,8 +84,8 @@ pub(crate) struct Policy {
     pub(crate) snapshot_bytes: u64,
     /// The TTL of an idle session, in milliseconds of log time.
     pub(crate) session_ttl_ms: u64,
-    /// Determines which divergence checks run.
-    pub(crate) check: CheckPolicy,
+    /// The maximum interval between divergence checks.
+    pub(crate) check_interval: Duration,
 }
 
 /// The token for the replica's internal requests. It is never assigned to a client.
@@ -93,6 +96,8 @@ pub(crate) const INTERNAL_TOKEN: Token = Token(u64::MAX);
 pub struct Turn<S: StateMachine> {
     /// Messages to send immediately.
     pub send: Vec<Message>,
+    /// Extensions to send immediately.
+    pub extensions: Vec<Extension>,
     /// A job for the WAL writer. Its messages are sent once it is durable.
     pub persist: Option<Persist>,
     /// Responses to requests.
@@ -101,6 +106,8 @@ pub struct Turn<S: StateMachine> {
     pub snapshots: Vec<SnapshotJob<S>>,
     /// Events for logs and metrics.
     pub events: Vec<Event>,
+    /// The repairs of corrupt files that have started or completed.
+    pub repair_events: Vec<RepairEvent>,
 }
 
 /// One member of the cluster.
@@ -110,13 +117,13 @@ pub struct Replica<S: StateMachine> {
     state: State<S>,
     policy: Policy,
     /// The format version at which this node bootstrapped the cluster; 1 if it joined.
-    bootstrap_level: u32,
+    bootstrap_format_version: u32,
     /// The state machine version with which this node is bootstrapping a cluster; 1 if the cluster
     /// already has data.
-    bootstrap_rules: u32,
-    /// Split-brain protection. `Some` while this node is checking that the other initial members'
-    /// logs are empty too.
-    bootstrap_guard: Option<BootstrapGuard>,
+    bootstrap_machine_version: u32,
+    checks: Checks,
+    check_schedule: CheckSchedule,
+    halt: Option<Halt>,
     random: Random,
     log_time: LogTime,
     /// The leader's summary of its unapplied entries.
@@ -133,6 +140,7 @@ pub struct Replica<S: StateMachine> {
     quota: Quota,
     catch_up: CatchUp,
     next_snapshot: NextSnapshot<S>,
+    pipeline: Pipeline,
     backups: Backups,
     markers: SnapshotMarkers,
     space: Space,
@@ -153,25 +161,26 @@ impl<S: StateMachine> Replica<S> {
     /// Builds a replica from a node and the state in its snapshot.
     pub(crate) fn new(
         node: Recorded<RecordSink>,
-        mut state: State<S>,
+        state: State<S>,
         policy: Policy,
-        bootstrap_level: u32,
+        bootstrap_format_version: u32,
         random: Random,
     ) -> Self {
-        state.checks = Checks::new(policy.check.clone());
-        state.checks.restart(state.applied, state.fingerprint());
         let mut log_time = LogTime::default();
         log_time.follow(node.now(), state.sessions.clock_ms());
         let markers = SnapshotMarkers::new(node.snapshot().cloned());
-        let is_bootstrapping = bootstrap_level >= LEVEL_WITH_RULES && !leader::has_data(&node);
-        let bootstrap_rules = if is_bootstrapping { state.machine.version() } else { 1 };
+        let is_bootstrapping =
+            bootstrap_format_version >= FORMAT_WITH_MACHINE_VERSIONS && !leader::has_data(&node);
+        let bootstrap_machine_version = if is_bootstrapping { state.machine.version() } else { 1 };
         Self {
-            bootstrap_guard: BootstrapGuard::for_node(&node),
+            checks: checks::initial_checks(&node),
+            check_schedule: CheckSchedule::default(),
+            halt: None,
             node,
             state,
             policy,
-            bootstrap_level,
-            bootstrap_rules,
+            bootstrap_format_version,
+            bootstrap_machine_version,
             random,
             log_time,
             unapplied: UnappliedLog::default(),
@@ -184,6 +193,7 @@ impl<S: StateMachine> Replica<S> {
             quota: Quota::unlimited(),
             catch_up: CatchUp::default(),
             next_snapshot: NextSnapshot::NotDue,
+            pipeline: Pipeline::default(),
             backups: Backups::default(),
             markers,
             space: Space::default(),
@@ -201,19 +211,23 @@ impl<S: StateMachine> Replica<S> {
 
     /// Handles a message from a peer.
     pub fn receive(&mut self, now: Instant, message: Message) {
-        let input = self.filter_for_bootstrap(message).map_or(Input::Tick, Input::Message);
-        self.node.step(now, input);
+        self.node.step(now, Input::Message(message));
     }
 
-    /// Passes an internal input to the core.
-    pub(crate) fn step_internal(&mut self, input: InternalInput) {
-        self.node.step_internal(input);
+    /// Handles an extension from a peer.
+    pub fn receive_extension(&mut self, extension: Extension) {
+        self.on_check_extension(&extension);
+        self.node.step(self.node.now(), Input::Extension(extension));
     }
 
-    /// Takes the extensions to send. Like a turn, they are discarded after the state has diverged.
-    pub(crate) fn take_extensions(&mut self) -> Vec<Extension> {
-        let extensions = self.node.take_extensions();
-        if self.divergence().is_some() { Vec::new() } else { extensions }
+    /// Lets the first election proceed without these voters; see [`Input::Excuse`].
+    pub fn excuse(&mut self, voters: BTreeSet<NodeId>) {
+        self.node.step(self.node.now(), Input::Excuse(voters));
+    }
+
+    /// Delegates the commit of the durable entries to a follower; see [`Input::Delegate`].
+    pub(crate) fn delegate(&mut self, to: NodeId) {
+        self.node.step(self.node.now(), Input::Delegate(to));
     }
 
     /// Advances the node's clock, so that it can handle timeouts.
@@ -228,17 +242,14 @@ impl<S: StateMachine> Replica<S> {
 
     /// Like [`Replica::query`], for an event loop that reads [`Replica::machine`] directly. The
     /// response has an empty result, and signals that the event loop must perform its read now.
-    /// Internal.
-    #[doc(hidden)]
     pub fn await_machine(&mut self, now: Instant, token: Token, consistency: Consistency) {
         self.read(now, token, ReadKind::Machine, consistency);
     }
 
     /// Passes on the commit index reported by a node in `term`. The response carries the applied
-    /// index after the next turn, which is lower if the replica is missing those entries. Internal.
-    #[doc(hidden)]
+    /// index after the next turn, which is lower if the replica is missing those entries.
     pub fn learn_commit(&mut self, now: Instant, token: Token, index: Index, term: Term) {
-        self.node.step_internal(InternalInput::LearnCommit { index, term });
+        self.node.step(now, Input::LearnCommit { index, term });
         self.read(now, token, ReadKind::Applied, Consistency::Stale);
     }
 
@@ -262,13 +273,20 @@ impl<S: StateMachine> Replica<S> {
         self.node.step(now, Input::ChangeMembership(change));
     }
 
+    /// Starts a membership change that nobody is waiting for, unless the disk is full.
+    pub(crate) fn change_membership_internally(&mut self, now: Instant, change: MembershipChange) {
+        if !self.rejects_for_disk_full() {
+            self.change_membership(now, MembershipChange { token: INTERNAL_TOKEN, ..change });
+        }
+    }
+
     /// Requests a leadership transfer to `to`, or by default to the most up-to-date voter.
     pub fn transfer(&mut self, now: Instant, token: Token, to: Option<NodeId>) {
         self.node.step(now, Input::Transfer { token, to });
     }
 
     /// Reports that a peer's process has exited; see [`Input::PeerDown`].
-    pub fn peer_down(&mut self, now: Instant, peer: NodeId) {
+    pub(crate) fn peer_down(&mut self, now: Instant, peer: NodeId) {
         self.node.step(now, Input::PeerDown { peer });
     }
 
@@ -285,11 +303,6 @@ impl<S: StateMachine> Replica<S> {
         self.node.step(now, Input::Persisted { seq });
     }
 
-    /// Reports that a write or fsync failed. The replica then halts.
-    pub fn persist_failed(&mut self, now: Instant) {
-        self.node.step(now, Input::PersistFailed);
-    }
-
     /// Handles the result of a snapshot job.
     pub fn snapshot_done(&mut self, now: Instant, done: SnapshotDone<S>) {
         match done.0 {
@@ -298,11 +311,13 @@ impl<S: StateMachine> Replica<S> {
             | Done::Full { error: _, response: Some(input) } => {
                 self.node.step(now, input);
             }
+            Done::Planned(meta) => self.on_snapshot_planned(now, meta),
             Done::Built(meta) => {
+                self.end_plan(now, Some(&meta));
                 self.reset_state_peak();
                 self.unfreeze();
                 self.failed_snapshots = FailedSnapshots::default();
-                self.node.step_internal(InternalInput::LimitKeptBytes(self.bytes_for_peers_max()));
+                self.node.step(now, Input::LimitKeptBytes(self.bytes_for_peers_max()));
                 self.node.step(now, Input::SnapshotBuilt(meta));
                 self.on_snapshot_replaced(now);
                 self.restart_stale_transfers(now);
@@ -328,6 +343,7 @@ impl<S: StateMachine> Replica<S> {
             Done::LogRead(entries) => self.restore_evicted(&entries),
             Done::Nothing => (),
             Done::Full { error: _, response: None } => {
+                self.end_plan(now, None);
                 self.unfreeze();
                 self.reject_backups();
                 self.failed_snapshots.add(now);
@@ -339,21 +355,29 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Takes the work that has accumulated since the last call. Returns an empty turn after the
-    /// state has diverged.
+    /// replica has halted.
     pub fn take(&mut self) -> Turn<S> {
         // The replica's own inputs come first, so that this turn contains their effects.
-        let probes = self.advance_bootstrap();
         self.prepare_to_lead(self.node.now());
-        self.propose_check();
+        self.schedule_check();
         self.transfer_if_disk_unhealthy();
         self.compact_corrupt_entries();
-        let Effects { send, persist, apply, mut reads, done, refused, mut snapshots, events } =
-            self.node.take_effects();
+        let Effects {
+            send,
+            extensions,
+            persist,
+            apply,
+            mut reads,
+            done,
+            refused,
+            mut snapshots,
+            events,
+        } = self.node.take_effects();
 
         // Pass on the messages and the write.
         self.announcer.note_sent(&send);
         self.turn.send = send;
-        self.turn.send.extend(probes);
+        self.turn.extensions.extend(extensions);
         if let Some(persist) = &persist {
             self.markers.record_write(persist);
         }
@@ -361,11 +385,13 @@ impl<S: StateMachine> Replica<S> {
         self.report_unhealthy_disk();
 
         // Apply the committed entries.
+        self.halt_on_contradiction(&events);
         self.backlog.extend(apply);
         if !self.backlog.is_empty() {
             self.apply_backlog();
             self.report_applied();
         }
+        self.expire_verification();
         self.limit_history();
         // A reload (which defragments memory) drops the state machine, but the event loop may read
         // the state machine directly when it receives a read response. The reload must therefore
@@ -387,40 +413,29 @@ impl<S: StateMachine> Replica<S> {
         }
 
         snapshots.retain(|command| !self.repairs.blocks(command));
-        self.turn.snapshots.extend(snapshots.into_iter().map(|job| SnapshotJob(Job::Core(job))));
+        self.queue_commands(snapshots);
         self.turn.events = events;
         self.open_backups();
         self.throttle_log_for_transfer();
         self.build_snapshot_if_due();
+        self.complete_repairs();
 
         let turn = std::mem::take(&mut self.turn);
         self.turn_limits.end_turn();
         self.permission_changes.end_turn();
-        // After a divergence, any message or write may be based on incorrect state.
-        if self.divergence().is_some() { Turn::default() } else { turn }
-    }
-
-    /// The divergence from the leader's state, if a check has detected one. The replica then halts,
-    /// and its process must exit.
-    pub fn divergence(&self) -> Option<&Divergence> {
-        self.state.checks.divergence()
-    }
-
-    /// The last index at which the state hash matched the leader's.
-    pub fn checked(&self) -> Index {
-        self.state.checks.last_matched()
+        // After a halt, any message or write may be based on incorrect state.
+        if self.halt.is_some() { Turn::default() } else { turn }
     }
 
     /// The deadline for the event loop's next turn.
     pub fn next_deadline(&self) -> Instant {
-        if self.divergence().is_some() {
+        if self.halt.is_some() {
             return Instant(u64::MAX);
         }
-        let must_propose_check = self.state.checks.is_due() && self.is_leader();
-        if self.has_more_results() || must_propose_check {
+        if self.has_more_results() {
             return Instant::default(); // Immediately.
         }
-        self.node.next_deadline().min(self.bootstrap_deadline())
+        self.node.next_deadline().min(self.verification_deadline())
     }
 
     /// The applied index. 0 if the replica started without a snapshot and has applied nothing
@@ -435,6 +450,7 @@ impl<S: StateMachine> Replica<S> {
             applied: self.state.applied.index,
             state_hash: self.state.hash,
             checked: self.checked(),
+            is_disputed: self.is_disputed(),
             items: self.state.machine.len(),
             sessions: self.state.sessions.len(),
             duplicates: self.duplicates,
@@ -443,8 +459,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// The state machine's digest at [`Replica::applied`]. `None` if it has none, or while a
-    /// snapshot is being loaded. Internal.
-    #[doc(hidden)]
+    /// snapshot is being loaded.
     pub fn digest(&self) -> Option<u64> {
         if self.is_loading() { None } else { self.state.machine.digest() }
     }
@@ -463,13 +478,15 @@ impl<S: StateMachine> Replica<S> {
         self.node.leader() == Some(self.node.id())
     }
 
-    /// Rejects reads that are waiting for an uncommitted index while no leader is known. A
-    /// partitioned node or a removed member may never learn that the index is committed.
+    /// Rejects reads that may never be served. While no leader is known, a partitioned node or a
+    /// removed member may never learn that their index is committed, or verify its state. A dispute
+    /// may never be decided either.
     fn reject_stranded_reads(&mut self) {
-        if self.node.leader().is_some() {
+        if self.node.leader().is_some() && !self.is_disputed() {
             return;
         }
-        for token in self.reads.remove_uncommitted(self.node.commit_index()) {
+        let servable = if self.is_trusted() { self.node.commit_index() } else { Index(0) };
+        for token in self.reads.remove_uncommitted(servable) {
             self.respond(token, Outcome::Refused(Refused::NotLeader { leader: None }));
         }
     }
@@ -479,10 +496,12 @@ impl<S: StateMachine> Default for Turn<S> {
     fn default() -> Self {
         Self {
             send: Vec::new(),
+            extensions: Vec::new(),
             persist: None,
             answers: Vec::new(),
             snapshots: Vec::new(),
             events: Vec::new(),
+            repair_events: Vec::new(),
         }
     }
 }

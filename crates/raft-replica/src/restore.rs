@@ -11,25 +11,24 @@ use raft_core::{ClusterId, NodeId, SnapshotMeta};
 use crate::disk::Disk;
 use crate::error::StorageError;
 use crate::force_new_cluster::{
-    ForceNewClusterError, ForcedNewCluster, NewCluster, REVISION_BUMP, create_cluster,
+    ForceNewClusterError, ForcedNewCluster, NewCluster, create_cluster,
 };
 use crate::jobs::read_state;
 use crate::snapshot::open_copy;
 use crate::state::State;
-use crate::state_machine::StateMachine;
+use crate::state_machine::{MachineLimits, StateMachine};
 
 /// The content of a backup.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct BackupInspection {
     /// The last entry included in the backup, the membership at that entry, and the state size.
     pub meta: SnapshotMeta,
     /// The random cluster ID. 0 if the cluster had none.
     pub cluster_id: u64,
     /// The cluster's format version.
-    pub level: u32,
+    pub format_version: u32,
     /// The cluster's state machine version.
-    pub rules: u32,
+    pub machine_version: u32,
     /// Hash of the replicated state.
     pub state_hash: u64,
     /// Number of items in the state machine.
@@ -40,7 +39,6 @@ pub struct BackupInspection {
 
 /// Why a backup cannot be used.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum BackupError {
     /// The file is not a backup.
     #[error("{} is not a backup", path.display())]
@@ -69,12 +67,12 @@ pub fn inspect_backup<S: StateMachine>(
     disk: &dyn Disk,
     path: &Path,
 ) -> Result<BackupInspection, BackupError> {
-    let (_, meta, state) = read::<S>(disk, path)?;
+    let (_, meta, state) = read::<S>(disk, path, 0)?;
     Ok(BackupInspection {
         meta,
         cluster_id: state.cluster_id,
-        level: state.level,
-        rules: state.rules,
+        format_version: state.format_version,
+        machine_version: state.machine_version,
         state_hash: state.hash,
         items: state.machine.len(),
         sessions: state.sessions.len(),
@@ -84,23 +82,17 @@ pub fn inspect_backup<S: StateMachine>(
 /// Creates the data directory `into` of a new cluster from a backup. `node` is its only member.
 /// `into` must be missing or empty. After an error or a crash, `into` is incomplete and must not be
 /// used: its node would not be a member of any cluster.
+///
+/// The store skips `revision_bump` revisions; see [`crate::REVISION_BUMP`].
 pub fn restore_backup<S: StateMachine>(
-    (source_disk, backup): (&dyn Disk, &Path),
-    (disk, into): (&Arc<dyn Disk>, &Path),
-    (node, new): (NodeId, NewCluster),
-) -> Result<ForcedNewCluster, BackupError> {
-    restore_backup_with_bump::<S>((source_disk, backup), (disk, into), (node, new), REVISION_BUMP)
-}
-
-/// Like [`restore_backup`], with another bump than [`REVISION_BUMP`]. Internal.
-#[doc(hidden)]
-pub fn restore_backup_with_bump<S: StateMachine>(
     (source_disk, backup): (&dyn Disk, &Path),
     into: (&Arc<dyn Disk>, &Path),
     (node, new): (NodeId, NewCluster),
     revision_bump: i64,
 ) -> Result<ForcedNewCluster, BackupError> {
-    let (cluster, meta, state) = read::<S>(source_disk, backup)?;
+    // A revision bump discards the history.
+    let budget = if revision_bump == 0 { new.memory_budget } else { 0 };
+    let (cluster, meta, state) = read::<S>(source_disk, backup, budget)?;
     if cluster == new.cluster {
         return Err(BackupError::SameCluster { path: backup.into(), name: new.name });
     }
@@ -108,7 +100,7 @@ pub fn restore_backup_with_bump<S: StateMachine>(
 }
 
 /// Like [`restore_backup`], for a store that was populated directly rather than from a log.
-/// `learners` maps each additional member's ID to its addresses. Internal.
+/// `learners` maps each additional member's ID to its addresses.
 #[cfg(feature = "kv")]
 pub fn restore_store(
     store: raft_kv::Store,
@@ -119,18 +111,20 @@ pub fn restore_store(
 ) -> Result<ForcedNewCluster, ForceNewClusterError> {
     // A snapshot must cover at least one entry.
     let applied = raft_core::LogId { term: raft_core::Term(1), index: raft_core::Index(1) };
-    let rules = store.rules();
-    let state = State { applied, rules, ..State::new(crate::KvStore::with_store(store)) };
+    let machine_version = store.version();
+    let state = State { applied, machine_version, ..State::new(crate::KvStore::with_store(store)) };
     create_cluster(state, into, node, new, learners, applied.term, revision_bump)
 }
 
 fn read<S: StateMachine>(
     disk: &dyn Disk,
     path: &Path,
+    memory_budget: u64,
 ) -> Result<(ClusterId, SnapshotMeta, State<S>), BackupError> {
     let found = open_copy(disk, path)?;
     let (cluster, meta, mut payload) =
         found.ok_or_else(|| BackupError::NotABackup { path: path.into() })?;
-    let state = read_state(&mut payload, path, meta.last)?;
+    let state =
+        read_state(&mut payload, path, meta.last, MachineLimits::for_loading(memory_budget))?;
     Ok((cluster, meta, state))
 }

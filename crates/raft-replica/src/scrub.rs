@@ -18,7 +18,7 @@ use crate::identity::{self, Identity};
 use crate::snapshot::SnapshotStore;
 use crate::wal::NeededSegment;
 
-/// One pass over a node's files. Internal.
+/// One pass over a node's files.
 pub struct ScrubJob {
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) root: PathBuf,
@@ -28,7 +28,7 @@ pub struct ScrubJob {
     pub(crate) segments: Vec<NeededSegment>,
 }
 
-/// A file that is corrupt, missing or unreadable. Internal.
+/// A file that is corrupt, missing or unreadable.
 #[derive(Debug)]
 pub struct Corruption {
     pub(crate) file: CorruptFile,
@@ -43,7 +43,7 @@ pub(crate) enum CorruptFile {
 }
 
 impl ScrubJob {
-    /// Verifies the files, and passes each finding to `report`, for [`crate::Wal::on_corruption`].
+    /// Verifies the files, and passes each finding to `report`, for [`crate::Wal::repair`].
     /// Calls `pause` before every read of 256 KiB at most, and stops if it returns false.
     pub fn run(self, mut pause: impl FnMut() -> bool, mut report: impl FnMut(Corruption)) {
         let is_cancelled = Cell::new(false);
@@ -77,7 +77,7 @@ impl ScrubJob {
         let mut file = UncachedReader::open(&*self.disk, &path, pace)?;
         file.read_to_end(&mut bytes).during("read", &path)?;
         match Identity::decode(&bytes.into()) {
-            Ok((found, _level)) if found == *expected => Ok(()),
+            Ok((found, _format_version)) if found == *expected => Ok(()),
             Ok(_) => Err(StorageError::corrupt(&path, None, "it belongs to another directory")),
             Err(reason) => Err(reason.in_file(&path, 0)),
         }

@@ -28,7 +28,7 @@ use self::limits::CacheUsage;
 pub use self::owner::Owner;
 use self::response_cache::ResponseCache;
 use crate::bytes_io::{put_bytes, put_log_id, put_u64, read_bytes, read_log_id, read_u64};
-use crate::format_version::{LEVEL_WITH_IDS, LEVEL_WITH_NAMES};
+use crate::format_version::{FORMAT_WITH_IDS, FORMAT_WITH_NAMES};
 use crate::random::mix;
 use crate::request::{Refused, SessionHeader};
 
@@ -292,14 +292,14 @@ impl Table {
         largest.map(|(_, (_, _, id))| id)
     }
 
-    /// Writes the table in format version `level`.
-    pub(crate) fn write_to(&self, sink: &mut dyn Write, level: u32) -> io::Result<()> {
+    /// Writes the table in format version `format_version`.
+    pub(crate) fn write_to(&self, sink: &mut dyn Write, format_version: u32) -> io::Result<()> {
         put_u64(sink, self.clock_ms)?;
         put_u64(sink, self.last_sweep_ms)?;
         put_u64(sink, self.open.len() as u64)?;
         for (&id, session) in &self.open {
             put_u64(sink, id)?;
-            if level >= LEVEL_WITH_NAMES {
+            if format_version >= FORMAT_WITH_NAMES {
                 put_bytes(sink, session.owner.name())?;
             }
             put_u64(sink, session.ttl_ms)?;
@@ -323,10 +323,10 @@ impl Table {
 }
 
 impl Sessions {
-    /// Reads sessions written by [`Table::write_to`] in format version `level`.
-    pub(crate) fn read_from(source: &mut dyn Read, level: u32) -> io::Result<Self> {
-        let is_limited = level >= LEVEL_WITH_IDS;
-        let has_owners = level >= LEVEL_WITH_NAMES;
+    /// Reads sessions written by [`Table::write_to`] in format version `format_version`.
+    pub(crate) fn read_from(source: &mut dyn Read, format_version: u32) -> io::Result<Self> {
+        let is_limited = format_version >= FORMAT_WITH_IDS;
+        let has_owners = format_version >= FORMAT_WITH_NAMES;
         let clock_ms = read_u64(source)?;
         let last_sweep_ms = read_u64(source)?;
         let mut sessions = Self::default();

@@ -4,6 +4,7 @@
 //! snapshots/<term>-<index>.snap    a complete and verified snapshot
 //! snapshots/incoming.part          a snapshot that is arriving from the leader
 //! snapshots/incoming.pieces        checksums of the received part
+//! snapshots/*.set-aside-<n>        a corrupt snapshot; never read or removed
 //! snapshots/*.tmp                  an unfinished snapshot; removed when the store is opened
 //!
 //! file      magic 8 bytes · version u32 · header len u32 · cluster u64 · snapshot (as encoded by
@@ -14,8 +15,11 @@
 //! only the payload, and the follower writes its own header. A file is atomically renamed into
 //! place once its content is durable. The WAL only refers to it once the rename is durable too.
 
+mod growing;
 mod header;
+mod planned;
 mod pruning;
+mod rebuild;
 mod staging;
 mod stream;
 mod verify;
@@ -31,8 +35,13 @@ use crate::backup::OpenedSnapshot;
 use crate::disk::{self, Disk, DiskFile, sync_parent};
 use crate::error::{IoContext as _, StorageError};
 use crate::wal::Recovered;
+pub(crate) use growing::Tail;
+pub(crate) use planned::GrowingSnapshot;
+pub(crate) use rebuild::Rebuild;
+pub use rebuild::RebuiltSnapshot;
 use staging::Staging;
-pub use stream::SnapshotReader;
+pub(crate) use stream::read_exact;
+pub use stream::{Clients, SnapshotReader};
 use stream::{SnapshotWriter, Throttle};
 
 /// A node's snapshots.
@@ -123,9 +132,9 @@ impl SnapshotStore {
     }
 
     /// Sets a throttling callback, which runs after every step of an operation on the whole state.
-    /// A step writes and syncs one chunk of a file, or frees one. `pause` may block to yield the
-    /// disk and CPU to other threads.
-    pub fn set_pace(&mut self, pause: impl FnMut() + Send + 'static) {
+    /// A step writes one chunk of a file, or frees one. `pause` may block to yield the disk and CPU
+    /// to clients, and returns whether there are any.
+    pub fn set_pace(&mut self, pause: impl FnMut() -> Clients + Send + 'static) {
         self.throttle = Throttle(Some(Box::new(pause)));
     }
 
@@ -150,6 +159,16 @@ impl SnapshotStore {
         membership: &Membership,
         write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
     ) -> Result<SnapshotMeta, StorageError> {
+        self.write_file(old, last, membership, |writer| write(writer))
+    }
+
+    fn write_file(
+        &mut self,
+        old: Option<LogId>,
+        last: LogId,
+        membership: &Membership,
+        write: impl FnOnce(&mut SnapshotWriter<'_>) -> io::Result<()>,
+    ) -> Result<SnapshotMeta, StorageError> {
         let membership = membership.clone().into();
         let mut meta = SnapshotMeta { last, membership, size: 0, checksum: 0 };
         let path = self.path(last);
@@ -173,9 +192,7 @@ impl SnapshotStore {
         let (mut file, size, checksum) = writer.finish().during("write", &temporary)?;
         meta.size = size;
         meta.checksum = checksum;
-        if old.is_some() {
-            self.truncate_in_steps(&mut *file, &temporary, start + size)?;
-        }
+        self.truncate_in_steps(&mut *file, &temporary, start + size)?;
         file.write_at(0, &header::encode(self.cluster, &meta)).during("write", &temporary)?;
 
         file.sync_data().during("sync", &temporary)?;
@@ -208,17 +225,12 @@ impl SnapshotStore {
             None => self.open_verified(meta)?,
         };
         let rest = usize::try_from(meta.size.saturating_sub(offset)).unwrap_or(usize::MAX);
-        let mut bytes = vec![0; len.min(rest)];
         let start = header::encode(self.cluster, meta).len() as u64;
-        let count = file.read_at(start.saturating_add(offset), &mut bytes).during("read", &path)?;
-        if count < bytes.len() {
-            let end = start.saturating_add(offset).saturating_add(count as u64);
-            return Err(StorageError::corrupt(&path, Some(end), "unexpected end of file"));
-        }
+        let bytes = read_exact(&*file, &path, start.saturating_add(offset), len.min(rest))?;
         if len < rest {
             self.open_files.push((meta.clone(), file));
         }
-        Ok(bytes.into())
+        Ok(bytes)
     }
 
     /// Stages a snapshot chunk from the leader, and returns the next expected offset. Ignores a
@@ -343,7 +355,21 @@ impl SnapshotStore {
         let path = self.path(meta.last);
         let file = self.open_matching(meta)?;
         let head = header::encode(self.cluster, meta);
-        Ok(OpenedSnapshot { path, file, head, meta: meta.clone() })
+        Ok(OpenedSnapshot { path, file, head, meta: meta.clone(), tail: None })
+    }
+
+    /// Opens the snapshot that is being received, if it is `meta`. An earlier reader gets no more
+    /// data.
+    pub(crate) fn follow_arriving(&mut self, meta: &SnapshotMeta) -> Option<OpenedSnapshot> {
+        let staging = self.staging.as_mut().filter(|staging| staging.meta == *meta)?;
+        staging.follow(&*self.disk, header::encode(self.cluster, meta))
+    }
+
+    /// Makes the reader of the arriving snapshot fail instead of waiting for more data.
+    pub(crate) fn stop_following(&mut self) {
+        if let Some(staging) = &mut self.staging {
+            staging.growth = None;
+        }
     }
 
     /// Opens the file of a snapshot and reads it once to verify it.

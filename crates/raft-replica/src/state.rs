@@ -11,22 +11,23 @@
 //!   process.
 //! * The hash covers each applied entry and its result, so two replicas with different results
 //!   almost certainly have different hashes.
-//! * The format version (`level`) and the state machine version (`rules`) only change through a log
-//!   entry, and never decrease. The random cluster ID never changes.
+//! * The format version (`format_version`) and the state machine version (`machine_version`) only
+//!   change through a log entry, and never decrease. The random cluster ID never changes.
 
 use std::io::{self, Read, Write};
 
 use bytes::Bytes;
-use raft_core::{Entry, LogId, Payload};
+use raft_core::{Entry, Fingerprint, LogId, Payload};
 
 use crate::bytes_io::{put_bytes, put_log_id, put_u64, read_bytes, read_log_id, read_u64};
-use crate::check::{Check, Checks, StateFingerprint};
 use crate::envelope::{Content, Envelope, Upgrade};
-use crate::format_version::{LEVEL_MAX, LEVEL_WITH_IDS, LEVEL_WITH_NAMES, LEVEL_WITH_RULES};
+use crate::format_version::{
+    FORMAT_VERSION_MAX, FORMAT_WITH_IDS, FORMAT_WITH_MACHINE_VERSIONS, FORMAT_WITH_NAMES,
+};
 use crate::random::mix;
 use crate::request::{Outcome, Refused, SessionHeader};
 use crate::sessions::{DedupResult, Owner, Sessions, Table};
-use crate::state_machine::{Image, StateMachine};
+use crate::state_machine::{Image, MachineLimits, StateMachine};
 use crate::{applying, machine_name};
 
 /// The length of a snapshot's payload prefix: format version, last log ID, and state hash.
@@ -45,25 +46,23 @@ pub(crate) struct State<S> {
     /// different hashes, one of them is faulty.
     pub(crate) hash: u64,
     /// The cluster's format version.
-    pub(crate) level: u32,
+    pub(crate) format_version: u32,
     /// The random cluster ID, which distinguishes clusters with the same name. 0 until it is
     /// assigned.
     pub(crate) cluster_id: u64,
     /// The state machine version.
-    pub(crate) rules: u32,
+    pub(crate) machine_version: u32,
     pub(crate) sessions: Sessions,
     pub(crate) machine: S,
-    /// Compares the state with the leader's. The comparison is not part of the state.
-    pub(crate) checks: Checks,
 }
 
 /// An immutable copy of a [`State`], from which a snapshot is written.
 pub(crate) struct StateImage<I> {
     pub(crate) applied: LogId,
     hash: u64,
-    level: u32,
+    format_version: u32,
     cluster_id: u64,
-    rules: u32,
+    machine_version: u32,
     machine_name: &'static str,
     sessions: Table,
     pub(crate) machine: I,
@@ -75,12 +74,11 @@ impl<S: StateMachine> State<S> {
         Self {
             applied: LogId::ZERO,
             hash: 0,
-            level: 1,
+            format_version: 1,
             cluster_id: 0,
-            rules: 1,
+            machine_version: 1,
             sessions: Sessions::default(),
             machine,
-            checks: Checks::default(),
         }
     }
 
@@ -108,90 +106,94 @@ impl<S: StateMachine> State<S> {
     pub(crate) fn apply_decoded(&mut self, entry: &Entry, envelope: Option<&Envelope>) -> Outcome {
         assert_eq!(entry.id.index, self.applied.index.next(), "applied {}", self.applied);
         self.applied = entry.id;
-        let (command, outcome, check): (&[u8], _, _) = match &entry.payload {
-            Payload::Noop | Payload::Config(_) => (&[], empty_outcome(entry.id), None),
+        let (command, outcome): (&[u8], _) = match &entry.payload {
+            Payload::Noop | Payload::Config(_) => (&[], empty_outcome(entry.id)),
             Payload::Data(data) => {
                 let envelope = envelope.unwrap_or_else(|| {
                     panic!("entry {} is in a format that this version does not support", entry.id)
                 });
-                let (outcome, check) =
+                let outcome =
                     applying::entry(entry.id.index, || self.apply_envelope(entry.id, envelope));
-                (data, outcome, check)
+                (data, outcome)
             }
         };
         self.hash = roll_hash(self.hash, entry.id, command, &outcome);
-        let fingerprint = || StateFingerprint { hash: self.hash, digest: self.machine.digest() };
-        self.checks.record(entry.id.index, fingerprint, check);
         outcome
     }
 
     /// What the divergence check compares.
-    pub(crate) fn fingerprint(&self) -> StateFingerprint {
-        StateFingerprint { hash: self.hash, digest: self.machine.digest() }
+    pub(crate) fn fingerprint(&self) -> Fingerprint {
+        Fingerprint { hash: self.hash, digest: self.machine.digest() }
     }
 
-    fn apply_envelope(&mut self, id: LogId, envelope: &Envelope) -> (Outcome, Option<Check>) {
+    fn apply_envelope(&mut self, id: LogId, envelope: &Envelope) -> Outcome {
         self.sessions.advance(envelope.clock_ms);
-        let outcome = match &envelope.content {
+        match &envelope.content {
             Content::OpenSession { ttl_ms, id: random, client } => {
                 let requested_id = random.unwrap_or(id.index.0);
                 let session = self.sessions.open(client, requested_id, id.index.0, *ttl_ms);
                 Outcome::SessionOpened { id, session }
             }
             Content::Command { session: None, command, .. } => {
-                let result =
-                    self.machine.apply_at_version(command, self.rules, self.sessions.clock_ms());
+                let result = self.machine.apply_at_version(
+                    command,
+                    self.machine_version,
+                    self.sessions.clock_ms(),
+                );
                 Outcome::Applied { id, result, duplicate: false }
             }
             Content::Command { session: Some(header), client, command } => {
                 self.apply_once(id, client, header, command)
             }
-            Content::Check(check) => return (empty_outcome(id), Some(*check)),
+            Content::Check(_) => empty_outcome(id),
             Content::Upgrade(upgrade) => {
                 self.upgrade(id, upgrade);
                 empty_outcome(id)
             }
-        };
-        (outcome, None)
+        }
     }
 
     /// Raises the format version and the state machine version. Never lowers them, and never
     /// changes the cluster ID.
     fn upgrade(&mut self, id: LogId, upgrade: &Upgrade) {
-        let &Upgrade { level, cluster_id, rules, ref machine } = upgrade;
+        let &Upgrade { format_version, cluster_id, machine_version, ref machine } = upgrade;
         if let Err(error) = machine_name::check::<S>(machine) {
             panic!("entry {id}: {error}");
         }
-        let supported = u32::try_from(level).ok().filter(|&level| level <= LEVEL_MAX);
-        let level = supported.unwrap_or_else(|| {
+        let supported = u32::try_from(format_version)
+            .ok()
+            .filter(|&format_version| format_version <= FORMAT_VERSION_MAX);
+        let format_version = supported.unwrap_or_else(|| {
             panic!(
-                "entry {id} needs format version {level}, but this binary supports up to \
-                 {LEVEL_MAX}"
+                "entry {id} needs format version {format_version}, but this binary supports up to \
+                 {FORMAT_VERSION_MAX}"
             )
         });
-        self.set_level(self.level.max(level), cluster_id);
-        let Some(rules) = rules else { return };
+        self.set_format_version(self.format_version.max(format_version), cluster_id);
+        let Some(machine_version) = machine_version else { return };
         let newest = self.machine.version();
-        let supported = u32::try_from(rules).ok().filter(|&rules| rules <= newest);
-        let rules = supported.unwrap_or_else(|| {
+        let supported = u32::try_from(machine_version)
+            .ok()
+            .filter(|&machine_version| machine_version <= newest);
+        let machine_version = supported.unwrap_or_else(|| {
             panic!(
-                "entry {id} upgrades the state machine to version {rules}, but this binary \
+                "entry {id} upgrades the state machine to version {machine_version}, but this binary \
                  supports up to {newest}"
             )
         });
-        if self.rules < rules {
-            self.rules = rules;
-            self.machine.use_version(rules);
+        if self.machine_version < machine_version {
+            self.machine_version = machine_version;
+            self.machine.use_version(machine_version);
         }
     }
 
     /// Sets the format version, and the cluster ID if there is none yet.
-    pub(crate) fn set_level(&mut self, level: u32, cluster_id: u64) {
-        self.level = level;
-        if level >= LEVEL_WITH_NAMES {
+    pub(crate) fn set_format_version(&mut self, format_version: u32, cluster_id: u64) {
+        self.format_version = format_version;
+        if format_version >= FORMAT_WITH_NAMES {
             self.sessions.raise_result_limit();
         }
-        if level >= LEVEL_WITH_IDS {
+        if format_version >= FORMAT_WITH_IDS {
             self.sessions.enable_result_limits();
             let has_id = self.cluster_id != 0;
             if !has_id {
@@ -209,8 +211,11 @@ impl<S: StateMachine> State<S> {
     ) -> Outcome {
         match self.sessions.check_duplicate(client, header, id.index.0) {
             DedupResult::New => {
-                let result =
-                    self.machine.apply_at_version(command, self.rules, self.sessions.clock_ms());
+                let result = self.machine.apply_at_version(
+                    command,
+                    self.machine_version,
+                    self.sessions.clock_ms(),
+                );
                 self.sessions.cache_response(header, id, result.clone());
                 Outcome::Applied { id, result, duplicate: false }
             }
@@ -223,54 +228,54 @@ impl<S: StateMachine> State<S> {
         StateImage {
             applied: self.applied,
             hash: self.hash,
-            level: self.level,
+            format_version: self.format_version,
             cluster_id: self.cluster_id,
-            rules: self.rules,
+            machine_version: self.machine_version,
             machine_name: S::NAME,
             sessions: self.sessions.table().clone(),
             machine: self.machine.image(),
         }
     }
 
-    pub(crate) fn restore(source: &mut dyn Read) -> io::Result<Self> {
+    pub(crate) fn restore(source: &mut dyn Read, limits: MachineLimits) -> io::Result<Self> {
         // A snapshot format is numbered after the first cluster format version that uses it.
         let format = read_u64(source)?;
         let supported =
-            u32::try_from(format).ok().filter(|format| (1..=LEVEL_MAX).contains(format));
+            u32::try_from(format).ok().filter(|format| (1..=FORMAT_VERSION_MAX).contains(format));
         let Some(format) = supported else {
             let text = format!(
                 "its state is in format version {format}, but this binary reads versions up to \
-                 {LEVEL_MAX}"
+                 {FORMAT_VERSION_MAX}"
             );
             return Err(io::Error::new(io::ErrorKind::Unsupported, text));
         };
         let applied = read_log_id(source)?;
         let hash = read_u64(source)?;
-        let cluster_id = if format >= LEVEL_WITH_IDS { read_u64(source)? } else { 0 };
-        let rules = if format >= LEVEL_WITH_RULES { read_u64(source)? } else { 1 };
-        if format >= LEVEL_WITH_NAMES {
+        let cluster_id = if format >= FORMAT_WITH_IDS { read_u64(source)? } else { 0 };
+        let machine_version =
+            if format >= FORMAT_WITH_MACHINE_VERSIONS { read_u64(source)? } else { 1 };
+        if format >= FORMAT_WITH_NAMES {
             machine_name::check::<S>(&read_bytes(source)?)?;
         }
         let mut state = Self {
             applied,
             hash,
-            level: format,
+            format_version: format,
             cluster_id,
-            rules: u32::try_from(rules).unwrap_or(u32::MAX),
+            machine_version: u32::try_from(machine_version).unwrap_or(u32::MAX),
             sessions: Sessions::read_from(source, format)?,
-            machine: S::restore(source)?,
-            checks: Checks::default(),
+            machine: S::restore_within(source, limits)?,
         };
-        state.set_level(format, cluster_id);
+        state.set_format_version(format, cluster_id);
         let newest = state.machine.version();
-        if newest < state.rules {
+        if newest < state.machine_version {
             let text = format!(
-                "the cluster uses version {rules} of the state machine, but this binary supports \
+                "the cluster uses version {machine_version} of the state machine, but this binary supports \
                  versions up to {newest}"
             );
             return Err(io::Error::new(io::ErrorKind::Unsupported, text));
         }
-        state.machine.use_version(state.rules);
+        state.machine.use_version(state.machine_version);
         Ok(state)
     }
 }
@@ -281,7 +286,7 @@ pub(crate) fn parse_hash(mut prefix: &[u8]) -> Option<u64> {
     let format = read_u64(&mut prefix).ok()?;
     read_log_id(&mut prefix).ok()?;
     let hash = read_u64(&mut prefix).ok()?;
-    (1..=u64::from(LEVEL_MAX)).contains(&format).then_some(hash)
+    (1..=u64::from(FORMAT_VERSION_MAX)).contains(&format).then_some(hash)
 }
 
 /// Reads the cluster ID from the first [`LONG_PREFIX_BYTES`] bytes of a snapshot's payload. `None`
@@ -289,7 +294,7 @@ pub(crate) fn parse_hash(mut prefix: &[u8]) -> Option<u64> {
 pub(crate) fn parse_cluster_id(prefix: &[u8]) -> Option<u64> {
     let format = read_u64(&mut &*prefix).ok()?;
     let mut rest = prefix.get(usize::try_from(PREFIX_BYTES).ok()?..)?;
-    if (u64::from(LEVEL_WITH_IDS)..=u64::from(LEVEL_MAX)).contains(&format) {
+    if (u64::from(FORMAT_WITH_IDS)..=u64::from(FORMAT_VERSION_MAX)).contains(&format) {
         read_u64(&mut rest).ok()
     } else {
         None
@@ -298,10 +303,14 @@ pub(crate) fn parse_cluster_id(prefix: &[u8]) -> Option<u64> {
 
 /// Reads the state machine version from the first [`LONG_PREFIX_BYTES`] bytes of a snapshot's
 /// payload. `None` if it is absent or the format is unknown.
-pub(crate) fn parse_rules(prefix: &[u8]) -> Option<u64> {
+pub(crate) fn parse_machine_version(prefix: &[u8]) -> Option<u64> {
     let format = u32::try_from(read_u64(&mut &*prefix).ok()?).ok()?;
     let mut rest = prefix.get(usize::try_from(PREFIX_BYTES + 8).ok()?..)?;
-    if (LEVEL_WITH_RULES..=LEVEL_MAX).contains(&format) { read_u64(&mut rest).ok() } else { None }
+    if (FORMAT_WITH_MACHINE_VERSIONS..=FORMAT_VERSION_MAX).contains(&format) {
+        read_u64(&mut rest).ok()
+    } else {
+        None
+    }
 }
 
 impl<I: Image> StateImage<I> {
@@ -310,19 +319,19 @@ impl<I: Image> StateImage<I> {
     }
 
     pub(crate) fn write_to(&self, sink: &mut dyn Write) -> io::Result<()> {
-        put_u64(sink, self.level.into())?;
+        put_u64(sink, self.format_version.into())?;
         put_log_id(sink, self.applied)?;
         put_u64(sink, self.hash)?;
-        if self.level >= LEVEL_WITH_IDS {
+        if self.format_version >= FORMAT_WITH_IDS {
             put_u64(sink, self.cluster_id)?;
         }
-        if self.level >= LEVEL_WITH_RULES {
-            put_u64(sink, self.rules.into())?;
+        if self.format_version >= FORMAT_WITH_MACHINE_VERSIONS {
+            put_u64(sink, self.machine_version.into())?;
         }
-        if self.level >= LEVEL_WITH_NAMES {
+        if self.format_version >= FORMAT_WITH_NAMES {
             put_bytes(sink, self.machine_name.as_bytes())?;
         }
-        self.sessions.write_to(sink, self.level)?;
+        self.sessions.write_to(sink, self.format_version)?;
         self.machine.write_to(sink)
     }
 }

@@ -92,13 +92,16 @@ pub trait StateMachine: Sized + Send + 'static {
     /// Builds a state from the output of [`Image::write_to`]. The checksum has already been
     /// verified, so an error means that a different version wrote the bytes. On an error, the node
     /// exits or fails to start.
+    ///
+    /// A new member also calls this while its first snapshot is still arriving. That attempt may
+    /// fail without harm, and its result is used only if the checksum matches.
     fn restore(source: &mut dyn Read) -> io::Result<Self>;
 
     /// A hash of the data, for the divergence check. Without it, the nodes compare only commands
     /// and results, and do not notice a difference in data that no result has depended on yet.
     ///
-    /// This is called every [`check_entries`](crate::Options::check_entries) entries (4096 in the
-    /// server) and on every status request, so it must be fast: keep a running hash. All
+    /// This is called about once a second, and on every status request, so it must be fast: keep a
+    /// running hash. All
     /// application versions that implement it must return the same number for the same data.
     fn digest(&self) -> Option<u64> {
         None
@@ -131,22 +134,23 @@ pub trait StateMachine: Sized + Send + 'static {
         0
     }
 
-    /// [`StateMachine::apply`] with the state machine version and the log time. Internal.
+    // The remaining methods are not part of the public API.
+
+    /// [`StateMachine::apply`] with the state machine version and the log time.
     #[doc(hidden)]
     fn apply_at_version(&mut self, command: &Bytes, version: u32, time_ms: u64) -> Bytes {
         let _ = (version, time_ms);
         self.apply(command)
     }
 
-    /// Like [`StateMachine::validate`], with the state machine version. Internal.
+    /// Like [`StateMachine::validate`], with the state machine version.
     #[doc(hidden)]
-    fn validate_by_rules(&self, command: &Bytes, version: u32) -> Result<(), Invalid> {
+    fn validate_at_version(&self, command: &Bytes, version: u32) -> Result<(), Invalid> {
         let _ = version;
         self.validate(command)
     }
 
     /// A best-effort check that this state contains all the data in an older version's image.
-    /// Internal.
     #[doc(hidden)]
     fn check_older_image(&self, image: &[u8]) -> io::Result<()> {
         let _ = image;
@@ -155,14 +159,14 @@ pub trait StateMachine: Sized + Send + 'static {
 
     /// Does a small increment of work for the next command, without any visible change. Returns its
     /// cost as the number of items that could be read in the same time, or 0 if
-    /// [`StateMachine::apply`] will be quick. The replica may still skip the command. Internal.
+    /// [`StateMachine::apply`] will be quick. The replica may still skip the command.
     #[doc(hidden)]
     fn prepare(&mut self, command: &Bytes) -> u64 {
         let _ = command;
         0
     }
 
-    /// Whether a command may change client permissions. Internal.
+    /// Whether a command may change client permissions.
     #[doc(hidden)]
     fn changes_permissions(command: &[u8]) -> bool {
         let _ = command;
@@ -170,29 +174,35 @@ pub trait StateMachine: Sized + Send + 'static {
     }
 
     /// The item count for memory accounting, including items that [`StateMachine::len`] omits.
-    /// Internal.
     #[doc(hidden)]
     fn items_in_memory(&self) -> u64 {
         self.len()
     }
 
     /// The maximum number of items that a command can add or overwrite, in any state and at any
-    /// version. Internal.
+    /// version.
     #[doc(hidden)]
     fn items_written_max(&self, command: &Bytes) -> u64 {
         let _ = command;
         1
     }
 
-    /// The memory used by the MVCC history. It counts towards the memory budget, but not the
-    /// storage quota. Internal.
+    /// The size of the MVCC history. It counts towards the memory budget, but not the storage
+    /// quota.
     #[doc(hidden)]
-    fn history_bytes(&self) -> u64 {
-        0
+    fn history(&self) -> HistorySize {
+        HistorySize::default()
+    }
+
+    /// Like [`StateMachine::restore`], but stays within the limits while it reads.
+    #[doc(hidden)]
+    fn restore_within(source: &mut dyn Read, limits: MachineLimits) -> io::Result<Self> {
+        let _ = limits;
+        Self::restore(source)
     }
 
     /// Limits the memory used in addition to the state. The limits differ between nodes, so results
-    /// must not depend on them. Called on every turn. Internal.
+    /// must not depend on them. Called on every turn.
     #[doc(hidden)]
     fn limit_memory(&mut self, limits: MachineLimits) {
         let _ = limits;
@@ -200,26 +210,38 @@ pub trait StateMachine: Sized + Send + 'static {
 
     /// Prepares a restored or recovered state for its new cluster. Only the first member calls this
     /// method, and the others receive the result in a snapshot. A state machine with revisions
-    /// skips `revision_bump` of them. Internal.
+    /// skips `revision_bump` of them.
     #[doc(hidden)]
     fn on_new_cluster(&mut self, cluster_id: u64, revision_bump: i64) {
         let _ = (cluster_id, revision_bump);
     }
 }
 
-/// The limits for [`StateMachine::limit_memory`]. Internal.
-#[doc(hidden)]
+/// The limits for [`StateMachine::limit_memory`].
 #[derive(Clone, Copy, Debug)]
 pub struct MachineLimits {
     /// The maximum history size in bytes, in memory and in an image.
     pub history: u64,
     pub history_saved: u64,
     /// The history from this revision onwards is retained for watchers, as long as it and the data
-    /// fit in `unread_bytes`.
+    /// fit in `retained_bytes`. So are large deletions.
     pub unread_from: i64,
-    pub unread_bytes: u64,
+    pub retained_bytes: u64,
     /// Whether the state machine must save memory, even if that delays heartbeats.
     pub is_short: bool,
+    /// The current log time.
+    pub time_ms: u64,
+}
+
+/// The result of [`StateMachine::history`], in bytes.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct HistorySize {
+    /// The history in memory.
+    pub held: u64,
+    /// The part that an image would include.
+    pub saved: u64,
+    /// The total that the state machine has dropped so far.
+    pub dropped: u64,
 }
 
 /// A frozen copy of a state.

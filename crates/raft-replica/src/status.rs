@@ -4,6 +4,7 @@ use raft_core::{Incarnation, Index, Instant, Membership, Node, NodeId, RoleName,
 
 /// The status of a replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct Status {
     /// The node ID.
     pub id: NodeId,
@@ -31,8 +32,12 @@ pub struct Status {
     pub snapshot: Index,
     /// Rolling hash of the state after the entry `applied`.
     pub state_hash: u64,
-    /// The last index at which the state hash matched the leader's.
+    /// The last index at which a quorum had the same state.
     pub checked: Index,
+    /// Whether a voter has another state, and no quorum has decided which is right.
+    pub is_disputed: bool,
+    /// Whether the node may have lost state, and does not count towards a mere majority.
+    pub is_in_doubt: bool,
     /// The leader's view of its peers. Empty on other nodes.
     pub peers: Vec<PeerStatus>,
     /// Number of open sessions.
@@ -62,6 +67,8 @@ pub struct PeerStatus {
     pub state: &'static str,
     /// Time since the peer's last response, in milliseconds.
     pub heard_ms: u64,
+    /// Whether the peer may have lost state, and has not been cleared yet.
+    pub is_in_doubt: bool,
 }
 
 impl Status {
@@ -75,6 +82,7 @@ impl Status {
             next: peer.next,
             state: peer.state,
             heard_ms: heard_ms(peer.heard),
+            is_in_doubt: peer.is_in_doubt,
         });
         Self {
             id: node.id(),
@@ -91,6 +99,8 @@ impl Status {
             snapshot: node.snapshot().map_or(Index(0), |meta| meta.last.index),
             state_hash: 0,
             checked: Index(0),
+            is_disputed: false,
+            is_in_doubt: node.is_in_doubt(),
             peers: peers.collect(),
             sessions: 0,
             duplicates: 0,

@@ -127,10 +127,10 @@ impl<T: Typed> StateMachine for T {
     }
 
     fn validate(&self, command: &[u8]) -> Result<(), Invalid> {
-        self.validate_by_rules(&Bytes::copy_from_slice(command), T::VERSION)
+        self.validate_at_version(&Bytes::copy_from_slice(command), T::VERSION)
     }
 
-    fn validate_by_rules(&self, command: &Bytes, version: u32) -> Result<(), Invalid> {
+    fn validate_at_version(&self, command: &Bytes, version: u32) -> Result<(), Invalid> {
         let command = message::decode_request(command).map_err(Invalid)?;
         <T as Typed>::validate(&command, version).map_err(Invalid)
     }

@@ -16,6 +16,7 @@
 
 mod active;
 mod checksums;
+mod committed;
 mod format;
 pub(crate) mod inspection;
 mod log_metadata;
@@ -37,14 +38,18 @@ use std::sync::Arc;
 use raft_core::{ClusterId, Entry, HardState, Incarnation, Index, LogId, Message, NodeId};
 use raft_core::{Persist, SnapshotMeta};
 
-use crate::disk::{Disk, create_dir_all, is_temporary, list_without_lost_found, remove_if_exists};
+use crate::disk::{Disk, create_dir_all, is_temporary, list_current, remove_if_exists};
 use crate::error::{DiskError, IoContext as _, StorageError};
 use crate::scrub::Corruption;
 use active::{ActiveSegment, start_segment};
+pub(crate) use committed::replay_committed;
 use format::{FIRST_FRAME, FRAME_HEADER, LogOwner, SegmentHeader, padded};
 use log_metadata::LogMetadata;
 pub(crate) use reader::{NeededSegment, read_entries};
 use repair::IdentityFile;
+pub use repair::RepairReport;
+pub(crate) use repair::RepairState;
+pub use space::RETRY_INTERVAL;
 pub use spare::{PrepareJob, Prepared};
 use spare::{RetiredSegment, Spare, segment_len};
 pub use trailer::TRAILER_DELAY;
@@ -163,8 +168,11 @@ pub struct Wal {
     poisoned: Option<DiskError>,
     /// The number of the newest segment that was found to be corrupt.
     last_corrupt: Option<u64>,
-    /// The corruption that recovery found in segments that it could do without.
-    skipped_corruption: Option<Corruption>,
+    /// The findings for the next [`RepairReport`]. At first, this is the corruption that recovery
+    /// found in segments that it could do without.
+    unreported: Vec<Corruption>,
+    /// The state in the last [`RepairReport`].
+    reported: RepairState,
     identity: Option<IdentityFile>,
     /// The frame that is being built. The buffer is reused.
     frame: Vec<u8>,
@@ -188,7 +196,7 @@ impl Wal {
     pub fn create(disk: &dyn Disk, root: &Path, options: &WalOptions) -> Result<(), DiskError> {
         let dir = root.join("wal");
         create_dir_all(disk, &dir)?;
-        for name in list_without_lost_found(disk, &dir).during("read", &dir)? {
+        for name in list_current(disk, &dir).during("read", &dir)? {
             remove_if_exists(disk, &dir.join(name))?;
         }
         disk.sync_dir(&dir).during("sync", &dir)?;
@@ -246,7 +254,12 @@ impl Wal {
             seq: 0,
             poisoned: None,
             last_corrupt: recovery.skipped.as_ref().map(|skipped| skipped.number),
-            skipped_corruption: recovery.skipped.map(recover::Skipped::into_corruption),
+            unreported: recovery
+                .skipped
+                .into_iter()
+                .map(recover::Skipped::into_corruption)
+                .collect(),
+            reported: RepairState::Intact,
             identity: None,
             frame: Vec::new(),
             stats: WalStats::default(),
@@ -286,6 +299,14 @@ impl Wal {
             then_send.extend(job.then_send);
         }
         Ok(Durable { seq: self.seq, then_send })
+    }
+
+    /// Makes a hard state durable, before the first job.
+    pub(crate) fn write_hard_state(&mut self, state: HardState) -> Result<(), DiskError> {
+        let jobs = [Persist { hard_state: Some(state), ..Persist::default() }];
+        self.make_room(&jobs)?;
+        let records = self.encode(&jobs);
+        self.write(&jobs, records, &mut || ())
     }
 
     /// Runs a write, unless an earlier one has failed.
@@ -413,7 +434,7 @@ impl WalOptions {
 /// create, or that has been written to since.
 pub(crate) fn find_used_file(disk: &dyn Disk, root: &Path) -> Result<Option<String>, DiskError> {
     let dir = root.join("wal");
-    let names = match list_without_lost_found(disk, &dir) {
+    let names = match list_current(disk, &dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         names => names.during("read", &dir)?,
     };

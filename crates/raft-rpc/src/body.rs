@@ -33,8 +33,7 @@ pub struct Incoming {
 }
 
 impl Incoming {
-    /// The body of this stream. Internal.
-    #[doc(hidden)]
+    /// The body of this stream.
     pub fn new(stream: RecvStream) -> Self {
         Self { stream, is_data_done: false, buffered: BytesMut::new() }
     }

@@ -10,13 +10,13 @@ use tonic::Status;
 
 use crate::Limit;
 
-/// The memory of a call without its message: its stream, headers and futures. Internal.
+/// The memory of a call without its message: its stream, headers and futures.
 pub const CALL_BYTES: usize = 4 << 10;
 
 /// A call whose message has at most this size may use the reserve.
 pub(crate) const SMALL_MESSAGE_BYTES_MAX: usize = 4 << 10;
 
-/// The memory budget for the requests of all connections. Cheap to clone. Internal.
+/// The memory budget for the requests of all connections. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct RequestBudget(Arc<Account>);
 
@@ -31,11 +31,11 @@ struct Account {
 struct Pool {
     held: AtomicUsize,
     max: Limit,
-    /// Additional memory for small requests. `None` if only partial messages count.
-    reserve: Option<Limit>,
+    /// Additional memory for small requests.
+    reserve: Limit,
 }
 
-/// One request's share of a [`RequestBudget`]. The default permit has no limit. Internal.
+/// One request's share of a [`RequestBudget`]. The default permit has no limit.
 #[derive(Debug, Default)]
 pub struct Permit {
     budget: Option<RequestBudget>,
@@ -58,19 +58,19 @@ enum Class {
     Small,
 }
 
-/// The budget has no capacity for a request. Internal.
+/// The budget has no capacity for a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Overloaded;
 
 impl RequestBudget {
     /// Creates a budget of `max` bytes. Small requests may exceed it by `reserve`.
     pub fn new(max: Limit, reserve: Limit) -> Self {
-        Self::account(Arc::new(Pool { held: AtomicUsize::new(0), max, reserve: Some(reserve) }))
+        Self::account(Arc::new(Pool { held: AtomicUsize::new(0), max, reserve }))
     }
 
-    /// Creates a budget that charges a message only until it is complete.
-    pub(crate) fn for_partial_messages(max: Limit) -> Self {
-        Self::account(Arc::new(Pool { held: AtomicUsize::new(0), max, reserve: None }))
+    /// Creates a budget without a reserve, in which large incomplete messages may hold `bytes`.
+    pub fn for_uploads(bytes: usize) -> Self {
+        Self::new((bytes + bytes / 2).into(), 0.into())
     }
 
     fn account(pool: Arc<Pool>) -> Self {
@@ -130,12 +130,12 @@ impl Class {
 impl Pool {
     fn allows(&self, total: usize, class: Class) -> bool {
         let max = self.max.get();
-        match (class, &self.reserve) {
-            (Class::LargeUpload, Some(_)) => total <= max - max / 3,
+        match class {
+            Class::LargeUpload => total <= max - max / 3,
             _ if total <= max => true,
-            (Class::SmallUpload, Some(reserve)) => total - max <= reserve.get() / 2,
-            (Class::Small, Some(reserve)) => total - max <= reserve.get(),
-            _ => false,
+            Class::Large => false,
+            Class::SmallUpload => total - max <= self.reserve.get() / 2,
+            Class::Small => total - max <= self.reserve.get(),
         }
     }
 }
@@ -157,23 +157,16 @@ impl Permit {
     /// Like [`Permit::hold`], and charges the call itself.
     pub(crate) fn hold_call(&mut self, bytes: usize) -> Result<(), Overloaded> {
         self.hold(bytes)?;
-        if self.charges_calls() { self.grow(CALL_BYTES) } else { Ok(()) }
-    }
-
-    fn charges_calls(&self) -> bool {
-        self.budget.as_ref().is_some_and(|budget| budget.0.pool.reserve.is_some())
+        self.grow(CALL_BYTES)
     }
 
     /// Resizes the permit for a call whose message is complete.
     pub fn admit(&mut self, message_bytes: usize) -> Result<(), Overloaded> {
-        if !self.charges_calls() {
-            return self.resize(0);
-        }
         self.class = Class::complete(message_bytes <= SMALL_MESSAGE_BYTES_MAX);
         self.resize(CALL_BYTES + message_bytes)
     }
 
-    /// Like [`Permit::admit`], for an [exempt](crate::server::UnaryRoute::is_exempt) call.
+    /// Like [`Permit::admit`], for an [exempt](crate::server::Dispatch::is_exempt) call.
     pub fn admit_exempt(&mut self, message_bytes: usize) -> Result<(), Overloaded> {
         if message_bytes <= SMALL_MESSAGE_BYTES_MAX {
             self.resize(0)
@@ -231,17 +224,18 @@ mod tests {
     /// Memory released by dropping or shrinking a permit is available to other messages.
     #[test]
     fn freed_memory_serves_other_messages() {
-        let budget = RequestBudget::for_partial_messages(100.into());
+        let budget = RequestBudget::for_uploads(100_000);
         let mut one = budget.permit();
         let mut other = budget.permit();
-        one.hold(60).unwrap();
-        other.hold(40).unwrap();
-        assert_eq!(other.hold(41), Err(Overloaded));
-        one.hold(59).unwrap();
-        other.hold(41).unwrap();
+        one.hold(60_000).unwrap();
+        other.hold(40_000).unwrap();
+        assert_eq!(other.hold(40_001), Err(Overloaded));
+        one.hold(59_999).unwrap();
+        other.hold(40_001).unwrap();
         drop(one);
-        other.hold(100).unwrap();
-        other.admit(100).unwrap();
+        other.hold(100_000).unwrap();
+        other.admit(100_000).unwrap();
+        drop(other);
         assert_eq!(budget.held(), 0);
         Permit::default().hold(usize::MAX).unwrap();
     }

@@ -30,7 +30,7 @@ const UNSENT_BYTES_MAX: usize = 64 << 10;
 const DELIVERY_GROUPS: usize = 3;
 const GROUP_SIZE_MIN: usize = 64;
 
-/// Pipelines calls to one method over a stream, and reopens the stream when needed. Internal.
+/// Pipelines calls to one method over a stream, and reopens the stream when needed.
 #[derive(Debug)]
 pub struct CallStream<M> {
     channel: Channel,
@@ -338,9 +338,9 @@ impl<M: Message> StreamTask<M> {
     fn deliver(&mut self, message: Option<Result<Bytes, Status>>) -> Result<(), Loss> {
         let broken = |reason: &str| Loss::Broken(Status::internal(reason));
         let message = message.ok_or(Loss::NotSent)?.map_err(|status| match status.code() {
-            // One response is too large. All in-flight calls receive this error, and `OutOfRange`
-            // would wrongly imply that they had no effect.
-            Code::OutOfRange => broken(status.message()),
+            // One response or request has exceeded a limit. All in-flight calls receive this error,
+            // and these codes would wrongly imply that each of them was rejected.
+            Code::OutOfRange | Code::ResourceExhausted => broken(status.message()),
             _ => Loss::Broken(status),
         })?;
         let next = self

@@ -24,7 +24,6 @@ use crate::dial::dial;
 use crate::frame::{self, UnaryDecoder};
 use crate::keepalive::Pinger;
 use crate::linger::Linger;
-#[doc(hidden)]
 pub use crate::linger::LingerGuard;
 use crate::read_ahead::ReadAhead;
 use crate::stream::BidiStream;
@@ -50,8 +49,7 @@ struct ChannelState {
     token: OnceLock<SharedToken>,
 }
 
-/// The value of the `token` header, shared between connections. Internal.
-#[doc(hidden)]
+/// The value of the `token` header, shared between connections.
 pub type SharedToken = Arc<Mutex<Option<HeaderValue>>>;
 
 /// The limits of a connection.
@@ -182,28 +180,24 @@ impl Channel {
         Ok(Self { requests, scheme, authority, shared })
     }
 
-    /// The server's limit on concurrent streams. Further calls wait. Internal.
-    #[doc(hidden)]
+    /// The server's limit on concurrent streams. Further calls wait.
     pub fn streams_max(&self) -> usize {
         self.requests.current_max_send_streams()
     }
 
-    /// Whether the connection can take no more calls. Internal.
-    #[doc(hidden)]
+    /// Whether the connection can take no more calls.
     pub fn is_closed(&self) -> bool {
         let mut context = Context::from_waker(Waker::noop());
         matches!(self.requests.clone().poll_ready(&mut context), Poll::Ready(Err(_)))
     }
 
-    /// Returns a guard to hold during a call that may block the server. Internal.
-    #[doc(hidden)]
+    /// Returns a guard to hold during a call that may block the server.
     pub fn linger(&self) -> LingerGuard {
         self.shared.linger.guard()
     }
 
     /// Whether only a [`LingerGuard`] keeps the connection open. New calls must use another
-    /// connection. Internal.
-    #[doc(hidden)]
+    /// connection.
     pub fn is_lingering(&self) -> bool {
         self.has_timed_out() && self.shared.linger.has_guards()
     }
@@ -251,12 +245,6 @@ impl Channel {
         A::decode(message).map_err(|error| Status::internal(error.to_string()))
     }
 
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `open_stream`")]
-    pub async fn talk(&self, path: PathAndQuery, bytes_max: usize) -> Result<BidiStream, Status> {
-        self.open_stream(path, bytes_max).await
-    }
-
     /// Opens a bidirectional stream. The limit applies to each message.
     pub async fn open_stream(
         &self,
@@ -269,8 +257,7 @@ impl Channel {
         Ok(BidiStream::new_client(self.clone(), response, outbound, bytes_max))
     }
 
-    /// Attaches this token to all subsequent calls, whenever it is set. Internal.
-    #[doc(hidden)]
+    /// Attaches this token to all subsequent calls, whenever it is set.
     pub fn use_token(&self, token: &SharedToken) {
         self.shared.token.get_or_init(|| Arc::clone(token));
     }

@@ -1,4 +1,4 @@
-//! Resolves host names and opens TCP connections, using Happy Eyeballs (RFC 8305). Internal.
+//! Resolves host names and opens TCP connections, using Happy Eyeballs (RFC 8305).
 //!
 //! A name can resolve to several addresses, of which only one may work: `localhost` often means
 //! both `::1` and `127.0.0.1`, and a firewall may drop IPv6.

@@ -25,8 +25,7 @@ pub fn put(message: &impl Message, out: &mut BytesMut) {
     put_with(message.encoded_len(), out, |out| message.encode(out).expect("capacity was reserved"));
 }
 
-/// Like [`put`], for a message of `length` bytes that `encode` appends. Internal.
-#[doc(hidden)]
+/// Like [`put`], for a message of `length` bytes that `encode` appends.
 pub fn put_with(length: usize, out: &mut BytesMut, encode: impl FnOnce(&mut BytesMut)) {
     let end = out.len() + PREFIX_BYTES + length;
     out.reserve(PREFIX_BYTES + length);
@@ -35,8 +34,7 @@ pub fn put_with(length: usize, out: &mut BytesMut, encode: impl FnOnce(&mut Byte
     assert_eq!(out.len(), end, "a message has the declared length");
 }
 
-/// Appends gRPC's prefix for a message of `length` bytes. Internal.
-#[doc(hidden)]
+/// Appends gRPC's prefix for a message of `length` bytes.
 #[inline]
 pub fn put_prefix(length: usize, out: &mut BytesMut) {
     out.put_u8(UNCOMPRESSED);
@@ -201,19 +199,26 @@ fn framed_len(head: &[u8], max: usize, may_be_compressed: bool) -> Result<Option
     Ok(Some(PREFIX_BYTES + length))
 }
 
-/// The error for a message that is too large. It has the same code as in tonic.
+/// The metadata key that tells an oversized request from overload, which has the same code.
+pub const TOO_LARGE: &str = "raft-too-large";
+
+/// The error for a message that is too large. As in tonic, the code is `OUT_OF_RANGE`, so that a
+/// client can tell its own limit from a server's. A server sends [`with_standard_code`].
 pub(crate) fn too_large(found: &str, max: usize) -> Status {
     Status::out_of_range(format!(
         "Error, decoded message length too large: {found}, the limit is: {max} bytes"
     ))
 }
 
-/// Replaces tonic's code for an oversized message with the one that gRPC specifies.
+/// Converts an error from reading a request, so that an oversized message has the code that gRPC
+/// specifies.
 pub(crate) fn with_standard_code(status: Status) -> Status {
-    match status.code() {
-        Code::OutOfRange => Status::resource_exhausted(status.message()),
-        _ => status,
+    if status.code() != Code::OutOfRange {
+        return status;
     }
+    let mut status = Status::resource_exhausted(status.message());
+    status.metadata_mut().insert(TOO_LARGE, 1.into());
+    status
 }
 
 /// The error for a truncated body.

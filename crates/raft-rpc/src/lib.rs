@@ -5,8 +5,8 @@
 //! route, a timer and three bodies, which is more than half the cost of a small call.
 //!
 //! * [`server::serve`] runs a [`server::Handler`]'s calls on the connection's task. It handles all
-//!   calls from one read together, and coalesces responses into one write. All other calls go to
-//!   tonic's [`tonic::service::Routes`].
+//!   calls from one read together, and coalesces responses into one write. The handler can also
+//!   pass a call to tonic's [`tonic::service::Routes`].
 //! * A [`BidiStream`] is a bidirectional stream of messages, for both ends. It sends several
 //!   messages together, and does not copy a message that arrived in one chunk.
 //! * [`client::Channel`] makes unary calls itself, and works with generated clients for all other
@@ -22,7 +22,6 @@ mod body;
 mod budget;
 mod call_stream;
 pub mod client;
-#[doc(hidden)]
 pub mod dial;
 mod frame;
 mod headers;
@@ -30,6 +29,7 @@ mod keepalive;
 mod limit;
 mod linger;
 mod message_check;
+mod pace;
 mod read_ahead;
 mod response_budget;
 #[cfg(feature = "server")]
@@ -43,33 +43,14 @@ pub mod tls;
 use test_support as _;
 
 pub use body::{Disconnected, Incoming};
-pub use frame::put;
+pub use budget::{CALL_BYTES, Overloaded, Permit, RequestBudget};
+pub use call_stream::{CallStream, Loss, StreamedCall};
+pub use frame::{TOO_LARGE, put, put_prefix, put_with};
+pub use headers::header;
 pub use keepalive::KeepAlive;
+pub use limit::{Limit, LimitedSemaphore};
+pub use message_check::MessageCheck;
+pub use pace::Pace;
 pub use response_budget::{Reservation, ResponseBudget};
 pub use stream::{BidiStream, StreamHandler};
 pub use timeout::{Received, timeout_of};
-#[doc(hidden)]
-pub use {
-    budget::{CALL_BYTES, Overloaded, Permit, RequestBudget},
-    call_stream::{CallStream, Loss, StreamedCall},
-    frame::{put_prefix, put_with},
-    headers::header,
-    limit::{Limit, LimitedSemaphore},
-};
-
-// Former names of public items, kept for backward compatibility.
-#[doc(hidden)]
-#[deprecated(note = "renamed to `Disconnected`")]
-pub use body::Disconnected as Gone;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `Reservation`")]
-pub use response_budget::Reservation as Place;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `ResponseBudget`")]
-pub use response_budget::ResponseBudget as Room;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `BidiStream`")]
-pub use stream::BidiStream as Talk;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `StreamHandler`")]
-pub use stream::StreamHandler as Talker;

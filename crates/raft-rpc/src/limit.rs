@@ -6,12 +6,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use tokio::sync::Semaphore;
 
-/// A limit that can change at run time. Cheap to clone. Internal.
+/// A limit that can change at run time. Cheap to clone.
 #[derive(Clone)]
 pub struct Limit(Arc<dyn Fn() -> usize + Send + Sync>);
 
 /// A semaphore sized by a [`Limit`]. If the limit drops, holders keep their permits, and no new
-/// ones are issued until enough are released. Internal.
+/// ones are issued until enough are released.
 #[derive(Debug)]
 pub struct LimitedSemaphore {
     limit: Limit,

@@ -11,8 +11,7 @@ use tokio::time::sleep;
 /// The interval between probes. Each probe stays in the blocked server's listen backlog.
 const PROBE_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Keeps a connection open after a keepalive timeout, as long as its host is up. Internal.
-#[doc(hidden)]
+/// Keeps a connection open after a keepalive timeout, as long as its host is up.
 #[derive(Debug)]
 #[must_use]
 pub struct LingerGuard {

@@ -7,8 +7,7 @@ use tonic::Status;
 
 type Check = dyn Fn(&Bytes) -> Result<(), Status> + Send + Sync;
 
-/// A check that each of a call's messages must pass after decompression. Internal.
-#[doc(hidden)]
+/// A check that each of a call's messages must pass after decompression.
 pub struct MessageCheck(Box<Check>);
 
 impl MessageCheck {
@@ -17,9 +16,8 @@ impl MessageCheck {
         Self(Box::new(check))
     }
 
-    /// Returns the message if it passes the check, or if there is no check. Internal.
-    #[doc(hidden)]
-    pub fn apply(check: Option<&Self>, message: Bytes) -> Result<Bytes, Status> {
+    /// Returns the message if it passes the check, or if there is no check.
+    pub(crate) fn apply(check: Option<&Self>, message: Bytes) -> Result<Bytes, Status> {
         if let Some(Self(check)) = check {
             check(&message)?;
         }

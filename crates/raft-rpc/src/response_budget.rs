@@ -74,8 +74,7 @@ impl GlobalResponseBudget {
 }
 
 impl ResponseBudget {
-    /// Creates a budget of `bytes` without a per-connection limit. Internal.
-    #[doc(hidden)]
+    /// Creates a budget of `bytes` without a per-connection limit.
     pub fn shared(bytes: impl Into<Limit>) -> Self {
         GlobalResponseBudget::new(bytes.into()).with_local_limit(Semaphore::MAX_PERMITS)
     }
@@ -128,15 +127,12 @@ impl Reservation {
         bytes <= self.0.bytes
     }
 
-    /// Whether a response of this size needs to reserve memory. Internal.
-    #[doc(hidden)]
+    /// Whether a response of this size needs to reserve memory.
     pub fn is_needed(bytes: usize) -> bool {
         bytes > SMALL_RESPONSE_BYTES_MAX
     }
 
     /// Ties the reservation to `bytes`, so that it is released when their last slice is dropped.
-    /// Internal.
-    #[doc(hidden)]
     pub fn hold(self, bytes: Bytes) -> Bytes {
         Bytes::from_owner(ReservedBytes { bytes, _reservation: self })
     }

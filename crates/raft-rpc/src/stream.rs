@@ -32,23 +32,21 @@ pub struct BidiStream {
     sending: Bytes,
     /// Client only: keeps the connection open, and converts its errors.
     channel: Option<Channel>,
-    /// Whether the other end expects tonic's code for a message that is too large.
-    expects_tonic_code: bool,
     /// Server only: the check for each received message.
     check: Option<MessageCheck>,
     /// Server only: the connection's response budget.
     response_budget: Option<ResponseBudget>,
 }
 
-/// Client properties that affect a call.
+/// What a server accepts from the client of a stream.
 #[derive(Debug)]
-pub struct Caller {
+pub(crate) struct Caller {
     /// `None` if the client must not compress its messages.
-    pub decompress: Option<Decompress>,
-    /// Whether the client uses this crate.
-    pub is_ours: bool,
+    pub(crate) decompress: Option<Decompress>,
+    /// The maximum size of a message.
+    pub(crate) bytes_max: usize,
     /// The check that the messages of the client must pass.
-    pub check: Option<MessageCheck>,
+    pub(crate) check: Option<MessageCheck>,
 }
 
 /// The state of the receive half.
@@ -77,9 +75,8 @@ impl StreamHandler {
         Self(Box::new(|stream| Box::pin(work(stream))))
     }
 
-    /// Server only: runs the function. Internal.
-    #[doc(hidden)]
-    pub fn begin(self, stream: BidiStream) -> BoxFuture<'static, ()> {
+    /// Server only: runs the function.
+    pub(crate) fn begin(self, stream: BidiStream) -> BoxFuture<'static, ()> {
         (self.0)(stream)
     }
 }
@@ -94,25 +91,17 @@ impl BidiStream {
         Self::new(Inbound::Head(response), outbound, bytes_max, Some(channel))
     }
 
-    /// Server only: creates the stream for a call. Internal.
-    #[doc(hidden)]
-    pub fn serving(
+    /// Server only: creates the stream for a call.
+    pub(crate) fn serving(
         body: Incoming,
         outbound: SendStream<Bytes>,
-        bytes_max: usize,
         permit: Permit,
         response_budget: ResponseBudget,
         caller: Caller,
     ) -> Self {
         let decoder = StreamDecoder::new(permit, caller.decompress);
-        let stream = Self::new(Inbound::Body(body), outbound, bytes_max, None);
-        Self {
-            decoder,
-            expects_tonic_code: caller.is_ours,
-            check: caller.check,
-            response_budget: Some(response_budget),
-            ..stream
-        }
+        let stream = Self::new(Inbound::Body(body), outbound, caller.bytes_max, None);
+        Self { decoder, check: caller.check, response_budget: Some(response_budget), ..stream }
     }
 
     fn new(
@@ -129,7 +118,6 @@ impl BidiStream {
             buffer: BytesMut::new(),
             sending: Bytes::new(),
             channel,
-            expects_tonic_code: true,
             check: None,
             response_budget: None,
         }
@@ -197,11 +185,8 @@ impl BidiStream {
     fn fail<T>(&mut self, status: Status) -> Poll<Option<Result<T, Status>>> {
         self.inbound = Inbound::Finished;
         self.decoder = StreamDecoder::default();
-        Poll::Ready(Some(Err(if self.expects_tonic_code {
-            status
-        } else {
-            frame::with_standard_code(status)
-        })))
+        let is_client = self.channel.is_some();
+        Poll::Ready(Some(Err(if is_client { status } else { frame::with_standard_code(status) })))
     }
 
     fn abort<T>(&mut self, error: h2::Error) -> Poll<Option<Result<T, Status>>> {
@@ -212,29 +197,25 @@ impl BidiStream {
         self.fail(status)
     }
 
-    /// Server only: the connection's response budget. Internal.
-    #[doc(hidden)]
+    /// Server only: the connection's response budget.
     pub fn response_budget(&self) -> Option<&ResponseBudget> {
         self.response_budget.as_ref()
     }
 
     /// Buffers the messages that arrive while the caller applies backpressure. Call this before
-    /// returning `Pending`. Internal.
-    #[doc(hidden)]
+    /// returning `Pending`.
     pub fn buffer_unread(&mut self, context: &mut Context<'_>) {
         if let Inbound::Body(body) = &mut self.inbound {
             _ = body.poll_buffer(context);
         }
     }
 
-    /// Releases the permit of the last message, which the caller charges from now on. Internal.
-    #[doc(hidden)]
+    /// Releases the permit of the last message, which the caller charges from now on.
     pub fn release_message(&mut self) {
         self.decoder.release();
     }
 
-    /// Ready when the other end has cancelled the call. Internal.
-    #[doc(hidden)]
+    /// Ready when the other end has cancelled the call.
     pub fn poll_reset(&mut self, context: &mut Context<'_>) -> Poll<()> {
         self.outbound.poll_reset(context).map(drop)
     }

@@ -4,12 +4,9 @@
 //! changed DNS record therefore does not require a new certificate.
 
 mod error;
-#[doc(hidden)]
 pub mod former;
-#[doc(hidden)]
 pub mod hosts;
 mod messages;
-#[doc(hidden)]
 pub mod pem;
 mod stream;
 
@@ -32,8 +29,7 @@ use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 pub use self::error::TlsError;
 use self::hosts::Protocols;
-#[doc(hidden)]
-pub use self::messages::of_names as lacks_name;
+pub use self::messages::lacks_name;
 use self::pem::Blocks;
 pub use self::stream::TlsStream;
 use crate::read_ahead::ReadAhead;
@@ -68,7 +64,6 @@ impl fmt::Debug for Credentials {
 
 /// Why certificates cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum CredentialsError {
     /// The local certificate is missing or invalid.
     #[error("invalid certificate: {0}")]
@@ -93,8 +88,7 @@ impl Credentials {
     }
 
     /// Like [`Credentials::from_pem`]. Without `roots`, a server does not request client
-    /// certificates, and a client rejects every server. Internal.
-    #[doc(hidden)]
+    /// certificates, and a client rejects every server.
     pub fn with_protocols(
         chain: &[u8],
         key: &[u8],
@@ -143,8 +137,7 @@ impl Credentials {
         Ok(Self { flaw, client, server: Some(Arc::new(server)), names: names.into(), expires_at })
     }
 
-    /// Creates credentials for a client that trusts these CAs and has no certificate. Internal.
-    #[doc(hidden)]
+    /// Creates credentials for a client that trusts these CAs and has no certificate.
     pub fn anonymous(roots: &[u8], protocols: &Protocols) -> Result<Self, CredentialsError> {
         let roots = parse_certificates(roots).map_err(CredentialsError::Authorities)?;
         if dns_names(&roots.certificates[0]).is_ok_and(|names| !names.is_empty()) {
@@ -155,8 +148,7 @@ impl Credentials {
         Ok(Self { flaw: None, client, server: None, names: Arc::default(), expires_at: None })
     }
 
-    /// Makes a server also accept clients that offer only HTTP/1.1. Internal.
-    #[doc(hidden)]
+    /// Makes a server also accept clients that offer only HTTP/1.1.
     #[must_use]
     pub fn with_http1(mut self) -> Self {
         if let Some(server) = &mut self.server {
@@ -165,8 +157,7 @@ impl Credentials {
         self
     }
 
-    /// Makes a client accept any server certificate. Internal.
-    #[doc(hidden)]
+    /// Makes a client accept any server certificate.
     #[must_use]
     pub fn trusting_any_server(mut self) -> Self {
         let verifier =
@@ -180,14 +171,12 @@ impl Credentials {
     }
 
     /// Performs a handshake in memory, with these credentials at both ends. If it succeeds, the
-    /// certificate passes all checks for a client and for a server called `name`. Internal.
-    #[doc(hidden)]
+    /// certificate passes all checks for a client and for a server called `name`.
     pub fn try_handshake(&self, name: &str) -> Result<(), String> {
         self.try_handshake_with(self, name)
     }
 
-    /// Like [`Credentials::try_handshake`], with other credentials for the server. Internal.
-    #[doc(hidden)]
+    /// Like [`Credentials::try_handshake`], with other credentials for the server.
     pub fn try_handshake_with(&self, server: &Self, name: &str) -> Result<(), String> {
         let handshake = || -> io::Result<()> {
             let name = ServerName::try_from(name.to_owned()).map_err(io::Error::other)?;
@@ -215,8 +204,7 @@ impl Credentials {
         handshake().map_err(|error| TlsError::from(error).cause())
     }
 
-    /// The Unix time at which the local certificate expires. Internal.
-    #[doc(hidden)]
+    /// The Unix time at which the local certificate expires.
     pub fn expires_at(&self) -> Option<i64> {
         self.expires_at
     }
@@ -263,8 +251,7 @@ impl Credentials {
 }
 
 /// Verifies a PEM certificate and its intermediates as a server with these CAs would verify a
-/// client. Returns the certificate and its DNS names. Internal.
-#[doc(hidden)]
+/// client. Returns the certificate and its DNS names.
 pub fn verify_client(chain: &[u8], roots: &[u8]) -> Result<(Vec<u8>, Vec<String>), String> {
     let chain = parse_certificates(chain)?.certificates;
     let (leaf, intermediates) = chain.split_first().expect("a chain is not empty");
@@ -419,8 +406,7 @@ fn certificate_expiry(certificate: &CertificateDer<'_>) -> Option<i64> {
 }
 
 /// The number of whole days until this Unix time, or `None` if it is 30 days or more away and needs
-/// no expiry warning. Negative once the time has passed. Internal.
-#[doc(hidden)]
+/// no expiry warning. Negative once the time has passed.
 pub fn few_days_until(time: i64) -> Option<i64> {
     let now = i64::try_from(UnixTime::now().as_secs()).ok()?;
     let days = (time - now).div_euclid(24 * 60 * 60);

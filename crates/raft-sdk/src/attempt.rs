@@ -3,7 +3,6 @@
 //! The per-RPC functions return nested results: the outer error is the gRPC status of a failed
 //! call, and the inner error is a rejection in the node's response.
 
-use std::error::Error as _;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -11,16 +10,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use prost::Message as _;
 use raft_api::pb;
-use raft_api::pb::{FORWARD, Refusal};
-use raft_api::reason::{ProposeAnswer, Reason};
+use raft_api::pb::{FORWARD, Reason, Refusal};
 use raft_rpc::Loss;
-use raft_rpc::client::{Broken, Channel};
+use raft_rpc::client::Channel;
 use tokio::time::Instant;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::metadata::MetadataValue;
-use tonic::{Code, Request, Response, Status};
+use tonic::{Request, Response, Status};
 
-use crate::cause::NodeFault;
 use crate::connect::{Api, MESSAGE_BYTES_MAX};
 use crate::identity::NodeIdentity;
 use crate::kv::etcd::{EtcdReply, EtcdRequest};
@@ -28,6 +25,7 @@ use crate::late::PendingResponse;
 use crate::link::{Connection, Link};
 use crate::session::Ticket;
 use crate::single_flight::{self, Permit, SingleFlight};
+use crate::status::fault_of;
 use crate::trace::TracedResponse;
 use crate::{Consistency, Fault, FaultKind, Receipt, Upgraded};
 
@@ -109,7 +107,7 @@ pub(crate) struct LeaderHint {
 /// A failed attempt.
 #[derive(Clone, Debug)]
 pub(crate) struct AttemptError {
-    pub(crate) fault: NodeFault,
+    pub(crate) fault: Fault,
     pub(crate) hint: Option<LeaderHint>,
     /// The rejecting node, or 0.
     node: u64,
@@ -123,10 +121,10 @@ pub(crate) struct AttemptError {
     pub(crate) members_as_of: u64,
 }
 
-impl<F: Into<NodeFault>> From<F> for AttemptError {
-    fn from(fault: F) -> Self {
+impl From<Fault> for AttemptError {
+    fn from(fault: Fault) -> Self {
         Self {
-            fault: fault.into(),
+            fault,
             hint: None,
             node: 0,
             was_misrouted: false,
@@ -288,7 +286,7 @@ impl<'a> LeaderRequest<'a> {
             Self::TransferLeadership(to) => Box::pin(transfer(connection.api(), to)).await,
             Self::Upgrade => Box::pin(upgrade(&connection.channel)).await,
             Self::Etcd(request) => {
-                let response = Box::pin(request.send(link, &connection.channel)).await;
+                let response = request.send(link, &connection.channel).await;
                 response.map(|response| response.map(Reply::from_etcd))
             }
         };
@@ -297,8 +295,7 @@ impl<'a> LeaderRequest<'a> {
             // `Link::fault` can turn a lost connection into a definite failure if the address does
             // not speak HTTP/2. That is unsafe for a write, which may have reached a node over
             // another connection.
-            let fault =
-                if self.is_write() { fault_from_status(&status) } else { link.fault(&status) };
+            let fault = if self.is_write() { fault_of(&status) } else { link.fault(&status) };
             Err(on_call_error(link, &connection, fault))
         });
         if target.is_some() && !is_relayed && !self.requires_direct_leader() {
@@ -308,10 +305,10 @@ impl<'a> LeaderRequest<'a> {
             && let Err(error) = &mut response
             && error.refusal == Refusal::NotLeader
         {
-            // The node cannot reach the leader either, or is too old to forward requests.
+            // The node cannot reach the leader either.
             link.redial(Duration::ZERO);
             if let Some(hint) = &error.hint {
-                error.fault = NodeFault::failed_leader(hint.node, &error.fault.detail);
+                error.fault = Fault::failed_leader(hint.node, &error.fault.detail);
             }
         }
         response
@@ -331,15 +328,12 @@ fn request<T>(message: T, forward_deadline: Option<Instant>) -> Request<T> {
 
 /// Converts a fault that occurred before the client could send the request. The request had no
 /// effect, so [`FaultKind::may_have_happened`] is false for the result.
-fn into_unsent_fault(mut error: NodeFault) -> NodeFault {
-    match error.kind {
-        kind @ FaultKind::TimedOut => {
-            error.fault = Fault::new(FaultKind::Unreachable, kind.to_string());
-        }
-        kind if kind.may_have_happened() => error.fault.kind = FaultKind::ConnectionClosed,
-        _ => (),
+fn into_unsent_fault(fault: Fault) -> Fault {
+    match fault.kind {
+        kind @ FaultKind::TimedOut => Fault::new(FaultKind::Unreachable, kind.to_string()),
+        kind if kind.may_have_happened() => Fault { kind: FaultKind::ConnectionClosed, ..fault },
+        _ => fault,
     }
-    error
 }
 
 async fn open_session(
@@ -372,8 +366,15 @@ async fn upgrade(channel: &Channel) -> Result<Result<Reply, AttemptError>, Statu
     const PATH: PathAndQuery = PathAndQuery::from_static("/raft.v1.ClusterRpc/Upgrade");
     let response: pb::UpgradeResponse =
         channel.unary(PATH, &pb::UpgradeRequest {}, MESSAGE_BYTES_MAX).await?;
-    let pb::UpgradeResponse { header, level, level_before, rules, rules_before } = response;
-    let upgraded = Upgraded { level, level_before, rules, rules_before };
+    let pb::UpgradeResponse {
+        header,
+        level: format_version,
+        level_before: format_version_before,
+        rules: machine_version,
+        rules_before: machine_version_before,
+    } = response;
+    let upgraded =
+        Upgraded { format_version, format_version_before, machine_version, machine_version_before };
     Ok(parse_header(header.unwrap_or_default(), Reason::Other)
         .map(|receipt| Reply { upgraded, ..Reply::from_receipt(receipt) }))
 }
@@ -391,7 +392,9 @@ async fn propose_forwarded(
     write: pb::ProposeRequest,
     deadline: Option<Instant>,
 ) -> Result<Result<Reply, AttemptError>, Status> {
-    Ok(parse_reply(api.propose(request(write, deadline)).await?.into()))
+    Ok(parse_reply(pb::ProposeResponse::from_forwarded(
+        api.propose(request(write, deadline)).await?,
+    )))
 }
 
 /// The message for the next attempt at a write.
@@ -405,7 +408,7 @@ pub(crate) fn streamed_reply(
     connection: &Connection,
     response: Result<Bytes, Loss>,
 ) -> Result<Reply, AttemptError> {
-    let status = match response.map(ProposeAnswer::decode) {
+    let status = match response.map(pb::ProposeResponse::decode) {
         Ok(Ok(response)) => {
             return parse_reply(response)
                 .map_err(|error| error.detect_misrouting(link, connection));
@@ -414,7 +417,7 @@ pub(crate) fn streamed_reply(
         Err(Loss::NotSent) => return Err(Fault::new(FaultKind::NotTakenUp, "").into()),
         Err(Loss::Broken(status)) => status,
     };
-    Err(on_call_error(link, connection, fault_from_status(&status)))
+    Err(on_call_error(link, connection, fault_of(&status)))
 }
 
 /// Interprets the response to a streamed read. A broken stream is always retryable, because another
@@ -423,7 +426,7 @@ pub(crate) fn streamed_read(
     link: &Link,
     response: Result<Bytes, Loss>,
 ) -> Result<Reply, AttemptError> {
-    let Ok(Ok(response)) = response.map(ProposeAnswer::decode) else {
+    let Ok(Ok(response)) = response.map(pb::ProposeResponse::decode) else {
         return Err(Fault::new(FaultKind::ConnectionLost, "").into());
     };
     let reply = parse_reply(response)?;
@@ -432,16 +435,16 @@ pub(crate) fn streamed_read(
 }
 
 /// Discards the connection, unless the node itself has responded.
-fn on_call_error(link: &Link, connection: &Connection, fault: NodeFault) -> AttemptError {
+fn on_call_error(link: &Link, connection: &Connection, fault: Fault) -> AttemptError {
     if !fault.kind.is_answer() {
         link.discard(connection);
     }
     fault.into()
 }
 
-fn parse_reply(response: ProposeAnswer) -> Result<Reply, AttemptError> {
+fn parse_reply(response: pb::ProposeResponse) -> Result<Reply, AttemptError> {
     let reason = response.reason();
-    let duplicate = response.response.duplicate;
+    let duplicate = response.duplicate;
     let (header, result) = response.into_header_and_result();
     parse_header(header, reason)
         .map(|receipt| Reply { result, ..Reply::from_receipt(Receipt { duplicate, ..receipt }) })
@@ -484,8 +487,8 @@ pub(crate) fn parse_header(header: pb::Header, reason: Reason) -> Result<Receipt
     } else {
         Some(LeaderHint { node: header.leader_id, addr: header.leader_addr })
     };
-    let fault = Fault::new(FaultKind::from_refusal(refusal, reason), header.message);
-    let fault = NodeFault::with_reason(fault, reason);
+    let fault =
+        Fault::new(FaultKind::from_refusal(refusal, reason), header.message).with_reason(reason);
     let members_as_of = header.members_as_of;
     let pb::Header { node_id: node, term, .. } = header;
     Err(AttemptError { fault, hint, node, was_misrouted: false, term, refusal, members_as_of })
@@ -493,7 +496,7 @@ pub(crate) fn parse_header(header: pb::Header, reason: Reason) -> Result<Receipt
 
 /// Measures the round-trip time with a write that the node rejects: its sequence number is 0, and
 /// valid ones start at 1.
-pub(crate) async fn knock(link: &Link, timeout: Duration) -> Result<Duration, NodeFault> {
+pub(crate) async fn knock(link: &Link, timeout: Duration) -> Result<Duration, Fault> {
     let probe = async {
         let connection = link.connection(0).await?;
         let session = Some(pb::Session::default());
@@ -513,7 +516,7 @@ pub(crate) async fn query_node<T: TracedResponse>(
     link: &Link,
     timeout: Duration,
     call: impl AsyncFnOnce(Api) -> Result<Response<T>, Status>,
-) -> Result<T, NodeFault> {
+) -> Result<T, Fault> {
     query_with_identity(link, timeout, call).await.map(|(response, _)| response)
 }
 
@@ -522,15 +525,15 @@ pub(crate) async fn query_with_identity<T: TracedResponse>(
     link: &Link,
     timeout: Duration,
     call: impl AsyncFnOnce(Api) -> Result<Response<T>, Status>,
-) -> Result<(T, Arc<NodeIdentity>), NodeFault> {
+) -> Result<(T, Arc<NodeIdentity>), Fault> {
     traced(link, query_untraced(link, timeout, call)).await
 }
 
 /// Reports a request and its response to the tracer.
 pub(crate) async fn traced<T: TracedResponse>(
     link: &Link,
-    request: impl Future<Output = Result<(T, Arc<NodeIdentity>), NodeFault>>,
-) -> Result<(T, Arc<NodeIdentity>), NodeFault> {
+    request: impl Future<Output = Result<(T, Arc<NodeIdentity>), Fault>>,
+) -> Result<(T, Arc<NodeIdentity>), Fault> {
     let span = link.span(T::REQUEST_NAME);
     let response = request.await;
     span.end(response.as_ref().map(|(response, _)| response), T::summary);
@@ -543,7 +546,7 @@ pub(crate) async fn query_untraced<T>(
     link: &Link,
     timeout: Duration,
     call: impl AsyncFnOnce(Api) -> Result<Response<T>, Status>,
-) -> Result<(T, Arc<NodeIdentity>), NodeFault> {
+) -> Result<(T, Arc<NodeIdentity>), Fault> {
     let started_at = Instant::now();
     let request = async {
         let connection = link.any_connection().await?;
@@ -552,7 +555,7 @@ pub(crate) async fn query_untraced<T>(
             link.discard(&connection);
             link.fault(&status)
         });
-        Ok::<_, NodeFault>((response?, connection))
+        Ok((response?, connection))
     };
     let (response, connection) = link.with_idle_timeout(timeout, request).await?;
     if connection.identity.has_cluster_id() {
@@ -562,50 +565,4 @@ pub(crate) async fn query_untraced<T>(
     let identity =
         link.with_idle_timeout(timeout, link.identity_since(started_at, &connection)).await?;
     Ok((response, identity))
-}
-
-pub(crate) fn fault_from_status(status: &Status) -> NodeFault {
-    NodeFault::with_reason(fault_of(status), Reason::of_status(status))
-}
-
-/// Converts a gRPC status.
-pub fn fault_of(status: &Status) -> Fault {
-    let kind = match status.code() {
-        // The server has checked and rejected the request.
-        Code::InvalidArgument
-        | Code::NotFound
-        | Code::AlreadyExists
-        | Code::PermissionDenied
-        | Code::FailedPrecondition
-        | Code::Unauthenticated => FaultKind::Rejected,
-        Code::Unimplemented => FaultKind::OtherService,
-        Code::OutOfRange => FaultKind::TooLarge, // From tonic: a message beyond the size limit.
-        _ if was_not_sent(status) => return Fault::new(FaultKind::ConnectionClosed, ""),
-        _ if is_keepalive_timeout(status) => return Fault::new(FaultKind::TimedOut, ""),
-        // In all other cases the outcome is unknown: a broken connection and a failed server have
-        // the same status.
-        _ => FaultKind::ConnectionLost,
-    };
-    Fault::new(kind, status.message())
-}
-
-/// Whether the client closed the connection after a keepalive timeout.
-fn is_keepalive_timeout(status: &Status) -> bool {
-    matches!(transport_error(status), Some(Broken::Silent))
-}
-
-/// Whether the connection had been closed before the client could send the request.
-fn was_not_sent(status: &Status) -> bool {
-    matches!(transport_error(status), Some(Broken::NotSent(_)))
-}
-
-fn transport_error(status: &Status) -> Option<&Broken> {
-    let mut source = status.source();
-    while let Some(error) = source {
-        if let Some(broken) = error.downcast_ref() {
-            return Some(broken);
-        }
-        source = error.source();
-    }
-    None
 }

@@ -1,15 +1,12 @@
-//! Structured causes of failed attempts. A [`Fault`] carries its cause only as text.
+//! The causes of failed attempts.
 
-use std::ops::Deref;
-
-use raft_api::reason::Reason;
+use raft_api::pb::Reason;
 #[cfg(feature = "tls")]
 use raft_rpc::tls::TlsError;
 
 use crate::{Fault, FaultKind};
 
-/// Why an attempt failed, when its [`FaultKind`] is ambiguous. See
-/// [`Reasons::cause`](crate::Reasons::cause).
+/// Why an attempt failed, when its [`FaultKind`] is ambiguous.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum FaultCause {
@@ -35,44 +32,37 @@ pub enum FaultCause {
     OtherId,
 }
 
-/// A fault with its cause. Internal.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NodeFault {
-    pub(crate) fault: Fault,
-    /// The cause, if the kind alone is ambiguous.
-    pub cause: Option<FaultCause>,
-}
-
-impl NodeFault {
-    /// A fault with a known cause.
-    pub fn new(kind: FaultKind, cause: FaultCause, detail: impl Into<String>) -> Self {
-        Self { fault: Fault::new(kind, detail), cause: Some(cause) }
+impl Fault {
+    /// Sets the cause.
+    #[must_use]
+    pub fn with_cause(self, cause: FaultCause) -> Self {
+        Self { cause: Some(cause), ..self }
     }
 
-    /// A fault with the reason that the node returned.
-    pub(crate) fn with_reason(fault: Fault, reason: Reason) -> Self {
+    /// Sets the cause from the reason that the node returned.
+    pub(crate) fn with_reason(self, reason: Reason) -> Self {
         let cause = match reason {
             Reason::OverQuota => Some(FaultCause::OverQuota),
             Reason::Denied => Some(FaultCause::Denied),
             Reason::PeerPort => Some(FaultCause::PeerPort),
             Reason::Certificate => Some(FaultCause::Certificate),
             Reason::Credentials => Some(FaultCause::Credentials),
-            _ => None,
+            Reason::Other => None,
         };
-        Self { fault, cause }
+        Self { cause, ..self }
     }
 
     /// The node serves the cluster `found`, but the user specified `expected`.
     pub(crate) fn cluster_name_mismatch(found: &str, expected: &str) -> Self {
         let detail = format!("it serves '{found}', not '{expected}'");
-        Self::new(FaultKind::OtherCluster, FaultCause::OtherName, detail)
+        Self::new(FaultKind::OtherCluster, detail).with_cause(FaultCause::OtherName)
     }
 
     /// The node runs the state machine `found` instead of the key-value store.
     pub(crate) fn state_machine_mismatch(found: &str) -> Self {
         let detail =
             format!("the cluster runs the state machine `{found}`, not the key-value store");
-        Self::new(FaultKind::Rejected, FaultCause::OtherStateMachine, detail)
+        Self::new(FaultKind::Rejected, detail).with_cause(FaultCause::OtherStateMachine)
     }
 
     /// The node pointed to a leader that had just failed to serve the client. `message` may be
@@ -80,7 +70,7 @@ impl NodeFault {
     pub(crate) fn failed_leader(leader: u64, message: &str) -> Self {
         let colon = if message.is_empty() { "" } else { ": " };
         let detail = format!("redirected to n{leader}, which is unavailable{colon}{message}");
-        Self::new(FaultKind::NotLeader, FaultCause::FailedLeader, detail)
+        Self::new(FaultKind::NotLeader, detail).with_cause(FaultCause::FailedLeader)
     }
 
     /// One end has rejected the TLS handshake.
@@ -97,26 +87,6 @@ impl NodeFault {
             ),
             other => (FaultCause::Certificate, other.to_string()),
         };
-        Self::new(FaultKind::Rejected, cause, detail)
-    }
-}
-
-impl Deref for NodeFault {
-    type Target = Fault;
-
-    fn deref(&self) -> &Fault {
-        &self.fault
-    }
-}
-
-impl From<Fault> for NodeFault {
-    fn from(fault: Fault) -> Self {
-        Self { fault, cause: None }
-    }
-}
-
-impl From<NodeFault> for Fault {
-    fn from(fault: NodeFault) -> Self {
-        fault.fault
+        Self::new(FaultKind::Rejected, detail).with_cause(cause)
     }
 }

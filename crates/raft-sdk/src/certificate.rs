@@ -72,19 +72,6 @@ impl ClientCertificate {
         Ok(Self { path: Some(path.to_owned()), ..Self::from_pem(&read_pem(path)?)? })
     }
 
-    /// Like [`ClientCertificate::read`], but also accepts a certificate with no client or node
-    /// name, or a file with only CAs. The client then verifies each node's host name. Internal.
-    #[doc(hidden)]
-    pub fn read_any(path: &Path) -> Result<Self, CertificateError> {
-        let pem = read_pem(path)?;
-        let read = match Self::from_pem(&pem) {
-            Err(CertificateError::NoClient(_)) => Self::for_hosts(&pem),
-            Err(_) if has_no_key(&pem) => Self::for_hosts(&pem),
-            other => other,
-        };
-        Ok(Self { path: Some(path.to_owned()), ..read? })
-    }
-
     /// Parses PEM data in the format that [`ClientCertificate::read`] expects.
     pub fn from_pem(pem: &[u8]) -> Result<Self, CertificateError> {
         // The same PEM data supplies the chain, the key and the trusted roots. Sending the CA
@@ -165,12 +152,6 @@ impl ClientCertificate {
         current.credentials.clone()
     }
 
-    /// The file and the days remaining, if the certificate expires soon. Internal.
-    #[doc(hidden)]
-    pub fn expires_soon(&self) -> Option<(&Path, i64)> {
-        Some((self.path.as_deref()?, few_days_until(self.credentials().expires_at()?)?))
-    }
-
     /// Opens a TLS connection to a node over this stream. Only needed for services that
     /// [`Client`](crate::Client) does not expose.
     ///
@@ -190,6 +171,26 @@ impl ClientCertificate {
     #[must_use]
     pub fn or_without_tls(self) -> Self {
         Self { is_optional: true, ..self }
+    }
+}
+
+#[doc(hidden)]
+impl ClientCertificate {
+    /// Like [`ClientCertificate::read`], but also accepts a certificate with no client or node
+    /// name, or a file with only CAs. The client then verifies each node's host name.
+    pub fn read_any(path: &Path) -> Result<Self, CertificateError> {
+        let pem = read_pem(path)?;
+        let read = match Self::from_pem(&pem) {
+            Err(CertificateError::NoClient(_)) => Self::for_hosts(&pem),
+            Err(_) if has_no_key(&pem) => Self::for_hosts(&pem),
+            other => other,
+        };
+        Ok(Self { path: Some(path.to_owned()), ..read? })
+    }
+
+    /// The file and the days remaining, if the certificate expires soon.
+    pub fn expires_soon(&self) -> Option<(&Path, i64)> {
+        Some((self.path.as_deref()?, few_days_until(self.credentials().expires_at()?)?))
     }
 }
 

@@ -14,7 +14,6 @@
 mod backup;
 mod current_session;
 mod diagnostics;
-mod digest;
 mod first_attempt;
 mod follower_reads;
 mod leader;
@@ -107,7 +106,7 @@ pub async fn connect(
 ///         }
 ///     }
 ///     // It may have been applied, or still be. A retry could apply it twice: read first.
-///     Err(ClientError::Unknown(unknown)) => println!("unknown after {:?}", unknown.after),
+///     Err(unknown) => println!("{unknown}"),
 /// }
 /// # }
 /// ```
@@ -222,6 +221,17 @@ impl Client {
         self.shared.tally.read()
     }
 
+    /// Finds the leader.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe: it changes nothing in the cluster.
+    pub async fn get_leader(&self) -> Result<LeaderInfo, ClientError> {
+        let mut retry =
+            RetryState::new(&self.shared.options, self.shared.options.operation_timeout);
+        Ok(self.route(&mut retry).await?.info())
+    }
+
     /// Finds the leader, and opens the session and all connections to it, so that the first write
     /// does not pay for the setup.
     ///
@@ -235,7 +245,7 @@ impl Client {
         let leader = self.route(&mut retry).await?;
         // Broken connections are reopened on demand.
         if let Ok(Err(fault)) = timeout_at(retry.deadline, leader.link.connect_all()).await {
-            tracing::debug!(addr = &**leader.link.addr(), fault = %*fault, "failed to open some connections");
+            tracing::debug!(addr = &**leader.link.addr(), %fault, "failed to open some connections");
         }
         Ok(leader.info())
     }
@@ -262,19 +272,16 @@ impl Client {
     /// [`ClientError::Unknown`], and the next write opens a new session.
     ///
     /// ```no_run
-    /// # use raft_sdk::{Client, ClientError, Options, SessionState};
+    /// # use raft_sdk::{Client, SessionState, StoreError};
     /// # fn load_state() -> Option<SessionState> { None }
     /// # fn save_state(state: SessionState) {}
-    /// # async fn pay(client: &Client) -> Result<(), ClientError> {
+    /// # async fn pay(client: &Client) -> Result<(), StoreError> {
     /// if let Some(state) = load_state() {
     ///     client.resume(state); // An earlier process may already have made the payment.
     /// } else {
     ///     save_state(client.session_state().await?);
     /// }
-    /// let paid = client.append("payments".into(), "42;".into()).await?;
-    /// if paid.receipt.duplicate {
-    ///     println!("already paid");
-    /// }
+    /// client.kv().append("payments", "42;").await?;
     /// # Ok(())
     /// # }
     /// ```
@@ -441,31 +448,6 @@ impl Client {
         }
     }
 
-    /// Creates a client for the same nodes with its own connections, for operations that may take
-    /// longer than those of this client.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_timeout(&self, operation_timeout: Duration) -> Self {
-        let links = self.shared.directory.links();
-        let options = Options {
-            endpoints: links.iter().map(|link| link.addr().to_string()).collect(),
-            operation_timeout: capped(operation_timeout),
-            attempt_timeout: self.shared.options.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN),
-            observer: None,
-            ..self.shared.options.clone()
-        };
-        Self::with_directory(self.shared.directory.sibling(options.clone()), options)
-    }
-
-    /// Creates a client with the same options and login, but with its own connections and session.
-    /// Internal.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn separate(&self) -> Self {
-        let options = self.shared.options.clone();
-        Self::with_directory(self.shared.directory.sibling(options.clone()), options)
-    }
-
     /// Releases a dropped lock in the background. Without a runtime, its lease is left to expire.
     pub(crate) fn spawn_release(&self, release: impl Future<Output = ()> + Send + 'static) {
         let mut releases = self.shared.releases.lock().unwrap_or_else(PoisonError::into_inner);
@@ -473,15 +455,6 @@ impl Client {
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {
             releases.spawn_on(release, &runtime);
         }
-    }
-
-    /// Waits until the client has tried to release all dropped locks. Internal.
-    #[doc(hidden)]
-    pub async fn finish_releases(&self) {
-        let mut releases = std::mem::take(
-            &mut *self.shared.releases.lock().unwrap_or_else(PoisonError::into_inner),
-        );
-        while releases.join_next().await.is_some() {}
     }
 
     pub(crate) fn directory(&self) -> &Directory {
@@ -519,5 +492,44 @@ impl Client {
             Err(RequestError::Final(error)) => Err(error),
             Err(RequestError::SessionExpired) => Err(retry.fail(FailedKind::Rejected)),
         }
+    }
+}
+
+#[doc(hidden)]
+impl Client {
+    /// Creates a client for the same nodes with its own connections, for operations that may take
+    /// longer than those of this client.
+    #[must_use]
+    pub fn with_timeout(&self, operation_timeout: Duration) -> Self {
+        let links = self.shared.directory.links();
+        let options = Options {
+            endpoints: links.iter().map(|link| link.addr().to_string()).collect(),
+            operation_timeout: capped(operation_timeout),
+            attempt_timeout: self.shared.options.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN),
+            observer: None,
+            ..self.shared.options.clone()
+        };
+        Self::with_directory(self.shared.directory.sibling(options.clone()), options)
+    }
+
+    /// Creates a client with the same options and login, but with its own connections and session.
+    #[must_use]
+    pub fn separate(&self) -> Self {
+        let options = self.shared.options.clone();
+        Self::with_directory(self.shared.directory.sibling(options.clone()), options)
+    }
+
+    /// Waits until the client has tried to release all dropped locks.
+    pub async fn finish_releases(&self) {
+        let mut releases = std::mem::take(
+            &mut *self.shared.releases.lock().unwrap_or_else(PoisonError::into_inner),
+        );
+        while releases.join_next().await.is_some() {}
+    }
+
+    /// Declares whether subsequent requests from this client and its clones target the key-value
+    /// store. If so, they are not sent to a node that reports a different state machine.
+    pub fn set_needs_store(&self, needs_store: bool) {
+        self.shared.directory.set_needs_store(needs_store);
     }
 }

@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicU8, Ordering};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
 use raft_rpc::KeepAlive;
 use raft_rpc::client::Channel;
@@ -17,7 +18,6 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tonic::codegen::http::uri::Authority;
 
-use crate::cause::NodeFault;
 use crate::{ClientCertificate, Fault, FaultCause, FaultKind};
 
 /// Largest command, in bytes. No server can be configured to accept more.
@@ -59,63 +59,64 @@ pub async fn channel(
     greeting: &Arc<Greeting>,
     certificate: Option<&ClientCertificate>,
     keepalive: KeepAlive,
-) -> Result<Channel, NodeFault> {
-    channel_in_steps(addr, connect_timeout, greeting, certificate, keepalive, || ()).await
+) -> Result<Channel, Fault> {
+    channel_in_steps(addr, connect_timeout, greeting, certificate, keepalive, &|| ()).await
 }
 
 /// Like [`channel`]. Calls `on_step` after each round trip.
-pub(crate) async fn channel_in_steps(
-    addr: &str,
+pub(crate) fn channel_in_steps<'a>(
+    addr: &'a str,
     connect_timeout: Duration,
-    greeting: &Arc<Greeting>,
-    certificate: Option<&ClientCertificate>,
+    greeting: &'a Arc<Greeting>,
+    certificate: Option<&'a ClientCertificate>,
     keepalive: KeepAlive,
-    on_step: impl Fn(),
-) -> Result<Channel, NodeFault> {
-    let unreachable = |error: &dyn std::fmt::Display| {
-        NodeFault::from(Fault::new(FaultKind::Unreachable, error.to_string()))
-    };
-    let authority = Authority::try_from(addr)
-        .map_err(|error| unreachable(&format_args!("not an address: {error}")))?;
-    let options = raft_rpc::client::Options {
-        stream_window: STREAM_WINDOW,
-        connection_window: CONNECTION_WINDOW,
-        frame_bytes_max: FRAME_BYTES_MAX,
-        keepalive,
-    };
+    on_step: &'a (dyn Fn() + Sync),
+) -> BoxFuture<'a, Result<Channel, Fault>> {
+    Box::pin(async move {
+        let unreachable =
+            |error: &dyn std::fmt::Display| Fault::new(FaultKind::Unreachable, error.to_string());
+        let authority = Authority::try_from(addr)
+            .map_err(|error| unreachable(&format_args!("not an address: {error}")))?;
+        let options = raft_rpc::client::Options {
+            stream_window: STREAM_WINDOW,
+            connection_window: CONNECTION_WINDOW,
+            frame_bytes_max: FRAME_BYTES_MAX,
+            keepalive,
+        };
 
-    #[cfg(not(feature = "tls"))]
-    if let Some(certificate) = certificate {
-        match *certificate {}
-    }
-    #[cfg(feature = "tls")]
-    if let Some(certificate) = certificate {
+        #[cfg(not(feature = "tls"))]
+        if let Some(certificate) = certificate {
+            match *certificate {}
+        }
+        #[cfg(feature = "tls")]
+        if let Some(certificate) = certificate {
+            let stream = dial(&authority, connect_timeout).await?;
+            on_step();
+            let credentials = certificate.credentials();
+            // Boxed, because a handshake needs much more memory than any request.
+            let connecting = Box::pin(credentials.connect(stream, certificate.name_at(addr)));
+            let connecting =
+                timeout(connect_timeout.saturating_mul(HANDSHAKE_FACTOR), connecting).await;
+            match connecting.map_err(|_elapsed| unreachable(&"the TLS handshake timed out"))? {
+                Ok(stream) => {
+                    on_step();
+                    let channel = Box::pin(Channel::open_tls(stream, authority, options)).await;
+                    return channel.map_err(|error| unreachable(&error));
+                }
+                Err(TlsError::Plain | TlsError::Lost(_)) if certificate.is_optional => (),
+                Err(TlsError::Lost(error)) => return Err(unreachable(&error)),
+                Err(error) => return Err(Fault::from_tls_error(&error)),
+            }
+        }
+
         let stream = dial(&authority, connect_timeout).await?;
         on_step();
-        let credentials = certificate.credentials();
-        // Boxed, because a handshake needs much more memory than any request.
-        let connecting = Box::pin(credentials.connect(stream, certificate.name_at(addr)));
-        let connecting =
-            timeout(connect_timeout.saturating_mul(HANDSHAKE_FACTOR), connecting).await;
-        match connecting.map_err(|_elapsed| unreachable(&"the TLS handshake timed out"))? {
-            Ok(stream) => {
-                on_step();
-                let channel = Box::pin(Channel::open_tls(stream, authority, options)).await;
-                return channel.map_err(|error| unreachable(&error));
-            }
-            Err(TlsError::Plain | TlsError::Lost(_)) if certificate.is_optional => (),
-            Err(TlsError::Lost(error)) => return Err(unreachable(&error)),
-            Err(error) => return Err(NodeFault::from_tls_error(&error)),
-        }
-    }
-
-    let stream = dial(&authority, connect_timeout).await?;
-    on_step();
-    let stream = PlainStream { stream, greeting: Some(Arc::clone(greeting)) };
-    timeout(connect_timeout, Channel::open(stream, authority, options))
-        .await
-        .map_err(|_elapsed| unreachable(&"the HTTP/2 handshake timed out"))?
-        .map_err(|error| unreachable(&error))
+        let stream = PlainStream { stream, greeting: Some(Arc::clone(greeting)) };
+        timeout(connect_timeout, Channel::open(stream, authority, options))
+            .await
+            .map_err(|_elapsed| unreachable(&"the HTTP/2 handshake timed out"))?
+            .map_err(|error| unreachable(&error))
+    })
 }
 
 async fn dial(authority: &Authority, connect_timeout: Duration) -> Result<TcpStream, Fault> {
@@ -140,7 +141,7 @@ const TLS: u8 = 2;
 
 impl Greeting {
     /// The fault if the service does not speak HTTP/2.
-    pub fn fault(&self) -> Option<NodeFault> {
+    pub fn fault(&self) -> Option<Fault> {
         match self.0.load(Ordering::Relaxed) {
             HTTP2 => None,
             TLS => {
@@ -149,9 +150,9 @@ impl Greeting {
                 } else {
                     "it requires TLS, but this binary was built without raft-sdk's `tls` feature"
                 };
-                Some(NodeFault::new(FaultKind::Rejected, FaultCause::Certificate, detail))
+                Some(Fault::new(FaultKind::Rejected, detail).with_cause(FaultCause::Certificate))
             }
-            _ => Some(Fault::new(FaultKind::OtherService, "it does not support HTTP/2").into()),
+            _ => Some(Fault::new(FaultKind::OtherService, "it does not support HTTP/2")),
         }
     }
 

@@ -7,6 +7,7 @@ use crate::FaultKind;
 /// Counts since the client was created. They include failed attempts of operations that succeeded
 /// later.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Counters {
     /// Attempts that followed a failed attempt of the same operation.
     pub retries: u64,

@@ -22,11 +22,10 @@ use tokio::time::{Instant, sleep, timeout};
 use self::members::KnownMembers;
 use self::refresh::RefreshSchedule;
 use self::route::Route;
-use crate::cause::NodeFault;
 use crate::identity::ClusterBinding;
 use crate::link::Link;
 use crate::login::Authenticator;
-use crate::{ClientCertificate, LeaderInfo, Options, Reasons};
+use crate::{ClientCertificate, Fault, LeaderInfo, Options, Reasons};
 
 /// How long a search waits for stragglers after the first response.
 const STRAGGLER_TIMEOUT: Duration = Duration::from_millis(20);
@@ -264,7 +263,7 @@ impl Directory {
                     // Wait only briefly: this request delays the next search, and the old leader
                     // may never respond.
                     let timeout = since.elapsed().clamp(STRAGGLER_TIMEOUT, MEMBERS_TIMEOUT);
-                    drop(Box::pin(self.configuration(timeout, Instant::now() + timeout)).await);
+                    drop(self.configuration(timeout, Instant::now() + timeout).await);
                 }
                 *last =
                     Some(FailedSearch { finished_at: Instant::now(), reasons: reasons.clone() });
@@ -351,7 +350,7 @@ impl Directory {
         &self,
         leader: &Leader,
         timeout: Duration,
-    ) -> Result<pb::GetConfigurationResponse, NodeFault> {
+    ) -> Result<pb::GetConfigurationResponse, Fault> {
         let (_link, response) = self.query_members(Arc::clone(&leader.link), timeout).await;
         let (configuration, _identity) = response?;
         self.record_members(&configuration);

@@ -5,10 +5,9 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use raft_api::pb::Refusal;
-use raft_api::reason::Reason;
+use raft_api::pb::{Reason, Refusal};
 
-use crate::cause::{FaultCause, NodeFault};
+use crate::FaultCause;
 
 /// Implements `Debug` as `Display`, because Rust uses `Debug` for errors that are returned from
 /// `main` or unwrapped.
@@ -36,6 +35,7 @@ debug_as_display!(crate::CertificateError);
 
 /// An operation that failed, or whose outcome is unknown.
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub enum ClientError {
     /// The operation did not take effect, and never will.
     #[error(transparent)]
@@ -46,8 +46,16 @@ pub enum ClientError {
 }
 
 impl ClientError {
+    /// The last response or error from each node.
+    pub fn reasons(&self) -> &Reasons {
+        match self {
+            Self::Failed(failed) => &failed.reasons,
+            Self::Unknown(unknown) => &unknown.reasons,
+        }
+    }
+
     /// The state machine rejected a request.
-    pub(crate) fn rejection(kind: FailedKind, fault: impl Into<NodeFault>) -> Self {
+    pub(crate) fn rejection(kind: FailedKind, fault: Fault) -> Self {
         let mut reasons = Reasons::default();
         reasons.add(&"the state machine".into(), fault);
         Self::Failed(Failed { kind, after: Duration::ZERO, reasons })
@@ -63,6 +71,7 @@ impl ClientError {
 
 /// An operation that did not take effect.
 #[derive(Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Failed {
     /// Why the operation failed.
     pub kind: FailedKind,
@@ -70,6 +79,13 @@ pub struct Failed {
     pub after: Duration,
     /// Each node's last response or error, where relevant.
     pub reasons: Reasons,
+}
+
+impl Failed {
+    /// An operation that failed after this long.
+    pub fn new(kind: FailedKind, after: Duration, reasons: Reasons) -> Self {
+        Self { kind, after, reasons }
+    }
 }
 
 impl std::error::Error for Failed {}
@@ -107,6 +123,7 @@ impl fmt::Display for Failed {
 
 /// Why an operation failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum FailedKind {
     /// No node responded.
     NoCluster,
@@ -150,6 +167,7 @@ impl FailedKind {
 
 /// A write that may have been applied.
 #[derive(Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Unknown {
     /// How long the client tried.
     pub after: Duration,
@@ -181,7 +199,7 @@ impl fmt::Display for Unknown {
 /// The last response or error from each node, by its address. Displayed as ` (address: reason; …)`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Reasons {
-    pub(crate) by_addr: BTreeMap<Arc<str>, NodeFault>,
+    pub(crate) by_addr: BTreeMap<Arc<str>, Fault>,
     /// If the nodes belong to different clusters, a message listing each node's cluster.
     conflict: Option<Arc<str>>,
 }
@@ -189,12 +207,7 @@ pub struct Reasons {
 impl Reasons {
     /// The addresses and their errors, sorted by address.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &Fault)> {
-        self.by_addr.iter().map(|(addr, fault)| (&**addr, &**fault))
-    }
-
-    /// The cause of the fault at this address, if its kind alone is ambiguous.
-    pub fn cause(&self, addr: &str) -> Option<FaultCause> {
-        self.by_addr.get(addr)?.cause
+        self.by_addr.iter().map(|(addr, fault)| (&**addr, fault))
     }
 
     /// The details of all reasons, without the addresses.
@@ -203,38 +216,9 @@ impl Reasons {
         details.join("; ")
     }
 
-    /// Whether all errors are permanent: every address contacted hosts a different service or
-    /// rejects the client, for example because of its certificate. Internal.
-    #[doc(hidden)]
-    pub fn are_final(&self) -> bool {
-        let is_final =
-            |fault: &NodeFault| matches!(fault.kind, FaultKind::OtherService | FaultKind::Rejected);
-        !self.by_addr.is_empty() && self.by_addr.values().all(is_final)
-    }
-
-    /// Whether another cluster has taken over so many addresses that the client's cluster cannot
-    /// have a quorum. A single reused address, or nodes with empty data directories, do not prove
-    /// that. Internal.
-    #[doc(hidden)]
-    pub fn are_other_cluster(&self) -> bool {
-        let is_member = |fault: &NodeFault| {
-            fault.kind.is_answer()
-                && !matches!(
-                    fault.kind,
-                    FaultKind::OtherCluster | FaultKind::OtherService | FaultKind::Removed
-                )
-        };
-        let is_foreign =
-            self.have_cause(FaultCause::OtherName) || self.have_cause(FaultCause::OtherId);
-        let taken = self.by_addr.values().filter(|fault| fault.kind == FaultKind::OtherCluster);
-        is_foreign
-            && self.by_addr.len() <= 2 * taken.count()
-            && !self.by_addr.values().any(is_member)
-    }
-
     /// Whether the client has rejected the certificate of each node.
     fn are_untrusted_nodes(&self) -> bool {
-        let is_untrusted = |fault: &NodeFault| fault.cause == Some(FaultCause::UntrustedNode);
+        let is_untrusted = |fault: &Fault| fault.cause == Some(FaultCause::UntrustedNode);
         !self.by_addr.is_empty() && self.by_addr.values().all(is_untrusted)
     }
 
@@ -253,8 +237,7 @@ impl Reasons {
         self.by_addr.values().any(|fault| fault.kind == kind)
     }
 
-    /// Whether any node's fault has this cause. Internal.
-    #[doc(hidden)]
+    /// Whether any node's fault has this cause.
     pub fn have_cause(&self, cause: FaultCause) -> bool {
         self.by_addr.values().any(|fault| fault.cause == Some(cause))
     }
@@ -263,9 +246,38 @@ impl Reasons {
     pub(crate) fn contains_addr(&self, addr: &Arc<str>) -> bool {
         self.by_addr.contains_key(addr)
     }
+}
 
-    /// Merges in newer errors. A timeout does not overwrite a node's earlier error. Internal.
-    #[doc(hidden)]
+#[doc(hidden)]
+impl Reasons {
+    /// Whether all errors are permanent: every address contacted hosts a different service or
+    /// rejects the client, for example because of its certificate.
+    pub fn are_final(&self) -> bool {
+        let is_final =
+            |fault: &Fault| matches!(fault.kind, FaultKind::OtherService | FaultKind::Rejected);
+        !self.by_addr.is_empty() && self.by_addr.values().all(is_final)
+    }
+
+    /// Whether another cluster has taken over so many addresses that the client's cluster cannot
+    /// have a quorum. A single reused address, or nodes with empty data directories, do not prove
+    /// that.
+    pub fn are_other_cluster(&self) -> bool {
+        let is_member = |fault: &Fault| {
+            fault.kind.is_answer()
+                && !matches!(
+                    fault.kind,
+                    FaultKind::OtherCluster | FaultKind::OtherService | FaultKind::Removed
+                )
+        };
+        let is_foreign =
+            self.have_cause(FaultCause::OtherName) || self.have_cause(FaultCause::OtherId);
+        let taken = self.by_addr.values().filter(|fault| fault.kind == FaultKind::OtherCluster);
+        is_foreign
+            && self.by_addr.len() <= 2 * taken.count()
+            && !self.by_addr.values().any(is_member)
+    }
+
+    /// Merges in newer errors. A timeout does not overwrite a node's earlier error.
     pub fn renew(&mut self, newer: Self) {
         self.conflict = newer.conflict;
         for (addr, fault) in newer.by_addr {
@@ -275,10 +287,9 @@ impl Reasons {
         }
     }
 
-    /// Records a node's error. Internal.
-    #[doc(hidden)]
-    pub fn add(&mut self, addr: &Arc<str>, fault: impl Into<NodeFault>) {
-        self.by_addr.insert(Arc::clone(addr), fault.into());
+    /// Records a node's error.
+    pub fn add(&mut self, addr: &Arc<str>, fault: Fault) {
+        self.by_addr.insert(Arc::clone(addr), fault);
     }
 }
 
@@ -293,18 +304,20 @@ impl fmt::Display for Reasons {
 
 /// Why an attempt at a node failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Fault {
     /// The kind of the failure.
     pub kind: FaultKind,
+    /// The cause, if the kind alone is ambiguous.
+    pub cause: Option<FaultCause>,
     /// Details. May be empty.
     pub detail: String,
 }
 
 impl Fault {
-    /// Internal.
-    #[doc(hidden)]
+    /// A fault without a cause.
     pub fn new(kind: FaultKind, detail: impl Into<String>) -> Self {
-        Self { kind, detail: detail.into() }
+        Self { kind, cause: None, detail: detail.into() }
     }
 }
 
@@ -322,6 +335,7 @@ macro_rules! fault_kinds {
     ($($(#[doc = $doc:expr])+ $kind:ident = $name:literal, $description:literal;)+) => {
         /// Kinds of failed attempts.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        #[non_exhaustive]
         pub enum FaultKind { $($(#[doc = $doc])+ $kind,)+ }
 
         impl FaultKind {
@@ -473,10 +487,10 @@ mod tests {
 
     #[test]
     fn only_a_replaced_quorum_means_another_cluster() {
-        let foreign = NodeFault::cluster_name_mismatch("restored", "demo");
+        let foreign = Fault::cluster_name_mismatch("restored", "demo");
         let [empty, silent, member] =
             [FaultKind::OtherCluster, FaultKind::TimedOut, FaultKind::NotLeader]
-                .map(|kind| NodeFault::from(Fault::new(kind, "")));
+                .map(|kind| Fault::new(kind, ""));
         for (faults, expected) in [
             ([&foreign, &foreign, &silent], true),
             ([&foreign, &empty, &empty], true),

@@ -1,9 +1,9 @@
 //! Cluster identity: which cluster a node belongs to, and which one the client is bound to.
 //!
-//! Two clusters can have the same name, because a node started without `--join` bootstraps its own.
-//! The client therefore checks the node's identity on each new connection, and sends nothing else
-//! to other clusters. Each cluster has a random ID, except on older versions. There, two nodes
-//! belong to the same cluster if each lists the other as a member.
+//! Two clusters can have the same name, because a node whose file lists only itself creates its
+//! own. The client therefore checks the node's identity on each new connection, and sends nothing
+//! else to other clusters. Each cluster has a random ID, except at format version 1. Without it,
+//! two nodes belong to the same cluster if each lists the other as a member.
 
 mod binding;
 mod chosen;
@@ -20,7 +20,6 @@ use crate::{Fault, FaultKind};
 
 /// The identity of a node: its process and its cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct NodeIdentity {
     /// The cluster's name.
     pub cluster: String,
@@ -28,9 +27,9 @@ pub struct NodeIdentity {
     pub cluster_id: u64,
     /// The node's ID.
     pub node: u64,
-    /// The random ID assigned to the data directory at creation. 0 if not reported.
+    /// The random ID assigned to the data directory at creation.
     pub incarnation: u64,
-    /// The random ID generated at process startup. 0 if not reported.
+    /// The random ID generated at process startup.
     pub process: u64,
     /// The members known to the node, with their client addresses. Empty while it is waiting to be
     /// added.
@@ -39,7 +38,7 @@ pub struct NodeIdentity {
     /// it responded. `None` if not reported.
     pub clock_ahead_ms: Option<i64>,
     /// The initial members that have never taken part in the node's cluster. Such a member may have
-    /// the data of an earlier cluster. Empty if the node does not report them.
+    /// the data of an earlier cluster.
     pub unmet_members: BTreeSet<u64>,
     /// Whether this is the first process to run on a copied data directory.
     pub runs_on_copy: bool,
@@ -52,33 +51,30 @@ pub struct NodeIdentity {
     pub reload_error: Option<String>,
     /// The days until the node or CA certificate expires, if that is soon. Negative after expiry.
     pub certificate_days_left: Option<i64>,
-    /// The cluster's format version. This and the next three fields are 0 if not reported.
-    pub level: u32,
+    /// The cluster's format version.
+    pub format_version: u32,
     /// The highest format version that the node supports.
-    pub level_max: u32,
+    pub format_version_max: u32,
     /// The cluster's state machine version.
-    pub rules: u32,
+    pub machine_version: u32,
     /// The highest state machine version that the node supports.
-    pub rules_max: u32,
-    /// The file name of the expiring certificate. `None` if not reported.
+    pub machine_version_max: u32,
+    /// The file name of the expiring certificate.
     pub expiring_file: Option<String>,
     /// The name of the node's state machine. `None` if the node does not report it.
     pub state_machine: Option<String>,
-    /// Whether reads can share a stream to the node.
-    pub(crate) has_query_stream: bool,
 }
 
 impl NodeIdentity {
     /// Whether both nodes belong to the same cluster, as far as they know.
     pub fn shares_cluster_with(&self, other: &Self) -> bool {
-        if self.cluster != other.cluster && !self.cluster.is_empty() && !other.cluster.is_empty() {
+        if self.cluster != other.cluster {
             return false;
         }
         if self.has_cluster_id() && other.has_cluster_id() {
             return self.cluster_id == other.cluster_id;
         }
-        let both_report_incarnation = self.incarnation != 0 && other.incarnation != 0;
-        if self.node == other.node && both_report_incarnation {
+        if self.node == other.node {
             return self.incarnation == other.incarnation;
         }
         self.has_member(other) && other.has_member(self)
@@ -104,21 +100,18 @@ impl NodeIdentity {
         let Some(addr) = self.members.get(&other.node) else { return false };
         other.advertised_addr().is_none_or(|own| addr.is_empty() || own == addr)
     }
-
-    fn client_addresses(members: Vec<pb::Member>) -> BTreeMap<u64, String> {
-        members.into_iter().map(|member| (member.id, member.client_addr)).collect()
-    }
 }
 
 impl From<pb::GetIdentityResponse> for NodeIdentity {
     fn from(response: pb::GetIdentityResponse) -> Self {
+        let members = response.members.into_iter().map(|member| (member.id, member.client_addr));
         Self {
             cluster: response.cluster,
             cluster_id: response.cluster_id,
             node: response.node_id,
             incarnation: response.incarnation,
             process: response.process,
-            members: Self::client_addresses(response.members),
+            members: members.collect(),
             clock_ahead_ms: None,
             unmet_members: response.unmet_members.into_iter().collect(),
             runs_on_copy: response.runs_on_copy,
@@ -126,22 +119,13 @@ impl From<pb::GetIdentityResponse> for NodeIdentity {
             rights_checksum: response.rights_checksum,
             reload_error: Some(response.reload_error).filter(|error| !error.is_empty()),
             certificate_days_left: response.certificate_days_left,
-            level: response.level,
-            level_max: response.level_max,
-            rules: response.rules,
-            rules_max: response.rules_max,
+            format_version: response.level,
+            format_version_max: response.level_max,
+            machine_version: response.rules,
+            machine_version_max: response.rules_max,
             expiring_file: None,
             state_machine: None,
-            has_query_stream: false,
         }
-    }
-}
-
-/// Converts the response from an older version, which does not report an identity.
-impl From<pb::GetConfigurationResponse> for NodeIdentity {
-    fn from(response: pb::GetConfigurationResponse) -> Self {
-        let members = Self::client_addresses(response.members);
-        Self { cluster: response.cluster, node: response.node_id, members, ..Self::default() }
     }
 }
 
@@ -275,8 +259,6 @@ mod tests {
         let other = NodeIdentity { incarnation: 5, ..node(1, 0, &[1]) };
         assert!(!one.shares_cluster_with(&other));
         assert!(one.shares_cluster_with(&one.clone()));
-        let unknown = NodeIdentity { incarnation: 0, ..node(1, 0, &[1]) };
-        assert!(one.shares_cluster_with(&unknown), "the addresses decide");
     }
 
     #[test]

@@ -1,7 +1,10 @@
 //! The application-facing key-value API.
+//!
+//! Each function that boxes or spawns an operation is generic or `#[inline]`. Like an `async fn`,
+//! it is then compiled only by the crates that call it, and so is the retry loop behind it.
 
 mod background;
-mod commands;
+pub mod commands;
 mod error;
 pub(crate) mod etcd;
 mod keep_alive;
@@ -23,7 +26,6 @@ use bytes::Bytes;
 use raft_kv::messages::ResponseHeader;
 use tokio::time::timeout;
 
-pub use self::commands::{CasOutcome, Page};
 pub(crate) use self::commands::{undecodable_response, undecodable_result};
 pub use self::error::StoreError;
 pub use self::keep_alive::KeepAlive;
@@ -35,7 +37,7 @@ pub use self::read::{Listing, Pages, Read};
 pub use self::scan::Scan;
 pub use self::txn::{Condition, Op, OpResult, Relation, Txn, TxnResult};
 pub(crate) use self::update::UpdateQueues;
-pub use self::watch::{Event, Watch};
+pub use self::watch::{Event, Watch, report_outages};
 use crate::{Call, Client, Consistency, ReadCall};
 
 /// The key-value store of a cluster. Clones share their connections.
@@ -76,7 +78,7 @@ impl Kv {
     pub fn get(&self, key: impl AsRef<[u8]>) -> ReadCall<'static, Option<Bytes>> {
         let key = copy(key);
         ReadCall::new(&self.0, |client, consistency| async move {
-            Ok(client.get(key, consistency).await?.value)
+            Ok(commands::get(&client, key, consistency).await?.value)
         })
     }
 
@@ -95,18 +97,21 @@ impl Kv {
     pub fn read(&self, read: impl Into<Read>) -> ReadCall<'static, Listing> {
         let read = read.into();
         ReadCall::new(&self.0, |client, consistency| async move {
-            client.read(if consistency == Consistency::Stale { read.stale() } else { read }).await
+            client.list(if consistency == Consistency::Stale { read.stale() } else { read }).await
         })
     }
 
     /// Like [`Kv::read`], but returns pages of up to a few MiB. See [`Pages`].
     pub fn read_pages(&self, read: impl Into<Read>) -> Pages {
-        self.0.read_pages(read)
+        Pages::new(&self.0, read.into())
     }
 
     /// Counts keys.
+    #[inline]
     pub fn count(&self, keys: Keys) -> Call<'static, u64> {
-        Call::new(&self.0, |client| async move { client.count(keys).await })
+        Call::new(&self.0, |client| async move {
+            Ok(client.list(Read::new(keys).limit(0)).await?.count)
+        })
     }
 
     /// Streams the keys that start with the prefix, which must not be empty.
@@ -118,18 +123,24 @@ impl Kv {
     pub fn put(&self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Call<'static, ()> {
         let key = copy(key);
         let value = copy(value);
-        Call::new(&self.0, |client| async move { Ok(client.put(key, value).await.map(drop)?) })
+        Call::new(&self.0, |client| async move {
+            Ok(commands::put(&client, key, value).await.map(drop)?)
+        })
     }
 
     /// Removes a key. Returns whether the key existed.
     pub fn delete(&self, key: impl AsRef<[u8]>) -> Call<'static, bool> {
         let key = copy(key);
-        Call::new(&self.0, |client| async move { Ok(client.delete(key).await?.value) })
+        Call::new(&self.0, |client| async move { Ok(commands::delete(&client, key).await?.value) })
     }
 
     /// Deletes keys atomically. Returns how many were deleted.
+    #[inline]
     pub fn delete_keys(&self, keys: Keys) -> Call<'static, u64> {
-        Call::new(&self.0, |client| async move { Ok(client.delete_keys(keys).await?.value) })
+        Call::new(
+            &self.0,
+            |client| async move { Ok(commands::delete_keys(&client, keys).await?.value) },
+        )
     }
 
     /// Appends to the value of a key, and returns the new length. The key keeps its lease, unless
@@ -137,7 +148,10 @@ impl Kv {
     pub fn append(&self, key: impl AsRef<[u8]>, data: impl AsRef<[u8]>) -> Call<'static, u64> {
         let key = copy(key);
         let data = copy(data);
-        Call::new(&self.0, |client| async move { Ok(client.append(key, data).await?.value) })
+        Call::new(
+            &self.0,
+            |client| async move { Ok(commands::append(&client, key, data).await?.value) },
+        )
     }
 
     /// Atomically replaces a key's value with the result of `change`, and returns the new value.
@@ -175,30 +189,42 @@ impl Kv {
     }
 
     /// Runs a transaction.
+    #[inline]
     pub fn txn(&self, txn: Txn) -> Call<'static, TxnResult> {
-        Call::new(&self.0, |client| async move { Ok(client.txn(txn).await?.value) })
+        Call::new(
+            &self.0,
+            |client| async move { Ok(commands::transact(&client, txn).await?.value) },
+        )
     }
 
     /// Watches for changes after this call. The watch survives cluster outages. The timeout applies
     /// only to its creation.
+    #[inline]
     pub fn watch(&self, keys: Keys) -> Call<'static, Watch> {
-        Call::new(&self.0, |client| async move { Ok(client.watch(keys).await?.retry_on_outage()) })
+        Call::new(&self.0, |client| async move {
+            let revision = client.current_revision(&keys).await?;
+            client.watch_after(keys, revision).await
+        })
     }
 
     /// Like [`Kv::watch`], but starts at this revision, which may be in the past.
+    #[inline]
     pub fn watch_from(&self, keys: Keys, revision: i64) -> Call<'static, Watch> {
         Call::new(&self.0, move |client| async move {
-            Ok(client.watch_from(keys, revision).await?.retry_on_outage())
+            client.current_revision(&keys).await?;
+            client.watch_after(keys, revision.max(1) - 1).await
         })
     }
 
     /// Creates a local copy of the keys that tracks their changes.
+    #[inline]
     pub fn mirror(&self, keys: Keys) -> Call<'static, Mirror> {
         Call::new(&self.0, |client| async move { Mirror::read(&client, keys).await })
     }
 
     /// Creates a lease that renews itself until it is dropped. The client rounds the TTL up to
     /// whole seconds, and the cluster raises it to at least 1.5 election timeouts.
+    #[inline]
     pub fn lease(&self, ttl: Duration) -> Call<'static, KeepAlive> {
         Call::new(&self.0, move |client| async move {
             Ok(KeepAlive::start(&client, client.grant_lease(ttl).await?))
@@ -206,26 +232,33 @@ impl Kv {
     }
 
     /// Like [`Kv::lease`], but without automatic renewal, so its keys expire after `ttl`.
+    #[inline]
     pub fn grant(&self, ttl: Duration) -> Call<'static, Lease> {
         Call::new(&self.0, move |client| async move { client.grant_lease(ttl).await })
     }
 
     /// Renews a lease, resetting its TTL.
+    #[inline]
     pub fn renew(&self, lease: LeaseId) -> Call<'static, Lease> {
         Call::new(&self.0, move |client| async move { client.renew_lease(lease).await })
     }
 
     /// Renews a lease now, and then in the background until the returned handle is dropped.
+    #[inline]
     pub fn keep_alive(&self, lease: LeaseId) -> Call<'static, KeepAlive> {
-        Call::new(&self.0, move |client| async move { client.keep_alive(lease).await })
+        Call::new(&self.0, move |client| async move {
+            Ok(KeepAlive::start(&client, client.renew_lease(lease).await?))
+        })
     }
 
     /// Reads a lease's remaining TTL and attached keys.
+    #[inline]
     pub fn lease_status(&self, lease: LeaseId) -> Call<'static, LeaseStatus> {
         Call::new(&self.0, move |client| async move { client.lease_status(lease).await })
     }
 
     /// Lists all leases.
+    #[inline]
     pub fn leases(&self) -> Call<'static, Vec<LeaseId>> {
         Call::new(&self.0, |client| async move { client.leases().await })
     }
@@ -237,14 +270,12 @@ impl Kv {
         value: impl AsRef<[u8]>,
         lease: LeaseId,
     ) -> Call<'static, ()> {
-        let key = copy(key);
-        let value = copy(value);
-        Call::new(&self.0, move |client| async move {
-            client.put_with_lease(key, value, lease).await.map(drop)
-        })
+        let txn = Txn::new().then(Op::put_with_lease(key, value, lease));
+        Call::new(&self.0, |client| async move { commands::transact(&client, txn).await.map(drop) })
     }
 
     /// Revokes a lease and deletes its keys.
+    #[inline]
     pub fn revoke(&self, lease: LeaseId) -> Call<'static, ()> {
         Call::new(&self.0, move |client| async move { client.revoke_lease(lease).await })
     }
@@ -255,9 +286,7 @@ impl Kv {
     /// Waits indefinitely, unless [`Call::within`] sets a timeout. In that case, it can fail with
     /// [`StoreError::LockTimeout`].
     pub fn lock(&self, name: impl AsRef<[u8]>, ttl: Duration) -> Call<'static, Lock> {
-        let client = self.0.clone();
-        let name = copy(name);
-        with_lock_timeout(async move { client.lock(name, ttl).await })
+        self.acquire(copy(name), None, ttl)
     }
 
     /// Waits until this client wins an election. An election is a [lock](Kv::lock) whose holder
@@ -268,16 +297,25 @@ impl Kv {
         value: impl AsRef<[u8]>,
         ttl: Duration,
     ) -> Call<'static, Lock> {
-        let client = self.0.clone();
-        let name = copy(name);
-        let value = copy(value);
-        with_lock_timeout(async move { client.campaign(name, value, ttl).await })
+        self.acquire(copy(name), Some(copy(value)), ttl)
     }
 
     /// The election winner's key and value, if there is a candidate.
     pub fn elected(&self, name: impl AsRef<[u8]>) -> Call<'static, Option<KeyValue>> {
         let name = copy(name);
-        Call::new(&self.0, |client| async move { client.elected(name).await })
+        Call::new(&self.0, |client| async move { client.elected(&name).await })
+    }
+
+    /// Waits for a lock until the caller's timeout. Dropping the future leaves the wait queue.
+    #[inline]
+    fn acquire(&self, name: Bytes, value: Option<Bytes>, ttl: Duration) -> Call<'static, Lock> {
+        let client = self.0.clone();
+        Call::with_timeout_fn(move |limit, _| async move {
+            let lock = Box::pin(client.acquire(name, value, ttl));
+            timeout(limit.unwrap_or(Duration::MAX), lock)
+                .await
+                .unwrap_or(Err(StoreError::LockTimeout))
+        })
     }
 }
 
@@ -287,14 +325,4 @@ fn copy(bytes: impl AsRef<[u8]>) -> Bytes {
 
 fn header_revision(header: Option<ResponseHeader>) -> i64 {
     header.map_or(0, |header| header.revision)
-}
-
-/// Applies the caller's timeout to a lock acquisition. `lock` is cancel-safe: dropping it leaves
-/// the wait queue.
-fn with_lock_timeout(
-    lock: impl Future<Output = Result<Lock, StoreError>> + Send + 'static,
-) -> Call<'static, Lock> {
-    Call::with_timeout_fn(|limit, _| async move {
-        timeout(limit.unwrap_or(Duration::MAX), lock).await.unwrap_or(Err(StoreError::LockTimeout))
-    })
 }

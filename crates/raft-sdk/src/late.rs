@@ -11,8 +11,8 @@ use tokio::sync::Mutex;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
+use crate::Fault;
 use crate::attempt::{AttemptError, Reply};
-use crate::cause::NodeFault;
 
 /// The response to an in-flight attempt.
 pub(crate) type PendingResponse<'a> = BoxFuture<'a, Result<Reply, AttemptError>>;
@@ -66,7 +66,7 @@ struct TimedResponse<T> {
     /// The response can be reused for one round-trip time after it arrives. Responses from nearby
     /// nodes therefore expire almost immediately.
     valid_until: Instant,
-    result: Result<T, NodeFault>,
+    result: Result<T, Fault>,
 }
 
 impl<T: Send + 'static> RecurringRequest<T> {
@@ -75,9 +75,9 @@ impl<T: Send + 'static> RecurringRequest<T> {
     }
 
     /// Returns the result of `request`, or the response to an earlier caller if that arrives first.
-    pub(crate) async fn send<F>(&self, request: impl Fn() -> F) -> Result<T, NodeFault>
+    pub(crate) async fn send<F>(&self, request: impl Fn() -> F) -> Result<T, Fault>
     where
-        F: Future<Output = Result<T, NodeFault>> + Send + 'static,
+        F: Future<Output = Result<T, Fault>> + Send + 'static,
     {
         let Ok(mut task) = self.0.try_lock() else { return request().await };
         if let Some(Ok(TimedResponse { valid_until, result: Ok(response) })) = task.try_join_next()
@@ -106,7 +106,7 @@ impl<T: Send + 'static> RecurringRequest<T> {
     }
 }
 
-async fn timed<T>(request: impl Future<Output = Result<T, NodeFault>>) -> TimedResponse<T> {
+async fn timed<T>(request: impl Future<Output = Result<T, Fault>>) -> TimedResponse<T> {
     let started_at = Instant::now();
     let result = request.await;
     TimedResponse { valid_until: Instant::now() + started_at.elapsed(), result }

@@ -33,6 +33,11 @@
 //! Writes are retried only within a replicated client session, which lets the cluster deduplicate
 //! them for exactly-once semantics (Raft dissertation §6.3).
 
+#![warn(missing_docs)]
+
+// An `async fn` is compiled again in every crate that awaits it. The large ones that are off the
+// request path therefore return a `BoxFuture`.
+
 mod attempt;
 mod backoff;
 mod call;
@@ -43,11 +48,11 @@ mod choice;
 mod client;
 mod connect;
 mod counters;
-mod deprecated;
 mod discover;
 mod error;
-pub mod health;
 mod identity;
+#[doc(hidden)]
+pub mod internal;
 mod kv;
 mod late;
 mod link;
@@ -59,8 +64,7 @@ mod random;
 mod retry;
 mod session;
 mod single_flight;
-#[doc(hidden)]
-pub mod survey;
+mod status;
 mod trace;
 mod transfer;
 #[cfg(feature = "typed")]
@@ -75,47 +79,27 @@ pub use cause::FaultCause;
 #[cfg(feature = "tls")]
 pub use certificate::{CertificateError, ClientCertificate};
 pub use client::{
-    Applied, BackupStream, Client, Consistency, Found, LeaderInfo, NodeMemory, NodeStatus,
-    ReadFrom, Receipt, UpgradeError, Upgraded, connect,
+    Applied, BackupStream, Client, Consistency, Found, LeaderInfo, ReadFrom, Receipt, UpgradeError,
+    Upgraded, connect,
 };
 #[cfg(not(feature = "tls"))]
 use connect::NoCertificate as ClientCertificate;
 pub use counters::Counters;
 pub use error::{ClientError, Failed, FailedKind, Fault, FaultKind, Reasons, Unknown};
-pub use identity::{NodeIdentity, by_cluster};
 pub use kv::{
-    CasOutcome, Condition, Event, KeepAlive, KeyValue, Keys, Kv, Lease, LeaseId, LeaseStatus,
-    Listing, Lock, Mirror, Op, OpResult, Page, Pages, Read, Relation, Scan, StoreError, Txn,
-    TxnResult, Watch,
+    Condition, Event, KeepAlive, KeyValue, Keys, Kv, Lease, LeaseId, LeaseStatus, Listing, Lock,
+    Mirror, Op, OpResult, Pages, Read, Relation, Scan, StoreError, Txn, TxnResult, Watch,
 };
 pub use login::{Login, LoginError};
 pub use membership::{
-    ChangeError, Changed, Configuration, Difference, Edit, Lagging, Member, MemberRole,
-    MembershipChange, PlanError, Refused, Safeguards, differences, edited,
+    ChangeError, Changed, Configuration, Edit, Lagging, Member, MemberRole, MembershipChange,
+    PlanError, Refused, Safeguards, edited,
 };
 pub use observer::{Attempt, Observer};
 pub use options::Options;
-/// The API messages that appear in some results.
-pub use raft_api::pb;
 #[cfg(feature = "typed")]
 pub use raft_typed::Typed;
 pub use session::SessionState;
-pub use trace::{Outcome, Step, Tracer};
 pub use transfer::{TransferError, Transferred};
 #[cfg(feature = "typed")]
 pub use typed::TypedClient;
-
-/// The parts of the client that the other crates of this workspace use. Internal.
-#[doc(hidden)]
-pub mod internal {
-    #[cfg(feature = "typed")]
-    pub use raft_typed::message::encode as encode_message;
-
-    pub use crate::attempt::fault_of;
-    pub use crate::cause::NodeFault;
-    pub use crate::connect::{Greeting, MESSAGE_BYTES_MAX, channel};
-    pub use crate::counters::Tally;
-    pub use crate::login::Authenticator;
-    pub use crate::options::capped;
-    pub use crate::session::{Session, Ticket};
-}

@@ -24,7 +24,6 @@ use tonic::codegen::http::uri::PathAndQuery;
 use self::current::CurrentConnection;
 use self::dialer::Dialer;
 pub(crate) use self::watches::Sharing;
-use crate::cause::NodeFault;
 use crate::choice::{ConnectionPicker, SMALL_REQUESTS_SLOT};
 use crate::connect::{Api, MESSAGE_BYTES_MAX};
 use crate::identity::{ClusterBinding, NodeIdentity};
@@ -89,14 +88,14 @@ struct Slot {
 struct Connecting {
     /// The last error and its time. Tasks that waited for the same connection return this error
     /// too.
-    failure: Option<(Instant, NodeFault)>,
+    failure: Option<(Instant, Fault)>,
     /// The connect task. It keeps running if its caller stops waiting, and the next caller takes
     /// the result.
     task: JoinSet<ConnectOutcome>,
 }
 
 /// The completion time and result of a connection attempt.
-type ConnectOutcome = (Instant, Result<(Channel, NodeIdentity), NodeFault>);
+type ConnectOutcome = (Instant, Result<(Channel, NodeIdentity), Fault>);
 
 /// A handle to a pooled connection, which may have broken since it was last used.
 #[derive(Clone, Debug)]
@@ -223,7 +222,7 @@ impl Link {
 
     /// Converts a gRPC status from this node. If the service does not speak HTTP/2, the fault
     /// reports that rather than the broken connection.
-    pub(crate) fn fault(&self, status: &Status) -> NodeFault {
+    pub(crate) fn fault(&self, status: &Status) -> Fault {
         self.dialer.fault(status)
     }
 
@@ -234,7 +233,7 @@ impl Link {
 
     /// A connection to a node of the client's cluster, for a request of this size. Opens a
     /// connection if there is none.
-    pub(crate) async fn connection(&self, bytes: usize) -> Result<Connection, NodeFault> {
+    pub(crate) async fn connection(&self, bytes: usize) -> Result<Connection, Fault> {
         let slot = self.picker.choose(bytes, self.slots.len());
         let mut connection = self.connection_at(slot).await?;
         if connection.trusted_for != Some(self.binding.chosen.cluster_id()) {
@@ -256,11 +255,7 @@ impl Link {
 
     /// Logs in again if the node rejected a request's token. `logins_seen` is the login count
     /// before that request. Returns whether the caller should retry.
-    pub(crate) async fn renew_token(
-        &self,
-        fault: &NodeFault,
-        logins_seen: u64,
-    ) -> Result<bool, NodeFault> {
+    pub(crate) async fn renew_token(&self, fault: &Fault, logins_seen: u64) -> Result<bool, Fault> {
         let Some(authenticator) = self.binding.authenticator.get() else { return Ok(false) };
         if fault.cause != Some(FaultCause::Credentials) {
             return Ok(false);
@@ -274,7 +269,7 @@ impl Link {
         authenticator: &Authenticator,
         connection: &Connection,
         logins_seen: u64,
-    ) -> Result<(), NodeFault> {
+    ) -> Result<(), Fault> {
         let span = self.span("login");
         let result = authenticator.log_in(&connection.channel, logins_seen).await;
         span.end(result.as_ref(), |()| "accepted".to_owned());
@@ -286,19 +281,19 @@ impl Link {
     }
 
     /// Returns or opens a connection to this address, regardless of the node's cluster.
-    pub(crate) async fn any_connection(&self) -> Result<Connection, NodeFault> {
+    pub(crate) async fn any_connection(&self) -> Result<Connection, Fault> {
         self.connection_at(self.picker.choose(0, self.slots.len())).await
     }
 
     /// Opens all missing connections.
-    pub(crate) async fn connect_all(&self) -> Result<(), NodeFault> {
+    pub(crate) async fn connect_all(&self) -> Result<(), Fault> {
         for slot in 0..self.slots.len() {
             self.connection_at(slot).await?;
         }
         Ok(())
     }
 
-    async fn connection_at(&self, slot: usize) -> Result<Connection, NodeFault> {
+    async fn connection_at(&self, slot: usize) -> Result<Connection, Fault> {
         if let Some(connection) = self.current(slot) {
             return Ok(connection);
         }
@@ -350,11 +345,11 @@ impl Link {
 
     /// Awaits a request with an inactivity timeout of `limit`. Each round trip during connection
     /// setup resets it, so the first request to a cross-region node does not need a longer timeout.
-    pub(crate) fn with_idle_timeout<T, E: From<Fault>>(
+    pub(crate) fn with_idle_timeout<T>(
         &self,
         limit: Duration,
-        request: impl Future<Output = Result<T, E>>,
-    ) -> impl Future<Output = Result<T, E>> {
+        request: impl Future<Output = Result<T, Fault>>,
+    ) -> impl Future<Output = Result<T, Fault>> {
         // An `async fn` would keep two copies of the request in the future of every caller.
         let mut request = Box::pin(request);
         async move {
@@ -368,7 +363,7 @@ impl Link {
                 let Some(step) = step else { break };
                 since = step;
             }
-            Err(Fault::new(FaultKind::TimedOut, "").into())
+            Err(Fault::new(FaultKind::TimedOut, ""))
         }
     }
 
@@ -377,7 +372,7 @@ impl Link {
         &self,
         since: Instant,
         connection: &Connection,
-    ) -> Result<Arc<NodeIdentity>, NodeFault> {
+    ) -> Result<Arc<NodeIdentity>, Fault> {
         let identified_at = self.lock(connection.slot).identified_at();
         if identified_at.is_some_and(|at| since <= at) {
             return Ok(Arc::clone(&connection.identity));
@@ -385,10 +380,7 @@ impl Link {
         self.identify_again(connection).await
     }
 
-    async fn identify_again(
-        &self,
-        connection: &Connection,
-    ) -> Result<Arc<NodeIdentity>, NodeFault> {
+    async fn identify_again(&self, connection: &Connection) -> Result<Arc<NodeIdentity>, Fault> {
         let identity = Arc::new(self.dialer.identify(&connection.channel).await?);
         self.lock(connection.slot).set_identity(connection.generation, &identity);
         Ok(identity)
@@ -396,7 +388,7 @@ impl Link {
 
     /// Returns the connection if the node belongs to the client's cluster. If the node had no
     /// cluster ID, its identity is fetched again, because it may have one by now.
-    async fn check_cluster(&self, connection: Connection) -> Result<Connection, NodeFault> {
+    async fn check_cluster(&self, connection: Connection) -> Result<Connection, Fault> {
         let cluster_id = self.binding.chosen.cluster_id();
         let mut identity = Arc::clone(&connection.identity);
         if !identity.has_cluster_id() && self.binding.check(&identity).is_err() {

@@ -12,8 +12,7 @@ use tonic::Code;
 use tonic::codegen::http::HeaderValue;
 use tonic::codegen::http::uri::PathAndQuery;
 
-use crate::attempt::fault_from_status;
-use crate::cause::NodeFault;
+use crate::status::fault_of;
 use crate::{Fault, FaultCause, FaultKind};
 
 const AUTHENTICATE: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.Auth/Authenticate");
@@ -62,17 +61,11 @@ impl Login {
     /// login, unless it is a pipe.
     pub fn from_file(user: impl Into<String>, path: impl AsRef<Path>) -> Result<Self, LoginError> {
         let path = path.as_ref();
-        let text = raft_api::password::read(path).map_err(LoginError)?;
-        let warning = raft_api::password::warning(path, &text);
+        let text = raft_console::password::read(path).map_err(LoginError)?;
+        let warning = raft_console::password::warning(path, &text);
         let password =
             if path.is_file() { Password::File(path.to_owned()) } else { Password::Text(text) };
         Ok(Self { user: user.into(), password, warning })
-    }
-
-    /// A likely problem with the password file. Internal.
-    #[doc(hidden)]
-    pub fn warning(&self) -> Option<&str> {
-        self.warning.as_deref()
     }
 
     /// Reads the user from `RAFT_USER`, or returns `None` if it is unset. The password comes from a
@@ -80,9 +73,16 @@ impl Login {
     pub fn from_env() -> Result<Option<Self>, LoginError> {
         Self::from_options(None, None)
     }
+}
 
-    /// Like [`Login::from_env`], but command-line options take precedence. Internal.
-    #[doc(hidden)]
+#[doc(hidden)]
+impl Login {
+    /// A likely problem with the password file.
+    pub fn warning(&self) -> Option<&str> {
+        self.warning.as_deref()
+    }
+
+    /// Like [`Login::from_env`], but command-line options take precedence.
     pub fn from_options(
         user: Option<&str>,
         file: Option<&Path>,
@@ -139,7 +139,7 @@ impl fmt::Debug for Login {
     }
 }
 
-/// Obtains the token shared by all of a client's connections. Internal.
+/// Obtains the token shared by all of a client's connections.
 #[derive(Debug)]
 pub struct Authenticator {
     login: Login,
@@ -164,16 +164,17 @@ impl Authenticator {
     }
 
     /// Logs in, unless another task has done so since the login count was `seen`.
-    pub async fn log_in(&self, channel: &Channel, seen: u64) -> Result<(), NodeFault> {
+    pub async fn log_in(&self, channel: &Channel, seen: u64) -> Result<(), Fault> {
         let _guard = self.logging_in.lock().await;
         if self.logins() != seen {
             return Ok(());
         }
-        let rejected =
-            |detail: String| NodeFault::new(FaultKind::Rejected, FaultCause::Credentials, detail);
+        let rejected = |detail: String| {
+            Fault::new(FaultKind::Rejected, detail).with_cause(FaultCause::Credentials)
+        };
         let password = match &self.login.password {
             Password::Text(text) => text.clone(),
-            Password::File(path) => raft_api::password::read(path).map_err(rejected)?,
+            Password::File(path) => raft_console::password::read(path).map_err(rejected)?,
         };
         let request = AuthenticateRequest { name: self.login.user.clone(), password };
         let token = match channel.unary(AUTHENTICATE, &request, MESSAGE_BYTES_MAX).await {
@@ -182,9 +183,9 @@ impl Authenticator {
                 // The cluster has no authentication, or no key-value store.
                 Code::FailedPrecondition | Code::Unimplemented => None,
                 Code::ResourceExhausted => {
-                    return Err(Fault::new(FaultKind::Overloaded, "too many logins").into());
+                    return Err(Fault::new(FaultKind::Overloaded, "too many logins"));
                 }
-                _ => return Err(fault_from_status(&status)),
+                _ => return Err(fault_of(&status)),
             },
         };
         *self.token.lock().unwrap_or_else(PoisonError::into_inner) = token;

@@ -15,6 +15,7 @@ pub use queries::Lagging;
 
 /// The role of a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
 pub enum MemberRole {
     /// Counts towards the quorum.
     Voter,
@@ -26,6 +27,7 @@ pub enum MemberRole {
 
 /// A member and its addresses, each as `host:port`. An address is empty if it is not known.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Member {
     /// The node's ID.
     pub id: u64,
@@ -40,7 +42,8 @@ pub struct Member {
 }
 
 /// The configuration, as a leader reported it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Configuration {
     /// The cluster's name.
     pub cluster: String,
@@ -90,6 +93,17 @@ impl fmt::Display for MemberRole {
 }
 
 impl Member {
+    /// A member with these peer, client and HTTP addresses.
+    pub fn new(id: u64, role: MemberRole, peer: String, client: String, http: String) -> Self {
+        Self { id, role, peer, client, http }
+    }
+
+    /// Sets the role.
+    #[must_use]
+    pub fn with_role(self, role: MemberRole) -> Self {
+        Self { role, ..self }
+    }
+
     /// The peer, client and HTTP address.
     pub fn addresses(&self) -> [&str; 3] {
         [&self.peer, &self.client, &self.http]
@@ -115,22 +129,21 @@ impl Configuration {
     }
 }
 
-impl From<pb::GetConfigurationResponse> for Configuration {
-    fn from(response: pb::GetConfigurationResponse) -> Self {
-        let mut members: Vec<Member> = response.members.into_iter().map(member_from_wire).collect();
-        members.sort_by_key(|member| member.id);
-        Self {
-            cluster: response.cluster,
-            members,
-            is_joint: response.joint,
-            leader: response.leader_id,
-            term: response.term,
-        }
+/// Converts a node's response.
+pub fn configuration_of(response: pb::GetConfigurationResponse) -> Configuration {
+    let mut members: Vec<Member> = response.members.into_iter().map(member_from_wire).collect();
+    members.sort_by_key(|member| member.id);
+    Configuration {
+        cluster: response.cluster,
+        members,
+        is_joint: response.joint,
+        leader: response.leader_id,
+        term: response.term,
     }
 }
 
 /// The difference between `base` and `target` for each member.
-pub fn differences(base: &[Member], target: &[Member]) -> Vec<Difference> {
+fn differences(base: &[Member], target: &[Member]) -> Vec<Difference> {
     let mut pairs: BTreeMap<u64, [Option<&Member>; 2]> = BTreeMap::new();
     for (position, list) in [base, target].into_iter().enumerate() {
         for member in list {

@@ -8,6 +8,7 @@ use crate::Fault;
 
 /// A completed attempt at an operation.
 #[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
 pub struct Attempt<'a> {
     /// The node's client address.
     pub addr: &'a str,

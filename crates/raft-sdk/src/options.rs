@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
-use crate::{Observer, Tracer};
+use crate::Observer;
+use crate::trace::Tracer;
 
 /// The longest duration that the client uses. A much longer one would overflow the clock.
 const DURATION_MAX: Duration = Duration::from_hours(365 * 24);
 
-/// Caps a caller's duration, so that it is safe to multiply and to add to the clock. Internal.
+/// Caps a caller's duration, so that it is safe to multiply and to add to the clock.
 pub fn capped(duration: Duration) -> Duration {
     duration.min(DURATION_MAX)
 }
@@ -16,6 +17,9 @@ pub fn capped(duration: Duration) -> Duration {
 ///
 /// The client caps these durations and all other timeouts at one year, so [`Duration::MAX`]
 /// effectively disables a timeout.
+///
+/// Set fields with `Options { connections: 2, ..Options::new(endpoints) }`, because later versions
+/// may add more.
 #[derive(Clone, Debug)]
 pub struct Options {
     /// Some of the cluster's client addresses, as `host:port`. The client discovers the rest.
@@ -48,6 +52,7 @@ pub struct Options {
     /// Receives every attempt.
     pub observer: Option<Observer>,
     /// Receives every step, including the search for the leader.
+    #[doc(hidden)]
     pub tracer: Option<Tracer>,
 }
 
@@ -69,7 +74,7 @@ impl Options {
         }
     }
 
-    /// Caps all durations. Internal.
+    /// Caps all durations.
     #[doc(hidden)]
     #[must_use]
     pub fn capped(self) -> Self {

@@ -6,11 +6,11 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
 use crate::backoff::Backoff;
-use crate::cause::NodeFault;
 use crate::counters::Tally;
 use crate::link::Link;
 use crate::options::capped;
-use crate::{ClientError, Failed, FailedKind, FaultKind, Options, Reasons, Step, Tracer, Unknown};
+use crate::trace::{Step, Tracer};
+use crate::{ClientError, Failed, FailedKind, Fault, FaultKind, Options, Reasons, Unknown};
 
 /// The timeout for an attempt doubles at most this many times.
 const TIMEOUT_EXPONENT_MAX: u32 = 8;
@@ -161,8 +161,7 @@ impl RetryState {
     /// Records a node's fault for the error message. If the operation's deadline cut the attempt
     /// short, an earlier, more informative fault is kept. Do not call this after an attempt that
     /// may have taken effect: that fault must always be recorded.
-    pub(crate) fn record_reason(&mut self, addr: &Arc<str>, fault: impl Into<NodeFault>) {
-        let fault = fault.into();
+    pub(crate) fn record_reason(&mut self, addr: &Arc<str>, fault: Fault) {
         let deadline_exceeded = fault.kind == FaultKind::TimedOut && self.remaining().is_zero();
         if !deadline_exceeded || !self.reasons.contains_addr(addr) {
             self.reasons.add(addr, fault);
@@ -174,7 +173,7 @@ impl RetryState {
         &mut self,
         tally: &Tally,
         link: &Link,
-        fault: NodeFault,
+        fault: Fault,
     ) -> Result<(), RequestError> {
         let kind = fault.kind;
         tally.fault(kind);
@@ -189,7 +188,6 @@ impl RetryState {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Fault;
 
     #[test]
     fn timeout_at_the_deadline_keeps_the_earlier_reason() {

@@ -17,6 +17,7 @@ pub(crate) const WINDOW: usize = 4096;
 /// Save this state before a write. If a process resumes the session and retries the write, it
 /// reuses the sequence number, so the cluster can deduplicate it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct SessionState {
     /// The session's ID.
     pub id: u64,
@@ -24,7 +25,14 @@ pub struct SessionState {
     pub next: u64,
 }
 
-/// The sequence numbers of a session. Nodes use it too, for the writes that they forward. Internal.
+impl SessionState {
+    /// Rebuilds a state from its saved fields.
+    pub fn new(id: u64, next: u64) -> Self {
+        Self { id, next }
+    }
+}
+
+/// The sequence numbers of a session. Nodes use it too, for the writes that they forward.
 #[derive(Debug)]
 pub struct Session {
     id: u64,

@@ -7,8 +7,8 @@ use std::time::Duration;
 use raft_api::pb;
 use tokio::time::Instant;
 
-use crate::cause::NodeFault;
-use crate::{Fault, NodeIdentity};
+use crate::Fault;
+use crate::identity::NodeIdentity;
 
 /// A step of an operation, reported on completion.
 #[derive(Clone, Debug)]
@@ -83,7 +83,7 @@ impl<'a> Span<'a> {
 
     pub(crate) fn end<T>(
         mut self,
-        response: Result<&T, &NodeFault>,
+        response: Result<&T, &Fault>,
         summary: impl FnOnce(&T) -> String,
     ) {
         if let Some((tracer, started_at)) = self.tracing.take() {
@@ -136,7 +136,7 @@ impl TracedResponse for pb::GetConfigurationResponse {
     const REQUEST_NAME: &'static str = "members";
 
     fn summary(&self) -> String {
-        crate::health::names(self.members.iter().map(|member| member.id))
+        crate::internal::health::names(self.members.iter().map(|member| member.id))
     }
 }
 
@@ -151,7 +151,6 @@ impl TracedResponse for pb::StatusResponse {
 impl NodeIdentity {
     /// A summary of the identity.
     pub(crate) fn summary(&self) -> String {
-        let Self { cluster, node, .. } = self;
-        if cluster.is_empty() { "no identity".to_owned() } else { format!("n{node} of {cluster}") }
+        format!("n{} of {}", self.node, self.cluster)
     }
 }

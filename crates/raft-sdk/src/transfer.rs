@@ -8,7 +8,8 @@ use tokio::time::{Instant, sleep};
 use crate::attempt::LeaderRequest;
 use crate::discover::Leader;
 use crate::retry::RetryState;
-use crate::{Client, ClientError, FailedKind, FaultKind, LeaderInfo, Step};
+use crate::trace::Step;
+use crate::{Client, ClientError, FailedKind, FaultKind, LeaderInfo};
 
 /// The maximum number of transfers to request if the cluster keeps electing a different node.
 const ROUNDS_MAX: u32 = 3;
@@ -19,6 +20,7 @@ const DEADLINE_MARGIN: Duration = Duration::from_millis(250);
 
 /// The result of a request to transfer leadership.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Transferred {
     /// The leader at the time of the request.
     pub from: LeaderInfo,
@@ -37,6 +39,7 @@ impl Transferred {
 
 /// Why leadership was not transferred.
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub enum TransferError {
     /// The leader rejected the request and remains leader.
     #[error("{message}")]

@@ -8,7 +8,7 @@ use raft_replica::StateMachine;
 
 #[cfg(feature = "mimalloc")]
 pub use crate::allocator::Allocator;
-use crate::cli;
+use crate::binary;
 use crate::program;
 
 /// Defines `main` for a binary that replicates the given state machine. Invoke it at the top level
@@ -45,5 +45,5 @@ pub fn run<S: StateMachine + Default>(name: &'static str, version: &str) -> Exit
     #[cfg(feature = "mimalloc")]
     crate::allocator::configure();
     program::set(name, version);
-    cli::main::<S>()
+    binary::main::<S>()
 }

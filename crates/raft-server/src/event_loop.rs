@@ -17,8 +17,9 @@
 //!   are sent only after the WAL writer has fsynced their data.
 //! * The loop publishes the membership, the auth state and the applied index before sending
 //!   responses, because another thread reads them to fill in each response.
-//! * The process exits if its state diverges from the leader's.
+//! * The process exits as soon as the replica halts.
 
+mod bootstrap;
 mod environment;
 mod events;
 mod health;
@@ -30,20 +31,23 @@ mod tests;
 mod token_map;
 mod trace;
 
+use std::path::PathBuf;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use raft_admin::start::quarantine;
 use raft_core::{Body, ElectionCause, Event, Index, Instant, Message, NodeId, Persist, RoleName};
 pub(crate) use raft_replica::driver::STALL_THRESHOLD;
 use raft_replica::driver::{Driver, Effects, Limits};
-use raft_replica::{Reachability, Replica, SnapshotJob, StateMachine, Turn};
+use raft_replica::{Halt, Replica, SnapshotJob, StateMachine, Turn};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::Sleep;
 use tokio_util::sync::CancellationToken;
 
+use self::bootstrap::Excused;
 pub(crate) use self::events::Counters;
 use self::events::Reporter;
 use self::health::LeaderCommit;
@@ -82,6 +86,8 @@ pub(crate) struct EventLoop<S: StateMachine> {
     timer_at: Option<Instant>,
     view: NodeView,
     reporter: Reporter,
+    excused: Excused,
+    data_dir: PathBuf,
     counters: Arc<Counters>,
     store_gauges: StoreGauges,
     /// Set until the first loss, if the history should last until it is compacted.
@@ -171,7 +177,7 @@ impl<S: StateMachine> EventLoop<S> {
         outputs: Outputs<S>,
         clock: Clock,
         counters: Arc<Counters>,
-        rejoin_commands: String,
+        data_dir: PathBuf,
         stop_serving: CancellationToken,
     ) -> Self {
         let me = replica.node().id();
@@ -191,7 +197,9 @@ impl<S: StateMachine> EventLoop<S> {
             timer: Box::pin(tokio::time::sleep(Duration::ZERO)),
             timer_at: None,
             view,
-            reporter: Reporter::new(me, Arc::clone(&counters), rejoin_commands),
+            reporter: Reporter::new(me, Arc::clone(&counters)),
+            excused: Excused::default(),
+            data_dir,
             counters,
             store_gauges: StoreGauges::default(),
             history_loss: None,
@@ -329,30 +337,31 @@ impl<S: StateMachine> EventLoop<S> {
     /// Steps the driver and executes the resulting effects in order.
     fn turn(&mut self) {
         self.driver.set_memory_limits(self.outputs.budget.limits());
-        self.update_reachability();
+        self.update_excused();
         let proposed_at = StdInstant::now();
         let now = self.clock.now();
         self.driver.step(now, &self.outputs);
 
         // Take the effects, and record the replica's new state.
         let started_at = StdInstant::now();
-        let Effects { submitted, rejected, turn, extensions, disk_events, repair_events, memory } =
+        let Effects { submitted, rejected, turn, disk_events, readmitted, memory } =
             self.driver.take(now, &self.outputs);
-        let Turn { send, persist, answers, snapshots, events } = turn;
+        let Turn { send, extensions, persist, answers, snapshots, events, repair_events } = turn;
         let times = self.record_apply_time(started_at);
         self.outputs.requests.record_submitted(&submitted, proposed_at, &self.outputs.stages);
         self.reporter.log_disk_events(&disk_events);
         self.reporter.log_repairs(&repair_events);
         let replica = self.driver.replica();
+        self.reporter.log_recovery(readmitted, replica.is_disputed());
         self.outputs.budget.record_turn(&memory);
         self.outputs.snapshot_worker.set_urgent(memory.is_snapshot_urgent);
+        let is_writing = replica.node().durable_index() < replica.node().last().index;
+        let pace = &self.outputs.snapshot_worker.pace;
+        pace.record_turn(times.finished_at, !answers.is_empty(), is_writing);
         self.outputs.budget.check_quota(replica.applied() == replica.node().last().index);
         self.outputs.identity.update(replica.cluster_id(), active_versions(replica));
-        if let Some(divergence) = replica.divergence() {
-            fatal::exit(
-                Cause::Diverged,
-                format_args!("{divergence}; {}", divergence.hint(self.me)),
-            );
+        if let Some(halt) = replica.halt() {
+            self.exit(halt);
         }
         self.trace.take_if(|trace| trace.ends_at < self.driver.replica_time(now));
         if let Some(trace) = &mut self.trace {
@@ -397,6 +406,20 @@ impl<S: StateMachine> EventLoop<S> {
         self.serve_queries(now);
     }
 
+    /// Exits the process. Writing the marker blocks the loop, which must not serve anything more.
+    fn exit(&self, halt: &Halt) -> ! {
+        let advice = if halt.is_state_wrong() {
+            if let Err(error) = quarantine::mark(&self.data_dir, &halt.to_string()) {
+                tracing::warn!(node = %self.me, %error, "could not quarantine the data directory");
+            }
+            "restart this node: once the others have a quorum, it sets its files aside and rejoins"
+        } else {
+            "check that the state machine is deterministic. If a restart does not help, create a \
+             new cluster from the node that you trust, with `recover`"
+        };
+        fatal::exit(Cause::Diverged, format_args!("{halt}; {advice}"))
+    }
+
     fn serve_queries(&mut self, now: Instant) {
         if !self.pending_queries.is_empty() {
             self.outputs
@@ -416,6 +439,10 @@ impl<S: StateMachine> EventLoop<S> {
                 }
                 LoopQuery::TimeOffset(ms, reply) => {
                     self.driver.set_time_offset(ms);
+                    send_reply(reply, ());
+                }
+                LoopQuery::Excuse(voters, reply) => {
+                    self.excused.by_operator = voters;
                     send_reply(reply, ());
                 }
                 LoopQuery::Machine(_) if self.driver.replica().is_loading() => (),
@@ -486,8 +513,6 @@ impl<S: StateMachine> EventLoop<S> {
         };
         let has_timeout = events.iter().any(is_timeout);
         let view = self.reporter.report(self.view, events, self.driver.replica().node().last());
-        self.reporter
-            .log_pending_initial_members(&self.driver.replica().awaited_founders(), view.role);
         if has_timeout {
             self.log_unreachable_voters();
         }
@@ -498,15 +523,6 @@ impl<S: StateMachine> EventLoop<S> {
             self.leader_commit.on_new_leader();
         }
         self.view = view;
-    }
-
-    fn log_unreachable_voters(&mut self) {
-        let voters = &self.driver.replica().node().membership().voters;
-        let is_unreachable = |id: &NodeId| {
-            *id != self.me && self.outputs.peers.reachability(*id) != Reachability::Connected
-        };
-        let unreachable = voters.iter().copied().filter(is_unreachable).collect();
-        self.reporter.log_unreachable(voters.len(), unreachable);
     }
 
     fn on_completion(&mut self, now: Instant, done: Completion<S>) {
@@ -522,8 +538,7 @@ impl<S: StateMachine> EventLoop<S> {
                 self.reporter.log_space(space);
                 self.driver.set_space(now, space);
             }
-            Completion::Corrupt(corruption) => self.driver.on_corruption(now, *corruption),
-            Completion::CorruptEntries(last) => self.driver.set_corrupt_entries(last),
+            Completion::Repair(report) => self.driver.on_repair_report(now, *report),
             Completion::Freed(_loader) => self.outputs.budget.gauge.record_freed_state(),
             Completion::Snapshot(done) => {
                 if done.built().is_some() {
@@ -532,12 +547,6 @@ impl<S: StateMachine> EventLoop<S> {
                 self.driver.snapshot_done(now, *done);
             }
         }
-    }
-
-    /// Reports peer reachability to a replica with an empty log, whose first election depends on
-    /// it.
-    fn update_reachability(&mut self) {
-        self.driver.note_reachability(|peer| self.outputs.peers.reachability(peer));
     }
 
     fn on_peer_input(&mut self, now: Instant, input: PeerInput) {
@@ -553,7 +562,7 @@ impl<S: StateMachine> EventLoop<S> {
     }
 
     fn on_messages(&mut self, now: Instant, batch: Vec<Message>) {
-        self.update_reachability();
+        self.update_excused();
         for message in batch {
             self.leader_commit.on_message(&message);
             self.outputs.peers.record_reply(&message);

@@ -16,6 +16,7 @@ mod request;
 mod responses;
 
 use std::any::Any;
+use std::collections::BTreeSet;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
@@ -26,7 +27,7 @@ use raft_core::{Index, MembershipChange, Node, NodeId, RoleName, Term};
 pub(crate) use raft_replica::driver::{
     DELAY_MAX_DEFAULT, Operation, SMALL_REQUEST_BYTES_MAX, Write,
 };
-use raft_replica::{Backup, Consistency, LEVEL_MAX, Owner, SessionHeader, Status};
+use raft_replica::{Backup, Consistency, FORMAT_VERSION_MAX, Owner, SessionHeader, Status};
 use raft_rpc::server::Responder;
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
@@ -73,6 +74,8 @@ pub(crate) enum LoopQuery {
     Trace { all: bool, reply: oneshot::Sender<raft_api::pb::GetMessageTraceResponse> },
     /// Keeps log time this many milliseconds ahead of the wall clock. Only used by tests.
     TimeOffset(u64, oneshot::Sender<()>),
+    /// Lets the first election proceed without these voters.
+    Excuse(BTreeSet<NodeId>, oneshot::Sender<()>),
     /// Reads the state machine. While a snapshot is being installed, the event loop drops the
     /// closure without calling it.
     Machine(MachineReader),
@@ -146,7 +149,9 @@ impl NodeView {
         // Only voters count here. A newly added learner has yet to hear from the leader that the
         // configuration refers to its data directory.
         let is_replacement = !node.is_own_member() && members.is_voter(node.id());
-        let has_lost_data = is_member && (is_replacement || node.has_lost_entries());
+        let awaits_first_election = node.is_bootstrapping() && node.leader().is_none();
+        let is_in_doubt = node.is_in_doubt() && !awaits_first_election;
+        let has_lost_data = is_member && (is_replacement || is_in_doubt);
         let may_commit =
             node.leader().is_some_and(|id| id != node.id() && node.forms_quorum_with(id));
         Self { is_member, has_lost_data, is_joining, removed, may_commit, members_as_of, ..self }
@@ -283,7 +288,8 @@ impl Handle {
 
     /// Raises the cluster's format version, if all members support the new one.
     pub(crate) async fn upgrade(&self) -> RequestResult {
-        self.send(Operation::Upgrade { level: LEVEL_MAX }, OperationKind::Admin)?.await
+        self.send(Operation::Upgrade { format_version: FORMAT_VERSION_MAX }, OperationKind::Admin)?
+            .await
     }
 
     /// Requests a snapshot that includes every write acknowledged before this call. This can take a
@@ -309,6 +315,13 @@ impl Handle {
         let (reply, trace) = oneshot::channel();
         self.queries.send(LoopQuery::Trace { all, reply }).await.ok()?;
         trace.await.ok()
+    }
+
+    /// See [`LoopQuery::Excuse`]. `None` if the node is stopping.
+    pub(crate) async fn excuse(&self, voters: BTreeSet<NodeId>) -> Option<()> {
+        let (sender, done) = oneshot::channel();
+        self.queries.send(LoopQuery::Excuse(voters, sender)).await.ok()?;
+        done.await.ok()
     }
 
     /// See [`LoopQuery::TimeOffset`]. `None` if the node is stopping.

@@ -5,11 +5,10 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 
 use parking_lot::Mutex;
-use raft_api::pb;
 use raft_core::NodeId;
 use tokio::sync::watch;
 
-pub(crate) use raft_replica::LEVEL_MAX;
+pub(crate) use raft_replica::FORMAT_VERSION_MAX;
 use raft_replica::{Replica, StateMachine};
 
 /// This process's view of the cluster identity. Written by the event loop, and read by the services
@@ -25,10 +24,10 @@ pub(crate) struct ClusterIdentity {
     /// The cluster ID found in the log at startup. It may be uncommitted.
     logged_id: AtomicU64,
     /// The cluster's format version.
-    level: AtomicU32,
+    format_version: AtomicU32,
     /// The cluster's state machine version, and the newest one that this binary supports.
-    rules: AtomicU32,
-    rules_max: AtomicU32,
+    machine_version: AtomicU32,
+    machine_version_max: AtomicU32,
     peers: Mutex<BTreeMap<NodeId, Peer>>,
     /// The initial members that have never taken part in the cluster.
     uncontacted_members: Mutex<Vec<NodeId>>,
@@ -54,33 +53,30 @@ struct Peer {
     mismatch: Option<String>,
     /// Whether clients of the node are waiting for entries to be applied.
     has_watchers: bool,
-    /// Whether the node understands extensions, rather than skipping them.
-    reads_extensions: bool,
 }
 
 /// The newest supported format version and state machine version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Versions {
-    pub(crate) level: u32,
-    pub(crate) rules: u32,
+    pub(crate) format_version: u32,
+    pub(crate) machine_version: u32,
 }
 
 impl Versions {
-    /// The versions announced by another process. Older binaries announce 0 instead of 1.
-    pub(crate) fn announced(process: &pb::PeerProcess) -> Self {
-        Self { level: process.level.max(1), rules: process.rules.max(1) }
-    }
-
     /// Whether a binary that supports `self` can be a member of a cluster that uses
     /// `required`.
     pub(crate) fn covers(self, required: Self) -> bool {
-        required.level <= self.level && required.rules <= self.rules
+        required.format_version <= self.format_version
+            && required.machine_version <= self.machine_version
     }
 }
 
 /// Returns what a binary must support to be a member of the replica's cluster.
 pub(crate) fn active_versions<S: StateMachine>(replica: &Replica<S>) -> Versions {
-    Versions { level: replica.level(), rules: replica.rules() }
+    Versions {
+        format_version: replica.format_version(),
+        machine_version: replica.machine_version(),
+    }
 }
 
 impl ClusterIdentity {
@@ -91,9 +87,9 @@ impl ClusterIdentity {
             machine: "",
             cluster_id: AtomicU64::new(0),
             logged_id: AtomicU64::new(0),
-            level: AtomicU32::new(1),
-            rules: AtomicU32::new(1),
-            rules_max: AtomicU32::new(1),
+            format_version: AtomicU32::new(1),
+            machine_version: AtomicU32::new(1),
+            machine_version_max: AtomicU32::new(1),
             peers: Mutex::default(),
             uncontacted_members: Mutex::default(),
             is_copy: AtomicBool::new(false),
@@ -104,20 +100,27 @@ impl ClusterIdentity {
     }
 
     /// Updates the cluster ID and versions from the replica.
-    pub(crate) fn update(&self, cluster_id: u64, Versions { level, rules }: Versions) {
+    pub(crate) fn update(
+        &self,
+        cluster_id: u64,
+        Versions { format_version, machine_version }: Versions,
+    ) {
         self.cluster_id.store(cluster_id, Ordering::Relaxed);
-        self.level.store(level, Ordering::Relaxed);
-        self.rules.store(rules, Ordering::Relaxed);
+        self.format_version.store(format_version, Ordering::Relaxed);
+        self.machine_version.store(machine_version, Ordering::Relaxed);
     }
 
     /// Stores the newest state machine version that this binary supports.
-    pub(crate) fn set_rules_max(&self, rules: u32) {
-        self.rules_max.store(rules, Ordering::Relaxed);
+    pub(crate) fn set_machine_version_max(&self, machine_version: u32) {
+        self.machine_version_max.store(machine_version, Ordering::Relaxed);
     }
 
     /// Returns the versions that this binary supports.
     pub(crate) fn supported(&self) -> Versions {
-        Versions { level: LEVEL_MAX, rules: self.rules_max.load(Ordering::Relaxed) }
+        Versions {
+            format_version: FORMAT_VERSION_MAX,
+            machine_version: self.machine_version_max.load(Ordering::Relaxed),
+        }
     }
 
     /// Stores the cluster ID found in the log at startup.
@@ -167,17 +170,9 @@ impl ClusterIdentity {
         self.has_watchers.load(Ordering::Relaxed)
     }
 
-    /// Stores the flags that a peer has announced.
-    pub(crate) fn set_peer_flags(&self, peer: NodeId, has_watchers: bool, reads_extensions: bool) {
-        let mut peers = self.peers.lock();
-        let peer = peers.entry(peer).or_default();
-        peer.has_watchers = has_watchers;
-        peer.reads_extensions = reads_extensions;
-    }
-
-    /// Whether this peer has announced that it understands extensions.
-    pub(crate) fn peer_reads_extensions(&self, peer: NodeId) -> bool {
-        self.peers.lock().get(&peer).is_some_and(|peer| peer.reads_extensions)
+    /// Stores whether clients of this peer are waiting for entries to be applied.
+    pub(crate) fn set_peer_has_watchers(&self, peer: NodeId, has_watchers: bool) {
+        self.peers.lock().entry(peer).or_default().has_watchers = has_watchers;
     }
 
     /// Whether clients of this peer are waiting for entries to be applied.
@@ -217,7 +212,10 @@ impl ClusterIdentity {
     /// to a peer that does not support them, because the peer could not read or apply the entries.
     pub(crate) fn active_versions(&self) -> Versions {
         let load = |number: &AtomicU32| number.load(Ordering::Relaxed);
-        Versions { level: load(&self.level), rules: load(&self.rules) }
+        Versions {
+            format_version: load(&self.format_version),
+            machine_version: load(&self.machine_version),
+        }
     }
 
     /// Stores the versions that a peer supports. The transport calls this for every process that it
@@ -263,13 +261,12 @@ mod tests {
     #[test]
     fn every_member_must_support_an_upgrade() {
         let identity = ClusterIdentity::for_new_process();
-        let target = Versions { level: 2, rules: 5 };
+        let target = Versions { format_version: 2, machine_version: 5 };
         let upgrade_blocker = || identity.upgrade_blocker(target, [NodeId(2), NodeId(3)]);
-        let note = |node, level, rules| {
-            let process = pb::PeerProcess { level, rules, ..pb::PeerProcess::default() };
-            identity.set_peer_versions(NodeId(node), Versions::announced(&process));
+        let note = |node, format_version, machine_version| {
+            identity.set_peer_versions(NodeId(node), Versions { format_version, machine_version });
         };
-        note(2, 0, 0);
+        note(2, 1, 1);
         let expected = "n2 is running an older version; n3 has not been heard from, so it may be running an \
              older version";
         assert_eq!(upgrade_blocker().as_deref(), Some(expected));
@@ -277,8 +274,8 @@ mod tests {
         note(3, 2, 6);
         note(4, 1, 1);
         assert_eq!(upgrade_blocker(), None, "n4 is not a member");
-        for (level, rules) in [(1, 5), (2, 4)] {
-            note(3, level, rules);
+        for (format_version, machine_version) in [(1, 5), (2, 4)] {
+            note(3, format_version, machine_version);
             assert_eq!(
                 upgrade_blocker().as_deref(),
                 Some("n3 is running an older version"),

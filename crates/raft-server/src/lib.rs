@@ -52,17 +52,16 @@
 //! The replica decides which messages must wait for which write, and the event loop enforces that
 //! order.
 
-mod admin;
+#![warn(missing_docs)]
+
 #[cfg(feature = "mimalloc")]
 mod allocator;
-mod cli;
-mod compat;
+mod binary;
 pub mod config;
-pub mod data;
-/// Internal: used only by the `main!` macro.
+mod entries;
+// Only the `main!` macro uses this module.
 #[doc(hidden)]
 pub mod entry;
-mod error;
 mod event_loop;
 mod handle;
 mod identity;
@@ -72,7 +71,6 @@ mod memory;
 mod monitor;
 mod node_watch;
 mod process;
-mod program;
 mod security;
 mod service;
 mod start;
@@ -80,14 +78,13 @@ mod storage;
 pub mod testing;
 mod transport;
 
-pub use admin::recover::{Recovered, recover};
+use raft_admin::{error, program};
+
+pub use binary::{main, recover};
 pub use bytes::Bytes;
-pub use cli::main;
-#[expect(deprecated, reason = "the deprecated API")]
-pub use compat::{Options, RescueError, Rescued, StartError, rescue, run};
-pub use error::{RecoveryError, ServerError};
 pub use node_watch::{NodeState, NodeWatch};
-pub use process::fatal::abort_on_panic;
+pub use raft_admin::Recovered;
+pub use raft_admin::error::{RecoveryError, ServerError};
 pub use raft_core::NodeId;
 pub use raft_replica::{Image, Invalid, KvImage, KvStore, StateMachine};
 pub use raft_sdk as client;

@@ -1,14 +1,13 @@
-//! Reads the kernel's memory limits and accounting, and calls the allocators. The rules are in
+//! Reads the kernel's memory accounting, and calls the allocators. The rules are in
 //! [`raft_replica::driver`].
 
-pub(crate) mod allowance;
-pub(crate) mod available;
 pub(crate) mod budget;
 pub(crate) mod gauge;
 #[cfg(feature = "mimalloc")]
 mod purge;
 mod release;
 mod scavenger;
+pub(crate) mod usage;
 
 /// With its default settings, the system allocator returns memory by itself.
 #[cfg(not(feature = "mimalloc"))]

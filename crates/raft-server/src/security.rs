@@ -2,6 +2,6 @@
 
 pub(crate) mod access;
 pub(crate) mod audit;
-pub(crate) mod certificates;
 pub(crate) mod gate;
-pub(crate) mod presented;
+
+pub(crate) use raft_admin::certificates::{self, presented};

@@ -8,8 +8,9 @@
 //! * which configuration results from an etcd membership change: [`members`];
 //! * whether this node may bootstrap a cluster: [`lifecycle`].
 //!
-//! [`routes`] assembles the services for each port. This module holds their shared context, and
-//! converts outcomes and errors into responses.
+//! [`route_table`] lists the methods of the client port, and [`routes`] assembles the services for
+//! each port. This module holds their shared context, and converts outcomes and errors into
+//! responses.
 
 mod admission;
 pub(crate) mod backup;
@@ -19,7 +20,6 @@ mod etcd;
 pub(crate) mod forwarding;
 pub(crate) mod health;
 pub(crate) mod kv;
-mod lazy;
 mod leader_channel;
 pub(crate) mod lifecycle;
 pub(crate) mod management;
@@ -34,8 +34,10 @@ mod rbac;
 mod readiness;
 mod relay;
 pub(crate) mod request_stream;
+mod route_table;
 pub(crate) mod routes;
 mod session_pool;
+pub(crate) mod set_aside;
 
 use std::any::TypeId;
 use std::path::PathBuf;
@@ -44,10 +46,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
-use raft_api::cluster::ClusterSpec;
-use raft_api::pb;
-use raft_api::reason::{ProposeAnswer, Reason};
-use raft_api::status_warnings::OVER_QUOTA;
+use raft_api::pb::{self, Reason};
+use raft_config::ClusterSpec;
 use raft_console::units::ByteSize;
 use raft_core::{
     Incarnation, Index, MEMBERS_MAX, MembershipRefusal, NodeId, RoleName, TransferRefusal,
@@ -56,6 +56,7 @@ use raft_replica::{
     Consistency, KvStore, Outcome, Owner, Refused, RequestKind, SessionHeader, StateMachine,
 };
 use raft_rpc::RequestBudget;
+use raft_rpc::server::OnClose;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tonic::Status;
@@ -104,16 +105,21 @@ pub(crate) struct NodeInfo {
     pub(crate) backups: BackupSender,
     pub(crate) lifecycle: Arc<Lifecycle>,
     pub(crate) forwarding: ForwardingLink,
+    pub(crate) set_aside: set_aside::SetAsideCounter,
     pub(crate) health_queries: mpsc::Sender<HealthQuery>,
 }
 
 impl NodeInfo {
     /// Logs why the node has closed a connection, once a minute for each reason.
-    fn log_closed_connection(&self, remote: &Remote, reason: &dyn std::fmt::Display) {
-        if self.closed_connections.allows(reason.to_string()) {
-            let from = remote.address.map(tracing::field::display);
-            tracing::info!(node = %self.id, from, "closed a connection: {reason}");
-        }
+    fn close_logger(self: &Arc<Self>, remote: &Remote) -> OnClose {
+        let node = Arc::clone(self);
+        let address = remote.address;
+        Box::new(move |reason| {
+            if node.closed_connections.allows(reason.to_string()) {
+                let from = address.map(tracing::field::display);
+                tracing::info!(node = %node.id, from, "closed a connection: {reason}");
+            }
+        })
     }
 }
 
@@ -199,15 +205,18 @@ impl ServiceContext {
     }
 
     /// Converts the result of a write.
-    pub(super) fn propose_response(&self, result: RequestResult) -> Result<ProposeAnswer, Status> {
+    pub(super) fn propose_response(
+        &self,
+        result: RequestResult,
+    ) -> Result<pb::ProposeResponse, Status> {
         match result {
             Ok(Outcome::Applied { id, result, duplicate }) => {
-                Ok(ProposeAnswer::done(self.header(id.index), result, duplicate))
+                Ok(pb::ProposeResponse::done(self.header(id.index), result, duplicate))
             }
             Ok(other) => Err(unexpected_outcome(&other)),
             Err(error) => {
                 let (header, reason) = self.error_header_with_reason(error);
-                Ok(ProposeAnswer::refused(header, reason))
+                Ok(pb::ProposeResponse::refused(header, reason))
             }
         }
     }
@@ -264,7 +273,7 @@ impl ServiceContext {
         }
         let quota = ByteSize(self.node.budget.quota());
         format!(
-            "the write would exceed the quota of {quota} for all keys, values and their overhead {OVER_QUOTA}: nothing was written"
+            "the write would exceed the quota of {quota} for all keys, values and their overhead (`storage.quota`): nothing was written"
         )
     }
 

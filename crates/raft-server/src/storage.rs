@@ -8,8 +8,8 @@ pub(crate) mod scrub;
 pub(crate) mod snapshots;
 pub(crate) mod writer;
 
-use raft_core::{Index, Message};
-use raft_replica::{Corruption, SnapshotDone, StateMachine};
+use raft_core::Message;
+use raft_replica::{RepairReport, SnapshotDone, StateMachine};
 use tokio::sync::oneshot;
 
 use self::writer::Space;
@@ -20,10 +20,8 @@ pub(crate) enum Completion<S: StateMachine> {
     Persisted { seq: u64, then_send: Vec<Message> },
     /// The free space for the WAL has changed.
     Space(Space),
-    /// A scrub has found a corrupt file.
-    Corrupt(Box<Corruption>),
-    /// The last entry in corrupt WAL segments has changed.
-    CorruptEntries(Option<Index>),
+    /// A scrub has found a corrupt file, or a repair has advanced.
+    Repair(Box<RepairReport>),
     /// A snapshot job is finished.
     Snapshot(Box<SnapshotDone<S>>),
     /// The old state is freed. The thread loads the new state when this sender is dropped.

@@ -14,7 +14,6 @@ pub(crate) mod connection_limit;
 pub(crate) mod copies;
 pub(crate) mod empty_port;
 mod exit_probe;
-pub(crate) mod extensions;
 mod fence;
 pub(crate) mod flapping;
 pub(crate) mod greeting;
@@ -25,7 +24,6 @@ pub(crate) mod ports;
 pub(crate) mod resolver;
 pub(crate) mod security;
 pub(crate) mod socket;
-pub(crate) mod with_sender;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -33,11 +31,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use parking_lot::RwLock;
-use raft_api::cluster::ClusterSpec;
-use raft_api::diagnostics::LinkError;
+use raft_api::pb::LinkError;
 use raft_api::{NodeAddresses, pb};
+use raft_config::ClusterSpec;
 use raft_core::{Body, ClusterId, Extension, Incarnation, Message, NodeId};
-use raft_replica::Reachability;
 use raft_replica::driver::INFLIGHT_BYTES_MAX;
 use raft_rpc::KeepAlive;
 
@@ -45,12 +42,13 @@ use tokio::sync::{mpsc, watch};
 
 use self::address_book::SharedAddressBook;
 use self::fence::PeerFence;
+use self::greeting::PeerProcess;
 use self::inbound::{Inbound, PeerInput};
 use self::outbound::DialerManager;
 use self::outbox::Outbox;
+pub(crate) use self::outbox::Reachability;
 use self::security::Security;
-use self::with_sender::WithSender;
-use crate::identity::{ClusterIdentity, Versions};
+use crate::identity::ClusterIdentity;
 use crate::latency::BucketCounts;
 use crate::memory::budget::MemoryBudget;
 
@@ -195,42 +193,49 @@ impl LocalNode {
         self.identity.is_copy() || self.has_duplicate.load(Ordering::Relaxed)
     }
 
-    /// Attaches the process information that is sent at the start of a stream.
-    fn with_sender<M>(&self, message: M) -> WithSender<M> {
-        let supported = self.identity.supported();
-        let process = pb::PeerProcess {
-            process: self.identity.process,
-            level: supported.level,
-            rules: supported.rules,
-            cluster_id: self.identity.cluster_id(),
-            in_use_at: String::new(),
-        };
-        WithSender {
-            message,
-            process,
-            machine: self.identity.machine.to_owned(),
-            has_watchers: self.identity.has_watchers(),
-            reads_extensions: true,
-            extensions: Vec::new(),
+    /// A frame with only its header.
+    fn empty_frame(&self, to: NodeId) -> pb::PeerFrame {
+        pb::PeerFrame {
+            cluster: self.cluster.0,
+            from: self.id.0,
+            to: to.0,
+            incarnation: self.incarnation.0,
+            ..pb::PeerFrame::default()
         }
     }
 
-    /// The hello message that identifies this process to a caller.
-    fn greeting(&self) -> WithSender<pb::PeerNotice> {
-        self.with_sender(pb::PeerNotice {
+    /// A frame that describes this process to a peer that it has dialled.
+    fn announcement(&self, to: NodeId) -> pb::PeerFrame {
+        let supported = self.identity.supported();
+        pb::PeerFrame {
+            process: self.identity.process,
+            level: supported.format_version,
+            rules: supported.machine_version,
+            cluster_id: self.identity.cluster_id(),
+            machine: self.identity.machine.to_owned(),
+            has_watchers: self.identity.has_watchers(),
+            ..self.empty_frame(to)
+        }
+    }
+
+    /// The hello message that describes this process to a caller.
+    fn greeting(&self) -> pb::PeerNotice {
+        let supported = self.identity.supported();
+        pb::PeerNotice {
             cluster: self.cluster.0,
             node_id: self.id.0,
             incarnation: self.incarnation.0,
-            refusal: String::new(),
-        })
+            process: self.identity.process,
+            level: supported.format_version,
+            rules: supported.machine_version,
+            cluster_id: self.identity.cluster_id(),
+            machine: self.identity.machine.to_owned(),
+            ..pb::PeerNotice::default()
+        }
     }
 
-    /// Whether both cluster IDs are known and differ.
-    fn has_other_cluster_id(&self, process: &pb::PeerProcess) -> bool {
-        self.identity.is_other_cluster(process.cluster_id)
-    }
-
-    /// Checks that a peer runs the same state machine, unless its version is too old to report it.
+    /// Checks that a peer runs the same state machine. A process that has not opened a data
+    /// directory yet reports none.
     fn check_state_machine(&self, peer: NodeId, machine: &str) -> Result<(), String> {
         let me = self.id;
         let own = self.identity.machine;
@@ -242,12 +247,12 @@ impl LocalNode {
     }
 
     /// [`LocalNode::check_process`] for a peer that has dialled this node.
-    fn check_caller(&self, peer: NodeId, process: &pb::PeerProcess) -> Result<(), String> {
+    fn check_caller(&self, peer: NodeId, process: &PeerProcess) -> Result<(), String> {
         self.check_process(self.id, peer, process)
     }
 
     /// [`LocalNode::check_process`] for a peer that this node has dialled.
-    fn check_dialled_peer(&self, peer: NodeId, process: &pb::PeerProcess) -> Result<(), String> {
+    fn check_dialled_peer(&self, peer: NodeId, process: &PeerProcess) -> Result<(), String> {
         self.check_process(peer, peer, process)
     }
 
@@ -257,13 +262,13 @@ impl LocalNode {
         &self,
         callee: NodeId,
         peer: NodeId,
-        process: &pb::PeerProcess,
+        process: &PeerProcess,
     ) -> Result<(), String> {
-        if self.has_other_cluster_id(process) {
+        if self.identity.is_other_cluster(process.cluster_id) {
             let name = &self.cluster_name;
             return Err(format!("{callee} belongs to another cluster that is also named {name}"));
         }
-        if !Versions::announced(process).covers(self.identity.active_versions()) {
+        if !process.versions.covers(self.identity.active_versions()) {
             return Err(format!(
                 "{peer} is running an older version that cannot read this cluster's log: upgrade \
                  it first"

@@ -3,7 +3,7 @@
   find: pub mod codec;
   replace: |
     pub mod codec;
-    #[doc(hidden)]
+    /// Selects the enabled mutant.
     pub mod deliberate_bug;
 
 - file: crates/raft-kv/src/lib.rs

@@ -43,7 +43,7 @@
     - explore --terms 2 --entries 0 --hints 0 --timeouts 2 --crashes 1
   places:
     - file: crates/raft-core/src/election.rs
-      find: self.log.last() <= last && self.lost_commit <= last.index
+      find: self.log.last() <= last
       replace: 'true'
 
 - name: votes depend only on the length of the log
@@ -52,7 +52,7 @@
     - script election/incomplete_log_cannot_win
   places:
     - file: crates/raft-core/src/election.rs
-      find: self.log.last() <= last && self.lost_commit <= last.index
+      find: self.log.last() <= last
       replace: self.log.last().index <= last.index
 
 - name: an equal log gets no vote
@@ -61,7 +61,7 @@
     - script election/first_leader
   places:
     - file: crates/raft-core/src/election.rs
-      find: self.log.last() <= last && self.lost_commit <= last.index
+      find: self.log.last() <= last
       replace: self.log.last() < last
 
 - name: a vote of another term counts
@@ -73,18 +73,18 @@
     - file: crates/raft-core/src/election.rs
       find: |
         if reply.asked == request_term {
-            campaign.votes.insert(from, reply.granted);
+            campaign.votes.insert(from, Ballot::new(reply.granted, doubt));
             self.become_leader_if_elected();
       replace: |
         if true {
-            campaign.votes.insert(from, reply.granted);
+            campaign.votes.insert(from, Ballot::new(reply.granted, doubt));
             self.become_leader_if_elected();
     - file: crates/raft-core/src/node.rs
-      find: Body::PreVoteReply(reply) => self.on_pre_vote_reply(message.from, reply),
+      find: Body::PreVoteReply(reply) => self.on_pre_vote_reply(message.from, reply, message.doubt),
       replace: |
-        Body::PreVoteReply(reply) => self.on_pre_vote_reply(message.from, reply),
+        Body::PreVoteReply(reply) => self.on_pre_vote_reply(message.from, reply, message.doubt),
         Body::VoteReply(reply) => {
-            self.on_vote_reply(message.from, reply);
+            self.on_vote_reply(message.from, reply, message.doubt);
         }
 
 - name: a pre-vote counts as a vote
@@ -98,7 +98,7 @@
         if let Role::Candidate(campaign, _) = &mut self.role
             && reply.granted
         {
-            campaign.votes.insert(from, true);
+            campaign.votes.insert(from, Ballot::new(true, doubt));
             return self.become_leader_if_elected();
         }
         let Role::PreCandidate(campaign) = &mut self.role else { return };

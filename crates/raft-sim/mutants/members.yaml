@@ -14,8 +14,13 @@
     - script membership/any_leader_finishes_a_joint_change
   places:
     - file: crates/raft-core/src/replication.rs
-      find: let quorum_index = quorum::reached(self.members.active(), |id| {
-      replace: let quorum_index = quorum::reached(self.members.at(self.commit), |id| {
+      find: let quorum_index = self.reached_by_quorum(self.disk.durable(), |peer| peer.matched);
+      replace: |
+        let quorum_index = crate::quorum::reached(self.members.at(self.commit), |id| {
+            let peer = leader.peers.get(id).filter(|peer| peer.counts(self.commit));
+            let matched = peer.map_or(Index(0), |peer| peer.matched);
+            if id == self.config.id { self.disk.durable() } else { matched }
+        });
 
 - name: a configuration is not rolled back
   found_by:
@@ -129,7 +134,7 @@
     - script restart/stale_disk_copy_is_detected
   places:
     - file: crates/raft-core/src/replication/follower.rs
-      find: self.lost_commit = self.lost_commit.max(heartbeat.commit);
+      find: self.enter_doubt();
       replace: ''
 
 - name: messages from a copied disk are accepted

@@ -99,13 +99,13 @@
     - script read/request_needs_both_joint_majorities
   places:
     - file: crates/raft-core/src/node/view.rs
-      find: crate::quorum::reached(self.members.active(), |id| id == self.config.id || id == peer)
+      find: self.is_quorum(|id| id == self.config.id || (id == peer && counts))
       replace: |
         let mut half = self.members.active().clone();
         if !half.outgoing.is_empty() {
             half.voters = core::mem::take(&mut half.outgoing);
         }
-        crate::quorum::reached(&half, |id| id == self.config.id || id == peer)
+        crate::quorum::reached(&half, |id| id == self.config.id || (id == peer && counts))
 
 - name: a new leader responds to ReadIndex before its first commit
   found_by:

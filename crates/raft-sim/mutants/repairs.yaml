@@ -85,8 +85,56 @@
     - simulation
   places:
     - file: crates/raft-replica/src/wal/repair.rs
-      find: file.identity.replace(&*self.disk, self.root(), file.level)?;
+      find: file.identity.replace(&*self.disk, self.root(), file.format_version)
+      replace: Ok::<(), DiskError>(())
+
+- name: a failed repair of the identity is never retried
+  found_by:
+    - test raft-replica repair::a_failed_identity_repair_is_retried_on_the_timer
+  places:
+    - file: crates/raft-replica/src/wal/space.rs
+      find: self.allow_identity_retry();
       replace: ''
+
+- name: a corrupt identity delays the repair of a segment
+  found_by:
+    - test raft-replica repair::a_corrupt_identity_does_not_delay_the_repair_of_a_segment
+  places:
+    - file: crates/raft-replica/src/wal/repair.rs
+      find: Some(last) => RepairState::AwaitsCompaction(last),
+      replace: Some(last) if !self.is_identity_corrupt() => RepairState::AwaitsCompaction(last),
+    - file: crates/raft-replica/src/wal/repair.rs
+      find: None if self.is_identity_corrupt() => RepairState::AwaitsWal,
+      replace: Some(_) => RepairState::AwaitsWal, None if self.is_identity_corrupt() => RepairState::AwaitsWal,
+
+- name: the WAL reports the state from before its findings
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/wal/repair.rs
+      find: self.record_findings(findings);
+      replace: |
+        let state = self.repair_state();
+        self.record_findings(findings);
+    - file: crates/raft-replica/src/wal/repair.rs
+      find: let state = self.repair_state();
+      replace: ''
+
+- name: a repair completes before the WAL has left the corrupt segment
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/replica/repairs.rs
+      find: self.repairs.wal == RepairState::Intact
+      replace: self.repairs.corrupt_entries().is_none()
+
+- name: the WAL does not report that it has left the corrupt segment
+  found_by:
+    - test raft-replica repair::an_idle_node_replaces_a_corrupt_segment
+  places:
+    - file: crates/raft-replica/src/wal/repair.rs
+      find: has_changed || !findings.is_empty()
+      replace: (has_changed && false) || !findings.is_empty()
 
 - name: a corrupt snapshot is replaced only after new entries
   found_by:
@@ -115,7 +163,7 @@
 - name: a leader ignores a report of lost entries
   found_by:
     - simulation
-    - script restart/stale_disk_copy_is_needed_for_quorum
+    - script restart/stale_disk_copy_is_detected
   places:
     - file: crates/raft-core/src/progress.rs
       find: if self.matched == Index(0) {
@@ -128,7 +176,7 @@
     - file: crates/raft-core/src/replication/follower.rs
       find: let received = self.record_received(heartbeat.commit);
       replace: |
-        self.lost_commit = Index(0);
+        self.hard_state.in_doubt = false;
         let received = self.record_received(heartbeat.commit);
 
 - name: evicted entries are never read from the WAL

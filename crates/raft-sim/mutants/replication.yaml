@@ -66,9 +66,9 @@
     - explore --terms 2 --entries 0 --hints 0 --timeouts 2 --crashes 0 --audit
   places:
     - file: crates/raft-core/src/node.rs
-      find: Body::PreVoteReply(reply) => self.on_pre_vote_reply(message.from, reply),
+      find: Body::PreVoteReply(reply) => self.on_pre_vote_reply(message.from, reply, message.doubt),
       replace: |
-        Body::PreVoteReply(reply) => self.on_pre_vote_reply(message.from, reply),
+        Body::PreVoteReply(reply) => self.on_pre_vote_reply(message.from, reply, message.doubt),
         Body::AppendReply(reply) => {
             self.on_append_reply(message.from, reply);
         }
@@ -115,12 +115,8 @@
     - explore --terms 2 --entries 0 --hints 0 --timeouts 2 --crashes 1
   places:
     - file: crates/raft-core/src/replication.rs
-      find: |
-        if id == self.config.id {
-            self.disk.durable()
-      replace: |
-        if id == self.config.id {
-            self.log.last().index
+      find: self.reached_by_quorum(self.disk.durable(), |peer| peer.matched)
+      replace: self.reached_by_quorum(self.log.last().index, |peer| peer.matched)
 
 - name: nodes acknowledge entries before they are synced
   found_by:
@@ -131,12 +127,8 @@
       find: if self.effects.persist.is_none() && self.disk.is_idle() {
       replace: if self.effects.persist.is_none() && self.disk.is_idle() || matches!(message.body, Body::AppendReply(_)) {
     - file: crates/raft-core/src/replication.rs
-      find: |
-        if id == self.config.id {
-            self.disk.durable()
-      replace: |
-        if id == self.config.id {
-            self.log.last().index
+      find: self.reached_by_quorum(self.disk.durable(), |peer| peer.matched)
+      replace: self.reached_by_quorum(self.log.last().index, |peer| peer.matched)
 
 - name: an entry of an earlier term is committed by counting
   found_by:
@@ -171,8 +163,8 @@
     - script replication/idle_followers_learn_the_commit
   places:
     - file: crates/raft-core/src/replication.rs
-      find: 'let commit_for = |peer: &Peer| peer.matched.min(commit);'
-      replace: 'let commit_for = |_: &Peer| commit;'
+      find: 'let commit = peer.matched.min(self.commit);'
+      replace: 'let commit = self.commit;'
 
 - name: a new leader appends no entry
   found_by:

@@ -34,11 +34,9 @@
   found_by:
     - simulation
   places:
-    - file: crates/raft-kv/src/store/image.rs
-      find: if old.is_some_and(|old| first <= old.info.mod_revision) {
-      replace: |
-        let old: Option<Version<'_>> = None;
-        if old.is_some() {
+    - file: crates/raft-kv/src/store/image/undo_log.rs
+      find: changes.push(&change);
+      replace: 'changes.push(&Change { old: None, ..change });'
 
 - name: a compaction removes the old versions of the next revision
   found_by:
@@ -53,8 +51,8 @@
     - simulation
   places:
     - file: crates/raft-kv/src/store/revisions.rs
-      find: if self.rules >= RULES_WITH_REVISIONS && count > 0 {
-      replace: if self.rules >= RULES_WITH_REVISIONS && count == 1 {
+      find: if self.version >= VERSION_WITH_REVISIONS && count > 0 {
+      replace: if self.version >= VERSION_WITH_REVISIONS && count == 1 {
 
 - name: a watcher with a full stream loses an event
   found_by:

@@ -225,3 +225,19 @@
     - file: crates/raft-replica/src/force_new_cluster.rs
       find: state.apply(entry);
       replace: ''
+
+- name: a state is used although it was loaded from corrupt chunks
+  found_by:
+    - test raft-replica jobs::preload::tests::a_state_from_corrupt_chunks_is_never_used
+  places:
+    - file: crates/raft-replica/src/jobs/preload.rs
+      find: (offset, checksum, state.applied) == (meta.size, meta.checksum, meta.last)
+      replace: (offset, state.applied) == (meta.size, meta.last)
+
+- name: a backup completes before its snapshot is durable
+  found_by:
+    - test raft-replica pipeline::a_backup_of_a_failed_snapshot_never_completes
+  places:
+    - file: crates/raft-replica/src/snapshot/planned.rs
+      find: self.snapshot.growth.advance(len);
+      replace: self.snapshot.growth.advance(self.snapshot.meta.size);

@@ -40,8 +40,8 @@ pub enum Event {
     /// The timer of the client at this index fires. It is ignored if the client's step counter no
     /// longer has the given value.
     Client(usize, u64),
-    /// The operator removes members whose disks are lost.
-    Operator,
+    /// Running nodes scrub their files, and nodes with corrupt files try to start again.
+    Upkeep,
     /// The plan event at this index.
     Act(usize),
     /// These links heal, unless the whole network has healed since they were cut. The number counts

@@ -13,16 +13,22 @@
 //! * a write becomes durable, which releases the messages waiting for it; the node is notified that
 //!   the write is durable;
 //! * a process crashes, loses all unsynced data, and restarts;
+//! * a node restarts in doubt, from an older or an empty disk: it keeps any prefix of its log, and
+//!   forgets its vote and all later terms;
 //! * a client proposes a command on a leader, or starts a read on any node that knows a leader;
 //! * a leader delegates the commit of its durable entries to any peer;
 //! * an operator transfers leadership to any voter, or demotes any voter to a learner.
 //!
 //! The node processes each input separately. The simulator covers batched inputs, as well as
-//! snapshots, disk loss, and the other membership changes.
+//! snapshots, replaced disks, and the other membership changes.
 //!
 //! Two restrictions keep the number of heartbeat rounds finite. A leader handles each ReadIndex
 //! request only once, although at any time. With [`Bounds::lapses`], reads start only on leaders,
 //! because a follower would retry its request after every lapse.
+//!
+//! Two more apply to reverts, and model the server's connections. Responses to a reverted node's
+//! former process are lost. A node ignores a process in doubt once it has heard from that process's
+//! successor; a leader would otherwise append an entry at each change, without end.
 //!
 //! # Time
 //!
@@ -76,7 +82,8 @@
 //! effect, now or later, is *dead*, and the explorer removes it. The `dead_messages` module
 //! explains which messages are dead, and why. These are assumptions about the core, so [`audit()`]
 //! tests them for every reached node state and every message, and again after every subsequent
-//! event on that node.
+//! event on that node. With [`Scope::reverts`], no message is dead: terms can decrease, and any
+//! message may tell a leader about a doubt.
 //!
 //! **Dominated states.** The explorer skips a state if it has found another with the same nodes and
 //! history, a superset of its messages, and at least as much budget left.
@@ -148,8 +155,7 @@ pub struct Bounds {
     pub states: usize,
 }
 
-/// [`Bounds`], which cannot gain fields, and the limits of further steps. Internal.
-#[doc(hidden)]
+/// [`Bounds`], which cannot gain fields, and the limits of further steps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Scope {
     pub bounds: Bounds,
@@ -162,11 +168,20 @@ pub struct Scope {
     pub transfers: u8,
     /// The number of requests to demote a voter.
     pub demotions: u8,
+    /// The number of restarts from an older disk. No protocol is safe if they hit a quorum.
+    pub reverts: u8,
 }
 
 impl From<Bounds> for Scope {
     fn from(bounds: Bounds) -> Self {
-        Self { bounds, starts_with_leader: false, delegations: 0, transfers: 0, demotions: 0 }
+        Self {
+            bounds,
+            starts_with_leader: false,
+            delegations: 0,
+            transfers: 0,
+            demotions: 0,
+            reverts: 0,
+        }
     }
 }
 

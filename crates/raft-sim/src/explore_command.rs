@@ -64,6 +64,10 @@ pub(crate) struct Explore {
     /// Number of membership changes that demote a voter to a learner.
     #[arg(long, default_value_t = 0)]
     demotions: u8,
+    /// Number of restarts from an older or empty disk, which the node detects. A violation is
+    /// expected if they can hit a majority.
+    #[arg(long, default_value_t = 0, conflicts_with = "audit")]
+    reverts: u8,
     /// Also try followers that wait out an election timeout without campaigning.
     #[arg(long)]
     lapses: bool,
@@ -140,8 +144,15 @@ impl Explore {
             append_entries: self.append_entries.into(),
             states: self.states,
         };
-        let Self { delegations, transfers, demotions, .. } = *self;
-        Scope { bounds, starts_with_leader: self.with_leader, delegations, transfers, demotions }
+        let Self { delegations, transfers, demotions, reverts, .. } = *self;
+        Scope {
+            bounds,
+            starts_with_leader: self.with_leader,
+            delegations,
+            transfers,
+            demotions,
+            reverts,
+        }
     }
 
     fn print(&self, report: &Exploration, out: &mut impl io::Write) -> io::Result<u8> {

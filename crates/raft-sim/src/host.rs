@@ -4,6 +4,7 @@
 //! writer, and a worker for snapshot files and segments. Each takes simulated time, and a crash can
 //! interrupt any of them.
 
+mod backups;
 mod controls;
 mod corruption;
 mod disk_copies;
@@ -16,12 +17,11 @@ mod store;
 mod turn;
 mod work;
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
 use raft_core::{ClusterId, Incarnation, Index, Instant, Membership, Node, NodeId, RoleName, Term};
-use raft_replica::{Disk, Opened, Reachability, Replica, open_at_level};
+use raft_replica::{Disk, Opened, Replica, open_at_format_version};
 
 use crate::agenda::{Arrival, Env, Event, Life, Party, Sender};
 use crate::disk::SimDisk;
@@ -30,6 +30,8 @@ use crate::machine::SimStore;
 use crate::rng::Rng;
 use crate::scenario::{Fault, Sabotage, Scenario};
 use crate::sometimes::Mark;
+use backups::Backup;
+pub use backups::Revert;
 pub(crate) use memory::Heap;
 use process::Process;
 
@@ -85,6 +87,9 @@ pub struct Host {
     refuses_to_start: bool,
     /// The incarnation of the last process on this disk.
     disk_incarnation: Option<Incarnation>,
+    /// Whether the next start detects that the directory is a copy.
+    is_copy: bool,
+    backup: Option<Backup>,
     /// Whether the machine is powered on.
     is_on: bool,
 }
@@ -143,6 +148,8 @@ impl Host {
             is_wal_settled: false,
             refuses_to_start: false,
             disk_incarnation: None,
+            is_copy: false,
+            backup: None,
             is_on: is_initial_member,
         }
     }
@@ -152,9 +159,14 @@ impl Host {
         self.replica().map(|replica| replica.node().incarnation())
     }
 
-    /// The incarnation, if the process is running or refuses to start.
-    pub(crate) fn known_incarnation(&self) -> Option<Incarnation> {
-        self.disk_incarnation.filter(|_| self.process.is_some() || self.refuses_to_start)
+    /// The incarnation of the last process on this disk.
+    pub(crate) fn disk_incarnation(&self) -> Option<Incarnation> {
+        self.disk_incarnation
+    }
+
+    /// Whether the node starts as an initial member while its disk is empty.
+    pub(crate) fn is_initial_member(&self) -> bool {
+        !self.bootstrap.is_empty()
     }
 
     /// Whether the machine is powered on.
@@ -179,20 +191,16 @@ impl Host {
         self.cluster = env.scenario.cluster();
         self.bootstrap = Membership::default();
         self.was_disk_replaced = true;
+        self.disk_incarnation = None;
+        self.is_copy = false;
+        self.backup = None;
         self.refuses_to_start = false;
     }
 
     /// Replaces the disk with an empty one. The node then starts as an initial member again.
-    pub fn wipe_founder(&mut self, env: &mut Env) {
+    pub fn wipe_initial_member(&mut self, env: &mut Env) {
         self.wipe(env);
         self.bootstrap = env.scenario.bootstrap().clone();
-    }
-
-    /// Tells the replica which peers accept or refuse connections.
-    pub fn note_reachability(&mut self, peers: &BTreeMap<NodeId, Reachability>) {
-        if let Some(process) = &mut self.process {
-            process.driver.note_reachability(|id| peers.get(&id).copied().unwrap_or_default());
-        }
     }
 
     /// Whether the machine is paused.
@@ -231,6 +239,7 @@ impl Host {
 
         let mut options = env.scenario.options(self.id, self.rng.draw());
         options.bootstrap.clone_from(&self.bootstrap);
+        options.is_copy = self.is_copy;
         options.cluster = self.cluster;
         options.core.cluster = self.cluster;
         let disk: Arc<dyn Disk> = Arc::new(self.disk.clone());
@@ -238,7 +247,14 @@ impl Host {
         let dir = Path::new(ROOT).join(format!("{}", self.id));
         let empty = SimStore::empty(env.scenario.workload);
 
-        let opened = match open_at_level(&disk, &dir, options, env.scenario.level, empty, now) {
+        let opened = match open_at_format_version(
+            &disk,
+            &dir,
+            options,
+            env.scenario.format_version,
+            empty,
+            now,
+        ) {
             Ok(mut opened) => {
                 opened.replica.free_state_before_loading(empty);
                 self.limit_history(&env.scenario, &mut opened.replica);
@@ -297,6 +313,7 @@ impl Host {
         env.witness.on_start(&view, report)?;
         env.witness.on_turn(&view)?;
         self.disk_incarnation = Some(report.incarnation);
+        self.is_copy = false;
         self.disk.forget_deleted_active_segment();
         self.is_wal_settled = false;
         self.process = Some(Process::new(opened, &env.scenario, self.life));

@@ -3,6 +3,7 @@
 
 mod acknowledged;
 mod commit_on_quorum;
+mod doubt;
 mod durability;
 mod durable_match;
 mod elected;
@@ -33,9 +34,6 @@ use crate::machine::SimStore;
 use crate::scenario::{Sabotage, Scenario};
 use crate::sometimes::{Mark, Sometimes, StoreMark};
 use crate::trace::Trace;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `RecoveredState`")]
-pub use ledger::RecoveredState as Heritage;
 pub(crate) use ledger::checksum;
 pub use ledger::{Committed, DiskModel, Ledger, RecoveredState, has_quorum};
 pub use one_outcome::Pending;
@@ -78,8 +76,8 @@ pub trait Invariant {
         Ok(())
     }
 
-    /// A node's disk has been wiped.
-    fn on_wipe(&mut self, _id: NodeId) {}
+    /// A node's disk has been wiped or reverted.
+    fn on_state_loss(&mut self, _id: NodeId) {}
 
     /// A node sends a message.
     fn on_send(&mut self, _message: &Message) -> Result<(), String> {
@@ -140,6 +138,7 @@ impl Witness {
             Box::<one_step::OneStep>::default(),
             Box::<monotonicity::Monotonicity>::default(),
             Box::<durability::Durability>::default(),
+            Box::<doubt::Doubts>::default(),
             Box::<acknowledged::AcknowledgedWrites>::default(),
             Box::<read_floor::ReadFloor>::default(),
             Box::<permissions::Permissions>::default(),
@@ -163,7 +162,15 @@ impl Witness {
 
     /// A witness that counts events and checks nothing.
     pub fn blind(scenario: &Scenario) -> Self {
-        Self { invariants: Vec::new(), blind: true, ..Self::new(scenario, Trace::new(None)) }
+        let mut witness = Self::new(scenario, Trace::new(None));
+        witness.disable_checks();
+        witness
+    }
+
+    /// Only counts events from now on.
+    pub fn disable_checks(&mut self) {
+        self.invariants.clear();
+        self.blind = true;
     }
 
     /// A witness for a cluster bootstrapped from a survivor of another cluster.
@@ -218,7 +225,15 @@ impl Witness {
     pub fn on_wipe(&mut self, id: NodeId) {
         self.ledger.wipe(id);
         for invariant in &mut self.invariants {
-            invariant.on_wipe(id);
+            invariant.on_state_loss(id);
+        }
+    }
+
+    /// A node's disk is reverted to these contents.
+    pub fn on_revert(&mut self, id: NodeId, disk: DiskModel) {
+        self.ledger.revert(id, disk);
+        for invariant in &mut self.invariants {
+            invariant.on_state_loss(id);
         }
     }
 

@@ -12,6 +12,7 @@
 pub mod agenda;
 mod applications;
 pub mod client;
+mod contact;
 pub mod disk;
 pub mod explore;
 pub mod host;

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use raft_kv::auth::Auth;
 use raft_kv::request::{Request, Response};
-use raft_kv::{RULES_MAX, ReadBudget, Store};
-use raft_replica::{Image, Invalid, KvImage, KvStore, MachineLimits, StateMachine};
+use raft_kv::{MACHINE_VERSION_MAX, ReadBudget, Store};
+use raft_replica::{HistorySize, Image, Invalid, KvImage, KvStore, MachineLimits, StateMachine};
 
 use crate::scenario::Workload;
 
@@ -77,7 +77,7 @@ impl SimStore {
             return (&mut self.store, command.clone());
         }
         let auth_store = self.auth_store.get_or_insert_default();
-        auth_store.use_version(RULES_MAX);
+        auth_store.use_version(MACHINE_VERSION_MAX);
         (auth_store, command.slice(1..))
     }
 }
@@ -143,7 +143,11 @@ impl StateMachine for SimStore {
         SimImage(self.applied, self.store.image(), self.auth_store.as_ref().map(KvStore::image))
     }
 
-    fn restore(source: &mut dyn Read) -> io::Result<Self> {
+    fn restore(_: &mut dyn Read) -> io::Result<Self> {
+        unreachable!("a replica always passes its limits")
+    }
+
+    fn restore_within(source: &mut dyn Read, limits: MachineLimits) -> io::Result<Self> {
         let mut commands = [0; 4];
         let mut flags = [0; 4];
         let mut hash = [0; 8];
@@ -156,7 +160,7 @@ impl StateMachine for SimStore {
             has_revisions,
             hash: u64::from_le_bytes(hash),
         };
-        let store = KvStore::restore(source)?;
+        let store = KvStore::restore_within(source, limits)?;
         let auth_store = if has_auth_store { Some(KvStore::restore(source)?) } else { None };
         Ok(Self { store, auth_store, applied, version: 0 })
     }
@@ -192,8 +196,8 @@ impl StateMachine for SimStore {
         self.store.items_written_max(command)
     }
 
-    fn history_bytes(&self) -> u64 {
-        self.store.history_bytes()
+    fn history(&self) -> HistorySize {
+        self.store.history()
     }
 
     fn limit_memory(&mut self, limits: MachineLimits) {

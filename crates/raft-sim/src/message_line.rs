@@ -12,8 +12,11 @@ pub struct MessageLine<'a>(pub &'a Message);
 
 impl fmt::Display for MessageLine<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Message { from, to, term, body, .. } = self.0;
+        let Message { from, to, term, doubt, body, .. } = self.0;
         write!(f, "{from}→{to} t{term} ")?;
+        if doubt.is_some() {
+            f.write_str("in doubt ")?;
+        }
         match body {
             Body::PreVote(request) => write!(f, "PreVote last {}", request.last),
             Body::Vote(request) => write!(f, "Vote last {}", request.last),

@@ -9,7 +9,8 @@ use raft_sim::Plan;
 /// Reads a plan. Errors include the file name.
 pub(crate) fn read(path: &Path) -> io::Result<Plan> {
     let with_path = |reason: String| io::Error::other(format!("{}: {reason}", path.display()));
-    let text = fs::read_to_string(path).map_err(|error| with_path(error.to_string()))?;
+    let bytes = fs::read(path).map_err(|error| with_path(error.to_string()))?;
+    let text = raft_console::text::decode(&bytes).map_err(|error| with_path(error.to_string()))?;
     text.parse().map_err(with_path)
 }
 

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use raft_core::{ClusterId, Config, Incarnation, Membership, NodeId};
 use raft_replica::driver::Limits;
-use raft_replica::{KvStore, LEVEL_MAX, Options, StateMachine as _};
+use raft_replica::{FORMAT_VERSION_MAX, KvStore, Options, StateMachine as _};
 
 use crate::rng::Rng;
 use conditions::Conditions;
@@ -75,6 +75,8 @@ pub enum Fault {
     Copy,
     /// The quorum is permanently lost, and the operator bootstraps a new cluster from a survivor.
     MajorityLost,
+    /// A node restarts from a backup of its disk, or from an up-to-date copy.
+    Revert,
 }
 
 impl Fault {
@@ -102,6 +104,7 @@ impl Fault {
         Self::Swizzle,
         Self::Copy,
         Self::MajorityLost,
+        Self::Revert,
     ];
 
     /// Whether the fault is present during the whole run.
@@ -112,7 +115,7 @@ impl Fault {
     /// Whether the fault affects the entire cluster or a disk's identity. Such faults are generated
     /// separately.
     pub fn is_singular(self) -> bool {
-        matches!(self, Self::Copy | Self::MajorityLost)
+        matches!(self, Self::Copy | Self::MajorityLost | Self::Revert)
     }
 }
 
@@ -198,7 +201,7 @@ pub struct Scenario {
     /// The defect injected by a test.
     pub sabotage: Option<Sabotage>,
     /// The cluster's initial format version.
-    pub level: u32,
+    pub format_version: u32,
     /// Whether clients have identities, and an intruder tries to hijack their sessions.
     pub has_names: bool,
     /// The applications that use transactions, watches and leases.
@@ -335,7 +338,7 @@ impl Scenario {
     fn draw_format_version(&mut self) {
         let mut rng = Rng::stream(self.seed, "level");
         if rng.chance(500) {
-            self.level = rng.pick(&(1..LEVEL_MAX).collect::<Vec<_>>());
+            self.format_version = rng.pick(&(1..FORMAT_VERSION_MAX).collect::<Vec<_>>());
         }
         self.has_names = rng.chance(500);
     }
@@ -363,7 +366,7 @@ impl Scenario {
         self.template.snapshot_entries = rng.pick(&[3, 3, 20, 60, 200]);
         self.template.snapshot_bytes = rng.pick(&[500, 1 << 20]);
         self.template.session_ttl_ms = rng.pick(&[300, 2_000, 60_000]);
-        self.template.check_entries = rng.pick(&[0, 1, 5, 20, 60]);
+        self.template.check_interval = Duration::from_millis(rng.pick(&[300, 2_000, 30_000]));
     }
 
     /// Picks driver limits that some seeds reach.
@@ -415,7 +418,7 @@ impl Scenario {
             write_us: (50, 400),
             notice_us: (1, 100),
             sabotage: None,
-            level: LEVEL_MAX,
+            format_version: FORMAT_VERSION_MAX,
             has_names: false,
             workload: Workload::default(),
             driver_limits: Limits::default(),
@@ -513,8 +516,9 @@ fn options() -> Options {
         snapshot_entries: 10_000,
         snapshot_bytes: 1 << 20,
         session_ttl_ms: 60_000,
-        check_entries: 0,
-        distrust: BTreeSet::new(),
+        check_interval: Duration::from_secs(30),
+        is_copy: false,
+        memory_budget: u64::MAX,
         record: None,
     }
 }

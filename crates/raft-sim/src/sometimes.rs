@@ -62,6 +62,8 @@ sometimes! {
     SnapshotOutdated = "snapshot chunks behind the commit index",
     /// A process terminated during a snapshot transfer.
     SnapshotBrokenOff = "interrupted snapshot transfers",
+    /// A peer could start on a snapshot that was still being written.
+    SnapshotPlanned = "snapshots offered before they were complete",
     /// A node terminated during a snapshot transfer, and later resumed it at the same offset.
     SnapshotResumed = "snapshot transfers resumed after a restart",
     /// A node started with a snapshot and later entries.
@@ -164,6 +166,18 @@ sometimes! {
     Unreachable = "membership changes rejected because the new quorum was unreachable",
     /// A member's disk was lost.
     DiskLost = "permanently lost disks",
+    /// A node restarted from a backup, and detected this.
+    RevertedToCopy = "restarts from a stale copy",
+    /// A node restarted from a backup without noticing.
+    RevertedInPlace = "disks reverted in place",
+    /// A node restarted on an up-to-date copy of its directory.
+    Moved = "moved directories",
+    /// A node with a corrupt file started empty.
+    SetAside = "corrupt directories set aside",
+    /// A leader gave a member with a replaced disk a new membership entry.
+    Readmitted = "readmitted members",
+    /// A node halted, after reverts that no protocol could survive.
+    Halted = "halted nodes",
     /// A node was notified that its incarnation differs from the one that its peers recorded.
     StrangerTold = "nodes notified of an incarnation mismatch",
     /// A leadership transfer was acknowledged to the operator.
@@ -188,7 +202,9 @@ sometimes! {
     ReadByLearner = "reads served by learners",
     /// A leader stepped down before it could serve a read.
     ReadAborted = "reads rejected because the leader stepped down",
-    /// A replica verified that its state matches the leader's.
+    /// A replica sent its state hash to a peer.
+    StateReported = "state hashes sent",
+    /// A replica verified that a quorum has the same state.
     StatesCompared = "successful state comparisons",
     /// After the fault phase, only a quorum was restored at first.
     MajorityHealed = "recoveries that restored only a quorum at first",
@@ -295,8 +311,6 @@ impl Sometimes {
     }
 
     /// The count and description of each event, including transaction, watch and lease events.
-    /// Internal.
-    #[doc(hidden)]
     pub fn rows(&self) -> impl Iterator<Item = (u64, &'static str)> {
         let store = |mark: &StoreMark| {
             (self.store_marks.get(mark).copied().unwrap_or_default(), mark.text())
@@ -305,8 +319,7 @@ impl Sometimes {
         marks.chain(StoreMark::ALL.iter().map(store))
     }
 
-    /// The descriptions of the [`Sometimes::rows`] that never happened. Internal.
-    #[doc(hidden)]
+    /// The descriptions of the [`Sometimes::rows`] that never happened.
     pub fn missing_texts(&self) -> Vec<&'static str> {
         self.rows().filter(|(count, _)| *count == 0).map(|(_, text)| text).collect()
     }

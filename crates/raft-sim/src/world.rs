@@ -10,6 +10,7 @@ mod forced_recovery;
 mod lasting_conditions;
 mod operator;
 mod recovery;
+mod state_loss;
 mod streams;
 mod with_applications;
 
@@ -108,7 +109,7 @@ impl World {
         for (position, planned) in acts.iter().enumerate() {
             env.after(planned.at.0, Event::Act(position));
         }
-        env.after(scenario.habits.gap_us, Event::Operator);
+        env.after(scenario.habits.gap_us, Event::Upkeep);
 
         let numbers = scenario.clients.iter().enumerate();
         let mut request_rngs: BTreeMap<_, _> = numbers
@@ -195,7 +196,6 @@ impl World {
                 Ok(())
             }),
             Event::Wake(id, life) => {
-                self.report_reachability(id);
                 self.on_process(id, life, Host::wake)?;
                 self.notify_applications(id)
             }
@@ -225,9 +225,9 @@ impl World {
                 }
                 Ok(())
             }
-            Event::Operator => {
+            Event::Upkeep => {
+                self.env.after(self.env.scenario.habits.gap_us, Event::Upkeep);
                 self.attend_to_corrupt_disks();
-                self.on_operator_timer();
                 self.scrub()
             }
             Event::Act(position) => match self.acts.get(position) {

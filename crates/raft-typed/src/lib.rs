@@ -1,6 +1,8 @@
 //! The trait for a state machine with serde types. Servers and clients share it, and both re-export
 //! it. See [`Typed`] for an example.
 
+#![warn(missing_docs)]
+
 #[doc(hidden)]
 pub mod message;
 

@@ -1,4 +1,4 @@
-//! The JSON encoding of commands, queries and their results. Internal.
+//! The JSON encoding of commands, queries and their results.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;

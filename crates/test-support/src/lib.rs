@@ -1,4 +1,4 @@
-//! Internal: the test harness.
+//! The test harness.
 //!
 //! Linking this crate gives a test binary a clean environment, a thread count, and a per-test
 //! timeout. If a binary needs nothing else, add `use test_support as _`.

@@ -34,7 +34,7 @@ class Power:
 def install_apart(release: Release) -> list[str]:
     """Replaces the installation by one with a machine for each node, and returns these machines."""
     delete_installation(release)
-    release.values.update(config={}, recover={}, restore={})
+    release.values.update(replicas=3, config={}, recover={}, restore={})
     # The replaced nodes may have to share the last machine, so this value does not stay.
     release.chart("install", "--wait", "--set=separateMachines=true")
     release.wait_until_healthy()

@@ -7,6 +7,9 @@ from . import guide
 from .release import PATIENCE_S, Release, refusal, require, until
 from .routine import delete_installation, lose_volume
 
+# Longer than a DNS cache keeps the names of replaced pods.
+BOOTSTRAP_MAX = "40s"
+
 
 def lose_majority(release: Release) -> None:
     recovery, new_volumes = guide.blocks("Recover from quorum loss")
@@ -31,24 +34,49 @@ def lose_majority(release: Release) -> None:
         release.chart("upgrade", "--wait", recover={"node": 0})
 
 
-def roll_back_without_data(release: Release) -> None:
-    """Begins with a new installation, because only its revision has the job that founds a cluster."""
+def reinstall(release: Release, replicas: int) -> None:
     delete_installation(release)
-    release.chart("install", "--wait", restore={"claim": "", "file": ""})
+    release.chart("install", replicas=replicas, recover={}, restore={})
     release.wait_until_healthy()
-    release.kubectl("wait", f"job/{release.name}-found-1", "--for=condition=Complete", f"--timeout={PATIENCE_S}s")
-    release.chart("upgrade", "--wait")
-    release.destroy_volumes(*release.pods())
-    release.helm("rollback", "1")
-    release.kubectl("wait", f"job/{release.name}-found-1", "--for=condition=Complete", f"--timeout={PATIENCE_S}s")
 
+
+def require_no_cluster(release: Release) -> None:
     def last_indexes() -> list[int]:
         command = ["exec", f"{release.name}-1", "--", "raft-client", "status", "--json"]
         done = subprocess.run(release.kubectl_command(*command), capture_output=True, text=True, check=False)
         return [node["last"] for node in json.loads(done.stdout or "{}").get("nodes", []) if node["last"] is not None]
 
-    until("all nodes answer", lambda: len(last_indexes()) == release.values["replicas"])
-    require(not any(last_indexes()), "the rollback has founded an empty cluster")
+    until("all nodes respond, and are empty", lambda: last_indexes() == [0] * release.values["replicas"])
+    refusal("empty volumes", lambda: release.client("get-leader", "--wait", BOOTSTRAP_MAX))
+    require(not any(last_indexes()), "the nodes have bootstrapped an empty cluster")
+
+
+def roll_back_without_data(release: Release) -> None:
+    """Starts with a new installation, because only its revision bootstraps a cluster."""
+    reinstall(release, replicas=3)
+    release.chart("upgrade", "--wait")
+    release.destroy_volumes(*release.pods())
+    release.helm("rollback", "1")
+    require_no_cluster(release)
+
+
+def grow_from_one(release: Release) -> None:
+    """The two new pods are empty, and a majority of their cluster file."""
+    reinstall(release, replicas=1)
+    release.client("put", "marker/alone", "yes")
+    release.chart("upgrade", "--wait", replicas=3)
+    release.wait_until_healthy()
+    for node in (1, 2, 3):
+        release.client_at(node, "get", "marker/alone")
+    release.client("hash")
+
+
+def lose_only_volume(release: Release) -> None:
+    reinstall(release, replicas=1)
+    release.destroy_volumes(*release.pods())
+    require_no_cluster(release)
+    release.chart("upgrade")
+    require_no_cluster(release)
 
 
 def back_up(release: Release) -> tuple[str, str]:

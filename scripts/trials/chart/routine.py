@@ -1,6 +1,7 @@
 """The steps of normal operation, in which the cluster keeps its majority."""
 
 import json
+import re
 import secrets
 import time
 from functools import partial
@@ -22,6 +23,7 @@ def install(release: Release) -> None:
     claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
     release.apply("PersistentVolumeClaim", "backups", spec=claim)
     release.chart("install", "--wait")
+    require(not release.kubectl("get", "configmap", f"{release.name}-bootstrap", "--ignore-not-found"), "the nodes may still bootstrap")
     release.wait_until_healthy()
     release.client("put", "marker/installed", "yes")
     release.helm("test")
@@ -78,6 +80,21 @@ def lose_volume(release: Release) -> None:
     guide.follow(release, *(command.replace("raft-3", f"raft{node}") for command in commands))
     release.wait_until_healthy()
     require(release.get("persistentvolumeclaim", f"data-{pod}")["metadata"]["uid"] != before, "the pod has its old volume")
+    release.client("hash")
+
+
+def corrupt_volume(release: Release) -> None:
+    pod = release.leader()
+
+    def incarnation() -> list[str]:
+        return re.findall(r"incarnation (\w+)", release.kubectl("exec", pod, "--", "raft-server", "inspect", "/data/raft"))[:1]
+
+    before = incarnation()
+    # The image has no other tool that writes a file. A backup is not a valid WAL segment.
+    release.kubectl("exec", pod, "--", "raft-client", "backup", "/data/raft/wal/0000000000001000.log")
+    release.kubectl("delete", "pod", pod)
+    until("the node has a new data directory", lambda: incarnation() not in ([], before))
+    release.wait_until_healthy()
     release.client("hash")
 
 

@@ -5,10 +5,11 @@ import subprocess
 from pathlib import Path
 
 from .load import Load
-from .machines import Lan, Machine, boot, require, run
+from .machines import Lan, Machine, boot, require, run, until
 
 # The servers of a machine, each with its user and its service.
 SERVERS = "ps --no-headers -C raft-server,etcd -o user,unit || true"
+CORRUPTION = "BROKEN-SECTOR"
 
 
 class Site:
@@ -51,6 +52,18 @@ class Site:
 
 def install(machine: Machine, package: str) -> None:
     machine.run(f"dpkg --install /share/{package}_*.deb")
+
+
+def corrupt_and_kill(machine: Machine, service: str, data_dir: str) -> None:
+    """Overwrites the start of each WAL segment, and kills the node. Only systemd starts it again."""
+    overwrite = f"printf {CORRUPTION} | dd of=$segment conv=notrunc status=none"
+    machine.run(f"for segment in {data_dir}/wal/*.log; do {overwrite}; done; systemctl kill --signal KILL {service}")
+    until("systemd has restarted the node", lambda: machine.run(f"systemctl show --value --property NRestarts {service}").strip() != "0")
+
+
+def require_corrupt_files(machine: Machine) -> None:
+    kept = machine.run(f"grep --recursive --files-with-matches {CORRUPTION} /var/lib/raft || true")
+    require(kept, f"m{machine.number} has deleted its corrupt files")
 
 
 def download_etcd(work: Path) -> None:

@@ -4,9 +4,9 @@ import re
 from collections.abc import Callable
 
 from .load import Load
-from .machines import Machine, require, until
+from .machines import Machine, until
 from .pages import Section
-from .site import Site, install, with_keys
+from .site import Site, corrupt_and_kill, install, require_corrupt_files, with_keys
 
 FILE = "/etc/raft/cluster.yaml"
 
@@ -20,7 +20,8 @@ class Cluster:
         self.nodes: dict[int, Machine] = {}
 
     def procedures(self) -> list[Callable[[], None]]:
-        return [self.deploy, self.add, self.remove, self.replace, self.update, self.restore, self.recover, self.move]
+        membership = [self.deploy, self.add, self.remove, self.replace, self.corrupt, self.update]
+        return [*membership, self.restore, self.recover, self.move, self.move_directories]
 
     def run(self, node: int, script: str) -> str:
         return self.nodes[node].run(f"cd /etc/raft; N={node}\n{script}")
@@ -48,7 +49,6 @@ class Cluster:
         machine = self.nodes[node]
         install(machine, "raft-server")
         machine.run(f"cp /share/own/cluster.yaml {FILE}; mkdir /etc/raft/certs")
-        machine.write("/etc/raft/options", Section("deploy.md", "Prepare each machine").inline("OPTIONS=") + "\n")
         machine.run(f"cp /share/own/certs/{{ca.crt,n{node}.crt,n{node}.key,admin.pem}} /etc/raft/certs")
         machine.run(Section("tls.md", "Create the certificates").blocks("sh")[0])
 
@@ -63,11 +63,14 @@ class Cluster:
         self.place(dict(enumerate(site.machines[:3], 1)))
         install(self.nodes[1], "raft-server")
         self.create_certificates(self.nodes[1])
-        start, found = Section("deploy.md", "Bootstrap the cluster").scripts()
-        for node in self.nodes:
+        start, test = Section("deploy.md", "Bootstrap the cluster").scripts()
+        for node in (1, 2):
             self.prepare(node)
             self.run(node, start)
-        self.run(1, found)
+        self.run(1, "if raft-client get-leader --wait 10s; then echo 'a majority has bootstrapped the cluster'; false; fi")
+        self.prepare(3)
+        self.run(3, start)
+        self.run(1, test)
 
     def add(self) -> None:
         """a new node"""
@@ -93,7 +96,15 @@ class Cluster:
         with self.site.load.running():
             self.site.renew([self.nodes[2]])
             self.prepare(2)
-            self.run_twice(2, Section("members.md", "Replace a node that lost its disk").scripts()[0])
+            self.run_twice(2, Section("members.md", "Replace a node that lost its disk").inline("systemctl enable"))
+            self.wait_until_healthy()
+
+    def corrupt(self) -> None:
+        """a node that crashes, and restarts with a corrupt WAL"""
+        with self.site.load.running():
+            corrupt_and_kill(self.nodes[3], "raft-server@3", "/var/lib/raft/n3")
+            self.wait_until_healthy()
+        require_corrupt_files(self.nodes[3])
 
     def update(self) -> None:
         """an update"""
@@ -160,8 +171,20 @@ class Cluster:
             self.run(2, section.inline("systemctl enable"))
             self.run(1, section.inline("raft-client set-config"))
 
+    def move_directories(self) -> None:
+        """the move of all data directories to other disks"""
+        with self.site.load.running():
+            for node in self.nodes:
+                self.run(node, "systemctl stop raft-server@$N")
+            for node in self.nodes:
+                # A move between file systems is a copy.
+                self.run(node, "cd /var/lib/raft; cp -a n$N moved; rm -r n$N; mv moved n$N; systemctl start raft-server@$N")
+
+    def wait_until_healthy(self) -> None:
+        count = len(self.nodes)
+        until("all nodes are up", lambda: f"{count}/{count} up" in self.run(1, "raft-client status"))
+        until("all nodes are voters", lambda: self.run(1, "raft-client get-config").count("voter") == count)
+
     def check(self) -> None:
         self.site.check()
-        until("all nodes are up", lambda: f"{len(self.nodes)}/{len(self.nodes)} up" in self.run(1, "raft-client status"))
-        voters = self.run(1, "raft-client get-config").count("voter")
-        require(voters == len(self.nodes), f"the cluster has {voters} voters")
+        self.wait_until_healthy()

@@ -9,7 +9,7 @@ from pathlib import Path
 from .load import Load
 from .machines import Machine, require, run, until
 from .pages import Section
-from .site import Site, install
+from .site import Site, corrupt_and_kill, install, require_corrupt_files
 
 PAGE = "replace-etcd.md"
 NAMES = "abc"
@@ -28,7 +28,8 @@ class Etcd:
         self.machines = site.machines[:3]
 
     def procedures(self) -> list[Callable[[], None]]:
-        return [self.deploy, self.abort, self.move, self.update_etcd, self.purge_etcd, self.restore, self.move_back]
+        operation = [self.wipe, self.corrupt, self.update_etcd, self.purge_etcd, self.restore]
+        return [self.deploy, self.abort, self.move, *operation, self.move_back]
 
     def expect(self, user: str, service: str) -> None:
         self.site.services = dict.fromkeys(self.machines, (user, service))
@@ -122,6 +123,25 @@ class Etcd:
         members = f"etcdctl --endpoints http://{first.address}:2379 member list"
         until(f"{self.name(machine)} has started", lambda: f", started, {self.name(machine)}," in self.follow(machine, members))
 
+    def wipe(self) -> None:
+        """a member that has lost its data directory"""
+        with self.site.load.running():
+            self.machines[1].run("systemctl stop raft-etcd; rm -r /var/lib/raft/etcd; systemctl start raft-etcd")
+            self.wait_until_voting(self.machines[1])
+
+    def corrupt(self) -> None:
+        """a member that crashes, and restarts with a corrupt WAL"""
+        with self.site.load.running():
+            corrupt_and_kill(self.machines[2], "raft-etcd", "/var/lib/raft/etcd/raft")
+            self.wait_until_voting(self.machines[2])
+        require_corrupt_files(self.machines[2])
+
+    def wait_until_voting(self, machine: Machine) -> None:
+        self.site.load.wait_for_write(f"{self.scheme}://{machine.address}:2379")
+        members = f"etcdctl --endpoints http://{machine.address}:2379 member list"
+        # The last column says whether the member is a learner.
+        until("all members are voters", lambda: self.follow(machine, members).count(", false\n") == len(self.machines))
+
     def restore(self) -> None:
         """a snapshot and its restore"""
         load = self.site.load
@@ -181,7 +201,7 @@ class SecuredEtcd(Etcd):
     rehearsal_options = "--client-cert /share/app.crt"
 
     def procedures(self) -> list[Callable[[], None]]:
-        return [self.deploy, self.move, self.move_back]
+        return [self.deploy, self.move, self.wipe, self.move_back]
 
     def deploy(self) -> None:
         """Debian's etcd with TLS, users and a configuration file"""

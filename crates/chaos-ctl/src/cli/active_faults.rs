@@ -10,9 +10,6 @@ use crate::NodeId;
 use crate::process::procfs::Stat;
 use crate::process::run_dir::RunDir;
 
-/// The released name of a paused node's role in JSON.
-pub(super) const PAUSED: &str = "stands still";
-
 /// The state of a cluster. Empty if its supervisor is not running.
 #[derive(Debug, Default)]
 pub(super) struct ActiveFaults {
@@ -50,7 +47,7 @@ impl ActiveFaults {
     pub(super) fn state_label(&self, id: NodeId) -> Option<String> {
         self.supervisor?;
         let word = match self.processes.get(&id.0) {
-            Some((_, true)) => PAUSED,
+            Some((_, true)) => "paused",
             Some((_, false)) => "no answer",
             None => "down",
         };

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use chaos_files::load_report::FALLBACK_HOME;
 use clap::Args;
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 use raft_console::numbers::binary_size;
 
 use crate::events::counted;

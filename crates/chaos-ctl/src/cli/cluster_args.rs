@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
-use raft_api::cluster::{ClusterSpec, TlsMode};
-use raft_api::discovery::{self, Discovered, MADE, ports};
+use raft_config::discovery::{self, Discovered, MADE, ports};
+use raft_config::{ClusterSpec, TlsMode};
 use serde_yaml::{Mapping, Value};
 
 use crate::exit::{Failure, ProgramExit};
@@ -218,7 +218,7 @@ fn move_ports(yaml: &mut Value, config: &ClusterSpec, offset: u16) -> Result<(),
     let base = cluster
         .get("base_port")
         .and_then(Value::as_u64)
-        .unwrap_or(raft_api::cluster::settings::BASE_PORT.into());
+        .unwrap_or(raft_config::settings::BASE_PORT.into());
     cluster.insert("base_port".into(), (base + u64::from(offset)).into());
     if let TlsMode::On(files) = &config.tls {
         // The certificates contain the original name, and stay where they are.

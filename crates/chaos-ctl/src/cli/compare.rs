@@ -24,7 +24,7 @@ pub(super) struct CompareArgs {
     #[arg(value_name = "RUN_DIR")]
     after: PathBuf,
     /// The HTML output file [default: compare.html, or none with --json]
-    #[arg(long = "out", alias = "output", short_alias = 'o', value_name = "FILE")]
+    #[arg(long = "out", value_name = "FILE")]
     output: Option<PathBuf>,
     /// Print the results as one JSON object
     #[arg(long)]

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use clap::Args;
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 use raft_console::command_line::JsonFlag;
 use raft_console::files::write_whole;
 use serde::Serialize;

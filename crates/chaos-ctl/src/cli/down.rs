@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 
 use super::cluster_args::ClusterArgs;
 use crate::events::{HumanMicros, micros};

@@ -21,7 +21,7 @@ pub(super) struct InitArgs {
     nodes: u16,
     /// The base port. Node 1 listens on PORT+1 for peers, PORT+101 for clients and PORT+201 for
     /// health checks
-    #[arg(long, value_name = "PORT", default_value_t = raft_api::cluster::settings::BASE_PORT,
+    #[arg(long, value_name = "PORT", default_value_t = raft_config::settings::BASE_PORT,
           value_parser = clap::value_parser!(u16).range(1..=65_000))]
     base_port: u16,
     /// The cluster's name

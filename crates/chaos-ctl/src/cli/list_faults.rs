@@ -37,7 +37,7 @@ const fn entry(
 }
 
 /// Each fault's name in scenarios, description, requirement and manual command.
-const FAULTS: [FaultEntry; 16] = [
+const FAULTS: [FaultEntry; 17] = [
     entry(Kind::Kill, "the node is killed and restarted later", Requirement::None, "kill"),
     entry(
         Kind::PowerLoss,
@@ -54,6 +54,7 @@ const FAULTS: [FaultEntry; 16] = [
     entry(Kind::DiskError, "the next fsync fails", Requirement::Disk, "disk --io-error"),
     entry(Kind::DiskFull, "writes fail because the disk is full", Requirement::Disk, "disk --full"),
     entry(Kind::BitFlip, "a bit flips in a node's files", Requirement::None, ""),
+    entry(Kind::DataLoss, "a node's files are wiped or reverted", Requirement::None, ""),
     entry(Kind::Clock, "the wall clock jumps or drifts", Requirement::Clock, ""),
     entry(Kind::FileDescriptors, "the node cannot open more files", Requirement::None, ""),
     entry(Kind::BlockLog, "the node's log output is not read", Requirement::Log, ""),
@@ -131,7 +132,7 @@ mod tests {
     /// A minimal scenario step for this fault.
     fn example(kind: Kind) -> Fault {
         let with = match kind.name() {
-            "kill" | "power_loss" | "restart" | "bit_flip" | "transfer" => "{}",
+            "kill" | "power_loss" | "restart" | "bit_flip" | "data_loss" | "transfer" => "{}",
             "pause" | "partition" | "swizzle" | "disk_error" | "disk_full" | "fds"
             | "block_log" => "{for: 1s}",
             "link" => "{delay: 1ms, for: 1s}",

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
-use raft_api::cluster::ClusterSpec;
-use raft_api::discovery::{self, Discovered};
+use raft_config::ClusterSpec;
+use raft_config::discovery::{self, Discovered};
 use raft_console::table::table_within;
 
 use super::status_text::leads;

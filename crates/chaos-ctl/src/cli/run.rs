@@ -5,7 +5,7 @@ mod replay;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 use raft_console::units::HumanDuration;
 
 pub(super) use self::replay::ReplayArgs;
@@ -33,7 +33,7 @@ pub(super) struct RunArgs {
     ///
     /// The baseline runs afterwards, with the same workload and duration. The verdict covers both
     /// runs.
-    #[arg(long = "baseline", alias = "against-calm")]
+    #[arg(long = "baseline")]
     against_calm: bool,
     #[command(flatten)]
     selection: ScenarioArgs,

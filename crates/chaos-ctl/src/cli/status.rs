@@ -5,13 +5,14 @@ use std::io::{self, IsTerminal as _};
 use std::time::Duration;
 
 use clap::Args;
-use raft_api::cluster::ClusterSpec;
 use raft_api::pb::Role;
 use raft_api::status_warnings;
+use raft_config::ClusterSpec;
 use raft_console::command_line::JsonFlag;
-use raft_sdk::health::{self, Problem};
-use raft_sdk::survey::{self, Leadership};
-use raft_sdk::{Client, FaultKind, NodeStatus, Options};
+use raft_sdk::internal::NodeStatus;
+use raft_sdk::internal::health::{self, Problem};
+use raft_sdk::internal::survey::{self, Leadership};
+use raft_sdk::{Client, FaultKind, Options};
 use serde::Serialize;
 use tokio::time::{Instant, sleep};
 

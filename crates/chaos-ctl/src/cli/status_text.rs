@@ -3,7 +3,6 @@
 use raft_api::leaderless::VoterCount;
 use raft_console::table::table_within;
 
-use super::active_faults::PAUSED;
 use super::status::{NodeRow, StatusReport};
 use crate::events::HumanMicros;
 use crate::output::TextWidth;
@@ -53,7 +52,7 @@ fn cells(row: &NodeRow) -> [String; 7] {
     [
         format!("n{}", row.node),
         shown(row.pid),
-        if row.role == PAUSED { "paused".to_owned() } else { row.role.clone() },
+        row.role.clone(),
         shown(row.term),
         shown(row.commit),
         shown(row.applied),
@@ -97,7 +96,7 @@ mod tests {
         };
         expect_view("status.txt", |width| render(&report, width));
         report.nodes.push(row(4, "follower", Some(4)));
-        report.nodes[2] = row(3, PAUSED, None);
+        report.nodes[2] = row(3, "paused", None);
         report.in_force =
             vec!["partition 1: n1 cut off from all others, until `chaos-ctl heal`".to_owned()];
         report.problems = vec![

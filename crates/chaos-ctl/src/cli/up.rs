@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 use raft_console::units::{DurationRange, HumanDuration};
 
 use super::cluster_args::{ClusterArgs, SLOW_NAME, cluster_name, create_cluster};
@@ -79,23 +79,13 @@ pub(super) struct UpArgs {
     /// Print the events as JSON, one object per line
     #[arg(long, hide_short_help = true)]
     json: bool,
-    /// Legacy alternative to --json
-    #[arg(
-        long,
-        value_enum,
-        default_value = "text",
-        default_value_if("json", "true", "json"),
-        conflicts_with = "json",
-        hide = true
-    )]
-    log_format: Format,
     /// Kill a node at this interval, such as 15-30s
     ///
     /// Only time during which the cluster is healthy counts towards the interval.
     #[arg(long, value_name = "RANGE", help_heading = RANDOM)]
     kill_interval: Option<DurationRange>,
     /// The nodes to target
-    #[arg(long, alias = "target", value_name = "ROLE", value_enum, default_value = "any",
+    #[arg(long, value_name = "ROLE", value_enum, default_value = "any",
           help_heading = RANDOM)]
     kill_target: Role,
     /// The fault types, separated by commas
@@ -229,11 +219,12 @@ impl UpArgs {
             Some(address) => Some(Dashboard::open(address, kind).await?),
             None => None,
         };
-        let supervisor = Supervisor::prepare(config, &setup, self.log_format).await?;
+        let format = if self.json { Format::Json } else { Format::Text };
+        let supervisor = Supervisor::prepare(config, &setup, format).await?;
         let mut faults = FaultInjector::new(supervisor, capabilities);
         if let Some(dashboard) = &dashboard {
             dashboard.feed().attach(&mut faults);
-            dashboard.announce(self.log_format == Format::Text);
+            dashboard.announce(!self.json);
         }
         if self.slow {
             faults.delay_links(SLOW_DELAY).await?;

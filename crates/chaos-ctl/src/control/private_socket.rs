@@ -116,14 +116,6 @@ mod tests {
         assert_eq!(next_user(&listener).await, geteuid().as_raw());
     }
 
-    #[tokio::test]
-    async fn client_reaches_a_released_supervisor_that_has_only_the_file() {
-        let dir = tempfile::tempdir().unwrap();
-        let path = dir.path().join("released.sock");
-        let _listener = UnixListener::bind(&path).unwrap();
-        connect(&path).await.unwrap();
-    }
-
     /// With mode 777, the other user reaches the file, and with mode 600 the abstract name.
     #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
     async fn other_user_is_rejected_at_both_addresses() {

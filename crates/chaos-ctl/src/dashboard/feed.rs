@@ -10,7 +10,7 @@ use chaos_files::progress::BenchProgress;
 use chaos_files::results::{SystemKind, system_title};
 use chaos_files::states::{NodeState, StateLine};
 use parking_lot::Mutex;
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::sync::{SetOnce, broadcast};

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use raft_api::cluster::ClusterSpec;
 use raft_api::pb::{ProposeRequest, Refusal};
+use raft_config::ClusterSpec;
 use raft_kv::Command;
 use tokio::task::JoinSet;
 use tokio::time::timeout;

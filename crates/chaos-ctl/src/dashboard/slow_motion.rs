@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 use chaos_files::fault::FaultOutcome;
 use chaos_files::states::{NodeState, Role, StateLine};
 use chaos_files::step::StepKind;
-use raft_api::pb::{GetTraceResponse, TraceEntry};
+use raft_api::pb::{ElectionTrace, TraceEntry};
 use serde_json::{Value, json};
 
 use crate::NodeId;
@@ -44,7 +44,7 @@ pub(super) struct SlowMotion {
 #[derive(Debug, Default)]
 struct TracedNode {
     state: StateLine,
-    trace: GetTraceResponse,
+    trace: ElectionTrace,
 }
 
 /// The outcome of a write, as its client sees it.
@@ -430,7 +430,7 @@ mod tests {
         let traces = (1..).map(NodeId).zip(logs).map(|(id, (terms, commit_index))| {
             let entry = |(index, &term)| TraceEntry { index, term, is_command: true };
             let entries = (1..).zip(terms).map(entry).collect();
-            (id, GetTraceResponse { entries, commit_index, ..GetTraceResponse::default() })
+            (id, ElectionTrace { entries, commit_index, ..ElectionTrace::default() })
         });
         page.on_states(0, &states, &traces.collect());
         page.news.clone()

@@ -12,7 +12,7 @@ use chaos_files::events::{Event, EventLine};
 use chaos_files::messages::MessageLine;
 use chaos_files::progress::BenchProgress;
 use chaos_files::states::StateLine;
-use raft_api::pb::GetTraceResponse;
+use raft_api::pb::ElectionTrace;
 use tokio::time::Instant;
 
 use super::clock::monotonic_ns;
@@ -25,17 +25,15 @@ use crate::exit::Failure;
 use crate::output::{self, Output, TextWidth};
 
 /// How events are shown.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Format {
     /// Human-readable text.
     Text,
     /// The lines of events.jsonl.
     Json,
     /// Human-readable text, without the routine events that every fault causes.
-    #[value(skip)]
     Brief,
     /// No output.
-    #[value(skip)]
     Silent,
 }
 
@@ -55,7 +53,7 @@ impl Format {
 }
 
 /// The latest election steps and log entries of each node that responded.
-pub(crate) type Traces = BTreeMap<NodeId, GetTraceResponse>;
+pub(crate) type Traces = BTreeMap<NodeId, ElectionTrace>;
 
 /// Observes a run in progress. The calls are synchronous, so they must not block.
 pub(crate) trait EventSink: fmt::Debug + Send + Sync {

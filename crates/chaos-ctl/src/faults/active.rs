@@ -10,8 +10,9 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use super::FaultInjector;
-use super::bit_flip::CorruptFiles;
+use super::bit_flip::{CorruptFiles, CorruptNodes, DETECTION_TIMEOUT};
 use super::custom::CustomFault;
+use super::data_loss::PendingLoss;
 use super::disks::DiskFaults;
 use super::effect::AwaitedEffect;
 use super::links::LinkFaults;
@@ -57,6 +58,10 @@ pub(super) enum Undo {
     Disks(DiskFaults),
     /// Running nodes have corrupt files, which only they can repair.
     Corruption(CorruptFiles),
+    /// Nodes are starting with corrupt files.
+    CorruptNodes(CorruptNodes),
+    /// Nodes are down. They lose their data when the fault ends.
+    DataLoss(PendingLoss),
     /// Wall clocks are skewed. The task updates the drifting ones.
     Clocks(JoinSet<()>),
     /// Nodes have a lowered open file limit. The map holds their previous soft and hard limits.
@@ -76,6 +81,7 @@ impl ActiveFault {
             Undo::Membership(..) => CHANGE_TIMEOUT,
             Undo::Transfer(_) => TRANSFER_TIMEOUT,
             Undo::Corruption(files) => files.repair_timeout(),
+            Undo::CorruptNodes(_) => DETECTION_TIMEOUT,
             _ => fault_duration(&draw.fault),
         };
         let missing_members =
@@ -128,6 +134,8 @@ impl ActiveFault {
             | Undo::Custom(_) => !self.record.nodes.is_disjoint(victims),
             Undo::Kill
             | Undo::PowerLoss(_)
+            | Undo::CorruptNodes(_)
+            | Undo::DataLoss(_)
             | Undo::Links(_)
             | Undo::BlockedLogs
             | Undo::Transfer(_)
@@ -147,9 +155,10 @@ impl ActiveFault {
         // A node that exits before it has repaired its files cannot start again.
         let has_repair = matches!(self.undo, Undo::Corruption(_)) || other.needs_repair();
         let disturbs_repair = has_repair && !self.record.nodes.is_disjoint(victims);
-        // A custom fault that takes its nodes down also decides when they restart.
-        let disturbs_restart =
-            matches!(self.undo, Undo::Custom(_)) && !self.missing_members.is_disjoint(victims);
+        // These faults restart their nodes, or watch them start.
+        let owns_restart =
+            matches!(self.undo, Undo::CorruptNodes(_) | Undo::DataLoss(_) | Undo::Custom(_));
+        let disturbs_restart = owns_restart && !self.missing_members.is_disjoint(victims);
         are_both_partitions
             || are_both_requests
             || is_same_fault
@@ -238,8 +247,9 @@ impl FaultInjector {
                 return self.flip_while_running(record, flip, draw.random_bits, view).await;
             }
             Fault::BitFlip(flip) => {
-                return self.flip_while_stopped(record, flip, draw.random_bits, view).await;
+                self.flip_while_stopped(record, flip, draw.random_bits, view).await?
             }
+            Fault::DataLoss(loss) => self.start_data_loss(record, loss.mode, view).await?,
             Fault::BlockLog(_) => self.block_logs(record, time, view),
             Fault::Transfer(_) => self.start_transfer(record, view)?,
             Fault::Membership(membership) => self.start_change(record, membership.change).await?,
@@ -342,6 +352,10 @@ impl FaultInjector {
                 due || !record.nodes.iter().any(runs)
             }
             Undo::Corruption(files) => due || files.are_gone(),
+            Undo::CorruptNodes(_) => {
+                due || record.nodes.iter().all(|id| self.supervisor.has_rejoined(*id))
+            }
+            Undo::DataLoss(loss) => due && loss.can_end(&mut self.supervisor).await,
             Undo::Transfer(transfer) => transfer.is_done() || due,
             Undo::Membership(change, _) => change.is_done(),
             Undo::PowerLoss(_)
@@ -411,6 +425,8 @@ impl FaultInjector {
             Undo::Links(links) => self.heal_links(record, &links).await?,
             Undo::Disks(disks) => self.heal_disks(record, &disks).await?,
             Undo::Corruption(files) => self.count_repairs(record, &files).await,
+            Undo::CorruptNodes(nodes) => self.count_detections(record, &nodes).await,
+            Undo::DataLoss(loss) => self.end_data_loss(record, &loss).await?,
             Undo::Clocks(updates) => self.reset_clocks(record, updates).await?,
             Undo::OpenFiles(limits) => self.restore_open_files(record, limits),
             Undo::BlockedLogs => self.unblock_logs(record),

@@ -93,7 +93,7 @@ async fn follow_bench(
     }
 }
 
-/// Streams health updates. An older benchmark never reads them, which blocks only this future.
+/// Streams health updates. A benchmark that does not read them blocks only this future.
 async fn send_health(
     mut writer: WriteHalf<'_>,
     mut health: watch::Receiver<HealthUpdate>,

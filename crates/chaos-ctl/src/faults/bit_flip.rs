@@ -1,95 +1,115 @@
 //! Simulates bit rot by flipping a bit in a node's files. A stopped `raft-server` must detect the
-//! corruption at startup, and a running one must repair it. `any_system.rs` covers other systems.
+//! corruption at startup and rejoin, and a running one must repair it. `any_system.rs` covers other
+//! systems.
 
 mod any_system;
 mod files;
 mod opaque_files;
 mod running;
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use chaos_files::fault::FaultOutcome;
+use tokio::time::timeout;
 
 pub(super) use self::any_system::FlippedBits;
 use self::files::FlippedBit;
 pub(super) use self::running::CorruptFiles;
 use super::FaultInjector;
 use super::active::Undo;
-use super::processes::with_roles;
+use super::processes::{count_kill, with_roles};
 use super::record::FaultRecord;
 use crate::NodeId;
-use crate::exit::{Failure, ProgramExit};
-use crate::observe::View;
-use crate::plan::{DataFile, Flip, MembershipChange};
-use crate::process::exit_report::ExitKind;
-use crate::process::node_process::Exit;
-use crate::supervisor::{ExitCause, ExpectedExit, Shutdown, Supervisor};
+use crate::exit::Failure;
+use crate::observe::{REQUEST_TIMEOUT, View};
+use crate::plan::{DataFile, Flip};
+use crate::supervisor::Shutdown;
 use crate::system::node_config;
+use crate::system::status::NodeReport;
 
-/// How long a node may take to detect the corruption, or to become healthy without detecting it.
-const DETECTION_TIMEOUT: Duration = Duration::from_secs(20);
+/// How long a node may take to detect the corruption at startup.
+pub(super) const DETECTION_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// The nodes that start with a corrupt file, each with its incarnation before the fault.
+#[derive(Debug)]
+pub(super) struct CorruptNodes(BTreeMap<NodeId, Option<u64>>);
 
 impl FaultInjector {
-    /// Kills a node, flips a bit in its files, and restarts it. The node must detect the corruption
-    /// and exit. A new member then replaces it.
+    /// Kills nodes, and flips a bit in the files of each. The supervisor restarts them.
     pub(super) async fn flip_while_stopped(
         &mut self,
         record: &mut FaultRecord,
         flip: &Flip,
         random_bits: u64,
         view: &View,
-    ) -> Result<Option<Undo>, Failure> {
-        let Some(&id) = record.nodes.first() else { return Ok(None) };
+    ) -> Result<Undo, Failure> {
         record.title = title(record, flip, view);
         self.announce(record);
-        let killed =
-            self.supervisor.terminate_nodes(&record.nodes, Shutdown::kill(None), view).await?;
-        if killed.first().is_none_or(|node| node.cause == ExitCause::Crash) {
-            return Err(Failure::new(ProgramExit::Crashed, format!("{id} exited unexpectedly")));
+        let shutdown = Shutdown::kill(Some(Duration::ZERO));
+        for node in self.supervisor.terminate_nodes(&record.nodes, shutdown, view).await? {
+            count_kill(record, node.id, node.cause)?;
         }
-        let Some(bit) = self.flip_bit(id, flip, random_bits)? else {
-            self.supervisor.start_now(id).await?;
-            record.is_blocked = true;
-            self.skip(record, "the node had no files to corrupt".to_owned());
-            return Ok(None);
-        };
-        record.title = format!("{} ({bit})", record.title);
-        record.count("bits flipped", 1);
-        let report = self.supervisor.cluster().process(id).exit_report();
-        let reports_corruption = move |exit: &Exit| report.confirms(exit, ExitKind::CORRUPT);
-        let endless_downtime = Duration::MAX;
-        let exit = ExpectedExit::new(endless_downtime, reports_corruption);
-        self.supervisor.expected_exits(id).insert(record.kind, exit);
-        self.supervisor.start_now(id).await?;
-        let exited = |supervisor: &Supervisor| !supervisor.cluster().process(id).is_running();
-        let either = |supervisor: &Supervisor| exited(supervisor) || supervisor.is_healthy();
-        self.supervisor.wait_until(DETECTION_TIMEOUT, either).await?;
-        self.supervisor.expected_exits(id).remove(record.kind);
-        if self.supervisor.take_signal() {
-            return Err(Failure::new(ProgramExit::Interrupted, "interrupted"));
+
+        let mut nodes = BTreeMap::new();
+        for id in record.nodes.clone() {
+            if self.flip_bit(record, id, flip, random_bits)?.is_some() {
+                nodes.insert(id, view.status(id).and_then(NodeReport::incarnation));
+            }
         }
-        if !exited(&self.supervisor) {
-            record.evidence.clear();
-            record.outcome = FaultOutcome::Indeterminate;
-            "the node started without detecting the corruption".clone_into(&mut record.reason);
-            self.report_end(record);
-            return Ok(None);
-        }
-        record.count("damage found at the start", 1);
-        self.start_change(record, MembershipChange::Replace).await.map(Some)
+        Ok(Undo::CorruptNodes(CorruptNodes(nodes)))
     }
 
-    /// Flips a bit in a node's data directory. Returns `None` if there is no suitable file.
+    /// Records the detections as evidence. The fault is inconclusive unless every node has repaired
+    /// its files, or replaced its data directory.
+    pub(super) async fn count_detections(
+        &mut self,
+        record: &mut FaultRecord,
+        nodes: &CorruptNodes,
+    ) {
+        let view = self.supervisor.observe().await;
+        for (&id, &before) in &nodes.0 {
+            let current = view.status(id).and_then(NodeReport::incarnation);
+            let is_replaced = before.zip(current).is_some_and(|(before, now)| before != now);
+            let problem = match self.storage_repairs(id).await {
+                Some(repairs) if is_replaced || repairs > 0 => {
+                    record.count("damage found at the start", 1);
+                    continue;
+                }
+                Some(_) => "started without detecting the corruption",
+                None => "did not respond",
+            };
+            record.inconclusive_reason = Some(format!("{id} {problem}"));
+        }
+    }
+
+    /// A node's repair counter. `None` if the node does not respond.
+    async fn storage_repairs(&self, id: NodeId) -> Option<u64> {
+        let observer = self.supervisor.poller().observer;
+        timeout(REQUEST_TIMEOUT, observer.storage_repairs(id)).await.ok()?
+    }
+
+    /// Flips a bit in a node's data directory, and records it. Returns `None` if there is no
+    /// suitable file.
     fn flip_bit(
         &self,
+        record: &mut FaultRecord,
         id: NodeId,
         flip: &Flip,
         random_bits: u64,
     ) -> Result<Option<FlippedBit>, Failure> {
         let dir = node_config(self.supervisor.cluster().config(), id)?.data_dir;
-        files::flip_in(&dir, flip, random_bits).map_err(|error| {
+        let flipped = files::flip_in(&dir, flip, random_bits).map_err(|error| {
             Failure::usage(format!("could not flip a bit in {}: {error}", dir.display()))
-        })
+        })?;
+        let Some(bit) = flipped else {
+            record.inconclusive_reason = Some(format!("{id} had no file to corrupt"));
+            return Ok(None);
+        };
+        if record.nodes.len() == 1 {
+            record.title = format!("{} ({bit})", record.title);
+        }
+        record.count("bits flipped", 1);
+        Ok(Some(bit))
     }
 }
 

@@ -10,7 +10,7 @@ use std::time::{Duration, SystemTime};
 use anyhow::Context as _;
 use chaos_intercept::Disk;
 use chaos_net::Net;
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 
 use super::machine::MachineLimits;
 use super::proxies::{Proxies, RedirectedNet};

@@ -124,6 +124,7 @@ fn writes_needed(fault: &Fault) -> Option<u64> {
         | Fault::DiskError(_)
         | Fault::DiskFull(_)
         | Fault::BitFlip(_)
+        | Fault::DataLoss(_)
         | Fault::Clock(_)
         | Fault::FileDescriptors(_)
         | Fault::BlockLog(_)
@@ -146,6 +147,10 @@ impl FaultInjector {
 
     /// Decides what a fault that has just been injected must wait for.
     pub(super) fn await_effect(&mut self, draw: &Draw, active: &mut ActiveFault) {
+        // `raft-server` must cope with a node that returns before the failover.
+        if matches!(active.undo, Undo::CorruptNodes(_) | Undo::DataLoss(_)) {
+            return;
+        }
         let destroys_data = self.destroys_data(&draw.fault);
         let Some(writes) = writes_needed(&draw.fault).or(destroys_data.then_some(WRITES_MIN))
         else {

@@ -50,15 +50,13 @@ impl FaultInjector {
         match fault {
             Fault::Custom(custom) => custom.definition.destroys_data,
             // A node may discard a damaged file, but only if other nodes can replace it.
-            Fault::BitFlip(_) => {
-                self.capabilities.system.file.has_opaque_files()
-                    && down_max(self.supervisor.members().len()) > 0
-            }
+            Fault::BitFlip(flip) => !flip.running && down_max(self.supervisor.members().len()) > 0,
+            Fault::DataLoss(_) => true,
             _ => false,
         }
     }
 
-    /// The nodes that have lost their data, and have not caught up since.
+    /// The nodes that have lost their data, and have not rejoined since.
     pub(super) fn lacking_data(&self) -> BTreeSet<NodeId> {
         // An active fault may still destroy data when it is undone.
         let is_hit =
@@ -82,6 +80,10 @@ impl FaultInjector {
         }
         // A node that is still starting would find the corrupt file and exit.
         if fault.needs_repair() && !self.supervisor.is_healthy() {
+            return false;
+        }
+        // A node must make progress after its files are copied, or it has nothing to lose.
+        if fault.reverts() && !(self.supervisor.is_healthy() && self.missing().is_empty()) {
             return false;
         }
         // A script expects its node to serve, or to have been stopped for the script alone.

@@ -238,10 +238,10 @@ fn evidence(counter: &str) -> Option<&'static str> {
         "connections_hung" => "connections not answered",
         "refusals_seen" => "connections refused",
         "resets_by_cut" | "resets_by_chance" | "resets_by_loss" => "connections reset",
-        "chunks_delayed" => "pieces delayed",
-        "chunks_lost" => "pieces lost and sent again",
-        "chunks_limited" => "pieces that waited for the rate",
-        "chunks_stalled" => "pieces that waited for a stall",
+        "chunks_delayed" => "chunks delayed",
+        "chunks_lost" => "chunks lost and sent again",
+        "chunks_limited" => "chunks that waited for the rate",
+        "chunks_stalled" => "chunks that waited for a stall",
         _ => return None,
     })
 }

@@ -26,7 +26,16 @@ impl FaultList {
 
     /// Whether any active fault leaves its nodes running.
     pub(super) fn has_other_fault(&self) -> bool {
-        let takes_down = |undo: &_| matches!(undo, Undo::Kill | Undo::PowerLoss(_) | Undo::Pause);
+        let takes_down = |undo: &_| {
+            matches!(
+                undo,
+                Undo::Kill
+                    | Undo::PowerLoss(_)
+                    | Undo::Pause
+                    | Undo::CorruptNodes(_)
+                    | Undo::DataLoss(_)
+            )
+        };
         self.active.iter().any(|fault| !takes_down(&fault.undo))
     }
 

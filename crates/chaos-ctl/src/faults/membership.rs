@@ -72,7 +72,7 @@ impl FaultInjector {
     ) -> Result<Undo, Failure> {
         let before: BTreeSet<NodeId> = self.supervisor.members().into_iter().collect();
         let mut members = before.clone();
-        let description = match change {
+        record.title = match change {
             MembershipChange::Grow => {
                 let new = [self.add_node().await?, self.add_node().await?];
                 members.extend(new);
@@ -94,23 +94,11 @@ impl FaultInjector {
                 format!("replace {old} with {new}")
             }
         };
-        // After a bit flip, the record already describes the corruption.
-        record.title = if record.title.is_empty() {
-            description
-        } else {
-            format!("{}; {description}", record.title)
-        };
         self.announce(record);
         let mut target = Vec::new();
         for id in &members {
             let node = node_config(self.supervisor.cluster().config(), *id)?;
-            target.push(Member {
-                id: id.0,
-                role: MemberRole::Voter,
-                peer: node.peer,
-                client: node.client,
-                http: node.http,
-            });
+            target.push(Member::new(id.0, MemberRole::Voter, node.peer, node.client, node.http));
         }
         let client = self.client()?;
         let request = async move { change_members(&client, &target).await };

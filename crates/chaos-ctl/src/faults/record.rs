@@ -155,11 +155,8 @@ impl FaultRecord {
         if self.outcome != FaultOutcome::Installed {
             return self.reason.clone();
         }
-        let counters = self.evidence.iter().map(|(name, count)| {
-            // In results.json, these counters keep their released names.
-            let name = name.replace("pieces", "chunks");
-            format!("{name}: {}", grouped(*count))
-        });
+        let counters =
+            self.evidence.iter().map(|(name, count)| format!("{name}: {}", grouped(*count)));
         counters.collect::<Vec<_>>().join(", ")
     }
 

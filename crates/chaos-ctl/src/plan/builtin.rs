@@ -9,7 +9,7 @@ macro_rules! builtins {
 }
 
 /// The name and YAML source of each scenario, in listing order.
-pub(crate) const BUILTINS: [(&str, &str); 41] = builtins![
+pub(crate) const BUILTINS: [(&str, &str); 42] = builtins![
     "failure-modes",
     "kill-leader",
     "kill-random",
@@ -45,6 +45,7 @@ pub(crate) const BUILTINS: [(&str, &str); 41] = builtins![
     "disk-trouble",
     "bit-flip",
     "bit-rot",
+    "self-healing",
     "snapshot-catchup",
     "crash-loop",
     "clock-jumps",

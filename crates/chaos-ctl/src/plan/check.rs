@@ -87,6 +87,9 @@ impl Scenario {
             let message = format!("the fault {} in `schedule` needs `at`", step.fault.kind());
             return Err(ScenarioError::new([Key("schedule"), Item(index)], message));
         }
+        if self.nodes < 3 && self.faults().any(|fault| fault.kind() == FaultKind::DataLoss) {
+            return error("nodes", "a cluster needs three nodes or more to survive a data loss");
+        }
         if self.guards.max_down == MaxDown::Minority && self.nodes < 3 && self.takes_nodes_down() {
             let message = format!(
                 "a cluster of {} cannot tolerate a node failure: use three nodes or more, or \

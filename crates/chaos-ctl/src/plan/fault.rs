@@ -38,6 +38,8 @@ pub(crate) enum Fault {
     DiskFull(FileFault),
     /// Flips a bit in a node's files.
     BitFlip(Flip),
+    /// Kills the node, and restarts it without its latest data. It must rejoin by itself.
+    DataLoss(DataLoss),
     /// The wall clock jumps or drifts.
     Clock(Clock),
     /// The node runs out of file descriptors.
@@ -249,9 +251,37 @@ pub(crate) struct Flip {
     #[serde(default)]
     pub(crate) file: DataFile,
     /// Whether `raft-server` keeps running, and must repair the file. Otherwise it is killed first,
-    /// must detect the corruption at startup, and is replaced.
+    /// must detect the corruption at startup, and must rejoin by itself.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) running: bool,
+}
+
+/// What happens to the data directory.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum LossMode {
+    /// All files are removed.
+    #[default]
+    Wipe,
+    /// An earlier copy replaces the files. The node can tell that they are a copy.
+    RevertToCopy,
+    /// The files return to an earlier state, as with a VM snapshot. The node cannot tell.
+    RevertInPlace,
+}
+
+/// See [`Fault::DataLoss`].
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields, expecting = "a mapping: target, mode, downtime")]
+pub(crate) struct DataLoss {
+    #[serde(default = "any")]
+    pub(crate) target: TargetSelector,
+    #[serde(default)]
+    pub(crate) mode: LossMode,
+    /// The time from the kill to the restart.
+    #[serde(default = "downtime")]
+    pub(crate) downtime: DurationRange,
 }
 
 /// See [`Fault::Clock`].
@@ -427,6 +457,7 @@ impl Fault {
             Self::DiskError(_) => FaultKind::DiskError,
             Self::DiskFull(_) => FaultKind::DiskFull,
             Self::BitFlip(_) => FaultKind::BitFlip,
+            Self::DataLoss(_) => FaultKind::DataLoss,
             Self::Clock(_) => FaultKind::Clock,
             Self::FileDescriptors(_) => FaultKind::FileDescriptors,
             Self::BlockLog(_) => FaultKind::BlockLog,
@@ -450,6 +481,7 @@ impl Fault {
                 (Some(&spec.target), Some(&spec.duration))
             }
             Self::BitFlip(spec) => (Some(&spec.target), None),
+            Self::DataLoss(spec) => (Some(&spec.target), Some(&spec.downtime)),
             Self::Clock(spec) => (Some(&spec.target), Some(&spec.duration)),
             Self::BlockLog(spec) => (Some(&spec.target), Some(&spec.duration)),
             Self::Transfer(spec) => (Some(&spec.target), None),
@@ -474,6 +506,7 @@ impl Fault {
                 (Some(&mut spec.target), Some(&mut spec.duration))
             }
             Self::BitFlip(spec) => (Some(&mut spec.target), None),
+            Self::DataLoss(spec) => (Some(&mut spec.target), Some(&mut spec.downtime)),
             Self::Clock(spec) => (Some(&mut spec.target), Some(&mut spec.duration)),
             Self::BlockLog(spec) => (Some(&mut spec.target), Some(&mut spec.duration)),
             Self::Transfer(spec) => (Some(&mut spec.target), None),
@@ -523,6 +556,7 @@ impl Fault {
             | Self::Restart(_)
             | Self::Pause(_)
             | Self::BitFlip(_)
+            | Self::DataLoss(_)
             | Self::FileDescriptors(_)
             | Self::Transfer(_)
             | Self::Membership(_)
@@ -541,6 +575,7 @@ impl Fault {
             | Self::Swizzle(_)
             | Self::DiskError(_)
             | Self::DiskFull(_)
+            | Self::DataLoss(_)
             | Self::BlockLog(_) => true,
             Self::BitFlip(flip) => !flip.running,
             Self::Custom(custom) => custom.definition.stopped || custom.definition.may_exit,
@@ -558,27 +593,16 @@ impl Fault {
         matches!(self, Self::BitFlip(flip) if flip.running)
     }
 
-    /// The membership change that the fault causes, if any.
+    /// Whether the fault reverts its nodes to an earlier state.
+    pub(crate) fn reverts(&self) -> bool {
+        matches!(self, Self::DataLoss(loss) if loss.mode != LossMode::Wipe)
+    }
+
+    /// The membership change that the fault requests, if any.
     pub(crate) fn membership_change(&self) -> Option<MembershipChange> {
         match self {
             Self::Membership(membership) => Some(membership.change),
-            // A node cannot start with a corrupt file, so a new member replaces it.
-            Self::BitFlip(flip) => (!flip.running).then_some(MembershipChange::Replace),
-            Self::Kill(_)
-            | Self::PowerLoss(_)
-            | Self::Restart(_)
-            | Self::Pause(_)
-            | Self::Partition(_)
-            | Self::Link(_)
-            | Self::Swizzle(_)
-            | Self::SlowDisk(_)
-            | Self::DiskError(_)
-            | Self::DiskFull(_)
-            | Self::Clock(_)
-            | Self::FileDescriptors(_)
-            | Self::BlockLog(_)
-            | Self::Transfer(_)
-            | Self::Custom(_) => None,
+            _ => None,
         }
     }
 

@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use super::custom::Custom;
 use super::fault::{
-    Clock, Fault, FileFault, Flip, Kill, Links, LogPipe, Membership, Partition, Pause, Restart,
-    SlowDisk, Swizzle, Transfer,
+    Clock, DataLoss, Fault, FileFault, Flip, Kill, Links, LogPipe, Membership, Partition, Pause,
+    Restart, SlowDisk, Swizzle, Transfer,
 };
 
 /// A fault with its time or its weight.
@@ -137,6 +137,7 @@ entry! {
     disk_error: DiskError(FileFault),
     disk_full: DiskFull(FileFault),
     bit_flip: BitFlip(Flip),
+    data_loss: DataLoss(DataLoss),
     clock: Clock(Clock),
     fds: FileDescriptors(FileFault),
     block_log: BlockLog(LogPipe),

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use raft_api::cluster::{ClusterSpec, settings};
+use raft_config::{ClusterSpec, settings};
 use raft_console::units::{DurationRange, HumanDuration};
 
 use super::Expect;

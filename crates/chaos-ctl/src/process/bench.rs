@@ -62,7 +62,7 @@ impl Load {
         let report = create("json")?;
         let log = create("log")?;
         let ms = |time: Duration| format!("{}ms", time.as_millis());
-        let mut args: Vec<OsString> = ["bench", "-o", "json"].map(Into::into).into();
+        let mut args: Vec<OsString> = ["bench", "--json"].map(Into::into).into();
         args.extend(self.extra_args.iter().cloned());
         let mut add = |option: &str, value: OsString| args.extend([option.into(), value]);
         add("-c", self.concurrency.to_string().into());
@@ -75,7 +75,7 @@ impl Load {
             add("--value-size", bytes.to_string().into());
         }
         if let Some(from) = self.gap_threshold {
-            add("--gaps-from", ms(from).into());
+            add("--outages-from", ms(from).into());
         }
 
         let launch = Launch {

@@ -29,8 +29,6 @@ impl ExitKind {
     /// A node's disk reported an error.
     pub(crate) const DISK_ERROR: Self =
         Self { codes: &[FATAL_ERROR, START_FAILED], cause: "disk_error" };
-    /// A node failed to start because a file is corrupt.
-    pub(crate) const CORRUPT: Self = Self { codes: &[START_FAILED], cause: "damaged" };
 }
 
 /// One node's exit report.
@@ -109,6 +107,6 @@ mod tests {
             );
         }
         report.remove();
-        assert_eq!([code_1, code_2, abort].map(confirms), [true, true, false], "an older version");
+        assert_eq!([code_1, code_2, abort].map(confirms), [true, true, false], "without a report");
     }
 }

@@ -22,10 +22,6 @@ use super::spawner::{Launch, Spawner};
 use crate::NodeId;
 use crate::output::printable;
 
-#[doc(hidden)]
-#[deprecated(note = "renamed to `LaunchSpec`")]
-pub use self::LaunchSpec as Recipe;
-
 /// The number of log lines that are shown when a node exits unexpectedly.
 pub(crate) const TAIL_LINES: usize = 20;
 /// A log file larger than this is rotated when its node starts.
@@ -342,7 +338,7 @@ fn remove_faketime_files(pid: i32) {
 fn open_log(path: &Path) -> io::Result<File> {
     let long = std::fs::metadata(path).is_ok_and(|found| found.len() > LOG_BYTES_MAX);
     let rotated = path.with_extension("log.1");
-    let is_own_dir = path.ancestors().nth(2).is_some_and(raft_api::discovery::is_marked);
+    let is_own_dir = path.ancestors().nth(2).is_some_and(raft_config::discovery::is_marked);
     if long && (is_own_dir || rotated.symlink_metadata().is_err()) {
         std::fs::rename(path, rotated)?;
     }

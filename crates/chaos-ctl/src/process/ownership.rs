@@ -14,7 +14,7 @@ use std::os::unix::fs::FileTypeExt as _;
 use std::path::{Path, PathBuf};
 
 use chaos_report::CALM_DIR;
-use raft_api::discovery::{MADE, MADE_BY_DEV, MARKER_FILE, is_in_raft_dir, is_marked};
+use raft_config::discovery::{MADE, MADE_BY_DEV, MARKER_FILE, is_in_raft_dir, is_marked};
 use raft_console::files::is_partial;
 
 use super::lock::Lock;
@@ -232,7 +232,7 @@ impl OwnedFiles {
                 },
                 // Under another name, a node's data may be the user's copy.
                 _ => {
-                    if let Err(in_use @ Obstacle::InUse(_)) = owned.hold(&path) {
+                    if let Err(in_use @ Obstacle::InUse(_)) = owned.hold_data_dir(&path) {
                         return Err(in_use);
                     }
                 }
@@ -304,9 +304,22 @@ impl OwnedFiles {
         self.locks.extend(content.locks);
     }
 
+    /// Takes the locks that a running `raft-server` holds. On NFS and FUSE, other machines see only
+    /// the lock on the file.
+    fn hold_data_dir(&mut self, dir: &Path) -> Result<(), Obstacle> {
+        self.hold(dir)?;
+        let file = dir.join("LOCK");
+        if file.is_file() && !file.is_symlink() {
+            self.hold(&file)?;
+        }
+        Ok(())
+    }
+
     /// Locks a file or a directory, if it exists.
     fn hold(&mut self, path: &Path) -> Result<(), Obstacle> {
-        match File::open(path).and_then(Lock::take) {
+        // NFS grants an exclusive lock only on a writable file.
+        let file = File::options().read(true).write(true).open(path).or_else(|_| File::open(path));
+        match file.and_then(Lock::take) {
             Ok(lock) => self.locks.push(lock),
             Err(error) if error.kind() == io::ErrorKind::NotFound => (),
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => {

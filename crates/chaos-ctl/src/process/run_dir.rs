@@ -7,8 +7,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use nix::sys::statvfs::statvfs;
-use raft_api::cluster::ClusterSpec;
-use raft_api::discovery;
+use raft_config::{ClusterSpec, discovery};
 use serde::{Deserialize, Serialize};
 
 use super::lock::Lock;

@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use anyhow::Context as _;
-use raft_api::cluster::ClusterSpec;
-pub(crate) use raft_api::discovery::ports::IDS_MAX;
-use raft_api::discovery::ports::{NONE_FREE, free_base};
+use raft_config::ClusterSpec;
+pub(crate) use raft_config::discovery::ports::IDS_MAX;
+use raft_config::discovery::ports::{NONE_FREE, free_base};
 
 use super::ownership::can_generate_cluster;
 use super::run_dir::RunDir;

@@ -56,13 +56,8 @@ impl Signals {
 
     /// Whether a signal is pending. It is left for [`Signals::next`] to consume.
     pub(crate) fn has_arrived(&mut self) -> bool {
-        self.pending = self.take();
+        self.pending = self.next().now_or_never();
         self.pending.is_some()
-    }
-
-    /// Takes the pending signal, if any.
-    pub(crate) fn take(&mut self) -> Option<&'static str> {
-        self.next().now_or_never()
     }
 }
 

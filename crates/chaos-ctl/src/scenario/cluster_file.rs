@@ -1,8 +1,8 @@
 //! The cluster file of a run. Every run has a new cluster, which may take its settings from the
 //! user's file.
 
-use raft_api::cluster::settings::READY_TIMEOUT;
-use raft_api::cluster::{ClusterSpec, TlsMode};
+use raft_config::settings::READY_TIMEOUT;
+use raft_config::{ClusterSpec, TlsMode};
 use raft_console::units::HumanDuration;
 use serde_yaml::Value;
 
@@ -62,7 +62,8 @@ impl Run {
             format!("  ready_timeout: {}\n", HumanDuration(time))
         };
         let timing = timing.yaml();
-        // Older servers reject this key, so it is set only if a fault depends on it.
+        // Frequent scrubs would slow down the nodes, and override the user's interval, in runs that
+        // do not wait for a repair.
         let needs_scrubs = prepared_for.faults().any(Fault::needs_repair);
         let scrubs = if needs_scrubs { ", scrub_interval: 200ms" } else { "" };
         format!(
@@ -117,7 +118,9 @@ mod tests {
         let config = run.write_cluster_file(&run.scenario, 3).unwrap();
         assert_eq!(Timing::of(&config), Timing::of(&file));
         assert_eq!(config.raft.command_bytes_max, 64 << 10);
-        assert_eq!((&config.memory_limits, &config.etcd), (&file.memory_limits, &file.etcd));
+        assert_eq!(config.storage.memory, file.storage.memory);
+        assert_eq!(config.storage.quota, file.storage.quota);
+        assert_eq!(config.etcd, file.etcd);
         assert_eq!(config.runner.bin, Some("/etc/shop/bin/NAME".into()));
         assert_eq!(config.runner.ready_timeout, file.runner.ready_timeout);
         assert_eq!(config.runner.logs_dir, dir.path().join("logs"));

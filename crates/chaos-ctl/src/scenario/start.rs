@@ -149,7 +149,8 @@ impl Run {
         let scenario = Scenario { seed: Some(self.seed), ..self.scenario.clone() };
         write(&dir.join("scenario.yaml"), &scenario.to_yaml())?;
         remove_earlier_results(dir)?;
-        match self.system.path.as_ref().and_then(|path| std::fs::read_to_string(path).ok()) {
+        let bytes = self.system.path.as_ref().and_then(|path| std::fs::read(path).ok());
+        match bytes.and_then(|bytes| raft_console::text::decode(&bytes).ok()) {
             Some(text) => write(&dir.join("system.yaml"), &text),
             None => Ok(()),
         }
@@ -211,7 +212,8 @@ mod tests {
 
     #[test]
     fn later_steps_of_a_sequence_get_node_ids() {
-        let sequence = "kill: {}, then: [{membership: {change: grow}}, {bit_flip: {}}]";
+        let sequence =
+            "kill: {}, then: [{membership: {change: grow}}, {membership: {change: replace}}]";
         let yaml = format!(
             "version: 1\nname: x\nshows: X.\nrounds: 2\nschedule: [{{at: 1s, {sequence}}}]\n\
              random: {{every: 1s, faults: [{{{sequence}}}]}}\n"

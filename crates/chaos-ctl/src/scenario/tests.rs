@@ -3,9 +3,11 @@
 
 mod bit_flips;
 mod custom;
+mod data_loss;
 mod failover;
 mod fake_cluster;
 mod fake_nodes;
+mod fake_raft;
 mod fake_shell;
 mod fake_workload;
 mod recovery;
@@ -24,6 +26,7 @@ use tokio::time::{Instant, sleep_until};
 
 use self::fake_cluster::{Behavior, Defect, FakeCluster};
 use self::fake_nodes::FakeNode;
+use self::fake_raft::FakeRaft;
 use self::fake_workload::FakeWorkload;
 use super::Run;
 use crate::events::Format;
@@ -36,6 +39,7 @@ use crate::plan::{Scenario, builtin};
 use crate::process::signals::Signals;
 use crate::supervisor::cluster::{Cluster, ClusterSetup};
 use crate::supervisor::{ReadyNodes, Supervisor};
+use crate::system::adapter::Observer;
 use crate::system::scripted::probes::Probes;
 use crate::system::{System, SystemFile, adapt_load};
 
@@ -45,6 +49,8 @@ struct Lab {
     behavior: Behavior,
     /// The end of the system file.
     system: &'static str,
+    /// Whether the nodes report their status as `raft-server` does, and support its faults.
+    is_raft: bool,
     /// The signals for `chaos-ctl`, each with its time in seconds.
     signals: Vec<(u64, &'static str)>,
 }
@@ -52,7 +58,7 @@ struct Lab {
 impl Default for Lab {
     fn default() -> Self {
         let system = "operations: [put, get, status]";
-        Self { behavior: Behavior::default(), system, signals: Vec::new() }
+        Self { behavior: Behavior::default(), system, is_raft: false, signals: Vec::new() }
     }
 }
 
@@ -114,8 +120,12 @@ impl Lab {
     async fn start(&self, run: &Run, fake: &FakeCluster) -> FaultInjector {
         let config = run.write_cluster_file(&run.scenario, run.scenario.nodes).unwrap();
         let system = System::new(run.system.clone(), &config, None).unwrap();
-        let probes = Arc::new(Probes::new(&system, fake.clone()));
-        let poller = StatusPoller::with_observer(&config, probes);
+        let observer: Arc<dyn Observer> = if self.is_raft {
+            Arc::new(FakeRaft::new(fake.clone()))
+        } else {
+            Arc::new(Probes::new(&system, fake.clone()))
+        };
+        let poller = StatusPoller::with_observer(&config, observer);
         let setup = ClusterSetup { system: system.clone(), ..ClusterSetup::default() };
         let mut cluster = Cluster::prepare(config, &setup).await.unwrap();
         for id in cluster.ids() {
@@ -137,7 +147,9 @@ impl Lab {
         supervisor.record_states(&run.dir).unwrap();
 
         let mut capabilities = Capabilities::default();
-        capabilities.system = system;
+        if !self.is_raft {
+            capabilities.system = system;
+        }
         capabilities.nets.push(Box::new(fake.clone()));
         capabilities.shell = Some(Box::new(fake.clone()));
         FaultInjector::new(supervisor, capabilities)
@@ -175,6 +187,12 @@ impl Outcome {
     fn fault_seconds(&self) -> Vec<u64> {
         let faults = self.results.faults.iter();
         faults.map(|fault| (fault.until_mono_us.unwrap() - fault.at_mono_us) / 1_000_000).collect()
+    }
+
+    /// The time between the starts of the only two faults, in whole seconds.
+    fn seconds_between_faults(&self) -> u64 {
+        let [first, second] = &self.results.faults[..] else { panic!("{self:#?}") };
+        (second.at_mono_us - first.at_mono_us) / 1_000_000
     }
 
     fn leader_changes(&self) -> usize {

@@ -16,7 +16,6 @@ use lin_check::store::{
     Action, Keys, Notice, Record, Reply, Step, Txn, TxnResult, Watch, lock_key,
 };
 use parking_lot::Mutex;
-use raft_api::cluster::ClusterSpec;
 use raft_api::etcd::kv_client::KvClient;
 use raft_api::etcd::lease_client::LeaseClient;
 use raft_api::etcd::maintenance_client::MaintenanceClient;
@@ -24,6 +23,7 @@ use raft_api::etcd::watch_client::WatchClient;
 use raft_api::etcd::{self, watch_request::RequestUnion};
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
 use raft_api::{NodeId, pb};
+use raft_config::ClusterSpec;
 use raft_console::exit::Failure;
 use raft_sdk::ClientCertificate;
 use rand::rngs::ChaCha8Rng;

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use anyhow::Context as _;
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 
 use super::cluster::server_binary;
 use crate::exit::Failure;

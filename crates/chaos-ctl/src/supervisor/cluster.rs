@@ -11,7 +11,7 @@ use anyhow::Context as _;
 use chaos_intercept::Launcher;
 use futures_util::future::select_all;
 use nix::sys::signal::Signal;
-use raft_api::cluster::{ClusterSpec, NodeConfig};
+use raft_config::{ClusterSpec, NodeConfig};
 use tokio::runtime::Handle;
 
 use super::Supervised;

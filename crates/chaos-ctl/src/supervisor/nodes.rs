@@ -272,7 +272,7 @@ impl Supervisor {
         self.nodes.get(&id).is_some_and(|node| matches!(node.phase, Phase::Down { .. }))
     }
 
-    /// Whether a node is running, and has caught up since it started.
+    /// Whether a node is running, and has caught up and regained any lost vote since it started.
     pub(crate) fn has_rejoined(&self, id: NodeId) -> bool {
         self.nodes.get(&id).is_none_or(|node| matches!(node.phase, Phase::Up))
     }

@@ -3,16 +3,28 @@
 use std::time::Duration;
 
 use chaos_files::events::LeaderLoss;
+use chaos_files::states::Role;
 use tokio::time::Instant;
 
-use super::{Election, MemberStatus, Phase, Supervisor};
+use super::{Election, MemberStatus, Node, Phase, Supervisor};
 use crate::NodeId;
 use crate::events::{Event, micros, monotonic_us};
 use crate::observe::{REQUEST_TIMEOUT, View};
 use crate::system::adapter::Hashes;
+use crate::system::status::NodeReport;
 
 /// If a node takes longer than this to catch up, the supervisor reports it.
 const CATCH_UP_WARN_THRESHOLD: Duration = Duration::from_secs(10);
+
+impl Node {
+    /// Whether the node has lost state, and the leader has yet to restore its vote.
+    fn awaits_readmission(&self, status: &NodeReport) -> bool {
+        let is_replaced =
+            self.voter_incarnation.is_some_and(|known| Some(known) != status.incarnation());
+        // An empty node calls itself a follower until it receives its demotion.
+        is_replaced && (status.applied_index == 0 || status.role == Role::Learner)
+    }
+}
 
 impl Supervisor {
     /// Polls the running nodes, and updates the supervisor's state.
@@ -33,6 +45,10 @@ impl Supervisor {
         for (id, status) in view.responses() {
             let node = self.nodes.get_mut(&id).expect("only supervised nodes are polled");
             node.applied = status.applied_index;
+            if matches!(node.phase, Phase::Up) {
+                let is_voter = status.role != Role::Learner;
+                node.voter_incarnation = status.incarnation().filter(|_| is_voter);
+            }
         }
         self.compare_hashes(&view);
         self.catch_up.record(&view);
@@ -143,17 +159,19 @@ impl Supervisor {
         for id in self.node_ids() {
             let node = self.nodes.get_mut(&id).expect("IDs come from the configuration");
             let is_member = node.membership == MemberStatus::Member;
+            let status = view.status(id);
+            let lacks_vote = status.is_some_and(|status| node.awaits_readmission(status));
             let Phase::Joining { since, target_index, missed_from, is_reported_late } =
                 &mut node.phase
             else {
                 continue;
             };
-            *target_index = target_index.or(commit);
-            let applied = view.status(id).map(|status| status.applied_index);
-            let has_applied = target_index
-                .zip(applied)
-                .is_some_and(|(target_index, applied)| target_index <= applied);
-            if self.poller.observer.is_serving(id, view.at, has_applied) {
+            // The target must include the readmission, because older entries show a stale role.
+            *target_index = if lacks_vote { None } else { target_index.or(commit) };
+            let has_caught_up = status
+                .zip(*target_index)
+                .is_some_and(|(status, index)| status.has_caught_up_to(index));
+            if self.poller.observer.is_serving(id, view.at, has_caught_up) {
                 let target_index = target_index.unwrap_or(0);
                 let took_us = micros(since.elapsed());
                 let entries = target_index.saturating_sub(*missed_from);
@@ -165,7 +183,8 @@ impl Supervisor {
                 self.journal.record(&Event::Healthy { node: id.0, entries, took_us, next_us });
             } else if is_member && !*is_reported_late && since.elapsed() > CATCH_UP_WARN_THRESHOLD {
                 *is_reported_late = true;
-                let text = format!("{id} has not caught up after {CATCH_UP_WARN_THRESHOLD:?}");
+                let goal = if lacks_vote { "regained its vote" } else { "caught up" };
+                let text = format!("{id} has not {goal} after {CATCH_UP_WARN_THRESHOLD:?}");
                 self.journal.record(&Event::note(text));
             }
         }

@@ -6,7 +6,7 @@ use std::fmt;
 use std::time::Duration;
 
 use nix::sys::signal::Signal;
-use raft_sdk::health::StateHashes;
+use raft_sdk::internal::health::StateHashes;
 use tokio::time::{Instant, sleep_until};
 
 use super::{Phase, Supervisor};

@@ -14,31 +14,9 @@ use super::{MemberStatus, Node, Phase, ReadyNodes, Supervisor};
 use crate::NodeId;
 use crate::events::{Event, micros};
 use crate::exit::{Failure, ProgramExit};
-use crate::observe::{REQUEST_TIMEOUT, View};
+use crate::observe::{LeaderLog, REQUEST_TIMEOUT, View};
 use crate::process::node_process::{Exit, TAIL_LINES};
 use crate::system::adapter::Change;
-
-/// The entries that all nodes must apply before the cluster is ready.
-#[derive(Default)]
-struct StartTarget {
-    /// The latest leader and its term.
-    leader: Option<(NodeId, u64)>,
-    /// That leader's last log index when it was first seen. This includes the no-op entry at the
-    /// start of its term.
-    last_index: u64,
-}
-
-impl StartTarget {
-    /// Returns the index that the nodes must apply, or 0 if the view has no leader.
-    fn update(&mut self, view: &View) -> u64 {
-        let Some((leader, claim)) = view.leader() else { return 0 };
-        if self.leader != Some((leader, claim.term)) {
-            self.leader = Some((leader, claim.term));
-            self.last_index = claim.last_index;
-        }
-        self.last_index
-    }
-}
 
 impl Supervisor {
     /// Starts all nodes and waits until the cluster is ready: all nodes respond, agree on a leader,
@@ -95,7 +73,7 @@ impl Supervisor {
         observer.notify(Change::NodesStarted);
         let deadline =
             Instant::now() + system.file.custom_timeout().unwrap_or(config.runner.ready_timeout);
-        let mut target_index = StartTarget::default();
+        let mut leader_log = LeaderLog::default();
         loop {
             let view = self.poller.poll().await;
             self.check_identities(&view)?;
@@ -104,7 +82,7 @@ impl Supervisor {
                 self.record(&view, REQUEST_TIMEOUT).await;
             }
             let leader = view.leader().map(|(leader, claim)| (leader, claim.term));
-            let end = target_index.update(&view);
+            let end = leader_log.update(&view);
             let has_caught_up =
                 view.is_agreed() && end > 0 && view.describe_lagging(end).is_empty();
             let has_leader = leader.is_some() || !system.file.reports_leader();

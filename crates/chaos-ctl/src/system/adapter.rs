@@ -13,8 +13,8 @@ use chaos_files::results::SystemKind;
 use chaos_intercept::Launcher;
 use futures_util::future::BoxFuture;
 use nix::sys::signal::Signal;
-use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_api::pb::GetMessageTraceResponse;
+use raft_config::{ClusterSpec, NodeConfig};
 use tokio::time::Instant;
 
 use super::benches::{Benches, WRITE_ONCE};
@@ -373,6 +373,7 @@ pub(crate) enum Hashes {
 pub(super) fn needs_raft_server(fault: &Fault) -> Option<&'static str> {
     Some(match fault {
         Fault::BitFlip(flip) if flip.running => "only raft-server reports the repair of a file",
+        Fault::DataLoss(_) => "only raft-server promises to rejoin without its data",
         Fault::Transfer(_) => "the client does not support leadership transfer",
         Fault::Membership(_) => "the client does not support membership changes",
         Fault::DiskFull(_) => "only raft-server can simulate a full disk",

@@ -1,7 +1,7 @@
 //! Connections to the nodes, with TLS if the cluster uses it.
 
 use hyper_util::rt::TokioIo;
-use raft_api::cluster::{ClusterSpec, TlsMode};
+use raft_config::{ClusterSpec, TlsMode};
 use raft_console::exit::Failure;
 use raft_sdk::ClientCertificate;
 use tokio::net::TcpStream;

@@ -10,9 +10,9 @@ use std::time::Duration;
 use chaos_files::states::Role;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
-use raft_api::cluster::ClusterSpec;
 use raft_api::etcd::maintenance_client::MaintenanceClient;
 use raft_api::etcd::{HashKvRequest, StatusRequest};
+use raft_config::ClusterSpec;
 use tonic::transport::Channel;
 
 use super::adapter::{Adapter, Hashes, Leaders, Observer, StoreGuarantees};
@@ -41,7 +41,7 @@ impl Adapter for Etcd {
     fn bench_args(&self, system: &System, _: &ClusterSpec) -> Result<Vec<OsString>, Failure> {
         let addresses: Vec<String> =
             system.client_addresses().values().map(ToString::to_string).collect();
-        Ok(["--target", "etcd", "--endpoints", &addresses.join(",")].map(Into::into).into())
+        Ok(["--system", "etcd", "--endpoints", &addresses.join(",")].map(Into::into).into())
     }
 
     /// Reads the leaders from etcd's logs. Its status is not enough: it has the term of the last

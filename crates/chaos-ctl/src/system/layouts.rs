@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 
 use super::{CLIENT_PORT, NodeLayout, PROGRAM, SystemFile, node_config};
 use crate::NodeId;

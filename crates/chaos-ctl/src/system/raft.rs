@@ -13,13 +13,10 @@ use chaos_files::results::SystemKind;
 use futures_util::future::BoxFuture;
 use nix::sys::signal::Signal;
 use parking_lot::Mutex;
-use raft_api::cluster::{ClusterSpec, NodeConfig};
-use raft_api::diagnostics::Diagnostics;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
-use raft_api::pb::{
-    GetMessageTraceRequest, GetMessageTraceResponse, GetTraceRequest, StatusRequest,
-};
+use raft_api::pb::{Diagnostics, GetMessageTraceRequest, GetMessageTraceResponse, StatusRequest};
+use raft_config::{ClusterSpec, NodeConfig};
 use raft_sdk::ClientCertificate;
 use tonic::transport::Channel;
 
@@ -155,16 +152,8 @@ impl Observer for RaftObserver {
     fn trace(&self, id: NodeId, all: bool) -> BoxFuture<'_, Option<GetMessageTraceResponse>> {
         let mut client = ClusterRpcClient::new(self.channels.lock()[&id].clone());
         Box::pin(async move {
-            let mut request = GetMessageTraceRequest::default();
-            request.all = all;
-            if let Ok(response) = client.get_message_trace(request).await {
-                return Some(response.into_inner());
-            }
-            // A version 0.1.2 server reports its election steps, but not its messages.
-            let trace = client.get_trace(GetTraceRequest {}).await.ok()?.into_inner();
-            let mut response = GetMessageTraceResponse::default();
-            response.trace = Some(trace);
-            Some(response)
+            let response = client.get_message_trace(GetMessageTraceRequest { all }).await;
+            Some(response.ok()?.into_inner())
         })
     }
 

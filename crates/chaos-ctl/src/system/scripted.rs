@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use chaos_files::check::CheckId;
 use futures_util::future::BoxFuture;
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 use raft_console::numbers::counted;
 use tokio::time::Instant;
 

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use chaos_intercept::Launcher;
-use raft_api::cluster::{ClusterSpec, NodeConfig};
+use raft_config::{ClusterSpec, NodeConfig};
 
 use super::adapter::NodeCommand;
 use super::layouts::node_ports;

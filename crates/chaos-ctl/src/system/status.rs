@@ -2,6 +2,7 @@
 
 use chaos_files::states::Role;
 use raft_api::pb::{self, StatusResponse};
+use raft_sdk::internal::health;
 
 /// A node's self-reported status. Fields that its system does not report are 0.
 #[derive(Clone, Debug)]
@@ -33,9 +34,29 @@ impl NodeReport {
         }
     }
 
+    /// Whether the node has applied this index, and trusts its own state.
+    pub(crate) fn has_caught_up_to(&self, index: u64) -> bool {
+        index <= self.applied_index && !self.is_excluded()
+    }
+
+    /// The random ID of the node's data directory, if the node reports it.
+    pub(crate) fn incarnation(&self) -> Option<u64> {
+        self.details.as_ref().map(|details| details.incarnation)
+    }
+
+    /// The last index that is durable on the node. 0 if the node does not report it.
+    pub(crate) fn durable_index(&self) -> u64 {
+        self.details.as_ref().map_or(0, |details| details.durable_index)
+    }
+
     /// Whether the node reports that it was removed from the cluster.
     pub(crate) fn is_removed(&self) -> bool {
         self.details.as_ref().is_some_and(|details| details.removed)
+    }
+
+    /// Whether the node reports that it is in doubt or in dispute.
+    pub(crate) fn is_excluded(&self) -> bool {
+        self.details.as_ref().and_then(health::exclusion).is_some()
     }
 }
 

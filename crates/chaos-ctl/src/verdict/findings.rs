@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use chaos_files::fault::FaultResult;
 use chaos_files::load_report::LoadReport;
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 
 use super::history::CheckedHistory;
 use super::logs::{LogEntries, Logs};

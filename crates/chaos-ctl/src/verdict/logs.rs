@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 
 use chaos_files::results::LogSummary;
 use lin_check::{History, Input, Outcome, Output};
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 use serde::Deserialize;
 
 use crate::NodeId;
@@ -122,7 +122,7 @@ fn read_one(
     let mut child = Command::new(binary)
         .arg("inspect")
         .arg(dir)
-        .args(["--entries", "-o", "json"])
+        .args(["--entries", "--json"])
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .stderr(Stdio::null())

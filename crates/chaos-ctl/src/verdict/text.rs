@@ -8,12 +8,11 @@ use std::time::Duration;
 
 use chaos_files::check::{Check, CheckId, CheckResult};
 use chaos_files::fault::{FaultOutcome, FaultResult};
-use chaos_files::load_report::LoadReport;
+use chaos_files::load_report::{LAG_US_MIN, LoadReport};
 use chaos_files::outage::Spread;
 use chaos_files::results::{Results, StoreResult, Violation};
 use chaos_report::{
-    CALM_NAMES, CostTable, LAG_US_MIN, calm_figures, client_findings, client_groups,
-    lost_writes_text, run_name,
+    CALM_NAMES, CostTable, calm_figures, client_findings, client_groups, lost_writes_text, run_name,
 };
 
 use super::check_text::{CheckRow, NOT_EXERCISED, NOT_PROMISED, ResultDetail, check_lines};

@@ -41,8 +41,9 @@ const PAGES: [&str; 4] =
 /// Copies the pages and their data into a new directory. Also returns the parsed data.
 fn copy_of_pages() -> (tempfile::TempDir, Value) {
     let dir = tempfile::tempdir().unwrap();
-    let outputs = ["docs/measured/large-states.txt", "docs/measured/watches.txt"];
-    for file in PAGES.into_iter().chain([DATA]).chain(outputs) {
+    let outputs =
+        ["large-states", "watches", "whole-store"].map(|name| format!("docs/measured/{name}.txt"));
+    for file in PAGES.into_iter().chain([DATA]).chain(outputs.iter().map(String::as_str)) {
         fs::create_dir_all(dir.path().join(file).parent().unwrap()).unwrap();
         fs::copy(root().join(file), dir.path().join(file)).unwrap();
     }
@@ -303,6 +304,7 @@ fn benchmark_invalid_options_are_rejected() {
         ("bench-growth", &["out", "--only", "nodes all"], "unknown part `all`: expected nodes, "),
         ("bench-growth", &[taken, "--dir", taken], " already exists"),
         ("bench-large-states", &["--only", "2m"], "`2m`: expected 10k, "),
+        ("bench-whole-store", &["--only", "1TB"], "`1TB`: expected 150MB, "),
         ("bench-snapshots", &["one", "two"], "unrecognized arguments: two"),
         ("bench-vs-etcd.sh", &["-c", "ten"], "invalid number `ten`"),
         ("bench-vs-etcd.sh", &["--value-sizes", ""], "the list is empty"),

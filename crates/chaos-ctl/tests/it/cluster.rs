@@ -27,7 +27,7 @@ fn pids_of(events: &[Value]) -> Vec<i32> {
 fn killed_nodes_restart_and_no_process_leaks() {
     let cluster = Cluster::supervised();
     let args = ["up", "--kill-interval", "1-2s", "--downtime", "500ms", "--first", "500ms"];
-    let rest = ["--target", "leader", "--duration", "8s", "--seed", "7", "--fresh"];
+    let rest = ["--kill-target", "leader", "--duration", "8s", "--seed", "7", "--fresh"];
     let output = cluster.run_chaos_ctl(&with_server(&[&args[..], &rest[..]].concat()));
     let stdout = text(&output.stdout);
     assert_eq!(code(&output), 0, "{stdout}{}", text(&output.stderr));
@@ -72,7 +72,7 @@ fn cluster_survives_a_full_output_disk() {
 #[test]
 fn crashed_node_is_restarted_and_fails_the_run() {
     let cluster = Cluster::supervised();
-    let child = cluster.chaos_ctl(&with_server(&["up", "--log-format", "json"])).spawn().unwrap();
+    let child = cluster.chaos_ctl(&with_server(&["up", "--json"])).spawn().unwrap();
     let file = cluster.path(".raft/test/events.jsonl");
     let seen = |kind: &'static str| {
         let file = file.clone();
@@ -104,7 +104,7 @@ fn detached_cluster_can_be_inspected_and_stopped() {
     assert_eq!(code(&output), 0, "{output:?}");
     assert!(text(&output.stdout).contains("ready in"), "{output:?}");
 
-    let status = cluster.run_chaos_ctl(&["status", "-o", "json"]);
+    let status = cluster.run_chaos_ctl(&["status", "--json"]);
     assert_eq!(code(&status), 0, "{status:?}");
     let status: Value = serde_json::from_slice(&status.stdout).unwrap();
     let pid = |node: &Value| i32::try_from(node["pid"].as_i64().unwrap()).unwrap();
@@ -130,8 +130,7 @@ fn nodes_without_a_supervisor_are_left_alone() {
     let nodes = [1, 2].map(start);
     wait_for("two nodes to respond", || {
         let status: Value =
-            serde_json::from_slice(&cluster.run_chaos_ctl(&["status", "-o", "json"]).stdout)
-                .ok()?;
+            serde_json::from_slice(&cluster.run_chaos_ctl(&["status", "--json"]).stdout).ok()?;
         let up = status["nodes"].as_array()?.iter().filter(|node| node["pid"].is_u64());
         (up.count() == 2).then_some(())
     });

@@ -56,7 +56,7 @@ impl DetachedCluster {
     }
 
     fn status(&self) -> Value {
-        serde_json::from_slice(&self.inner.run_chaos_ctl(&["status", "-o", "json"]).stdout).unwrap()
+        serde_json::from_slice(&self.inner.run_chaos_ctl(&["status", "--json"]).stdout).unwrap()
     }
 
     fn wait_until_healthy(&self) {
@@ -122,7 +122,7 @@ fn commands_stop_start_and_pause_nodes() {
     let printed = cluster.succeed(&["pause", "n3"]);
     assert!(printed.contains("SIGSTOP, seen stopped; until `chaos-ctl resume n3`"), "{printed}");
     let paused = cluster.status()["nodes"][2].clone();
-    assert_eq!((&paused["role"], paused["pid"].is_u64()), (&"stands still".into(), true));
+    assert_eq!((&paused["role"], paused["pid"].is_u64()), (&"paused".into(), true));
     assert!(cluster.rejected(&["pause", "n3"], 2).contains("already paused"));
     let printed = cluster.succeed(&["kill", "n2"]);
     assert!(printed.contains("\n1 of 3 nodes up"), "a paused node is not up: {printed}");

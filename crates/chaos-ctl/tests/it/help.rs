@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use test_support::{Cluster, built, output, text};
+use test_support::{built, output, text};
 
 /// The headings below the options.
 const HEADINGS: [&str; 4] = ["Example:", "Examples:", "Exit codes:", "Step by step:"];
@@ -78,46 +78,4 @@ fn chaos_ctl_help_fits_a_screen() {
 fn simulator_examples_fit_80_columns() {
     let path = built("raft-sim");
     assert_preformatted_help_fits(&path, &commands(&path, ""));
-}
-
-/// Each pair is a spelling and its older alias. Both must behave identically, and the help must
-/// show only the first.
-#[test]
-fn old_spellings_work_and_are_hidden() {
-    let cluster = Cluster::supervised();
-    // These options exit with code 2, because a single-node cluster cannot tolerate a failure.
-    let one = "--nodes 1 --kill-interval 1s";
-    for (command, new, old, rest) in [
-        ("chaos-ctl list-faults", "--json", "--output json", ""),
-        ("chaos-ctl status", "--json", "-o json", ""),
-        ("chaos-ctl up", "--kill-target leader", "--target leader", one),
-        ("chaos-ctl up", "--json", "--log-format json", one),
-        ("raft-server inspect", "--json", "-o json", "nowhere"),
-        ("raft-server inspect", "--entries", "--log", "nowhere"),
-        ("raft-server disk-probe", "--json", "-o json", "cluster.yaml"),
-        ("raft-client upgrade", "--json", "-o json", "-f nowhere"),
-        ("raft-client bench", "--json", "-o json", "-f nowhere"),
-        ("raft-client bench", "--system raft", "--target raft", "-f nowhere"),
-        ("raft-client bench", "--outages-from 1s", "--gaps-from 1s", "-f nowhere"),
-        ("raft-client", "get-config", "member list", "-f nowhere --json"),
-        ("raft-client", "get-config", "config get", "-f nowhere --json"),
-        ("raft-client", "get-leader", "leader", "-f nowhere --json"),
-    ] {
-        let (binary, command) = command.split_once(' ').unwrap_or((command, ""));
-        let path = built(binary);
-        let [with_new, with_old] = [new, old].map(|spelling| {
-            let line = format!("{command} {spelling} {rest}");
-            let mut run = Command::new(&path);
-            run.args(line.split_whitespace()).current_dir(cluster.path("."));
-            output(&mut run)
-        });
-        assert_eq!(with_new, with_old, "{binary} {command} {old}");
-        assert!(!text(&with_new.stderr).contains("Usage:"), "{with_new:?}");
-        let help = page(&path, command, "--help", 100);
-        let shows = |spelling: &str| {
-            let name = spelling.split(' ').next();
-            help.lines().any(|line| line.trim_start().split([' ', ',']).next() == name)
-        };
-        assert!(shows(new) && !shows(old), "{new}, not {old}:\n{help}");
-    }
 }

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 use test_support::{built, has_python};
 
 use super::tools::{rejected, succeed};
@@ -21,9 +21,9 @@ fn cluster_file_has_the_defaults() {
     let load = |yaml: &str| {
         let file = dir.path().join("cluster.yaml");
         fs::write(&file, yaml).unwrap();
-        let ClusterSpec { name, nodes, raft, storage, runner, history, etcd, .. } =
+        let ClusterSpec { name, nodes, raft, storage, runner, etcd, .. } =
             ClusterSpec::load(&file).unwrap();
-        format!("{:?}", (name, nodes, raft, storage, runner, history, etcd))
+        format!("{:?}", (name, nodes, raft, storage, runner, etcd))
     };
     for (nodes, base_port) in [(1, "7000"), (3, "7000"), (5, "9000")] {
         let args = ["init", "-n", &nodes.to_string(), "--base-port", base_port, "--name", "mine"];

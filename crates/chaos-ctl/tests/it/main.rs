@@ -23,8 +23,6 @@ mod phases;
 mod picture;
 mod process;
 mod readme;
-#[path = "generated/released.rs"]
-mod released;
 mod released_run;
 mod replaced;
 mod reports;

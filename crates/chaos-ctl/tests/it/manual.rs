@@ -28,7 +28,7 @@ systemctl() {
     stop "$id"
     [ "$1" = enable ] || [ "$1" = restart ] || return 0
     : > "log$id"
-    raft-server --id "$id" --config cluster.yaml --join 2>> "log$id" &
+    raft-server --id "$id" --config cluster.yaml 2>> "log$id" &
     echo $! > "pid$id"
     until grep -q ' ready ' "log$id"; do kill -0 $!; sleep 0.02; done
 }
@@ -161,12 +161,13 @@ fn operator_guide_commands_work() {
     let script: [&str; _] = [
         SYSTEMD,
         "exec 2>&1; mkdir -p lib backup; export RAFT_TIMEOUT=50s",
-        &follow("Bootstrap the cluster", &["1 2 3", "1", "1", "1"]),
+        &follow("Bootstrap the cluster", &["1 2 3", "1", "1"]),
         "cp cluster.yaml three.yaml; sed -i '/id: 3/{p; s/id: 3/id: 4/; s/3:7001/4:7001/}' cluster.yaml",
         &follow("Add or remove a node", &["4", "4", "4"]),
         "cp three.yaml cluster.yaml; raft-client set-config --file cluster.yaml --reconcile",
         "stop 2; rm -r lib/raft/n2",
-        &follow("Replace a node that lost its disk", &["2", "2"]),
+        "N=2; systemctl enable --now raft-server@$N",
+        "until raft-client status && [ $(raft-client get-config | grep -c voter) = 3 ]; do sleep 0.2; done",
         &follow("Rolling restart", &["2"]),
         &follow("Rolling upgrade", &["1"]),
         &follow("Back up a cluster", &["1"; 5]),
@@ -181,9 +182,7 @@ fn operator_guide_commands_work() {
     ];
     let out = bash(&cluster, bin.parent().unwrap(), &script.map(str::to_owned));
     for shown in [
-        "bootstrapped the cluster on n1",
         "the members are n1, n2, n3, n4",
-        "removed n2, to replace a lost data directory",
         "n2 can stop: the other voters form a healthy quorum",
         "intact: `raft-server restore` can create a new cluster from it",
         "n1 has an empty data directory for cluster `prod-2`.",
@@ -307,7 +306,6 @@ fn kubernetes_guide_certificates_match_the_manifest() {
     script.extend_from_slice(&commands("docs/guides/helm.md")[1..6]);
     script.push("sed '/^-/d' secret/n1.crt | base64 -d | tr -c 'a-z.*-' ' '".to_owned());
     script.push("for id in 1 2 3; do systemctl enable --now raft-server@$id; done".to_owned());
-    script.push("raft-client set-config --file cluster.yaml --bootstrap".to_owned());
     script
         .push("raft-client --timeout 50s put greeting hello; raft-client get greeting".to_owned());
     let out = bash(&cluster, bin.parent().unwrap(), &script);

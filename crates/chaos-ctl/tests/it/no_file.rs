@@ -8,7 +8,7 @@ use std::process::{Command, Output, Stdio};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use nix::sys::signal::Signal;
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 use test_support::{KillOnDrop, built, finish, signal, text, wait_for};
 
 /// These clusters use the default ports if they are free, so only one test at a time may start

@@ -5,7 +5,7 @@ use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
-use raft_api::discovery::MARKER_FILE;
+use raft_config::discovery::MARKER_FILE;
 use test_support::{Cluster, Permit, built, has_python, output, text};
 
 use super::support::{chaos_ctl_in, code, path_with_python};

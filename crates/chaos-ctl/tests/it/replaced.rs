@@ -5,37 +5,10 @@ use std::process::Command;
 use serde_json::Value;
 use test_support::{Cluster, built, output, text, wait_for};
 
-use super::data_wiped::{up_with_leader, wiped};
-
 /// The exit code and the whole output.
 fn code_and_output(cluster: &Cluster, args: &[&str]) -> (Option<i32>, String) {
     let output = cluster.run_client(args);
     (output.status.code(), text(&output.stdout) + &text(&output.stderr))
-}
-
-/// A member is bound to its data directory. If the directory was replaced, adding the node again
-/// fails, and the error identifies the node and explains the fix.
-#[test]
-#[ignore = "long: scripts/check runs it"]
-fn member_with_a_lost_disk_stays_a_member() {
-    let (cluster, server) = wiped();
-    let up = ["--detach", "--wait", "--bin", server.to_str().unwrap()];
-    let started = up_with_leader(&cluster, &up);
-    assert_eq!(started.status.code(), Some(8), "{started:?}");
-    let (code, printed) = code_and_output(&cluster, &["set-config", "--add", "2"]);
-    assert_eq!(code, Some(2), "{printed}");
-    assert!(printed.contains("error: n2 is already a voter\n"), "{printed}");
-    let advice = "the cluster still expects the lost disk: --remove 2 first, then start it with an \
-               empty directory and --join, then --add 2";
-    assert!(printed.contains(advice), "{printed}");
-    assert_eq!(cluster.run_client(&["set-config", "--demote", "2"]).status.code(), Some(0));
-    let (code, printed) = code_and_output(&cluster, &["set-config", "--add", "2"]);
-    assert_eq!(code, Some(4), "{printed}");
-    assert!(
-        printed.contains("hint: n2 is responding at ") && printed.contains(advice),
-        "{printed}"
-    );
-    assert_eq!(cluster.run_chaos_ctl(&["down"]).status.code(), Some(0));
 }
 
 /// A cluster whose members have been replaced. `cluster.yaml` lists n1 to n3, which are still

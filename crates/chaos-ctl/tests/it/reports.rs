@@ -41,11 +41,8 @@ fn two_runs_are_compared_in_the_terminal_and_on_a_page() {
     );
     assert!(dir.path().join("compare.html").exists());
 
-    for option in ["--out", "--output", "-o"] {
-        let page = format!("page{option}.html");
-        assert!(chaos(dir.path(), &["compare", "RUN", "RUN", option, &page]).status.success());
-        assert!(dir.path().join(page).exists(), "{option}");
-    }
+    assert!(chaos(dir.path(), &["compare", "RUN", "RUN", "--out", "page.html"]).status.success());
+    assert!(dir.path().join("page.html").exists());
 
     // With `--json`, the page is written only on request.
     let empty = tempfile::tempdir().unwrap();

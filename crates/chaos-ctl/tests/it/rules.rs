@@ -18,8 +18,8 @@ fn pid_of(child: &std::process::Child) -> i32 {
 }
 
 /// A server that exits after SIGTERM, but leaves a child process behind.
-const LEAVES_A_CHILD: &str = "echo $$ >> $(dirname $0)/pids; sleep 1000 & echo $! >> $(dirname \
-                         $0)/pids; trap 'exit 0' TERM; while :; do sleep 0.01; done";
+const LEAVES_A_CHILD: &str = "trap 'exit 0' TERM; echo $$ >> $(dirname $0)/pids; sleep 1000 & \
+                              echo $! >> $(dirname $0)/pids; while :; do sleep 0.01; done";
 
 #[test]
 fn child_processes_exit_with_their_nodes() {
@@ -69,7 +69,7 @@ fn second_signal_skips_the_grace_period() {
     let yaml = fs::read_to_string(cluster.config()).unwrap();
     fs::write(cluster.config(), yaml.replace("grace: 500ms", "grace: 5m")).unwrap();
     let ignores_sigterm =
-        "echo $$ >> $(dirname $0)/pids; trap '' TERM; while :; do sleep 0.01; done";
+        "trap '' TERM; echo $$ >> $(dirname $0)/pids; while :; do sleep 0.01; done";
     let server = write_script(&cluster, "server", ignores_sigterm);
     let mut child = cluster.chaos_ctl(&["up", "--bin", server.to_str().unwrap()]).spawn().unwrap();
     let pids = script_pids(&cluster, 3);

@@ -39,8 +39,6 @@ fn demo_uses_the_default_directory() {
     let other = here(&cluster.path(""));
     let expected = format!("{root}: run failure-modes -f configs/cluster.yaml --baseline\n");
     assert_eq!(demo(&[]), expected);
-    let link = std::fs::read_link(format!("{root}/.raft/demo-run")).unwrap();
-    assert_eq!(link, Path::new(&root).join(".raft/run-failure-modes"));
     let expected = format!("{root}: run failure-modes --baseline --system etcd\n");
     assert_eq!(demo(&["--system", "etcd"]), expected);
     std::fs::write(cluster.path("mine.yaml"), "").unwrap();

@@ -16,9 +16,9 @@ use super::support::{
 
 /// A script that exits cleanly after SIGTERM.
 const EXITS_ON_SIGTERM: &str =
-    "echo $$ >> $(dirname $0)/pids; trap 'exit 0' TERM; while :; do sleep 0.01; done";
+    "trap 'exit 0' TERM; echo $$ >> $(dirname $0)/pids; while :; do sleep 0.01; done";
 /// A script that ignores SIGTERM. It has no child that could outlive it.
-const IGNORES_SIGTERM: &str = "echo $$ >> $(dirname $0)/pids; trap '' TERM; exec sleep 600";
+const IGNORES_SIGTERM: &str = "trap '' TERM; echo $$ >> $(dirname $0)/pids; exec sleep 600";
 
 /// Starts a cluster of three scripts. It never becomes ready.
 fn up(cluster: &Cluster, server: &str) -> (Child, Vec<i32>) {
@@ -91,7 +91,7 @@ fn blocked_output_does_not_keep_nodes_alive() {
     while writer.write(b"\n").is_ok() {}
     fcntl(&writer, FcntlArg::F_SETFL(OFlag::empty())).unwrap();
     let server = write_script(&cluster, "server", EXITS_ON_SIGTERM);
-    let mut command = cluster.chaos_ctl(&["up", "--log-format", "json", "--bin"]);
+    let mut command = cluster.chaos_ctl(&["up", "--json", "--bin"]);
     command.arg(server).stdout(writer.try_clone().unwrap()).stderr(writer);
     let child = command.spawn().unwrap();
     let pids = script_pids(&cluster, 3);
@@ -209,7 +209,7 @@ fn invalid_start_is_a_usage_error() {
         &["up", "--kill-interval", "15"],
         &["up", "--first", "5s"],
         &["up", "--bin", nowhere],
-        &["up", "--target", "nobody"],
+        &["up", "--kill-target", "nobody"],
         &["logs"],
     ] {
         let output = cluster.run_chaos_ctl(args);

@@ -139,9 +139,9 @@ fn completions_and_manual_pages() {
 fn doctor_and_list_faults_describe_the_machine() {
     let dir = tempfile::tempdir().unwrap();
     let listed = succeed(dir.path(), &["list-faults"]);
-    assert_eq!(listed.lines().count(), 17, "{listed}");
+    assert_eq!(listed.lines().count(), 18, "{listed}");
     let faults: Value =
-        serde_json::from_str(&succeed(dir.path(), &["list-faults", "-o", "json"])).unwrap();
+        serde_json::from_str(&succeed(dir.path(), &["list-faults", "--json"])).unwrap();
     let clock = faults.as_array().unwrap().iter().find(|entry| entry["fault"] == "clock").unwrap();
     assert!(clock["how"].as_str().unwrap().contains("libfaketime"), "{clock}");
 
@@ -149,7 +149,7 @@ fn doctor_and_list_faults_describe_the_machine() {
     built("raft-server");
     built("raft-client");
     let findings = |cluster: &Cluster| -> (i32, Value) {
-        let output = cluster.run_chaos_ctl(&["doctor", "-o", "json"]);
+        let output = cluster.run_chaos_ctl(&["doctor", "--json"]);
         (code(&output), serde_json::from_slice(&output.stdout).unwrap())
     };
     let about = |found: &Value, what: &str| {
@@ -184,7 +184,7 @@ fn doctor_checks_shifted_ports_before_the_first_start() {
     let [(lower, kind), (higher, _)] = ports;
     let _holder = std::net::TcpListener::bind(("127.0.0.1", higher)).unwrap();
     let offset = (higher - lower).to_string();
-    let output = cluster.run_chaos_ctl(&["doctor", "--port-offset", &offset, "-o", "json"]);
+    let output = cluster.run_chaos_ctl(&["doctor", "--port-offset", &offset, "--json"]);
     assert_eq!(code(&output), 8, "{output:?}");
     let expected = format!("n1's {kind} address 127.0.0.1:{higher} is in use");
     assert!(text(&output.stdout).contains(&expected), "{output:?}");
@@ -199,7 +199,7 @@ fn doctor_says_whether_the_machine_forbids_the_filter() {
     }
     let dir = tempfile::tempdir().unwrap();
     let seccomp = |launcher: chaos_intercept::Launcher| {
-        let args = launcher.args(&[CHAOS_CTL, "doctor", "-o", "json"].map(Into::into));
+        let args = launcher.args(&[CHAOS_CTL, "doctor", "--json"].map(Into::into));
         let output = output(chaos_ctl_in(&dir, &[]).args(args));
         let found: Vec<Value> = serde_json::from_slice(&output.stdout).unwrap();
         found.into_iter().find(|finding| finding["about"] == "seccomp").unwrap()
@@ -311,7 +311,7 @@ fn port_offset_gives_a_second_cluster_separate_ports_and_data() {
     started(&["up"]);
     started(&["up", "--port-offset", "2000"]);
     let status = |args: &[&str]| -> Value {
-        let output = cluster.run_chaos_ctl(&[&["status", "-o", "json"], args].concat());
+        let output = cluster.run_chaos_ctl(&[&["status", "--json"], args].concat());
         serde_json::from_slice(&output.stdout).unwrap()
     };
     let await_healthy = |args: &[&str]| {
@@ -336,7 +336,7 @@ fn port_offset_gives_a_second_cluster_separate_ports_and_data() {
 fn status_watch_exits_when_its_output_is_closed() {
     use std::io::{BufRead as _, BufReader};
     let cluster = Cluster::supervised();
-    let mut child = cluster.chaos_ctl(&["status", "--watch", "-o", "json"]).spawn().unwrap();
+    let mut child = cluster.chaos_ctl(&["status", "--watch", "--json"]).spawn().unwrap();
     let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
     for _ in 0..2 {
         let line = lines.next().unwrap().unwrap();

@@ -6,16 +6,15 @@ use raft_console::numbers::micros;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// A duration in whole microseconds.
-#[cfg_attr(
-    feature = "schema",
-    derive(schemars::JsonSchema),
-    schemars(inline, with = "u64", description = "")
-)]
-pub struct Micros;
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(inline, with = "u64", description = ""))]
+pub(super) struct Micros;
 
 impl Micros {
     /// Serializes a duration.
-    pub fn serialize<S: Serializer>(duration: &Duration, serializer: S) -> Result<S::Ok, S::Error> {
+    pub(super) fn serialize<S: Serializer>(
+        duration: &Duration,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
         serializer.serialize_u64(micros(*duration))
     }
 
@@ -28,7 +27,7 @@ impl Micros {
 
 /// An error message wrapped in an object.
 #[derive(Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(description = ""))]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(description = ""))]
 pub(super) struct ErrorObject {
     error: String,
 }

@@ -1,4 +1,4 @@
-//! The types in `bench.json` that the load generator library re-exports.
+//! The measurements and checks in `bench.json`.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ const FINDINGS_MAX: usize = 5;
 
 /// The cluster as it was before the run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(!default))]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 pub struct Cluster {
     /// The cluster's name.
@@ -33,7 +33,7 @@ pub struct Cluster {
 
 /// Latency percentiles in microseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(!default))]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 pub struct Latency {
     /// Number of samples.
@@ -58,8 +58,7 @@ pub struct Latency {
 pub type Quantile = (&'static str, u64, f64);
 
 impl Latency {
-    /// Internal. The percentiles in ascending order.
-    #[doc(hidden)]
+    /// The percentiles in ascending order.
     pub fn quantiles(&self) -> [Quantile; 5] {
         [
             ("p50", self.p50, 0.5),
@@ -73,12 +72,12 @@ impl Latency {
 
 /// The cluster's write or read availability.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(!default))]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 pub struct Service {
     /// Fraction of the time without outages, excluding periods in which no operation was sent.
     /// `None` if no operation was sent.
-    #[cfg_attr(feature = "schema", schemars(range(min = 0, max = 1)))]
+    #[cfg_attr(test, schemars(range(min = 0, max = 1)))]
     pub available: Option<f64>,
     /// Number of outages: unusually long periods for this workload in which operations were pending
     /// and none succeeded.
@@ -106,9 +105,8 @@ pub struct Service {
 }
 
 impl Service {
-    /// Internal. The most time that these stalls, in chronological order, can have removed from a
+    /// The most time that these stalls, in chronological order, can have removed from a
     /// single gap. A gap spans consecutive stalls unless an operation succeeded between them.
-    #[doc(hidden)]
     pub fn max_stall_time_in_gap<'a>(
         &self,
         stalls: impl IntoIterator<Item = &'a Stall>,
@@ -131,7 +129,7 @@ impl Service {
 
 /// A period in which operations were pending and none succeeded.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(!default))]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 pub struct GapSummary {
     /// Start time, relative to the start of the run.
@@ -152,8 +150,7 @@ pub struct GapSummary {
 }
 
 impl GapSummary {
-    /// Internal. Whether the gap ended with a new leader or term.
-    #[doc(hidden)]
+    /// Whether the gap ended with a new leader or term.
     pub fn is_failover(&self) -> bool {
         let has_ended = self.term_after != 0;
         has_ended && (self.leader_after, self.term_after) != (self.leader_before, self.term_before)
@@ -163,7 +160,7 @@ impl GapSummary {
 /// A period in which requests waited because the cluster had no quorum. It includes any
 /// election that followed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(!default))]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 pub struct QuorumLoss {
     /// Start time, relative to the start of the run.
@@ -186,7 +183,7 @@ impl QuorumLoss {
 
 /// A stall of the load generator itself.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(!default))]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 pub struct Stall {
     /// Start time, relative to the start of the run.
@@ -202,7 +199,7 @@ pub struct Stall {
 
 /// The result of the read-back.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(untagged)]
 pub enum Verification {
     /// The writes were read back.
@@ -213,7 +210,7 @@ pub enum Verification {
 
 /// The results of the read-back, and of the reads checked during the run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct VerifyResult {
     /// Number of acknowledged writes that were checked: all appends, and the last write to each
     /// key.
@@ -227,19 +224,19 @@ pub struct VerifyResult {
     pub unexpected: u64,
     /// Number of writes with unknown outcome that took effect.
     #[serde(default)]
-    #[cfg_attr(feature = "schema", schemars(!default))]
+    #[cfg_attr(test, schemars(!default))]
     pub unknown_applied: u64,
     /// Number of reads during the run that were checked.
     #[serde(default)]
-    #[cfg_attr(feature = "schema", schemars(!default))]
+    #[cfg_attr(test, schemars(!default))]
     pub reads: u64,
     /// Number of checked reads that returned stale or incorrect data.
     #[serde(default)]
-    #[cfg_attr(feature = "schema", schemars(!default))]
+    #[cfg_attr(test, schemars(!default))]
     pub wrong_reads: u64,
     /// Descriptions of the first errors.
     #[serde(default)]
-    #[cfg_attr(feature = "schema", schemars(!default))]
+    #[cfg_attr(test, schemars(!default))]
     pub findings: Vec<String>,
 }
 
@@ -249,18 +246,68 @@ impl VerifyResult {
         self.lost + self.applied_twice + self.unexpected + self.wrong_reads == 0
     }
 
-    /// Internal. Records a finding, unless the limit has been reached.
-    #[doc(hidden)]
+    /// Records a finding, unless the limit has been reached.
     pub fn find(&mut self, describe: impl FnOnce() -> String) {
         if self.findings.len() < FINDINGS_MAX {
             self.findings.push(describe());
         }
     }
 
-    /// Internal. Appends findings, up to the limit.
-    #[doc(hidden)]
+    /// Appends findings, up to the limit.
     pub fn note(&mut self, findings: impl IntoIterator<Item = String>) {
         self.findings.extend(findings);
         self.findings.truncate(FINDINGS_MAX);
     }
+}
+
+/// A histogram bin.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
+#[serde(default)]
+pub struct Bin {
+    /// The lower bound in microseconds, inclusive.
+    pub from_us: u64,
+    /// The upper bound in microseconds, exclusive.
+    pub to_us: u64,
+    /// Number of values.
+    pub count: u64,
+}
+
+/// CPU time used during a run.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
+#[serde(default)]
+pub struct Cpu {
+    /// The client's CPU time.
+    #[serde(rename = "client_us", with = "Micros")]
+    pub client: Duration,
+    /// CPU time of the nodes that ran on this machine for the whole run.
+    pub nodes: Vec<NodeCpu>,
+}
+
+/// One node's CPU time.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
+#[serde(default)]
+pub struct NodeCpu {
+    /// The node ID.
+    pub node: u64,
+    /// Whether the node was the leader at the end.
+    pub leads: bool,
+    /// CPU time that the node used during the run.
+    #[serde(rename = "cpu_us", with = "Micros")]
+    pub cpu: Duration,
+}
+
+/// An expectation with its result.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
+#[serde(default)]
+pub struct Judged {
+    /// The expectation, as given on the command line.
+    pub what: String,
+    /// Whether the run meets the expectation.
+    pub kept: bool,
+    /// The measured value, or the reason why the result is unknown.
+    pub measured: String,
 }

@@ -216,7 +216,7 @@ fn outage_belongs_to_the_fault_that_began_with_it() {
     assert_eq!(outages(&faults)[0], 48);
 }
 
-/// Progress has no `outage_min_us` if it comes from the commit index or an older load generator.
+/// Progress has no `outage_min_us` if it comes from the commit index.
 #[test]
 fn live_minimum_follows_from_the_usual_interval() {
     let effect = |interval_ms: u64, waiting_ms: u64, has_ended| {

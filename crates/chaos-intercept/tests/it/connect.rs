@@ -59,12 +59,15 @@ fn ipv6_socket_reaches_a_proxy_of_either_family() {
     if !has_python_and_links() || !has_ipv6() {
         return;
     }
-    let (_proxy, proxy) = listen("[::1]:0");
+    let (proxy_listener, proxy) = listen("[::1]:0");
     let (_mapped, mapped) = listen("127.0.0.1:0");
-    let (_real, real) = listen("[::1]:0");
+    let (real_listener, real) = listen("[::1]:0");
     let script = "assert reached('::1') == reached('::') == reached('::1', v6only=True) == PROXY";
     run(real.port(), proxy, script);
     run(real.port(), mapped, script);
+
+    // The kernel may assign either of their ports to the next listener too.
+    drop((proxy_listener, real_listener));
     let (_real, real) = listen("[::ffff:127.0.0.1]:0");
     let script = "
 assert reached('::ffff:127.0.0.1') == reached('127.0.0.1') == PROXY

@@ -9,8 +9,5 @@ mod no_idle;
 mod partitions;
 mod prefix;
 mod process;
-#[path = "generated/released.rs"]
-mod released;
 mod shapes;
-mod shared_port;
 mod support;

@@ -201,7 +201,7 @@ async fn taken_port_is_reported_and_reopened() {
     let status = || fixture.net.status(LINK).unwrap();
     until("reported", async || status().counters.errors > 0).await;
     assert!(!status().open);
-    assert!(status().trouble.unwrap().starts_with("could not reopen 127.0.0.1:"));
+    assert!(status().last_error.unwrap().starts_with("could not reopen 127.0.0.1:"));
     let hung = fixture.net.shape(LINK, Shape::hang()).await;
     assert!(matches!(hung, Err(NetError::Shut { link: LINK, .. })), "{hung:?}");
     drop(thief);

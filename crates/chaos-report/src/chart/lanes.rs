@@ -22,7 +22,7 @@ const INTERVALS_MAX: usize = 1_250;
 const LABELLED_MAX: usize = 150;
 
 /// With up to this many faults, each is marked by a line across all rows.
-const RULES_MAX: usize = 80;
+const FAULT_LINES_MAX: usize = 80;
 
 /// Maximum number of marked leader changes.
 const LEADER_TERMS_MAX: usize = 600;
@@ -302,7 +302,7 @@ pub(crate) fn bands(frame: &Frame, faults: &[FaultResult], height: f64) -> Strin
         format!("M{x} 0h{width}v{height}h-{width}z")
     });
     // More lines would hide the rows that they are meant to explain.
-    if faults.len() <= RULES_MAX {
+    if faults.len() <= FAULT_LINES_MAX {
         out += &fault_paths(frame, "rule", faults, |x, _| format!("M{x} 0V{height}"));
     }
     out.push_str("</svg>\n");

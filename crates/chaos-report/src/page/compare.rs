@@ -1,13 +1,13 @@
 //! Shows two runs side by side, on a standalone page or in the report of a run with faults.
 
 use super::{cell, close_section, head, open_section, write_note};
-use crate::Trend;
 use crate::chart::legend;
 use crate::chart::outages::{self, Row};
 use crate::chart::timeline::{self, Layout};
 use crate::compare::{CALM_NAMES, Comparison, Figure, compare_to_baseline, noise_explanation};
 use crate::run::{Loaded, Run};
 use crate::text::{Escaped, put, px};
+use chaos_files::statistics::Trend;
 
 /// Width of the plots of a timeline.
 const WIDTH: f64 = 500.0;

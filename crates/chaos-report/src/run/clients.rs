@@ -33,7 +33,7 @@ pub(crate) fn writers(results: &Results) -> ClientGroup<'_> {
     ClientGroup { name, report: results.lists.as_ref() }
 }
 
-/// Internal: the name of each client group, with its report if there is one.
+/// The name of each client group, with its report if there is one.
 pub fn client_groups(results: &Results) -> Vec<(&'static str, Option<&LoadReport>)> {
     if only_appends(results) && results.lists.is_none() {
         // Without any report, the groups are unknown.
@@ -47,7 +47,7 @@ pub fn client_groups(results: &Results) -> Vec<(&'static str, Option<&LoadReport
     groups.into_iter().map(|group| (group.name, group.report)).collect()
 }
 
-/// Internal: the first errors that the clients found when reading their writes back.
+/// The first errors that the clients found when reading their writes back.
 pub fn client_findings(results: &Results) -> Vec<&str> {
     if only_appends(results) && results.judgement.is_some() {
         // The history checks report the same values.

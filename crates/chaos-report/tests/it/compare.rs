@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use chaos_report::{Comparison, Trend};
+use chaos_files::statistics::Trend;
+use chaos_report::Comparison;
 use serde_json::{Value, json};
 
 use crate::support::{between, copy, report, results, set_results};

@@ -17,7 +17,5 @@ mod outages;
 mod overview;
 mod picture;
 mod player;
-#[path = "generated/released.rs"]
-mod released;
 mod sections;
 mod support;

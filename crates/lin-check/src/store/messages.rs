@@ -1,5 +1,5 @@
 //! Converts between records and etcd's messages, so that simulated and real runs are recorded
-//! identically. Internal.
+//! identically.
 
 use bytes::Bytes;
 use raft_kv::messages::compare::{CompareResult, CompareTarget, TargetUnion};

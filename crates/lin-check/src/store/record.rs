@@ -25,7 +25,6 @@ pub struct Record {
 /// A request and its response. A history never reuses a lease ID for another grant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
-#[expect(missing_docs, reason = "each variant describes its fields")]
 pub enum Action {
     /// A transaction. A single put, deletion or read is a transaction with one step.
     Txn { txn: Txn, reply: Reply<TxnResult> },
@@ -151,7 +150,6 @@ impl Txn {
 /// A step of a transaction.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
-#[expect(missing_docs, reason = "each variant describes its fields")]
 pub enum Step {
     /// Writes a value that no other step of the history writes to this key. `lease` is 0 for none.
     Put { key: String, value: String, lease: i64 },

@@ -9,7 +9,6 @@ use super::Record;
 /// The feature that a rule protects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[expect(missing_docs, reason = "the names are self-explanatory")]
 pub enum Subject {
     Transactions,
     Watches,

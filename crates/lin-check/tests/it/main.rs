@@ -12,8 +12,6 @@ mod metamorphic;
 mod random;
 mod ranges;
 mod recording;
-#[path = "generated/released.rs"]
-mod released;
 mod search;
 mod standalone;
 mod store;

@@ -7,69 +7,47 @@ use std::path::Path;
 use prost::Message as _;
 use prost_build::{Config, Service, ServiceGenerator};
 
-/// Generates service code. Each server trait method has a default stub that rejects the call, so
-/// existing implementations still compile when a method is added. `ManagementRpc` and `PeerRpc`
-/// were released without stubs and cannot gain methods.
-struct Services {
-    growing: Box<dyn ServiceGenerator>,
-    fixed: Box<dyn ServiceGenerator>,
-}
+const INTERNAL: &str = "raft/internal.proto";
+
+/// Generates clients and servers with tonic, except for the services that raft-rpc serves alone.
+struct Services(Box<dyn ServiceGenerator>);
 
 impl ServiceGenerator for Services {
     fn generate(&mut self, service: Service, code: &mut String) {
-        let generator = if ["ManagementRpc", "PeerRpc"].contains(&&*service.name) {
-            &mut self.fixed
-        } else {
-            &mut self.growing
-        };
-        generator.generate(service, code);
+        if !["PeerRpc", "Forward", "Reads"].contains(&&*service.name) {
+            self.0.generate(service, code);
+        }
     }
 
     fn finalize(&mut self, code: &mut String) {
-        self.growing.finalize(code);
-        self.fixed.finalize(code);
+        self.0.finalize(code);
     }
 }
 
-/// Whether this message or enum shipped in a release up to 31fa00e9. Those releases allowed
-/// exhaustive construction and matching, so their types must stay exhaustive.
-fn is_exhaustive(name: &str) -> bool {
-    let all_releases = include_str!("../../tests/it/generated/released.rs");
-    let (earlier, rest) = all_releases.split_once("of release 31fa00e").unwrap();
-    let last = rest.split("of release").next().unwrap();
-    let import = format!("use raft_api::pb::{name} as _;");
-    earlier.contains(&import) || last.contains(&import)
-}
-
-/// Compiles the files in `proto` into the directory `out`.
+/// Compiles the files in `proto/raft` into the directory `out`.
 fn generate(proto: &Path, out: &Path) {
-    let files = ["management", "cluster", "kv", "peer"].map(|name| format!("raft/v1/{name}.proto"));
-    let descriptors = protox::compile(files, [proto]).unwrap();
-    fs::write(out.join("raft_descriptor.bin"), descriptors.encode_to_vec()).unwrap();
-    let services = Services {
-        growing: tonic_prost_build::configure().generate_default_stubs(true).service_generator(),
-        fixed: tonic_prost_build::configure().service_generator(),
-    };
-    let mut config = Config::new();
-    config.out_dir(out).bytes(["."]).service_generator(Box::new(services));
-    for file in &descriptors.file {
-        let messages = file.message_type.iter().flat_map(|message| &message.name);
-        let enums = file.enum_type.iter().flat_map(|enumeration| &enumeration.name);
-        for name in messages.chain(enums).filter(|name| !is_exhaustive(name)) {
-            config.type_attribute(format!(".{}.{name}", file.package()), "#[non_exhaustive]");
-        }
-    }
-    config.compile_fds(descriptors).unwrap();
+    let public =
+        ["management", "cluster", "kv", "peer"].map(|name| format!("raft/v1/{name}.proto"));
+    let for_reflection = protox::compile(&public, [proto]).unwrap();
+    fs::write(out.join("raft_descriptor.bin"), for_reflection.encode_to_vec()).unwrap();
 
-    let descriptors = protox::compile(["etcd.proto"], [proto]).unwrap();
-    tonic_prost_build::configure().out_dir(out).bytes(".").compile_fds(descriptors).unwrap();
-}
-
-/// Describes the internal protocol, so that tests can compare it with its handwritten types.
-fn describe_internal(proto: &Path, out: &Path) {
+    // Tests read the internal methods from this descriptor.
     let mut compiler = protox::Compiler::new([proto]).unwrap();
-    compiler.open_files(["raft/metadata.proto", "raft/internal.proto"]).unwrap();
+    compiler.open_file(INTERNAL).unwrap();
     fs::write(out.join("internal_descriptor.bin"), compiler.encode_file_descriptor_set()).unwrap();
+
+    let files = public.iter().map(String::as_str).chain([INTERNAL]);
+    let mut descriptors = protox::compile(files, [proto]).unwrap();
+    descriptors.file.retain(|file| file.package() == "raft.v1");
+    // With default methods, a fake server implements only the methods that its test calls.
+    let tonic = tonic_prost_build::configure().generate_default_stubs(true);
+    Config::new()
+        .out_dir(out)
+        .bytes(["."])
+        .extern_path(".etcdserverpb", "crate::etcd")
+        .service_generator(Box::new(Services(tonic.service_generator())))
+        .compile_fds(descriptors)
+        .unwrap();
 }
 
 /// Compiles the store messages into `store`, and the etcd services that use them into `api`.
@@ -114,7 +92,6 @@ fn main() {
     let proto = package.join("../../proto");
     let [own, store, etcd] = [(); 3].map(|()| tempfile::tempdir().unwrap());
     generate(&proto, own.path());
-    describe_internal(&proto, own.path());
     generate_etcd(&proto, store.path(), etcd.path());
     compare(own.path(), &package.join("generated"));
     compare(store.path(), &package.join("../raft-kv/generated"));

@@ -2,24 +2,28 @@
 
 use bytes::BufMut;
 use prost::Message as _;
+use prost::encoding::message::{encode_repeated, encoded_len_repeated};
 use prost::encoding::{WireType, encode_key, encode_varint, encoded_len_varint, key_len};
-use raft_core::{Body, Entries, Message, codec};
+use raft_core::{Body, ClusterId, Entries, Extension, Incarnation, Message, NodeId, codec};
 
-use super::{Wire, to_frame};
+use super::{Wire, header, message_to_wire};
 use crate::pb;
 
-/// The numbers of the fields `PeerFrame.messages`, `PeerMessage.append` and `Append.entries`.
+/// The numbers of the fields `PeerFrame.messages`, `PeerFrame.extensions`, `PeerMessage.append`
+/// and `Append.entries`.
 const MESSAGES: u32 = 5;
+const EXTENSIONS: u32 = 109;
 const APPEND: u32 = 6;
 const ENTRIES: u32 = 2;
 
-/// Like the frame from [`to_frame`], but still sharing its entries with the Raft log. `to_frame`
-/// copies the entries into a field, and encoding copies them again.
+/// Like the frame from [`to_frame`](super::to_frame), but still sharing its entries with the Raft
+/// log. `to_frame` copies the entries into a field, and encoding copies them again.
 #[derive(Debug)]
 pub struct OutgoingFrame {
-    /// The frame without its messages.
+    /// The frame without its messages and extensions.
     head: pb::PeerFrame,
     messages: Vec<OutgoingMessage>,
+    extensions: Vec<pb::PeerExtension>,
 }
 
 #[derive(Debug)]
@@ -39,23 +43,26 @@ struct OutgoingAppend {
 }
 
 impl OutgoingFrame {
-    /// Packs messages from a member to a peer into a frame, like [`to_frame`].
-    pub fn new(mut messages: Vec<Message>) -> Self {
-        let take_entries = |message: &mut Message| match &mut message.body {
-            Body::Append(append) => std::mem::take(&mut append.entries),
-            _ => Entries::default(),
+    /// Packs messages and extensions into the frame `head`, which names their sender and recipient.
+    pub fn new(head: pb::PeerFrame, messages: Vec<Message>, extensions: &[Extension]) -> Self {
+        let convert = |message: Message| {
+            assert_eq!(
+                header(&message),
+                frame_header(&head),
+                "one frame has one sender and one recipient"
+            );
+            OutgoingMessage::new(message)
         };
-        let entries: Vec<Entries> = messages.iter_mut().map(take_entries).collect();
-        let mut head = to_frame(messages);
-        let messages = std::mem::take(&mut head.messages).into_iter().zip(entries);
-        let messages = messages.map(|(message, entries)| OutgoingMessage::new(message, entries));
-        Self { head, messages: messages.collect() }
+        let messages = messages.into_iter().map(convert).collect();
+        let extensions = extensions.iter().map(pb::PeerExtension::new).collect();
+        Self { head, messages, extensions }
     }
 
     /// The number of bytes that [`OutgoingFrame::encode`] appends.
     pub fn encoded_len(&self) -> usize {
         let messages = self.messages.iter().map(|message| field_len(MESSAGES, message.len()));
-        self.head.encoded_len() + messages.sum::<usize>()
+        let extensions = encoded_len_repeated(EXTENSIONS, &self.extensions);
+        self.head.encoded_len() + messages.sum::<usize>() + extensions
     }
 
     /// Appends the frame as a `PeerFrame`.
@@ -71,18 +78,24 @@ impl OutgoingFrame {
                 for_each_chunk(&append.entries, |chunk| out.put_slice(chunk));
             }
         }
+        encode_repeated(EXTENSIONS, &self.extensions, out);
     }
 }
 
 impl OutgoingMessage {
-    fn new(message: pb::PeerMessage, entries: Entries) -> Self {
-        let pb::PeerMessage { term, body: Some(Wire::Append(head)) } = message else {
-            return Self { head: message, append: None };
+    fn new(mut message: Message) -> Self {
+        let entries = match &mut message.body {
+            Body::Append(append) => std::mem::take(&mut append.entries),
+            _ => Entries::default(),
+        };
+        let mut head = message_to_wire(message);
+        let Some(Wire::Append(append)) = head.body.take_if(|body| matches!(body, Wire::Append(_)))
+        else {
+            return Self { head, append: None };
         };
         let mut entries_len = 0;
         for_each_chunk(&entries, |chunk| entries_len += chunk.len());
-        let append = Some(OutgoingAppend { head, entries, entries_len });
-        Self { head: pb::PeerMessage { term, body: None }, append }
+        Self { head, append: Some(OutgoingAppend { head: append, entries, entries_len }) }
     }
 
     fn len(&self) -> usize {
@@ -95,6 +108,10 @@ impl OutgoingAppend {
     fn len(&self) -> usize {
         self.head.encoded_len() + field_len(ENTRIES, self.entries_len)
     }
+}
+
+fn frame_header(frame: &pb::PeerFrame) -> (ClusterId, NodeId, NodeId, Incarnation) {
+    (ClusterId(frame.cluster), NodeId(frame.from), NodeId(frame.to), Incarnation(frame.incarnation))
 }
 
 /// Passes the encoded entries to `emit`, in chunks.

@@ -9,9 +9,9 @@ use raft_api::convert::{OutgoingFrame, WireError, from_frame, to_frame};
 use raft_api::pb;
 use raft_core::pack::BytesArena;
 use raft_core::{
-    Append, AppendReply, Body, ClusterId, Entry, Heartbeat, HeartbeatReply, Incarnation, Index,
-    LogId, Member, MemberId, Membership, Message, NodeId, Payload, ReadId, SnapshotChunk,
-    SnapshotMeta, SnapshotReply, Term, VoteReply, VoteRequest,
+    Append, AppendReply, Body, Clearance, ClusterId, Doubt, Entry, Heartbeat, HeartbeatReply,
+    Incarnation, Index, LogId, Member, MemberId, Membership, Message, NodeId, Payload, ReadId,
+    SnapshotChunk, SnapshotMeta, SnapshotReply, Term, VoteReply, VoteRequest,
 };
 
 fn log_ids() -> impl Strategy<Value = LogId> {
@@ -28,12 +28,12 @@ fn ids() -> impl Strategy<Value = BTreeSet<NodeId>> {
 
 fn memberships() -> impl Strategy<Value = Membership> {
     let member = (log_ids(), data()).prop_map(|(since, contact)| Member { since, contact });
-    let seats = proptest::collection::btree_map(any::<u64>().prop_map(NodeId), member, 0..4);
-    (ids(), ids(), ids(), seats).prop_map(|(voters, outgoing, learners, seats)| Membership {
+    let records = proptest::collection::btree_map(any::<u64>().prop_map(NodeId), member, 0..4);
+    (ids(), ids(), ids(), records).prop_map(|(voters, outgoing, learners, records)| Membership {
         voters,
         outgoing,
         learners,
-        seats,
+        records,
     })
 }
 
@@ -76,6 +76,11 @@ fn vote_requests() -> impl Strategy<Value = VoteRequest> {
 
 /// A message body of every type. [`strategy_covers_every_message_body`] checks that none is
 /// missing.
+/// Derives an optional clearance from a random number.
+fn clearance(number: u64) -> Option<Clearance> {
+    number.is_multiple_of(2).then_some(Clearance { doubt: Doubt(number), index: Index(!number) })
+}
+
 fn bodies() -> impl Strategy<Value = Body> {
     let appends = (log_ids(), proptest::collection::vec(entries(), 0..4), any::<u64>(), met());
     let chunks = (metas(), any::<u64>(), data());
@@ -89,7 +94,8 @@ fn bodies() -> impl Strategy<Value = Body> {
             prev,
             entries: entries.into(),
             commit: Index(commit),
-            met
+            met,
+            clearance: clearance(commit),
         })),
         any::<u64>()
             .prop_map(|index| Body::AppendReply(AppendReply::Matched { index: Index(index) })),
@@ -97,13 +103,26 @@ fn bodies() -> impl Strategy<Value = Body> {
             AppendReply::Conflict { rejected, hint }
         )),
         (any::<u64>(), any::<u64>(), met()).prop_map(|(round, commit, met)| Body::Heartbeat(
-            Heartbeat { round, commit: Index(commit), met }
+            Heartbeat {
+                round,
+                commit: Index(commit),
+                met,
+                clearance: clearance(round),
+                commit_term: commit.checked_sub(round).map(Term)
+            }
         )),
         any::<(u64, u64, u64, bool, bool)>().prop_map(
             |(round, received, matched, slow, founder)| {
                 let received = Index(received);
                 let matched = Index(matched);
-                Body::HeartbeatReply(HeartbeatReply { round, received, matched, slow, founder })
+                Body::HeartbeatReply(HeartbeatReply {
+                    round,
+                    received,
+                    matched,
+                    slow,
+                    founder,
+                    empty: slow != founder,
+                })
             }
         ),
         (chunks, any::<u32>(), met()).prop_map(|((meta, offset, data), checksum, met)| {
@@ -175,10 +194,12 @@ proptest! {
             incarnation: Incarnation(incarnation),
             to: NodeId(to),
             term: Term(term),
+            doubt: term.is_multiple_of(2).then_some(Doubt(from)),
             body,
         }).collect();
         let frame = over_the_wire(&to_frame(messages.clone()));
-        let outgoing = OutgoingFrame::new(messages.clone());
+        let head = pb::PeerFrame { messages: Vec::new(), ..frame.clone() };
+        let outgoing = OutgoingFrame::new(head, messages.clone(), &[]);
         let mut bytes = Vec::new();
         outgoing.encode(&mut bytes);
         prop_assert_eq!(bytes.len(), outgoing.encoded_len());
@@ -196,7 +217,7 @@ proptest! {
         let to = NodeId(2);
         let cluster = ClusterId(1);
         let incarnation = Incarnation(1);
-        let message = Message { cluster, from, incarnation, to, term: Term(1), body };
+        let message = Message { cluster, from, incarnation, to, term: Term(1), doubt: None, body };
         let mut bytes = to_frame(vec![message]).encode_to_vec();
         let position = position.index(bytes.len());
         bytes[position] ^= byte;
@@ -213,9 +234,9 @@ proptest! {
     fn invalid_entries_are_rejected(garbage in data(), entries in proptest::collection::vec(entries(), 0..3)) {
         let from = NodeId(1);
         let to = NodeId(2);
-        let body = Body::Append(Append { prev: LogId::ZERO, entries: entries.into(), commit: Index(0), met: BTreeMap::new() });
+        let body = Body::Append(Append { prev: LogId::ZERO, entries: entries.into(), ..Append::default() });
         let message = Message {
-            cluster: ClusterId(1), from, incarnation: Incarnation(1), to, term: Term(1), body,
+            cluster: ClusterId(1), from, incarnation: Incarnation(1), to, term: Term(1), doubt: None, body,
         };
         let mut frame = to_frame(vec![message.clone()]);
         let Some(pb::peer_message::Body::Append(append)) = &mut frame.messages[0].body else {
@@ -236,7 +257,7 @@ proptest! {
 fn missing_message_parts_are_named() {
     use pb::peer_message::Body as Wire;
     let read = |body| {
-        let messages = vec![pb::PeerMessage { term: 1, body }];
+        let messages = vec![pb::PeerMessage { term: 1, doubt: None, body }];
         from_frame(
             pb::PeerFrame { messages, ..pb::PeerFrame::default() },
             &mut BytesArena::default(),
@@ -254,4 +275,20 @@ fn missing_message_parts_are_named() {
     let chunk = pb::SnapshotChunk { meta: Some(pb::SnapshotMeta::default()), ..Default::default() };
     assert_eq!(read(Some(Wire::SnapshotChunk(chunk))), WireError::Missing("last"));
     assert_eq!(from_frame(pb::PeerFrame::default(), &mut BytesArena::default()), Ok(Vec::new()));
+}
+
+#[test]
+fn a_vote_in_doubt_is_not_an_ordinary_vote_on_the_wire() {
+    let message = Message {
+        cluster: ClusterId(1),
+        from: NodeId(1),
+        incarnation: Incarnation(1),
+        to: NodeId(2),
+        term: Term(1),
+        doubt: Some(Doubt(0)),
+        body: Body::VoteReply(VoteReply { granted: true, asked: Term(1) }),
+    };
+    let reply = pb::VoteReply { granted: false, granted_in_doubt: true, asked: 1 };
+    let frame = to_frame(vec![message]);
+    assert_eq!(frame.messages[0].body, Some(pb::peer_message::Body::VoteReply(reply)));
 }

@@ -2,11 +2,4 @@
 
 #![cfg(test)]
 
-mod access;
-mod cluster;
 mod convert;
-mod etcd;
-mod growable;
-#[path = "generated/released.rs"]
-mod released;
-mod units;

@@ -78,9 +78,7 @@ impl<'a> FinalReads<'a> {
         let result = match self.target.scripts() {
             Some(scripts) => self.read_at_any_node(scripts, get, rotation, queried).await,
             // The built-in clients try the other nodes themselves.
-            None => {
-                self.target.execute(0, get, self.timeout, self.stop_read_back.cancelled()).await
-            }
+            None => self.target.request(0, get, self.timeout, self.stop_read_back).await,
         };
         self.has_given_up.fetch_or(result.is_err(), Ordering::Relaxed);
         result
@@ -108,10 +106,8 @@ impl<'a> FinalReads<'a> {
             });
             for index in order {
                 let client = scripts.client_of(index);
-                let result = self
-                    .target
-                    .execute(client, get, attempt_timeout, self.stop_read_back.cancelled())
-                    .await;
+                let result =
+                    self.target.request(client, get, attempt_timeout, self.stop_read_back).await;
                 self.is_failing[index].store(result.is_err(), Ordering::Relaxed);
                 match result {
                     Ok(response) => return Ok(response),

@@ -16,6 +16,7 @@ use super::registers::ReadCheck;
 use super::worker::Worker;
 use crate::load::operation::Kind;
 use crate::load::workload::{Workload, frames};
+use raft_sdk::internal::commands;
 use raft_sdk::{Client, ClientError, Consistency};
 
 /// Number of workers whose writes are read back in parallel.
@@ -78,7 +79,7 @@ async fn verify_worker(
     let (mut start, end) = workload.own_range(worker.id);
     loop {
         let consistency = Consistency::Linearizable;
-        let page = client.range(start, end.clone(), 0, consistency).await?.value;
+        let page = commands::range(client, start, end.clone(), 0, consistency).await?.value;
         for (key, value) in &page.pairs {
             match workload.number_of_key(worker.id, key) {
                 Some(number) if !has_lists => {

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use chaos_files::load_report::{Verification, VerifyResult};
-use futures_util::future::join_all;
+use futures_util::future::{LocalBoxFuture, join_all};
 use futures_util::stream::{self, StreamExt as _};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
@@ -92,16 +92,17 @@ struct Findings {
 impl KeyCheck<'_> {
     pub(crate) async fn verify(&self, workers: &[Worker]) -> (Verification, LostWriteTimes) {
         let total = workers.iter().flat_map(AcknowledgedWrite::from_worker).count() as u64;
-        let writes = workers.iter().flat_map(AcknowledgedWrite::from_worker);
+        let mut writes = workers.iter().flat_map(AcknowledgedWrite::from_worker);
         let concurrency = self.target.scripts().map_or(READ_CONCURRENCY, Scripts::running);
         let mut findings = Findings::default();
         self.counts.plan(total);
-        let mut missing = self.read_round(writes, concurrency, &mut findings).await;
+        let mut missing = self.read_round(&mut writes, concurrency, &mut findings).await;
         for _ in 1..ROUNDS {
             if !missing.is_empty() {
                 self.counts.plan(missing.len() as u64);
                 sleep(ROUND_INTERVAL).await;
-                missing = self.read_round(missing.into_iter(), concurrency, &mut findings).await;
+                missing =
+                    self.read_round(&mut missing.into_iter(), concurrency, &mut findings).await;
             }
         }
 
@@ -136,9 +137,18 @@ impl KeyCheck<'_> {
     }
 
     /// Reads each key once, and returns the missing keys. Stops early if a key cannot be read.
-    async fn read_round(
+    fn read_round<'a>(
+        &'a self,
+        keys: &'a mut dyn Iterator<Item = AcknowledgedWrite>,
+        concurrency: usize,
+        findings: &'a mut Findings,
+    ) -> LocalBoxFuture<'a, Vec<AcknowledgedWrite>> {
+        Box::pin(self.read_keys(keys, concurrency, findings))
+    }
+
+    async fn read_keys(
         &self,
-        keys: impl Iterator<Item = AcknowledgedWrite>,
+        keys: &mut dyn Iterator<Item = AcknowledgedWrite>,
         concurrency: usize,
         findings: &mut Findings,
     ) -> Vec<AcknowledgedWrite> {
@@ -200,10 +210,8 @@ impl KeyCheck<'_> {
                 let get = Operation::Get { key: self.workload.key(key.worker, key.number) };
                 let client = scripts.client_of(position);
                 let timeout = self.read_timeout / ATTEMPTS_MIN;
-                let Ok(response) = self
-                    .target
-                    .execute(client, &get, timeout, self.stop_read_back.cancelled())
-                    .await
+                let Ok(response) =
+                    self.target.request(client, &get, timeout, self.stop_read_back).await
                 else {
                     self.counts.record(remaining);
                     break;

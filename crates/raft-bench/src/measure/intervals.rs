@@ -25,7 +25,7 @@ const HISTOGRAM_BYTES_MIN: usize = 4 << 10;
 const MERGED_INTERVALS: u32 = 60;
 
 /// Creates an empty nanosecond histogram with three significant digits.
-pub(crate) fn histogram() -> Histogram<u64> {
+pub fn histogram() -> Histogram<u64> {
     Histogram::new_with_max(LATENCY_MAX, 3).expect("bounds and precision are valid")
 }
 
@@ -36,46 +36,46 @@ pub(crate) fn nanos(duration: Duration) -> u64 {
 
 /// The results for one operation type in one interval.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct IntervalRow {
-    pub(crate) ok: u64,
-    pub(crate) failed: u64,
-    pub(crate) unknown: u64,
+pub struct IntervalRow {
+    pub ok: u64,
+    pub failed: u64,
+    pub unknown: u64,
     /// Number of retries of the operations that completed in this interval.
-    pub(crate) retries: u64,
+    pub retries: u64,
     /// Median latency in nanoseconds. The following fields use the same unit.
-    pub(crate) p50: u64,
-    pub(crate) p90: u64,
-    pub(crate) p99: u64,
-    pub(crate) max: u64,
+    pub p50: u64,
+    pub p90: u64,
+    pub p99: u64,
+    pub max: u64,
 }
 
 /// An interval of the run.
 #[derive(Clone, Debug)]
-pub(crate) struct Interval {
+pub struct Interval {
     /// Start of the interval, relative to the start of the run.
-    pub(crate) at: Duration,
-    pub(crate) length: Duration,
+    pub at: Duration,
+    pub length: Duration,
     /// One row per operation type, in mix order.
-    pub(crate) rows: Vec<IntervalRow>,
+    pub rows: Vec<IntervalRow>,
     /// Number of operations in flight at the end of the interval.
-    pub(crate) in_flight: u64,
+    pub in_flight: u64,
     /// The leader at the end of the interval.
-    pub(crate) leader_term: Option<LeaderTerm>,
+    pub leader_term: Option<LeaderTerm>,
 }
 
 /// The latencies of the successful operations in one or more consecutive intervals.
 #[derive(Clone, Debug)]
-pub(crate) struct PackedLatencies {
+pub struct PackedLatencies {
     /// Start of the first interval, relative to the start of the run.
-    pub(crate) at: Duration,
-    pub(crate) length: Duration,
+    pub at: Duration,
+    pub length: Duration,
     /// One serialized histogram per operation type, in mix order. Empty if there are no samples.
     histograms: Vec<Vec<u8>>,
 }
 
 impl PackedLatencies {
     /// The histogram for the operation type at this position in the mix. It takes 0.3 MiB.
-    pub(crate) fn unpack(&self, index: usize) -> Histogram<u64> {
+    pub fn unpack(&self, index: usize) -> Histogram<u64> {
         if self.histograms[index].is_empty() {
             return histogram();
         }
@@ -87,12 +87,12 @@ impl PackedLatencies {
 
 /// The completed intervals, and the current interval.
 #[derive(Debug)]
-pub(crate) struct Intervals {
-    pub(crate) interval: Duration,
-    pub(crate) kinds: Vec<Kind>,
-    pub(crate) done: Vec<Interval>,
+pub struct Intervals {
+    pub interval: Duration,
+    pub kinds: Vec<Kind>,
+    pub done: Vec<Interval>,
     /// The latencies of the completed intervals, except those in `unpacked`.
-    pub(crate) packed: Vec<PackedLatencies>,
+    pub packed: Vec<PackedLatencies>,
     /// The remaining memory budget for per-interval histograms.
     detailed_budget_bytes: usize,
     /// For each operation type, the latencies of the intervals completed since `packed_until`.
@@ -104,7 +104,7 @@ pub(crate) struct Intervals {
 }
 
 impl Intervals {
-    pub(crate) fn new(interval: Duration, kinds: Vec<Kind>) -> Self {
+    pub fn new(interval: Duration, kinds: Vec<Kind>) -> Self {
         let rows = kinds.iter().map(|_| (IntervalRow::default(), histogram())).collect();
         let unpacked = vec![histogram(); kinds.len()];
         Self {
@@ -121,7 +121,7 @@ impl Intervals {
     }
 
     /// Completes all intervals that end before `now`, including those without operations.
-    pub(crate) fn roll(&mut self, now: Duration, in_flight: u64, leader_term: Option<LeaderTerm>) {
+    pub fn roll(&mut self, now: Duration, in_flight: u64, leader_term: Option<LeaderTerm>) {
         while self.at + self.interval <= now {
             self.close(self.interval, in_flight, leader_term);
             let count = if self.detailed_budget_bytes > 0 { 1 } else { MERGED_INTERVALS };
@@ -137,7 +137,7 @@ impl Intervals {
         row
     }
 
-    pub(crate) fn record(&mut self, kind: Kind, nanos: u64) {
+    pub fn record(&mut self, kind: Kind, nanos: u64) {
         let (row, latencies) = self.entry(kind);
         row.ok += 1;
         latencies.saturating_record(nanos);
@@ -149,7 +149,7 @@ impl Intervals {
     }
 
     /// Completes the last interval at the end of the run.
-    pub(crate) fn finish(&mut self, end: Duration, leader_term: Option<LeaderTerm>) {
+    pub fn finish(&mut self, end: Duration, leader_term: Option<LeaderTerm>) {
         self.roll(end, 0, leader_term);
         self.pack();
         let rest = end.saturating_sub(self.at);
@@ -202,11 +202,7 @@ impl Intervals {
     }
 
     /// The latencies of this operation type in the chosen intervals of a finished run.
-    pub(crate) fn sum(
-        &self,
-        kind: Kind,
-        filter: impl Fn(&PackedLatencies) -> bool,
-    ) -> Histogram<u64> {
+    pub fn sum(&self, kind: Kind, filter: &dyn Fn(&PackedLatencies) -> bool) -> Histogram<u64> {
         let mut sum = histogram();
         let Some(index) = self.kinds.iter().position(|other| *other == kind) else { return sum };
         for packed in self.packed.iter().filter(|packed| filter(packed)) {
@@ -236,7 +232,7 @@ mod tests {
         let lengths: Vec<_> =
             intervals.packed.iter().map(|packed| packed.length.as_millis()).collect();
         assert_eq!(lengths, [1000, 1000, 1000, 60_000, 60_000, 6000, 500]);
-        assert_eq!(intervals.sum(Kind::Put, |_| true), whole);
+        assert_eq!(intervals.sum(Kind::Put, &|_| true), whole);
         assert!(intervals.done.iter().map(|interval| interval.rows[0].max).eq(1000..1130));
     }
 
@@ -257,13 +253,13 @@ mod tests {
         intervals.row(Kind::Get).unknown += 1;
         intervals.roll(Duration::from_millis(7500), 3, None);
         intervals.finish(Duration::from_millis(7700), None);
-        assert_eq!(intervals.sum(Kind::Put, |_| true), whole);
-        assert!(intervals.sum(Kind::Get, |_| true).is_empty());
+        assert_eq!(intervals.sum(Kind::Put, &|_| true), whole);
+        assert!(intervals.sum(Kind::Get, &|_| true).is_empty());
         let ok: Vec<u64> = intervals.done.iter().map(|interval| interval.rows[PUT].ok).collect();
         assert_eq!(ok, [200, 200, 200, 200, 200, 0, 0, 0]);
         assert_eq!(intervals.done[4].rows[GET].unknown, 1);
         assert_eq!(intervals.done[7].length, Duration::from_millis(700));
-        let third = intervals.sum(Kind::Put, |interval| interval.at == 2 * second);
+        let third = intervals.sum(Kind::Put, &|interval| interval.at == 2 * second);
         assert_eq!((third.len(), third.max()), (200, intervals.done[2].rows[PUT].max));
     }
 }

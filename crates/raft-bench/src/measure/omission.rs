@@ -36,7 +36,7 @@ pub(crate) enum Completion {
 
 /// The times that the clients of a closed loop waited for a response.
 #[derive(Debug)]
-pub(crate) struct Waits {
+pub struct Waits {
     /// Minimum length of a long wait.
     long_min: Duration,
     clients: Vec<ClientState>,
@@ -65,10 +65,10 @@ struct Group {
 
 /// The latencies that omitted requests would have had, in nanoseconds.
 #[derive(Clone, Debug)]
-pub(crate) struct Omitted {
-    pub(crate) answered: Histogram<u64>,
+pub struct Omitted {
+    pub answered: Histogram<u64>,
     /// The run ended during these waits, so they are lower bounds.
-    pub(crate) unanswered: Histogram<u64>,
+    pub unanswered: Histogram<u64>,
 }
 
 impl Default for Omitted {
@@ -90,7 +90,7 @@ impl<'a> Sum<&'a Self> for Omitted {
 
 impl Omitted {
     /// The measured latencies, plus those of all omitted requests.
-    pub(crate) fn correct(&self, measured: &Histogram<u64>) -> Histogram<u64> {
+    pub fn correct(&self, measured: &Histogram<u64>) -> Histogram<u64> {
         let mut all = self.answered.clone();
         all += &self.unanswered;
         all += measured;
@@ -142,7 +142,7 @@ impl Waits {
 
     /// The requests of this type that the clients did not send. `usual` is the workload's usual
     /// latency in nanoseconds. A wait of less than twice that omits nothing.
-    pub(crate) fn omitted(&self, kind: Kind, usual: u64) -> Omitted {
+    pub fn omitted(&self, kind: Kind, usual: u64) -> Omitted {
         let mut omitted = Omitted::default();
         for (position, group) in self.groups.iter().enumerate() {
             let Some(rate) = group.rate(kind, usual) else { continue };

@@ -24,20 +24,20 @@ const NANOS_PER_HOUR: u64 = 3_600_000_000_000;
 
 /// A period in which operations were pending and none succeeded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Gap {
+pub struct Gap {
     /// Start of the gap, relative to the start of the run.
-    pub(crate) at: Duration,
-    pub(crate) length: Duration,
+    pub at: Duration,
+    pub length: Duration,
     /// The leader before the gap.
-    pub(crate) before: Option<LeaderTerm>,
+    pub before: Option<LeaderTerm>,
     /// The leader that served the operation at the end of the gap. `None` if the run ended first.
-    pub(crate) after: Option<LeaderTerm>,
+    pub after: Option<LeaderTerm>,
     /// Time of the first failed attempt in the gap, relative to the start of the run.
-    pub(crate) first_failure: Option<Duration>,
+    pub first_failure: Option<Duration>,
     /// Time of the first response with a later term, relative to the start of the run.
-    pub(crate) first_new_term: Option<Duration>,
+    pub first_new_term: Option<Duration>,
     /// Number of failed attempts in the gap.
-    pub(crate) failed_attempts: u64,
+    pub failed_attempts: u64,
 }
 
 impl From<Gap> for GapSummary {
@@ -57,15 +57,15 @@ impl From<Gap> for GapSummary {
 
 /// A leader and its term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct LeaderTerm {
+pub struct LeaderTerm {
     /// 0 if the response only includes the term, as etcd's do.
-    pub(crate) leader: u64,
-    pub(crate) term: u64,
+    pub leader: u64,
+    pub term: u64,
 }
 
 impl LeaderTerm {
     /// Reports show an unknown leader and term as 0.
-    pub(crate) const UNKNOWN: Self = Self { leader: 0, term: 0 };
+    pub const UNKNOWN: Self = Self { leader: 0, term: 0 };
 
     pub(crate) fn has_leader(&self) -> bool {
         self.leader != 0
@@ -86,7 +86,7 @@ enum OutcomesSinceSuccess {
 
 /// Tracks outages for one class of operations: writes or reads.
 #[derive(Clone, Debug)]
-pub(crate) struct OutageTracker {
+pub struct OutageTracker {
     pub(crate) started: Instant,
     /// Minimum length of a recorded gap.
     pub(crate) gap_min: Duration,
@@ -111,16 +111,16 @@ pub(crate) struct OutageTracker {
     /// Start and length of each idle period of at least `gap_min`.
     pub(crate) idle_periods: Vec<(Duration, Duration)>,
     pub(crate) leader_term: Option<LeaderTerm>,
-    pub(crate) longest: Duration,
-    pub(crate) gaps: Vec<Gap>,
+    pub longest: Duration,
+    pub gaps: Vec<Gap>,
     /// Number of gaps that were not recorded because there were too many.
-    pub(crate) gaps_left_out: u64,
+    pub gaps_left_out: u64,
     /// The lowest latency of a successful operation.
     latency_min: Option<Duration>,
     /// All waits, however short, after which another node was leader or the leader had a new term.
-    pub(crate) changes: Vec<Gap>,
+    pub changes: Vec<Gap>,
     /// Whether the last of `gaps` lasted until the end of the run.
-    pub(crate) ends_in_gap: bool,
+    pub ends_in_gap: bool,
 }
 
 impl OutageTracker {
@@ -306,7 +306,7 @@ impl OutageTracker {
     }
 
     /// Number of leader changes, according to the responses.
-    pub(crate) fn leader_changes(&self) -> u64 {
+    pub fn leader_changes(&self) -> u64 {
         let leader =
             |leader_term: Option<LeaderTerm>| leader_term.map(|leader_term| leader_term.leader);
         let leader_changes =
@@ -316,7 +316,7 @@ impl OutageTracker {
 
     /// The outage threshold. It exceeds both this workload's normal gap between operations and the
     /// round-trip time, which matters over a WAN.
-    pub(crate) fn outage_min(&self) -> Duration {
+    pub fn outage_min(&self) -> Duration {
         let round_trip = self.latency_min.unwrap_or_default();
         self.pause_threshold(self.success_intervals.value_at_quantile(0.5)).max(2 * round_trip)
     }
@@ -337,14 +337,14 @@ impl OutageTracker {
     }
 
     /// The gaps that are outages.
-    pub(crate) fn outages(&self) -> impl Iterator<Item = &Gap> {
+    pub fn outages(&self) -> impl Iterator<Item = &Gap> {
         let min = self.outage_min();
         self.gaps.iter().filter(move |gap| min <= gap.length)
     }
 
     /// Computes the availability statistics. `duration` is the run's duration, excluding
     /// client-side stalls.
-    pub(crate) fn availability(&self, duration: Duration) -> Service {
+    pub fn availability(&self, duration: Duration) -> Service {
         let lengths: Vec<Duration> = self.outages().map(|gap| gap.length).collect();
         let total: Duration = lengths.iter().sum();
         let mut total_idle = Duration::ZERO;

@@ -15,112 +15,23 @@ mod tests;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use chaos_files::load_report::{Micros, QuorumLoss};
+use chaos_files::load_report::{Phase, PhaseReport, PhaseSummary, QuorumLoss, Recovery};
 use chaos_files::progress::Health;
 use raft_console::numbers::{as_float, micros};
-use serde::Serialize;
 
 /// The maximum number of recorded recoveries, and of quorum losses.
 const RECOVERIES_MAX: usize = 50_000;
 
-/// A state of the cluster.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum Phase {
-    /// The time before the first failover or outage, if `chaos-ctl` does not report the health.
-    #[default]
-    Before,
-    /// All members are running, and have caught up since the last fault. A follower that lags
-    /// without an injected fault still counts as healthy.
-    Healthy,
-    /// Requests are blocked until there is a new leader or term.
-    Failover,
-    /// Requests are blocked until a quorum is available again, and has a leader.
-    NoQuorum,
-    /// Requests are blocked for an unusually long time, without a leader or term change.
-    Outage,
-    /// A member is not running, or is paused.
-    NodeDown,
-    /// All members are running, and a fault such as a partition or a slow disk is active.
-    OtherFault,
-    /// All faults have ended, and a member is still behind.
-    CatchingUp,
-    /// Any later time for which `chaos-ctl` does not report the health.
-    After,
-}
-
-impl Phase {
-    fn from_health(health: Option<Health>) -> Self {
-        match health {
-            Some(Health::Healthy) => Self::Healthy,
-            Some(Health::NodeDown) => Self::NodeDown,
-            Some(Health::NoQuorum) => Self::NoQuorum,
-            Some(Health::OtherFault | Health::Other(_)) => Self::OtherFault,
-            Some(Health::CatchingUp) => Self::CatchingUp,
-            None => Self::After,
-        }
+/// The phase for the health that the supervisor reports.
+fn phase_of(health: Option<Health>) -> Phase {
+    match health {
+        Some(Health::Healthy) => Phase::Healthy,
+        Some(Health::NodeDown) => Phase::NodeDown,
+        Some(Health::NoQuorum) => Phase::NoQuorum,
+        Some(Health::OtherFault | Health::Other(_)) => Phase::OtherFault,
+        Some(Health::CatchingUp) => Phase::CatchingUp,
+        None => Phase::After,
     }
-
-    /// Whether the supervisor has reported a fault, or the recovery from it.
-    pub(crate) fn is_degraded(self) -> bool {
-        matches!(self, Self::NoQuorum | Self::NodeDown | Self::OtherFault | Self::CatchingUp)
-    }
-}
-
-/// The results of a phase, summed over all its occurrences.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-pub(crate) struct PhaseSummary {
-    /// The phase.
-    pub(crate) phase: Phase,
-    /// The total duration.
-    #[serde(rename = "duration_us", with = "Micros")]
-    pub(crate) duration: Duration,
-    /// Number of successful requests. A request that waited through a failover or an outage belongs
-    /// to that phase. Any other request belongs to the phase in which it ended.
-    pub(crate) ok: u64,
-    /// Number of requests that failed or have an unknown outcome.
-    pub(crate) errors: u64,
-    /// Number of successful requests that waited until the end of a failover or an outage.
-    pub(crate) delayed: u64,
-    /// Successful requests per second, excluding delayed requests.
-    pub(crate) ops_per_s: f64,
-    /// Average latency of the successful requests, if there are any.
-    pub(crate) mean_us: Option<u64>,
-    /// Maximum latency of the successful requests, if there are any.
-    pub(crate) max_us: Option<u64>,
-}
-
-/// A period in which the cluster was not healthy. Times are relative to the start of the run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-pub(crate) struct Recovery {
-    /// The start of the first fault, or 0 if it began before the run.
-    #[serde(rename = "fault_at_us", with = "Micros")]
-    pub(crate) fault_at: Duration,
-    /// When all members had caught up again.
-    #[serde(rename = "healthy_at_us", with = "Micros")]
-    pub(crate) healthy_at: Duration,
-}
-
-/// The phases of a run. They are empty if the run saw no fault.
-#[derive(Clone, Debug, Default, PartialEq, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-pub(crate) struct PhaseReport {
-    /// The results of each phase that occurred. Missing if the run saw no fault.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(crate) phases: Vec<PhaseSummary>,
-    /// The phase in which the run ended. Missing if the run saw no fault.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) last_phase: Option<Phase>,
-    /// The first 50 000 completed recoveries that `chaos-ctl` reported.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(crate) recoveries: Vec<Recovery>,
-    /// The first 50 000 periods in which requests waited for a quorum. If one ended with a new
-    /// term, it also has an entry in `failovers`.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(crate) quorum_losses: Vec<QuorumLoss>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -176,7 +87,7 @@ enum Wait {
 
 /// Assigns time and requests to phases. Times are relative to the start of the run.
 #[derive(Debug, Default)]
-pub(crate) struct PhaseTracker {
+pub struct PhaseTracker {
     totals: BTreeMap<(Phase, Wait), PhaseStats>,
     /// The current phase, apart from any failover or outage in progress.
     current: Phase,
@@ -198,7 +109,7 @@ impl PhaseTracker {
     /// Records the cluster's health as of `since`. `health` is `None` if the supervisor is
     /// disconnected or unresponsive.
     pub(crate) fn set_health(&mut self, health: Option<Health>, since: Duration) {
-        let phase = Phase::from_health(health);
+        let phase = phase_of(health);
         if self.current == Phase::Before {
             if health.is_none() {
                 return;
@@ -321,7 +232,7 @@ impl PhaseTracker {
 
     /// The phases of the finished run. Empty if there was no fault. An outage alone is only
     /// evidence of a fault if attempts also failed, because a machine can stall without one.
-    pub(crate) fn report(&self, outage_min: Duration, has_failed_attempts: bool) -> PhaseReport {
+    pub fn report(&self, outage_min: Duration, has_failed_attempts: bool) -> PhaseReport {
         let mut totals: BTreeMap<Phase, PhaseStats> = BTreeMap::new();
         for (&(phase, wait), &stats) in &self.totals {
             let (phase, delayed) = match wait {

@@ -22,7 +22,7 @@ use crate::load::operation::{Kind, Mix, OpError};
 const MESSAGES_MAX: usize = 3;
 
 /// Time resolution of the report's availability and throughput charts.
-pub(crate) const SLOT: Duration = Duration::from_millis(100);
+pub const SLOT: Duration = Duration::from_millis(100);
 
 /// The measurements of a successful operation.
 #[derive(Clone, Copy, Debug)]
@@ -41,39 +41,39 @@ pub(crate) struct Success {
 
 /// The results for one operation type over the whole run.
 #[derive(Clone, Debug)]
-pub(crate) struct OpStats {
-    pub(crate) kind: Kind,
-    pub(crate) ok: u64,
-    pub(crate) failed: u64,
-    pub(crate) unknown: u64,
+pub struct OpStats {
+    pub kind: Kind,
+    pub ok: u64,
+    pub failed: u64,
+    pub unknown: u64,
     /// Number of operations that failed with permission denied.
     denied: u64,
-    pub(crate) misses: u64,
+    pub misses: u64,
     /// Service times, from first attempt to response, in nanoseconds. Recorded only in an open
     /// loop, where latency is measured from the due time.
-    pub(crate) service: Option<Histogram<u64>>,
+    pub service: Option<Histogram<u64>>,
 }
 
 #[derive(Debug)]
-pub(crate) struct Recorder {
+pub struct Recorder {
     pub(crate) started: Instant,
-    pub(crate) op_stats: Vec<OpStats>,
-    pub(crate) intervals: Intervals,
-    pub(crate) writes: OutageTracker,
-    pub(crate) reads: OutageTracker,
-    pub(crate) phases: PhaseTracker,
+    pub op_stats: Vec<OpStats>,
+    pub intervals: Intervals,
+    pub writes: OutageTracker,
+    pub reads: OutageTracker,
+    pub phases: PhaseTracker,
     /// Number of successful operations in each [`SLOT`] of the run.
-    pub(crate) slots: Vec<u32>,
+    pub slots: Vec<u32>,
     /// Number of successful reads in each slot.
-    pub(crate) read_slots: Vec<u32>,
+    pub read_slots: Vec<u32>,
     /// Number of operations in flight.
     pub(crate) in_flight: u64,
     /// Number of open-loop operations that no worker could send in time.
-    pub(crate) dropped: u64,
+    pub dropped: u64,
     /// Delays between the due time and the first attempt, in nanoseconds.
-    pub(crate) lag: Option<Histogram<u64>>,
+    pub lag: Option<Histogram<u64>>,
     /// How long the clients waited for responses. Recorded only in a closed loop.
-    pub(crate) waits: Option<Waits>,
+    pub waits: Option<Waits>,
     /// Number of retries of successful operations.
     pub(crate) retries: u64,
     /// The longest time from the first attempt of an operation to its success.
@@ -81,18 +81,18 @@ pub(crate) struct Recorder {
     /// The highest log index in a linearizable response.
     pub(crate) highest_index: u64,
     /// Descriptions of responses that prove data loss.
-    pub(crate) forgotten: Vec<String>,
+    pub forgotten: Vec<String>,
     last_end: Instant,
     /// The run lasts at least until this time, even if its last operation ended before.
     pub(crate) earliest_end: Instant,
     /// Whether all operations have completed.
     is_finished: bool,
     /// Detects stalls of this process.
-    pub(crate) stall_detector: StallDetector,
+    pub stall_detector: StallDetector,
     /// The first error messages.
-    pub(crate) messages: Vec<String>,
+    pub messages: Vec<String>,
     /// Whether the run ended because no operation had succeeded for too long.
-    pub(crate) gave_up: bool,
+    pub gave_up: bool,
     /// The results that the supervisor has not received yet. `None` if no supervisor is listening.
     pub(crate) recent: Option<RecentLoad>,
 }
@@ -320,7 +320,7 @@ impl Recorder {
     }
 
     /// Whether some operation type was denied permission and has never succeeded.
-    pub(crate) fn is_permission_denied(&self) -> bool {
+    pub fn is_permission_denied(&self) -> bool {
         self.op_stats.iter().any(|stats| stats.denied > 0 && stats.ok == 0)
     }
 
@@ -365,12 +365,12 @@ impl Recorder {
     }
 
     /// Duration of the run.
-    pub(crate) fn elapsed(&self) -> Duration {
+    pub fn elapsed(&self) -> Duration {
         self.last_end.max(self.earliest_end).saturating_duration_since(self.started)
     }
 
     /// Time from the start until the last operation completed, excluding stalls of this process.
-    pub(crate) fn active_time(&self) -> Duration {
+    pub fn active_time(&self) -> Duration {
         self.stall_detector.active_time(self.started, self.last_end)
     }
 
@@ -380,7 +380,7 @@ impl Recorder {
 
     /// The class of operations whose outages the report shows first: writes, or reads if there are
     /// no writes.
-    pub(crate) fn primary(&self) -> &OutageTracker {
+    pub fn primary(&self) -> &OutageTracker {
         if self.has_only_reads() { &self.reads } else { &self.writes }
     }
 
@@ -392,7 +392,7 @@ impl Recorder {
             .max_by_key(|leader_term| leader_term.term)
     }
 
-    pub(crate) fn sum(&self, count: impl Fn(&OpStats) -> u64) -> u64 {
+    pub fn sum(&self, count: impl Fn(&OpStats) -> u64) -> u64 {
         self.op_stats.iter().map(count).sum()
     }
 
@@ -461,7 +461,9 @@ mod tests {
         }
         recorder.finish();
         assert_eq!((recorder.reads.gaps.len(), recorder.reads.longest), (0, ms(2)));
-        assert!(ms(902) <= Duration::from_nanos(recorder.intervals.sum(Kind::Get, |_| true).max()));
+        assert!(
+            ms(902) <= Duration::from_nanos(recorder.intervals.sum(Kind::Get, &|_| true).max())
+        );
     }
 
     /// The process is stopped for three seconds. Meanwhile a write is in flight, and another
@@ -486,7 +488,7 @@ mod tests {
         assert_eq!(recorder.stall_detector.stalls.len(), 1);
         assert_eq!(recorder.active_time(), ms(55));
         assert_eq!((recorder.writes.gaps.len(), recorder.writes.longest), (0, ms(40)));
-        let longest = |kind| recorder.intervals.sum(kind, |_| true).max() / 1_000_000;
+        let longest = |kind| recorder.intervals.sum(kind, &|_| true).max() / 1_000_000;
         assert_eq!([longest(Kind::Put), longest(Kind::Get)], [40, 5]);
         let progress = recorder.recent.unwrap().progress(woken, &recorder.writes, |_| 0);
         assert_eq!(progress.stalled_us, 3_000_000);
@@ -535,7 +537,7 @@ mod tests {
             .collect();
         assert_eq!(counts, [(Kind::Put, 1, 0, 0), (Kind::Get, 0, 1, 0)]);
         let close = |value: u64, ms: u64| value.abs_diff(ms * 1_000_000) < 10_000;
-        let put = recorder.intervals.sum(Kind::Put, |_| true);
+        let put = recorder.intervals.sum(Kind::Put, &|_| true);
         assert!(close(put.max(), 7), "counted from when it was due: {}", put.max());
         let service = recorder.op_stats[0].service.as_ref().unwrap();
         assert!(close(service.max(), 2), "counted from when it was sent: {}", service.max());

@@ -23,13 +23,13 @@ const STALLS_MAX: usize = 1000;
 
 /// Detects stalls of this process.
 #[derive(Debug)]
-pub(crate) struct StallDetector {
+pub struct StallDetector {
     started: Instant,
     /// When the process was last seen running.
     last: Instant,
     /// The machine's total suspend time since boot, as of then.
     suspend_time: Duration,
-    pub(crate) stalls: Vec<Stall>,
+    pub stalls: Vec<Stall>,
     /// Total length of the stalls visible to the monotonic clock.
     pub(crate) total: Duration,
 }

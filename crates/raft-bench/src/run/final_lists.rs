@@ -38,7 +38,7 @@ impl RunState {
                 let timeout = self.wait / ATTEMPTS_MIN;
                 let result = self
                     .target
-                    .execute(client, &task.operation, timeout, self.stop_read_back.cancelled())
+                    .request(client, &task.operation, timeout, &self.stop_read_back)
                     .await;
                 let span = self.span(called, Instant::now());
                 let node = Some(scripts.node_of(client));

@@ -12,7 +12,7 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use chaos_files::progress::{HEARTBEAT, HealthUpdate, LINE_BYTES_MAX, SOCKET};
+use chaos_files::progress::{BenchProgress, HEARTBEAT, HealthUpdate, LINE_BYTES_MAX, SOCKET};
 use chaos_files::socket::{SocketAddresses, check_supervisor};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
@@ -99,24 +99,26 @@ async fn receive_health(
 
 /// Sends a line for each interval, until the connection fails.
 async fn report(run: &RunState, mut supervisor: WriteHalf<'_>) -> io::Result<()> {
-    let mono_us =
-        |at: Instant| run.started_mono_us + micros(at.saturating_duration_since(run.started));
     let mut ticks = interval(PROGRESS_INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     ticks.tick().await;
     loop {
         ticks.tick().await;
-        let now = Instant::now();
-        let progress = {
-            let mut recorder = run.recorder();
-            recorder.tick(now);
-            let recent = recorder.recent.replace(RecentLoad::new(now));
-            recent.map(|recent| recent.progress(now, &recorder.writes, mono_us))
-        };
-        let mut line = serde_json::to_vec(&progress)?;
+        let mut line = serde_json::to_vec(&take_progress(run))?;
         line.push(b'\n');
         supervisor.write_all(&line).await?;
     }
+}
+
+/// The results since the previous call.
+fn take_progress(run: &RunState) -> Option<BenchProgress> {
+    let mono_us =
+        |at: Instant| run.started_mono_us + micros(at.saturating_duration_since(run.started));
+    let now = Instant::now();
+    let mut recorder = run.recorder();
+    recorder.tick(now);
+    let recent = recorder.recent.replace(RecentLoad::new(now))?;
+    Some(recent.progress(now, &recorder.writes, mono_us))
 }
 
 #[cfg(test)]

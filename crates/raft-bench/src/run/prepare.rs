@@ -6,11 +6,10 @@ use std::time::{Duration, SystemTime};
 
 use chaos_files::clock::monotonic_us;
 use chaos_files::load_report::Cluster;
-use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
-use raft_console::exit::{Failure, ProgramExit};
+use raft_console::exit::Failure;
 use raft_sdk::internal::capped;
-use raft_sdk::{Client, ClientCertificate, ClientError, Observer, Options};
+use raft_sdk::{Client, ClientError, Observer, Options};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -24,7 +23,6 @@ use crate::measure::outages::LeaderTerm;
 use crate::measure::recorder::{Recorder, RecorderSettings};
 use crate::target::calibration::calibrate;
 use crate::target::etcd::Etcd;
-use crate::target::extras::Extras;
 use crate::target::plan::{Plan, System};
 use crate::target::scripts::Scripts;
 use crate::target::unmeasured::Unmeasured;
@@ -34,21 +32,19 @@ use crate::target::{Raft, Target};
 const OVERRUN_TOLERANCE: Duration = Duration::from_millis(100);
 
 /// The reason why a run could not start.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
+#[derive(Debug)]
 pub enum PrepareError {
     /// The cluster is not available to this client.
-    #[error(transparent)]
-    Cluster(#[from] ClientError),
-    /// A read-only run could not write its keys.
-    #[error("could not write the keys that the benchmark reads: {0}")]
+    Cluster(ClientError),
+    /// The client programs are not ready.
+    Clients(Failure),
+    /// A read-only run could not write its keys. Contains the reason.
     Keys(String),
 }
 
 /// The parts of a run that do not depend on the system.
 struct Setup {
     plan: Plan,
-    extras: Extras,
     wait: Duration,
     settings: RecorderSettings,
     recorder: Arc<Mutex<Recorder>>,
@@ -57,108 +53,82 @@ struct Setup {
 impl Bench {
     /// Prepares a run: finds the cluster within `wait`, opens the session and the connections, and
     /// runs the warm-up. The measurement starts when this function returns. The workers are spread
-    /// evenly over the connections of `options`.
+    /// evenly over the connections of `options`, which client programs do not use.
     pub async fn prepare(
         options: Options,
         plan: Plan,
         wait: Duration,
     ) -> Result<Self, PrepareError> {
-        Self::prepare_with(options, None, plan, wait).await
-    }
-
-    /// Like [`Bench::prepare`], for a cluster that uses TLS.
-    pub async fn prepare_with(
-        options: Options,
-        certificate: Option<ClientCertificate>,
-        plan: Plan,
-        wait: Duration,
-    ) -> Result<Self, PrepareError> {
-        Self::prepare_with_extras(options, certificate, plan, Extras::default(), wait).await
-    }
-
-    /// Like [`Bench::prepare_with`], with extra settings, but without client programs. Internal.
-    /// The future is boxed so that it is compiled and optimized as part of this crate.
-    #[doc(hidden)]
-    pub fn prepare_with_extras(
-        options: Options,
-        certificate: Option<ClientCertificate>,
-        plan: Plan,
-        extras: Extras,
-        wait: Duration,
-    ) -> BoxFuture<'static, Result<Self, PrepareError>> {
-        Box::pin(Self::connect(Setup::new(plan, extras, wait), options.capped(), certificate))
-    }
-
-    async fn connect(
-        setup: Setup,
-        options: Options,
-        certificate: Option<ClientCertificate>,
-    ) -> Result<Self, PrepareError> {
-        let recorder = Arc::clone(&setup.recorder);
-        let reads = setup.plan.reads;
-        let observer = Observer::new(move |attempt| {
-            if attempt.fault.is_some() {
-                recorder.lock().record_failed_attempt(Instant::now(), attempt.write, attempt.term);
-            }
-        });
-        let (cluster, target) = match setup.plan.system {
-            System::Raft => {
-                let connections = options.connections;
-                let options = Options { observer: Some(observer), connections: 1, ..options };
-                let client = Client::with_certificate(options, certificate);
-                let client = client.with_login(setup.extras.login.clone());
-                let raft = Raft::new(client, connections, reads);
-                (raft.ready(setup.wait).await?, Target::Raft(raft))
-            }
-            System::Etcd => {
-                let etcd = Etcd::new(options, certificate, setup.extras.login.clone(), reads);
-                (etcd.ready(setup.wait).await?, Target::Etcd(etcd))
-            }
-        };
+        let setup = Setup::new(plan, wait);
+        let (cluster, target) = setup.connect(options.capped()).await?;
         setup.start(target, cluster).await
-    }
-
-    /// Like [`Bench::prepare`], for the clients in `extras`. Internal.
-    #[doc(hidden)]
-    pub async fn prepare_clients(
-        plan: Plan,
-        extras: Extras,
-        wait: Duration,
-    ) -> Result<Self, Failure> {
-        let setup = Setup::new(plan, extras, wait);
-        let mut scripts = Scripts::new(&setup.plan, &setup.extras);
-        let cluster = scripts.ready(setup.wait).await?;
-        let target = Target::Scripts(Arc::new(scripts));
-        let bench = setup.start(target, cluster).await;
-        bench.map_err(|error| Failure::new(ProgramExit::NotAllDone, error.to_string()))
     }
 }
 
 impl Setup {
-    fn new(plan: Plan, extras: Extras, wait: Duration) -> Self {
+    fn new(plan: Plan, wait: Duration) -> Self {
         let plan = plan.clamped();
         let wait = capped(wait);
         let mix = plan.shape.mix.clone();
         let settings = RecorderSettings {
             started: Instant::now(),
             leader_term: None,
-            mix: if extras.readers > 0 { mix.with(Kind::Get) } else { mix },
+            mix: if plan.readers > 0 { mix.with(Kind::Get) } else { mix },
             gap_min: plan.gap_min,
             interval: plan.interval,
             open_loop: plan.pace.is_some(),
         };
         let recorder = Arc::new(Mutex::new(Recorder::new(settings.clone())));
-        Self { plan, extras, wait, settings, recorder }
+        Self { plan, wait, settings, recorder }
+    }
+
+    async fn connect(&self, options: Options) -> Result<(Cluster, Target), PrepareError> {
+        let Plan { system, reads, certificate, login, clients, .. } = &self.plan;
+        if !clients.is_empty() {
+            let mut scripts = Scripts::new(&self.plan);
+            let cluster = scripts.ready(self.wait).await.map_err(PrepareError::Clients)?;
+            return Ok((cluster, Target::Scripts(Arc::new(scripts))));
+        }
+        match system {
+            System::Raft => {
+                let connections = options.connections;
+                let options =
+                    Options { observer: Some(self.observer()), connections: 1, ..options };
+                let client = Client::with_certificate(options, certificate.clone());
+                let raft = Raft::new(client.with_login(login.clone()), connections, *reads);
+                Ok((
+                    raft.ready(self.wait).await.map_err(PrepareError::Cluster)?,
+                    Target::Raft(raft),
+                ))
+            }
+            System::Etcd => {
+                let etcd = Etcd::new(options, certificate.clone(), login.clone(), *reads);
+                Ok((
+                    etcd.ready(self.wait).await.map_err(PrepareError::Cluster)?,
+                    Target::Etcd(etcd),
+                ))
+            }
+        }
+    }
+
+    /// Records the client's failed attempts.
+    fn observer(&self) -> Observer {
+        let recorder = Arc::clone(&self.recorder);
+        Observer::new(move |attempt| {
+            if attempt.fault.is_some() {
+                recorder.lock().record_failed_attempt(Instant::now(), attempt.write, attempt.term);
+            }
+        })
     }
 
     async fn start(self, target: Target, cluster: Cluster) -> Result<Bench, PrepareError> {
-        let workload = workload(&self.plan, &self.extras);
+        let workload = workload(&self.plan);
         self.prepare_keys(&target, &workload).await.map_err(PrepareError::Keys)?;
 
-        let Self { plan, extras, wait, mut settings, recorder } = self;
+        let Self { plan, wait, mut settings, recorder } = self;
         let Cluster { leader, term, .. } = cluster;
         settings.leader_term = (term != 0).then_some(LeaderTerm { leader, term });
-        let round_trips = calibrate(&target, extras.initial_workers(&plan), plan.calibration).await;
+        let round_trips = calibrate(&target, plan.initial_workers(), plan.calibration).await;
         let mut shared = RunState {
             workload,
             target,
@@ -175,7 +145,6 @@ impl Setup {
             stop_read_back: CancellationToken::new(),
             saw_faults: AtomicBool::new(false),
             plan,
-            extras,
             wait,
         };
         let mut workers: Vec<Worker> = (0..shared.plan.workers()).map(Worker::new).collect();
@@ -215,18 +184,18 @@ impl Setup {
 
     /// Starts tracking the run's keys. If the workload only reads, writes the keys first.
     async fn prepare_keys(&self, target: &Target, workload: &Workload) -> Result<(), String> {
-        let Self { plan, extras, wait, .. } = self;
+        let Self { plan, wait, .. } = self;
         let cluster = || Unmeasured::new(target, *wait, plan.shape.sizes.max);
-        if let Some(written) = &extras.written {
+        if let Some(written) = &plan.written {
             written.set_location(cluster(), workload.stored_prefix());
         }
-        if extras.needs_new_keys(plan) || !plan.shape.mix.kinds().all(Kind::is_read) {
+        if plan.needs_new_keys() || !plan.shape.mix.kinds().all(Kind::is_read) {
             return Ok(());
         }
 
         let cluster = cluster();
         let last_key = workload.key(0, workload.keys().saturating_sub(1));
-        if extras.key_set.is_some() && cluster.has_key(last_key).await? {
+        if plan.key_set.is_some() && cluster.has_key(last_key).await? {
             return Ok(()); // An earlier run has written the set.
         }
         let mut puts = (0..workload.keys()).map(|number| Operation::Put {
@@ -234,13 +203,13 @@ impl Setup {
             value: workload.payload(0, number),
         });
         // If the client may not write, no other write is in flight, so there is nothing to delete.
-        cluster.execute_all(puts.next().into_iter(), extras.written.as_ref()).await?;
-        cluster.execute_all(puts, extras.written.as_ref()).await
+        cluster.execute_all(puts.next().into_iter(), plan.written.as_ref()).await?;
+        cluster.execute_all(puts, plan.written.as_ref()).await
     }
 }
 
-fn workload(plan: &Plan, extras: &Extras) -> Workload {
-    let sharing = if extras.write_once {
+fn workload(plan: &Plan) -> Workload {
+    let sharing = if plan.write_once {
         Sharing::WriteOnce
     } else if plan.verify.is_some() {
         Sharing::Exclusive
@@ -249,15 +218,15 @@ fn workload(plan: &Plan, extras: &Extras) -> Workload {
     };
     let run = rand::random();
     let mut workload = Workload::new(plan.shape.clone(), plan.workers(), sharing, run);
-    match &extras.key_set {
-        Some(name) if extras.needs_new_keys(plan) => {
+    match &plan.key_set {
+        Some(name) if plan.needs_new_keys() => {
             workload.prefix = format!("bench/{name}/{run:08x}/");
         }
         Some(name) => workload.prefix = format!("bench/{name}/"),
         None => (),
     }
-    workload.first_reader = extras.first_reader(plan);
-    workload.has_deletions = extras.has_deletions;
-    workload.is_text = !extras.clients.is_empty();
+    workload.first_reader = plan.first_reader();
+    workload.has_deletions = plan.has_deletions;
+    workload.is_text = !plan.clients.is_empty();
     workload
 }

@@ -3,7 +3,9 @@
 use std::convert::Infallible;
 use std::time::Duration;
 
-use raft_sdk::survey::Leadership;
+use futures_util::future::BoxFuture;
+use raft_sdk::Client;
+use raft_sdk::internal::survey::Leadership;
 use tokio::time::{Instant, sleep};
 
 use super::RunState;
@@ -11,6 +13,11 @@ use crate::target::Target;
 
 /// The interval between queries.
 const INTERVAL: Duration = Duration::from_millis(100);
+
+/// Asks the nodes for their leader. The workload reuses the connections that this opens.
+pub fn query_leadership(client: Client) -> BoxFuture<'static, Leadership> {
+    Box::pin(Leadership::query(client))
+}
 
 /// Queries the nodes during each outage, for as long as this future is polled. Over a WAN, an
 /// ordinary request outlasts the interval, and queries would add to the measured load.
@@ -26,7 +33,7 @@ pub(super) async fn watch(run: &RunState) -> Infallible {
     loop {
         sleep(INTERVAL).await;
         let Some(wait) = current_outage() else { continue };
-        let leadership = Leadership::query(raft.client().clone()).await;
+        let leadership = query_leadership(raft.client().clone()).await;
         if leadership.lacks_quorum() && current_outage() == Some(wait) {
             run.recorder().phases.record_quorum_loss();
         }

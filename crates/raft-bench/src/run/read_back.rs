@@ -2,9 +2,10 @@
 
 use std::sync::atomic::Ordering;
 
-use chaos_files::load_report::Verification;
+use chaos_files::load_report::{LoadReport, Verification};
 use futures_util::stream::{self, StreamExt as _};
 use parking_lot::Mutex;
+use raft_console::exit::Failure;
 use tokio::time::Instant;
 
 use super::RunState;
@@ -13,19 +14,22 @@ use crate::check::history::HistoryRecord;
 use crate::check::worker::{Task, Worker};
 use crate::check::write_once::KeyCheck;
 use crate::check::{LostWriteTimes, lists, verify};
-use crate::report::summary::Summary;
+use crate::target::scripts::usage;
 use crate::target::{Reads, Target};
 
 /// Number of concurrent final reads.
 const FINAL_READERS: usize = 8;
 
 impl RunState {
-    /// Completes the history, checks the writes, and adds the results to the summary.
-    pub(super) async fn read_back(&self, workers: Vec<Worker>, summary: &mut Summary) {
-        let has_lists = self.extras.checks_lists(&self.plan);
-        let reads_all_keys = self.plan.final_reads && !self.extras.write_once && !summary.gave_up;
+    pub(super) async fn read_back(
+        &self,
+        workers: Vec<Worker>,
+        summary: &mut LoadReport,
+    ) -> Result<(), Failure> {
+        let has_lists = self.plan.checks_lists();
+        let reads_all_keys = self.plan.final_reads && !self.plan.write_once && !summary.gave_up;
         let has_final_reads = has_lists || reads_all_keys;
-        let is_verified = has_lists || self.extras.write_once || self.plan.verify.is_some();
+        let is_verified = has_lists || self.plan.write_once || self.plan.verify.is_some();
         self.reading_back.store(has_final_reads || is_verified, Ordering::Relaxed);
         let scripts = self.target.scripts();
         if let Some(scripts) = scripts {
@@ -57,12 +61,15 @@ impl RunState {
             summary.verify = Some(verification);
             summary.lost_at_us = lost_at_us;
         }
-        summary.wrong_client = scripts.and_then(|scripts| scripts.violation.get().cloned());
+        match scripts.and_then(|scripts| scripts.violation.get()) {
+            Some(violation) => Err(usage(violation)),
+            None => Ok(()),
+        }
     }
 
     async fn verify(&self, workers: Vec<Worker>) -> (Verification, LostWriteTimes) {
         let workload = &self.workload;
-        if self.extras.write_once {
+        if self.plan.write_once {
             let target = &self.target.with_reads(Reads::default());
             let check = KeyCheck {
                 target,

@@ -50,11 +50,11 @@ impl Stage {
         duration: Option<Duration>,
         grace: Duration,
     ) -> Self {
-        let RunState { plan, extras, .. } = run;
+        let plan = &run.plan;
         let all = plan.workers() as u64;
         let readers = all - run.workload.first_reader as u64;
         let reads = requests.map_or(0, |requests| requests / all.max(1) * readers);
-        let is_test = !extras.clients.is_empty() || readers > 0;
+        let is_test = !plan.clients.is_empty() || readers > 0;
         let backlog = if is_test { BACKLOG_MAX } else { Duration::MAX };
 
         let mut queues = Vec::new();

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures_util::future::{LocalBoxFuture, join_all};
 use hdrhistogram::Histogram;
 use parking_lot::Mutex;
 use tokio::time::Instant;
@@ -11,7 +12,15 @@ use crate::target::Target;
 
 /// Sends requests that the leader serves locally, at the workload's concurrency. Returns their
 /// round-trip times.
-pub(crate) async fn calibrate(
+pub(crate) fn calibrate(
+    target: &Target,
+    workers: usize,
+    duration: Duration,
+) -> LocalBoxFuture<'_, Option<Histogram<u64>>> {
+    Box::pin(round_trips(target, workers, duration))
+}
+
+async fn round_trips(
     target: &Target,
     workers: usize,
     duration: Duration,
@@ -32,6 +41,6 @@ pub(crate) async fn calibrate(
             }
         }
     };
-    futures_util::future::join_all((0..workers).map(|_| worker())).await;
+    join_all((0..workers).map(|_| worker())).await;
     Some(round_trips.into_inner())
 }

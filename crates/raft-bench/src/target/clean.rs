@@ -10,6 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use raft_sdk::Keys;
+use raft_sdk::internal::commands;
 use tokio::time::{Instant, sleep};
 
 use super::scripts::RETRY_BACKOFF;
@@ -21,7 +22,6 @@ use crate::load::operation::{OpError, OpResult, Operation};
 const LATE_WRITE_DELAY: Duration = Duration::from_millis(250);
 
 /// The keys that a run may have written. Clones share them, so they outlive a run that is dropped.
-/// Internal.
 #[derive(Clone, Debug, Default)]
 pub struct WrittenKeys(Arc<Mutex<Writes>>);
 
@@ -122,7 +122,7 @@ impl Writes {
 async fn delete_prefix(cluster: &Unmeasured, prefix: &str) -> Result<u64, String> {
     match &cluster.target {
         Target::Raft(raft) => {
-            let deleted = raft.client().delete_keys(Keys::prefix(prefix)).await;
+            let deleted = commands::delete_keys(raft.client(), Keys::prefix(prefix)).await;
             deleted.map(|found| found.value).map_err(|error| error.to_string())
         }
         Target::Etcd(etcd) => etcd.delete_prefix(prefix, cluster.timeout).await,

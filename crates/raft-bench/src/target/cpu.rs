@@ -3,50 +3,15 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
-use chaos_files::load_report::Micros;
+use chaos_files::load_report::{Cpu, NodeCpu};
 use nix::sys::resource::{UsageWho, getrusage};
 use raft_console::process_stat::ProcessStat;
-use serde::Serialize;
 
 use super::other_processes::OtherProcesses;
-use crate::measure::outages::LeaderTerm;
 use crate::target::Target;
 
 /// Maximum difference between a server's reported uptime and its age according to the kernel.
 const AGE_SLACK: Duration = Duration::from_secs(3);
-
-/// CPU time used during a run.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct Cpu {
-    /// The client's CPU time.
-    #[serde(rename = "client_us", with = "Micros")]
-    pub client: Duration,
-    /// CPU time of the nodes that ran on this machine for the whole run.
-    pub nodes: Vec<NodeCpu>,
-}
-
-/// One node's CPU time.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct NodeCpu {
-    /// The node ID.
-    pub node: u64,
-    /// Whether the node was the leader at the end.
-    pub leads: bool,
-    /// CPU time that the node used during the run.
-    #[serde(rename = "cpu_us", with = "Micros")]
-    pub cpu: Duration,
-}
-
-impl Cpu {
-    pub(crate) fn with_leader(mut self, leader_term: Option<LeaderTerm>) -> Self {
-        for node in &mut self.nodes {
-            node.leads = leader_term.is_some_and(|leader_term| leader_term.leader == node.node);
-        }
-        self
-    }
-}
 
 /// CPU time used before the run.
 #[derive(Debug)]
@@ -61,7 +26,7 @@ impl Target {
     pub(crate) async fn meter(&self) -> CpuMeter {
         let mut nodes = Vec::new();
         if let Self::Raft(raft) = self {
-            for status in raft.client().status_all().await {
+            for status in raft.status_all().await {
                 let Ok(report) = status.status else { continue };
                 let uptime = Duration::from_millis(report.uptime_ms);
                 let process = ProcessStat::of(report.pid).filter(|process| {
@@ -82,12 +47,12 @@ impl Target {
 }
 
 impl CpuMeter {
-    /// CPU time used since the measurement started.
-    pub(crate) fn read(&self) -> Cpu {
+    /// CPU time used since the measurement started. `leader` is 0 if it is unknown.
+    pub(crate) fn read(&self, leader: u64) -> Cpu {
         let nodes = self.nodes.iter().filter_map(|(node, before)| {
             let now = ProcessStat::of(before.pid).filter(|now| now.is_same(before))?;
             let cpu = now.cpu_time.saturating_sub(before.cpu_time);
-            Some(NodeCpu { node: *node, leads: false, cpu })
+            Some(NodeCpu { node: *node, leads: *node == leader, cpu })
         });
         Cpu { client: own_cpu_time().saturating_sub(self.client), nodes: nodes.collect() }
     }

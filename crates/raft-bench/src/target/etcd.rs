@@ -129,7 +129,7 @@ impl Etcd {
             };
 
             counters.fault(fault.kind);
-            let message = format!("{}: {}", endpoint.addr, *fault);
+            let message = format!("{}: {fault}", endpoint.addr);
             if fault.cause == Some(FaultCause::Denied) {
                 return Err(OpError::Denied(message));
             }
@@ -173,7 +173,7 @@ impl Etcd {
                 Err(EtcdError { fault, .. }) => fault,
             };
             if is_request_error(fault.kind) || deadline <= Instant::now() {
-                return Err(format!("{}: {}", endpoint.addr, *fault));
+                return Err(format!("{}: {fault}", endpoint.addr));
             }
             self.move_to_next_endpoint(position);
             sleep(RETRY_BACKOFF).await;
@@ -200,7 +200,7 @@ impl Etcd {
         match self.reads.from {
             ReadFrom::Leader => None,
             ReadFrom::Followers if leader == Some(index) => Some((index + 1) % count),
-            ReadFrom::Followers | ReadFrom::Any => Some(index),
+            _ => Some(index),
         }
     }
 }

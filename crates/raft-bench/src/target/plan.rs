@@ -4,9 +4,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use raft_sdk::internal::capped;
-use serde::Serialize;
+use raft_sdk::{ClientCertificate, Login};
 
 use super::Reads;
+use super::clean::WrittenKeys;
 use crate::load::arrivals::ArrivalRate;
 use crate::load::operation::Kind;
 use crate::load::workload::Shape;
@@ -15,16 +16,14 @@ use crate::load::workload::Shape;
 ///
 /// It grows to twice the longest latency so far, but never exceeds an operation's own timeout. A
 /// fixed-rate run also drains its overdue operations for this long.
-pub const GRACE: Duration = Duration::from_secs(2);
+pub(crate) const GRACE: Duration = Duration::from_secs(2);
 
-/// Internal to `raft-client`. Requests with larger values are faster over several connections.
+/// Requests with larger values are faster over several connections.
 pub const SMALL_VALUE_BYTES_MAX: usize = 16 << 10;
 
 /// The system under test.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "clap", derive(clap::ValueEnum))]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(rename_all = "lowercase")]
 pub enum System {
     /// A cluster of `raft-server` nodes.
     #[default]
@@ -36,6 +35,7 @@ pub enum System {
 
 /// The settings of a run. Durations are capped at one year.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent settings")]
 pub struct Plan {
     /// The system under test.
     pub system: System,
@@ -45,8 +45,8 @@ pub struct Plan {
     pub pipeline: usize,
     /// Total number of operations. `None`: as many as fit into the duration.
     pub requests: Option<u64>,
-    /// Time after which no new operation becomes due. Operations in flight then get [`GRACE`].
-    /// `None`: the run ends after `requests` operations.
+    /// Time after which no new operation becomes due. Operations in flight then get a grace
+    /// period. `None`: the run ends after `requests` operations.
     pub duration: Option<Duration>,
     /// The operation types, keys and values.
     pub shape: Shape,
@@ -80,38 +80,32 @@ pub struct Plan {
     pub final_reads: bool,
     /// The event log of a concurrent chaos run on the same cluster.
     pub events: Option<PathBuf>,
+    /// Commands for `sh -c` that start clients for any system. They override `system`.
+    pub clients: Vec<String>,
+    /// The file that receives these clients' stderr.
+    pub client_log: Option<PathBuf>,
+    /// In a fixed-rate run, the number of workers whose client programs start up front. The others
+    /// start on demand.
+    pub workers_min: Option<usize>,
+    /// Number of read-only workers. They are the last workers.
+    pub readers: usize,
+    /// Whether each put has its own key, which is read back after the run.
+    pub write_once: bool,
+    /// Whether some of these puts delete an earlier key instead, which must then stay absent.
+    pub has_deletions: bool,
+    /// Whether writes are suspended periodically while reads continue; see
+    /// [`is_rest`](chaos_files::progress::is_rest). Requires a fixed rate.
+    pub has_rests: bool,
+    /// Tracks the keys that the run writes, for their deletion. `None` if they are kept.
+    pub written: Option<WrittenKeys>,
+    /// The name of a key set that runs share, and that is never deleted. `None`: the run has its
+    /// own keys.
+    pub key_set: Option<String>,
+    /// The client's credentials.
+    pub login: Option<Login>,
+    /// The client's certificate, if the cluster uses TLS.
+    pub certificate: Option<ClientCertificate>,
 }
-
-/// The reason why a plan is invalid.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum InvalidPlan {
-    /// A proposal leaves no data that could be read back.
-    #[error(
-        "--verify does not support propose, because the store keeps nothing that could be read back"
-    )]
-    ProposalsVerified,
-    /// Appends and other writes would use the same keys.
-    #[error("--verify supports either append, or put and cas, but not both in one run")]
-    ListsAndKeys,
-    /// The values are too short to encode which write produced them.
-    #[error("--verify and --history need values of at least 16 bytes, to distinguish them")]
-    ValuesTooShort,
-    /// etcd does not support this operation or option.
-    #[error("etcd supports put, get and cas, but not {0}")]
-    NotOfEtcd(&'static str),
-    /// etcd has no sessions, so writes with unknown outcome cannot be resolved.
-    #[error("--verify does not support etcd, because etcd has no sessions; use --write-once")]
-    EtcdVerified,
-    /// A history contains only puts, gets and swaps.
-    #[error("--history supports only put, get and cas")]
-    NoHistory,
-    /// Reads in the history would return warm-up writes, which the history does not contain.
-    #[error("--history needs a run without --warmup, because it records every operation")]
-    HistoryAfterWarmup,
-}
-
-/// Minimum size of a value that identifies its write.
-const UNIQUE_VALUE_BYTES_MIN: usize = 16;
 
 /// The shortest report interval. Each interval takes time and memory, even without operations.
 const INTERVAL_MIN: Duration = Duration::from_millis(1);
@@ -132,46 +126,38 @@ impl Plan {
         }
     }
 
-    /// Checks that the settings are compatible.
-    pub fn check(&self) -> Result<(), InvalidPlan> {
-        let Shape { mix, sizes, .. } = &self.shape;
-        let writes_lists = mix.has(Kind::Append);
-        let writes_keys = mix.has(Kind::Put) || mix.has(Kind::Cas);
-        let is_verified = self.verify.is_some();
-        if self.system == System::Etcd {
-            self.check_for_etcd()?;
-        }
-        if is_verified && mix.has(Kind::Propose) {
-            return Err(InvalidPlan::ProposalsVerified);
-        }
-        if is_verified && writes_lists && writes_keys {
-            return Err(InvalidPlan::ListsAndKeys);
-        }
-        if self.history.is_some() && (writes_lists || mix.has(Kind::Propose)) {
-            return Err(InvalidPlan::NoHistory);
-        }
-        if self.history.is_some() && !self.warmup.is_zero() {
-            return Err(InvalidPlan::HistoryAfterWarmup);
-        }
-        let verifies_keys = is_verified && writes_keys;
-        let needs_unique_values = self.history.is_some() || verifies_keys;
-        if needs_unique_values && sizes.min < UNIQUE_VALUE_BYTES_MIN {
-            return Err(InvalidPlan::ValuesTooShort);
-        }
-        Ok(())
+    /// Maximum number of operations in flight. Each has its own worker, so a pipeline depth of 10
+    /// multiplies the workers by 10.
+    pub(crate) fn workers(&self) -> usize {
+        let needed = usize::try_from(self.requests.unwrap_or(u64::MAX)).unwrap_or(usize::MAX);
+        self.concurrency.saturating_mul(self.pipeline.max(1)).min(needed)
     }
 
-    fn check_for_etcd(&self) -> Result<(), InvalidPlan> {
-        if self.verify.is_some() {
-            return Err(InvalidPlan::EtcdVerified);
-        }
-        let mix = &self.shape.mix;
-        if let Some(kind) = [Kind::Append, Kind::Propose].into_iter().find(|kind| mix.has(*kind)) {
-            return Err(InvalidPlan::NotOfEtcd(kind.name()));
-        }
-        if self.pipeline > 1 {
-            return Err(InvalidPlan::NotOfEtcd("--pipeline"));
-        }
-        Ok(())
+    /// The index of the client that a worker belongs to. With pipelining, each client has several
+    /// workers.
+    pub(crate) fn client_of(&self, worker: usize) -> usize {
+        worker / self.pipeline.max(1)
+    }
+
+    /// Whether the run checks each node's final list against the appends in its history.
+    pub fn checks_lists(&self) -> bool {
+        !self.clients.is_empty() && self.shape.mix.has(Kind::Append) && self.history.is_some()
+    }
+
+    /// Whether the run depends on its keys being absent at the start.
+    pub(crate) fn needs_new_keys(&self) -> bool {
+        let is_checked = self.write_once || self.verify.is_some() || self.history.is_some();
+        is_checked || self.shape.mix.has(Kind::Append)
+    }
+
+    /// The number of workers that are active from the start.
+    pub(crate) fn initial_workers(&self) -> usize {
+        self.workers_min.unwrap_or(usize::MAX).min(self.workers())
+    }
+
+    /// The index of the first read-only worker.
+    pub(crate) fn first_reader(&self) -> usize {
+        let writers = self.concurrency.saturating_sub(self.readers);
+        writers.saturating_mul(self.pipeline.max(1)).min(self.workers())
     }
 }

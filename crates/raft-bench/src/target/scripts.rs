@@ -19,7 +19,6 @@ use tokio::sync::{Mutex, Notify, watch};
 use tokio::time::{self, Instant, sleep};
 
 use super::OpResponse;
-use super::extras::Extras;
 use super::plan::Plan;
 use crate::load::operation::{Kind, OpError, OpResult, Operation};
 
@@ -57,16 +56,16 @@ pub(crate) struct Scripts {
 }
 
 impl Scripts {
-    pub(crate) fn new(plan: &Plan, extras: &Extras) -> Self {
-        let commands = &extras.clients;
-        let log = extras.client_log.as_deref();
+    pub(crate) fn new(plan: &Plan) -> Self {
+        let commands = &plan.clients;
+        let log = plan.client_log.as_deref();
         let worker_commands = commands.iter().cycle().take(plan.workers().max(commands.len()));
         let probe = if plan.shape.mix.has(Kind::Append) {
             Request::List
         } else {
             Request::Get { key: "bench-ready".to_owned() }
         };
-        let initial = extras.initial_workers(plan).max(commands.len());
+        let initial = plan.initial_workers().max(commands.len());
         Self {
             clients: worker_commands.map(|command| Mutex::new(Client::new(command, log))).collect(),
             running: watch::Sender::new(initial),

@@ -1,6 +1,5 @@
 //! Idempotent requests before and after the measurement. They are retried until they succeed.
 
-use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,6 +7,7 @@ use bytes::Bytes;
 use futures_util::future::try_join_all;
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
+use tokio_util::sync::CancellationToken;
 
 use super::clean::WrittenKeys;
 use super::scripts::{RETRY_BACKOFF, Scripts};
@@ -79,11 +79,12 @@ impl Unmeasured {
     ) -> Result<OpResult, String> {
         let scripts = self.target.scripts();
         let deadline = Instant::now() + self.timeout;
+        let never = CancellationToken::new();
         let mut attempts = 0_usize;
         loop {
             written.inspect(|keys| keys.record_start(operation));
             let timeout = self.timeout / ATTEMPT_DIVISOR;
-            let result = self.target.execute(*client, operation, timeout, pending()).await;
+            let result = self.target.request(*client, operation, timeout, &never).await;
             written.inspect(|keys| keys.record_result(operation, &result));
             let reason = match result {
                 Ok(response) => return Ok(response.outcome),

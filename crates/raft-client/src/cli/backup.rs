@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use raft_console::exit::ProgramExit;
-use raft_sdk::{BackupStream, ClientError, Failed, FailedKind, Fault, FaultKind};
+use raft_sdk::{BackupStream, Fault};
 use serde_json::json;
 use tokio::time::timeout;
 
@@ -140,7 +140,7 @@ impl Backup {
         let mut transfers = 0;
         loop {
             transfers += 1;
-            let stream = context.client.backup(START_TIMEOUT).await.map_err(request_failure)?;
+            let stream = context.client.backup(START_TIMEOUT).await?;
             let node = stream.node();
             let index = stream.index();
             let bytes = stream.bytes();
@@ -162,7 +162,7 @@ impl Backup {
         let mut transfers = 0;
         loop {
             transfers += 1;
-            let stream = context.client.backup(START_TIMEOUT).await.map_err(request_failure)?;
+            let stream = context.client.backup(START_TIMEOUT).await?;
             let node = stream.node();
             let index = stream.index();
             let bytes = stream.bytes();
@@ -217,21 +217,6 @@ async fn receive(mut stream: BackupStream, target: &Path) -> Result<UnfinishedFi
         file = file.write(chunk).await.map_err(file_error)?;
     }
     file.sync().await.map_err(file_error)
-}
-
-fn request_failure(error: ClientError) -> Failure {
-    let is_old = |(_, fault): (&str, &Fault)| fault.kind == FaultKind::OtherService;
-    match &error {
-        ClientError::Failed(Failed { kind: FailedKind::Rejected, reasons, .. })
-            if reasons.iter().all(is_old) =>
-        {
-            let message =
-                "the nodes are running an older version that does not support backups".to_owned();
-            let hint = "do a rolling upgrade of all nodes first";
-            Failure::new(ProgramExit::Refused, message, Some(hint))
-        }
-        _ => error.into(),
-    }
 }
 
 fn already_exists_failure(path: &Path) -> Failure {

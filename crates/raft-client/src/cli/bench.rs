@@ -8,15 +8,18 @@ mod leader_poller;
 mod live;
 mod missed_faults;
 mod options;
+mod report;
 mod screen;
+mod summarise;
 
 use std::convert::Infallible;
 use std::io::IsTerminal as _;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use chaos_files::load_report::LoadReport;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
-use raft_bench::{Bench, Comparison, Ending, Extras, Plan, PrepareError, StopHandle, Summary};
+use raft_bench::{Bench, Plan, PrepareError, StopHandle, TimeSeries};
 use raft_console::exit::ProgramExit;
 use raft_console::signals::{StopRequests, ignores_hangup};
 use raft_sdk::Options;
@@ -32,7 +35,10 @@ use baselines::{Baselines, Evaluation};
 use leader_poller::LeaderPoller;
 pub(crate) use options::BenchArguments;
 use options::BenchCommand;
+use report::compare::{Comparison, Ending};
 use screen::{Screen, View};
+use summarise::failover::watch_faults;
+use summarise::summarise;
 
 /// Grace period for in-flight operations when a run is interrupted.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -51,10 +57,10 @@ impl BenchArguments {
         if let Some(command) = &self.command {
             return run_command(command, &self.baselines(target), format);
         }
-        let (plan, extras) = self.plan(target)?;
-        let written = extras.written.clone();
+        let plan = self.plan(target)?;
+        let written = plan.written.clone();
         let mut signals = Signals::new()?;
-        let done = Box::pin(self.measure(target, plan, extras, &mut signals, format)).await;
+        let done = Box::pin(self.measure(target, plan, &mut signals, format)).await;
 
         // Even a failed run may have written keys.
         let Some(written) = written else { return done };
@@ -67,13 +73,12 @@ impl BenchArguments {
         &self,
         target: &ClusterTarget,
         plan: Plan,
-        extras: Extras,
         signals: &mut Signals,
         format: Format,
     ) -> Result<CommandOutput, Failure> {
         let baselines = self.baselines(target);
         let options = self.options(target, &plan);
-        let baseline = baselines.prepare(&plan, &extras, options.connections)?;
+        let baseline = baselines.prepare(&plan, options.connections)?;
         warn_on_history_overwrite(&plan, format);
         let limit = live::RunLimit { requests: plan.requests, duration: plan.duration };
         if self.tui() && !std::io::stderr().is_terminal() {
@@ -83,7 +88,7 @@ impl BenchArguments {
         }
 
         let mut bench = tokio::select! {
-            bench = self.prepare(target, options, plan.clone(), extras) => bench?,
+            bench = self.prepare(options, plan.clone()) => bench?,
             () = signals.next() => {
                 let note = Some("interrupted before the measurement started".to_owned());
                 let code = ProgramExit::Interrupted;
@@ -106,7 +111,7 @@ impl BenchArguments {
         let final_reads = bench.watch_final_reads();
         let screen = if self.tui() { Some(self.open_screen(&bench, signals)?) } else { None };
         let leader_poller = LeaderPoller::new(bench.client().cloned());
-        let running = bench.run();
+        let running = run(bench);
         let region = live::Region::default();
         let notice_format = (!self.tui()).then_some(format);
         let progress = async {
@@ -115,27 +120,25 @@ impl BenchArguments {
                 None => live::show(watch, final_reads, limit, leader_poller, &region, format).await,
             }
         };
-        let mut summary = tokio::select! {
-            summary = running => summary,
+        let results = tokio::select! {
+            results = running => results,
             never = progress => match never {},
             never = handle_signals(signals, &stop_handle, &region, notice_format) => match never {},
         };
         drop(region); // The report replaces the progress display.
         signals.keys = None; // The shell needs the terminal again.
 
-        if let Some(error) = summary.wrong_client() {
-            return Err(Failure::from(error).with_unknown_outcome());
-        }
-        let evaluation = baselines.evaluate(&mut summary, baseline.as_ref())?;
+        let (mut summary, series) = results?;
+        let evaluation = baselines.evaluate(&mut summary, &series, baseline.as_ref());
         let missed = missed_faults::note(&plan, &summary);
         let (data, note) = if format == Format::Json {
             json_report(&summary, &evaluation, missed)?
         } else {
-            let report =
-                if baselines.has_details { raft_bench::detailed } else { raft_bench::brief };
-            (report(&summary, &(evaluation.text.clone() + &missed.unwrap_or_default())), None)
+            let report = if baselines.has_details { report::detailed } else { report::brief };
+            let notes = evaluation.text.clone() + &missed.unwrap_or_default();
+            (report(&summary, &series, &notes), None)
         };
-        let verdict = summary.verdict().max(evaluation.verdict);
+        let verdict = report::verdict::verdict(&summary).max(evaluation.verdict);
         if format == Format::Json && verdict != ProgramExit::Done {
             print_stderr(&error_json(verdict, &summary, &evaluation).to_string());
         }
@@ -143,25 +146,17 @@ impl BenchArguments {
         Ok(CommandOutput { note, code: verdict, ..CommandOutput::default() })
     }
 
-    async fn prepare(
-        &self,
-        target: &ClusterTarget,
-        options: Options,
-        plan: Plan,
-        extras: Extras,
-    ) -> Result<Bench, Failure> {
-        let wait = self.wait();
-        if self.uses_external_clients() {
-            return Ok(Bench::prepare_clients(plan, extras, wait).await?);
+    async fn prepare(&self, options: Options, plan: Plan) -> Result<Bench, Failure> {
+        if !self.uses_external_clients() {
+            raise_open_file_limit();
         }
-        raise_open_file_limit();
-        let certificate = target.certificate.clone();
-        let extras = Extras { login: target.login.clone(), ..extras };
-        let bench = Bench::prepare_with_extras(options, certificate, plan, extras, wait).await;
-        bench.map_err(|error| match error {
+        Bench::prepare(options, plan, self.wait()).await.map_err(|error| match error {
             PrepareError::Cluster(error) => self.to_failure(error),
-            other => {
-                raft_console::exit::Failure::new(ProgramExit::NotAllDone, other.to_string()).into()
+            PrepareError::Clients(failure) => failure.into(),
+            PrepareError::Keys(reason) => {
+                let message =
+                    format!("could not write the keys that the benchmark reads: {reason}");
+                raft_console::exit::Failure::new(ProgramExit::NotAllDone, message).into()
             }
         })
     }
@@ -177,14 +172,23 @@ impl BenchArguments {
 impl BenchArguments {
     /// The data shown in the TUI.
     fn view(&self, bench: &Bench) -> View {
-        View::new(bench.cluster().name.clone(), self.interval(), Box::new(bench.watch_faults()))
+        View::new(bench.cluster().name.clone(), self.interval(), Box::new(watch_faults(bench)))
     }
+}
+
+/// Runs the workload, summarises it, and reads its writes back.
+async fn run(mut bench: Bench) -> Result<(LoadReport, TimeSeries), Failure> {
+    bench.measure().await;
+    let (mut summary, series) = summarise(&bench);
+    let checked = bench.read_back(&mut summary).await;
+    checked.map_err(|error| Failure::from(error).with_unknown_outcome())?;
+    Ok((summary, series))
 }
 
 /// Returns the report as JSON, plus a note if the run had a problem. `missed` is the note that the
 /// run saw no failover although `chaos-ctl` was injecting faults.
 fn json_report(
-    summary: &Summary,
+    summary: &LoadReport,
     evaluation: &Evaluation,
     missed: Option<String>,
 ) -> Result<(String, Option<String>), Failure> {
@@ -209,8 +213,8 @@ async fn print(report: String, signals: &mut Signals) -> Result<ProgramExit, Fai
 }
 
 /// The machine-readable error for an unsuccessful run.
-fn error_json(verdict: ProgramExit, summary: &Summary, evaluation: &Evaluation) -> Value {
-    let unsuccessful = summary.failed + summary.unknown + summary.dropped;
+fn error_json(verdict: ProgramExit, summary: &LoadReport, evaluation: &Evaluation) -> Value {
+    let unsuccessful = summary.unsuccessful();
     let (kind, message) = match verdict {
         ProgramExit::Unsafe => {
             ("unsafe", "acknowledged writes were lost, or reads returned wrong values".to_owned())

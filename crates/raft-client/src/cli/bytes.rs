@@ -5,41 +5,12 @@ use std::io::{self, IsTerminal as _};
 use std::os::unix::ffi::OsStringExt as _;
 
 use bytes::Bytes;
+use raft_output::{escape_controls, printable};
 
 use super::Context;
 
 pub(crate) fn into_bytes(argument: OsString) -> Bytes {
     argument.into_vec().into()
-}
-
-/// Converts bytes to text. Escapes backslashes, control characters and invalid UTF-8, so that
-/// different contents never look the same.
-pub(crate) fn printable(bytes: &[u8]) -> String {
-    escape(bytes, |ch| ch == '\\' || ch.is_control())
-}
-
-/// Converts bytes to text that cannot control a terminal. Plain text stays as it is, including its
-/// newlines, tabs and backslashes.
-pub(crate) fn escape_controls(bytes: &[u8]) -> String {
-    escape(bytes, |ch| ch.is_control() && !matches!(ch, '\n' | '\t'))
-}
-
-/// Escapes invalid UTF-8 and the selected characters.
-fn escape(bytes: &[u8], needs_escape: impl Fn(char) -> bool) -> String {
-    let mut text = String::with_capacity(bytes.len());
-    for chunk in bytes.utf8_chunks() {
-        for ch in chunk.valid().chars() {
-            if needs_escape(ch) {
-                let mut buffer = [0; 4];
-                let escaped = ch.encode_utf8(&mut buffer).as_bytes().escape_ascii();
-                text.extend(escaped.map(char::from));
-            } else {
-                text.push(ch);
-            }
-        }
-        text.extend(chunk.invalid().escape_ascii().map(char::from));
-    }
-    text
 }
 
 /// Keys and values in messages are truncated to this many bytes.
@@ -76,16 +47,4 @@ pub(crate) fn bare_value(value: &[u8], context: &Context) -> Vec<u8> {
         data.push(b'\n');
     }
     data
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_a_cell_escapes_whitespace_and_backslashes() {
-        let bytes = b"\t\\t\n\xc3\xa9\r\x1b\xff";
-        assert_eq!(printable(bytes), r"\t\\t\né\r\x1b\xff");
-        assert_eq!(escape_controls(bytes), "\t\\t\né\\r\\x1b\\xff");
-    }
 }

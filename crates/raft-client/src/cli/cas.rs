@@ -3,10 +3,11 @@
 use std::ffi::OsString;
 
 use raft_console::exit::ProgramExit;
-use raft_sdk::CasOutcome;
+use raft_output::bytes_json;
+use raft_sdk::internal::commands::{self, CasOutcome};
 use serde_json::json;
 
-use super::format::{Format, bytes_json, render_write};
+use super::format::{Format, render_write};
 use super::value::ValueSource;
 use super::{CommandOutput, Context, Failure, into_bytes, quoted, shortened};
 
@@ -37,10 +38,9 @@ impl Cas {
 
         let old = old.read(context)?;
         let new = new.read(context)?;
-        let outcome =
-            context.client.cas(key.clone(), Some(old), Some(new)).await.map_err(|error| {
-                Failure::from(error).context(&format!("could not change {name}"))
-            })?;
+        let outcome = commands::cas(&context.client, key.clone(), Some(old), Some(new))
+            .await
+            .map_err(|error| Failure::from(error).context(&format!("could not change {name}")))?;
 
         let (swapped, actual, note) = match &outcome.value {
             CasOutcome::Swapped => (true, None, None),

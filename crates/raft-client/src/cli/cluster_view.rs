@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use raft_api::diagnostics::LinkError;
-use raft_api::pb::{DiskSpace, Role, StatusResponse};
-use raft_sdk::health::SILENCE_MAX;
-use raft_sdk::{Client, Configuration, Fault, Member, MemberRole, NodeIdentity};
+use raft_api::pb::{DiskSpace, LinkError, Role, StatusResponse};
+use raft_sdk::internal::NodeIdentity;
+use raft_sdk::internal::health::{SILENCE_MAX, exclusion};
+use raft_sdk::{Client, Configuration, Fault, Member, MemberRole};
 use tokio::time::Instant;
 
 use super::format::Format;
@@ -80,6 +80,16 @@ impl LeaderView {
     pub(super) fn silence(&self, id: u64) -> Duration {
         let peer = self.response.status.peers.iter().find(|peer| peer.id == id);
         Duration::from_millis(peer.map_or(0, |peer| peer.heard_ms))
+    }
+
+    /// Whether the leader is readmitting this member.
+    pub(super) fn is_readmitting(&self, id: u64) -> bool {
+        self.response.status.readmitting.contains(&id)
+    }
+
+    /// Whether the leader excludes this member from quorums.
+    fn doubts(&self, id: u64) -> bool {
+        self.response.status.peers.iter().any(|peer| peer.id == id && peer.is_in_doubt)
     }
 
     /// Whether the node has data and is replicating from this leader, or is the leader itself.
@@ -156,14 +166,16 @@ impl ClusterView {
         })
     }
 
-    /// Whether the member follows the leader, has persisted all committed entries, and has disk
-    /// space left.
+    /// Whether the member follows the leader, has persisted all committed entries, has disk space
+    /// left, and is neither in doubt nor in dispute.
     pub(super) fn is_healthy(&self, member: &Member) -> bool {
         let Some(leader) = &self.leader else { return false };
         let Ok(node) = self.response_from(member) else { return false };
         leader.is_followed_by(node)
             && leader.response.status.commit_index <= node.status.durable_index
             && node.status.disk_space() != DiskSpace::Out
+            && exclusion(&node.status).is_none()
+            && !leader.doubts(member.id)
     }
 }
 
@@ -199,7 +211,7 @@ pub(super) mod samples {
 
     pub(crate) fn voter(id: u64) -> Member {
         let [peer, client, http] = [0, 1, 2].map(|port| format!("n{id}:{port}"));
-        Member { id, role: MemberRole::Voter, peer, client, http }
+        Member::new(id, MemberRole::Voter, peer, client, http)
     }
 
     /// A cluster led by n1. Each letter describes a node, starting with n1: a `H`ealthy voter, a
@@ -212,6 +224,7 @@ pub(super) mod samples {
         for (id, letter) in (1..).zip(nodes.chars()) {
             let mut node = NodeResponse::default();
             node.status.node_id = id;
+            node.status.uptime_ms = 60_000;
             let follows = "HBL".contains(letter);
             if !"Ee".contains(letter) {
                 let index = if letter == 'B' { 5 } else { 9 };
@@ -225,7 +238,7 @@ pub(super) mod samples {
             }
             if letter.is_uppercase() {
                 let role = if letter == 'L' { MemberRole::Learner } else { MemberRole::Voter };
-                members.push(Member { role, ..voter(id) });
+                members.push(voter(id).with_role(role));
                 let heard_ms = if follows { 0 } else { 60_000 };
                 peers.push(PeerStatus { id, heard_ms, ..PeerStatus::default() });
             }
@@ -240,13 +253,10 @@ pub(super) mod samples {
         if nodes.starts_with('H') {
             let mut response = view.response_from(&voter(1)).unwrap().clone();
             response.status.peers = peers;
-            let configuration = Configuration {
-                cluster: String::new(),
-                members,
-                is_joint: false,
-                leader: 1,
-                term: 2,
-            };
+            let mut configuration = Configuration::default();
+            configuration.members = members;
+            configuration.leader = 1;
+            configuration.term = 2;
             view.leader = Some(LeaderView { configuration, response });
         } else {
             view.nodes.values_mut().flatten().for_each(|node| node.status.leader_id = 0);

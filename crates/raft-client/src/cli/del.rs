@@ -3,10 +3,12 @@
 use std::ffi::OsString;
 
 use bytes::Bytes;
+use raft_output::bytes_json;
 use raft_sdk::Keys;
+use raft_sdk::internal::commands;
 use serde_json::json;
 
-use super::format::{Format, bytes_json, render_write};
+use super::format::{Format, render_write};
 use super::{CommandOutput, Context, Failure, into_bytes, quoted};
 
 #[derive(Debug, clap::Args)]
@@ -33,7 +35,7 @@ impl Del {
             return delete_many(key, context).await;
         }
         let error_prefix = format!("could not delete {}", quoted(&key));
-        let outcome = context.client.delete(key.clone()).await;
+        let outcome = commands::delete(&context.client, key.clone()).await;
         let done = outcome.map_err(|error| Failure::from(error).context(&error_prefix))?;
         let existed = done.value;
         let needs_note = !existed && context.format != Format::Json;
@@ -47,7 +49,7 @@ impl Del {
 /// Deletes the keys with this prefix. An empty prefix means `--all`.
 async fn delete_many(prefix: Bytes, context: &Context) -> Result<CommandOutput, Failure> {
     let keys = if prefix.is_empty() { Keys::all() } else { Keys::prefix(prefix.clone()) };
-    let outcome = context.client.delete_keys(keys).await;
+    let outcome = commands::delete_keys(&context.client, keys).await;
     let done =
         outcome.map_err(|error| Failure::from(error).context("could not delete the keys"))?;
     let text = format!("deleted {} key{}\n", done.value, if done.value == 1 { "" } else { "s" });

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use clap::error::{ContextKind, ContextValue};
-use raft_api::ConfigError;
+use raft_config::ConfigError;
 use raft_console::exit::{self, ProgramExit};
 use raft_sdk::{
     ClientError, Failed, FailedKind, Fault, FaultCause, FaultKind, Reasons, StoreError, Unknown,
@@ -247,19 +247,19 @@ impl From<ClientError> for Failure {
             ClientError::Unknown(Unknown { session_lost: true, .. }) => (
                 ProgramExit::TimedOut,
                 "read the current value before retrying, or the write may be applied twice. A \
-                 session expires after an hour without a write. If this one was in use, a node's \
-                 clock may be wrong",
+                 session expires after an hour without a write",
             ),
-            ClientError::Unknown(_) => (
+            _ => (
                 ProgramExit::TimedOut,
                 "read the current value before retrying, or the write may be applied twice. \
                  `raft-client status` shows the nodes, and whether a disk or the quota is full",
             ),
         };
         let message = error.to_string();
-        let (kind, is_unknown, reasons) = match error {
-            ClientError::Failed(Failed { kind, reasons, .. }) => (kind.name(), false, reasons),
-            ClientError::Unknown(Unknown { reasons, .. }) => ("unknown", true, reasons),
+        let reasons = error.reasons().clone();
+        let (kind, is_unknown) = match error {
+            ClientError::Failed(failed) => (failed.kind.name(), false),
+            _ => ("unknown", true),
         };
         Self { kind, is_unknown, reasons, ..Self::new(code, message, Some(hint)) }
     }
@@ -267,7 +267,7 @@ impl From<ClientError> for Failure {
 
 /// Returns the exit code and hint for an operation that did not take effect.
 fn exit_code_and_hint(failed: &Failed) -> (ProgramExit, &'static str) {
-    let Failed { kind, after, reasons } = failed;
+    let Failed { kind, after, reasons, .. } = failed;
     if reasons.conflict().is_some() {
         return (ProgramExit::NotReady, SPLIT_BRAIN_HINT);
     }
@@ -318,7 +318,7 @@ fn exit_code_and_hint(failed: &Failed) -> (ProgramExit, &'static str) {
             "the request had no effect. `raft-client status` shows the nodes, and whether \
              a disk or the quota is full",
         ),
-        FailedKind::Rejected => (ProgramExit::Refused, rejection_hint(reasons)),
+        _ => (ProgramExit::Refused, rejection_hint(reasons)),
     }
 }
 
@@ -332,8 +332,8 @@ impl From<StoreError> for Failure {
                 ProgramExit::Refused,
                 "compacted",
                 Some(
-                    "read the current keys instead, as `watch --initial` does. `storage.history` \
-                     limits how much history a node retains",
+                    "read the current keys instead, as `watch --initial` does. A compaction \
+                     or a restore removes old revisions, and `storage.history` limits their size",
                 ),
             ),
             StoreError::FutureRevision => (ProgramExit::Refused, "future_revision", None),
@@ -355,8 +355,8 @@ impl From<StoreError> for Failure {
 /// key-value store.
 fn other_state_machine(error: &ClientError) -> Option<Failure> {
     let ClientError::Failed(Failed { reasons, .. }) = error else { return None };
-    let is_other = |addr| reasons.cause(addr) == Some(FaultCause::OtherStateMachine);
-    let (_, fault) = reasons.iter().find(|(addr, _)| is_other(addr))?;
+    let (_, fault) =
+        reasons.iter().find(|(_, fault)| fault.cause == Some(FaultCause::OtherStateMachine))?;
     let failure =
         Failure::new(ProgramExit::Refused, fault.detail.clone(), Some(STATE_MACHINE_HINT));
     Some(Failure { kind: "other_state_machine", ..failure.with_reasons(reasons.clone()) })
@@ -397,11 +397,11 @@ fn variable_hint(error: &clap::Error) -> Option<String> {
 fn is_name_mismatch(reasons: &Reasons) -> bool {
     let mut responses = reasons.iter().filter(|(_, fault)| fault.kind.is_answer()).peekable();
     responses.peek().is_some()
-        && responses.all(|(addr, _)| reasons.cause(addr) == Some(FaultCause::OtherName))
+        && responses.all(|(_, fault)| fault.cause == Some(FaultCause::OtherName))
 }
 
 /// The hint if the nodes belong to different clusters.
-const SPLIT_BRAIN_HINT: &str = "a node started without --join can bootstrap a separate cluster with the same name. \
+const SPLIT_BRAIN_HINT: &str = "a node whose cluster file lists only itself bootstraps a separate cluster. \
      `raft-client status` shows the nodes in each cluster, and what to do. To choose a cluster, \
      list only its nodes in --endpoints";
 

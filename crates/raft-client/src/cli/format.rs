@@ -1,11 +1,9 @@
 //! Output formats, and which commands support them.
 
-use std::fmt::Write as _;
-
-use bytes::Bytes;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, ValueEnum};
+use raft_output::json_text;
 use serde_json::{Map, Value, json};
 
 use super::Failure;
@@ -57,8 +55,6 @@ const FORMATS: &[(&str, &[Format])] = &[
     ("member remove", &[Format::Text, Format::Json]),
     ("member promote", &[Format::Text, Format::Json]),
     ("member demote", &[Format::Text, Format::Json]),
-    ("config get", &[Format::Text, Format::Table, Format::Json]),
-    ("config set", &[Format::Text, Format::Json]),
     ("shell", &[Format::Text, Format::Table, Format::Json, Format::Raw]),
 ];
 
@@ -210,44 +206,6 @@ pub(crate) fn args_request_json(args: &[std::ffi::OsString]) -> bool {
         .unwrap_or_else(|| std::env::var_os("RAFT_OUTPUT").is_some_and(|value| value == "json"))
 }
 
-/// Bytes in JSON: a string if they are valid UTF-8, and otherwise `{"b64": …}`.
-pub(crate) fn bytes_json(bytes: &[u8]) -> Value {
-    use base64::Engine as _;
-    match str::from_utf8(bytes) {
-        Ok(text) => Value::from(text),
-        Err(_) => json!({ "b64": base64::engine::general_purpose::STANDARD.encode(bytes) }),
-    }
-}
-
-/// A key with its value, its revisions and its lease.
-pub(crate) fn pair_json(pair: &raft_sdk::KeyValue) -> Value {
-    json!({
-        "key": bytes_json(&pair.key),
-        "value": bytes_json(&pair.value),
-        "create_revision": pair.create_revision,
-        "mod_revision": pair.mod_revision,
-        "version": pair.version,
-        "lease": pair.lease.map(|id| id.to_string()),
-    })
-}
-
-/// JSON without control characters. The serializer escapes only those below the space.
-pub(crate) fn json_text(value: &Value) -> String {
-    let text = value.to_string();
-    if text.is_ascii() && !text.contains('\x7f') {
-        return text;
-    }
-    let mut escaped = String::with_capacity(text.len());
-    for ch in text.chars() {
-        if ch.is_control() {
-            write!(escaped, "\\u{:04x}", u32::from(ch)).expect("writing to a string cannot fail");
-        } else {
-            escaped.push(ch);
-        }
-    }
-    escaped
-}
-
 /// A JSON object on a line of its own.
 pub(crate) fn line(value: &Value) -> Vec<u8> {
     format!("{}\n", json_text(value)).into_bytes()
@@ -300,9 +258,4 @@ pub(crate) fn render_write(
             raft_console::table::table(["INDEX", "TERM", "LEADER", "ATTEMPTS"], [row]).into()
         }
     }
-}
-
-/// A key or value in a table cell.
-pub(crate) fn cell(bytes: &Bytes) -> String {
-    super::printable(bytes)
 }

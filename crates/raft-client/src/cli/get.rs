@@ -5,11 +5,13 @@ use std::ffi::OsString;
 use bytes::Bytes;
 use raft_console::exit::ProgramExit;
 use raft_console::table::table;
+use raft_output::{bytes_json, pair_json, printable};
 use raft_sdk::Read;
+use raft_sdk::internal::commands;
 use serde_json::{Value, json};
 
 use super::bytes::verbatim;
-use super::format::{Format, bytes_json, cell, line, object, pair_json, receipt_json};
+use super::format::{Format, line, object, receipt_json};
 use super::range::{Selection, keys_to_read};
 use super::{CommandOutput, Context, Failure, bare_value, into_bytes, quoted};
 
@@ -37,7 +39,7 @@ impl Get {
         }
         let consistency = selection.consistency();
         let error_prefix = format!("could not read {}", quoted(&key));
-        let outcome = context.client.get(key.clone(), consistency).await;
+        let outcome = commands::get(&context.client, key.clone(), consistency).await;
         let found = outcome.map_err(|error| Failure::from(error).context(&error_prefix))?;
         let receipt = found.receipt;
         let code = if found.value.is_some() { ProgramExit::Done } else { ProgramExit::NotFound };
@@ -55,7 +57,7 @@ impl Get {
         Ok(CommandOutput::from_data(match context.format {
             Format::Raw => verbatim(&value),
             Format::Table => {
-                let row = [cell(&key), cell(&value), receipt.index.to_string()];
+                let row = [printable(&key), printable(&value), receipt.index.to_string()];
                 table(["KEY", "VALUE", "INDEX"], [row]).into_bytes()
             }
             Format::Text | Format::Json => bare_value(&value, context),
@@ -65,11 +67,8 @@ impl Get {
 
 async fn at_revision(key: &Bytes, read: Read, context: &Context) -> Result<CommandOutput, Failure> {
     let error_prefix = format!("could not read {}", quoted(key));
-    let found = context
-        .client
-        .read(read)
-        .await
-        .map_err(|error| Failure::from(error).context(&error_prefix))?;
+    let outcome = context.client.kv().read(read).await;
+    let found = outcome.map_err(|error| Failure::from(error).context(&error_prefix))?;
     let revision = found.revision;
     let pair = found.pairs.first();
     let code = if pair.is_some() { ProgramExit::Done } else { ProgramExit::NotFound };
@@ -88,7 +87,7 @@ async fn at_revision(key: &Bytes, read: Read, context: &Context) -> Result<Comma
         }
         (Some(pair), Format::Raw) => CommandOutput::from_data(verbatim(&pair.value)),
         (Some(pair), Format::Table) => {
-            let row = [cell(key), cell(&pair.value), pair.mod_revision.to_string()];
+            let row = [printable(key), printable(&pair.value), pair.mod_revision.to_string()];
             CommandOutput::from_data(table(["KEY", "VALUE", "REVISION"], [row]))
         }
         (Some(pair), Format::Text) => CommandOutput::from_data(bare_value(&pair.value, context)),

@@ -2,7 +2,8 @@
 
 use raft_console::exit::ProgramExit;
 use raft_console::table::table;
-use raft_sdk::health::names;
+use raft_sdk::internal::configuration_of;
+use raft_sdk::internal::health::names;
 use raft_sdk::{Configuration, Member, MemberRole};
 use serde_json::{Value, json};
 
@@ -22,7 +23,7 @@ impl GetConfig {
     pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let response = context.client.get_configuration().await?;
         let outdated_by = response.removed.then_some(response.node_id);
-        let configuration = Configuration::from(response);
+        let configuration = configuration_of(response);
         if self.as_yaml {
             return yaml(&configuration, outdated_by);
         }
@@ -81,7 +82,7 @@ fn yaml(configuration: &Configuration, outdated_by: Option<u64>) -> Result<Comma
 }
 
 fn text(configuration: &Configuration) -> String {
-    let Configuration { cluster, members, is_joint, leader, term } = configuration;
+    let Configuration { cluster, members, is_joint, leader, term, .. } = configuration;
     let joint = if *is_joint { "   joint configuration" } else { "" };
     let table = member_table(members, *leader);
     format!("{table}cluster {cluster}   term {term}{joint}\n")
@@ -89,7 +90,7 @@ fn text(configuration: &Configuration) -> String {
 
 /// `outdated_by` is the removed node that reported this configuration, if no member responded.
 fn json(configuration: &Configuration, outdated_by: Option<u64>) -> Value {
-    let Configuration { cluster, members, is_joint, leader, term } = configuration;
+    let Configuration { cluster, members, is_joint, leader, term, .. } = configuration;
     let members: Vec<_> = members.iter().map(member_json).collect();
     json!({
         "schema": "raft-get-config/1",

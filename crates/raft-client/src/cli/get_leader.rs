@@ -44,7 +44,7 @@ impl GetLeader {
 }
 
 fn render(leader: &LeaderInfo, format: Format) -> Vec<u8> {
-    let LeaderInfo { node, addr, term } = leader;
+    let LeaderInfo { node, addr, term, .. } = leader;
     match format {
         Format::Text => format!("n{node} {addr} term {term}\n").into_bytes(),
         Format::Raw => format!("{addr}\n").into_bytes(),
@@ -72,7 +72,7 @@ async fn confirmed_leader(client: &Client) -> Result<LeaderInfo, ClientError> {
         Some(member) if !member.client.is_empty() => member.client.clone(),
         _ => client.get_leader().await?.addr,
     };
-    Ok(LeaderInfo { node: configuration.leader, addr, term: configuration.term })
+    Ok(LeaderInfo::new(configuration.leader, addr, configuration.term))
 }
 
 /// Prints every leader change until standard output is closed.
@@ -105,7 +105,7 @@ fn event(leader: Option<&LeaderInfo>, format: Format) -> Vec<u8> {
         })),
         (Some(LeaderInfo { addr, .. }), Format::Raw) => format!("{addr}\n").into_bytes(),
         (None, Format::Raw) => b"\n".to_vec(),
-        (Some(LeaderInfo { node, addr, term }), Format::Text | Format::Table) => {
+        (Some(LeaderInfo { node, addr, term, .. }), Format::Text | Format::Table) => {
             format!("{at}  n{node} {addr} term {term}\n").into_bytes()
         }
         (None, Format::Text | Format::Table) => format!("{at}  no leader\n").into_bytes(),

@@ -12,8 +12,8 @@ use std::time::Duration;
 use raft_api::pb::StatusResponse;
 use raft_console::exit::ProgramExit;
 use raft_console::table::table;
-use raft_sdk::NodeStatus;
-use raft_sdk::health::StateHashes;
+use raft_sdk::internal::NodeStatus;
+use raft_sdk::internal::health::StateHashes;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
@@ -64,9 +64,9 @@ impl SeenHashes {
         self.diverged_at = self.diverged_at.or(divergence.map(|divergence| divergence.index));
     }
 
-    /// Whether to report these hashes, which include digests, instead of the `plain` ones. Older
-    /// nodes may not provide a digest. In that case these hashes are used only if they show a
-    /// divergence among the nodes that do.
+    /// Whether to report these hashes, which include digests, instead of the `plain` ones. If some
+    /// nodes have not returned a digest, these hashes are used only if they show a divergence among
+    /// the others.
     fn takes_precedence(&self, plain: &Self) -> bool {
         let is_complete = !self.nodes.is_empty() && self.nodes == plain.nodes;
         plain.diverged_at.is_none() && (is_complete || self.diverged_at.is_some())
@@ -98,7 +98,7 @@ impl HashCommand {
         let mut digests = SeenHashes::default();
         let foreign_addrs = survey.foreign_addrs();
         let (seen, has_digests) = loop {
-            survey.nodes = raft_sdk::survey::poll(client, &addrs).await;
+            survey.nodes = raft_sdk::internal::survey::poll(client, &addrs).await;
             plain.record_all(&survey.nodes, &foreign_addrs);
             digests.record_all(&with_digests(client, &survey.nodes).await, &foreign_addrs);
             let has_digests = digests.takes_precedence(&plain);

@@ -89,7 +89,7 @@ struct NodeHealth {
 }
 
 fn node_health(survey: &Survey, verdict: &ClusterVerdict) -> Vec<NodeHealth> {
-    let evaluate = |node: &raft_sdk::NodeStatus| {
+    let evaluate = |node: &raft_sdk::internal::NodeStatus| {
         let id = survey.id(node);
         let (status, reason) = match &node.status {
             Err(fault) => ("DOWN", fault.to_string()),

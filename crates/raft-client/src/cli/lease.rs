@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use raft_console::numbers::micros;
 use raft_console::units::HumanDuration;
+use raft_output::{bytes_json, printable};
 use raft_sdk::{Lease, LeaseId};
 use serde_json::{Value, json};
 
-use super::format::{Format, bytes_json, cell, line, object};
+use super::format::{Format, line, object};
 use super::{CommandOutput, Context, Failure, parse_timeout};
 
 #[derive(Debug, clap::Subcommand)]
@@ -82,40 +83,37 @@ impl LeaseCommand {
 
     /// Returns the result as text and as JSON.
     async fn execute(self, context: &Context) -> Result<(String, Value), Failure> {
-        let client = &context.client;
+        let kv = context.client.kv();
         let lease_json =
             |id: LeaseId, fields| object("raft-lease/1", json!({ "id": id.to_string() }), fields);
         let renewed = |lease: Lease| lease_json(lease.id, json!({ "ttl_us": micros(lease.ttl) }));
         match self {
             Self::Grant { ttl } => {
-                let lease = client.grant_lease(ttl).await?;
+                let lease = kv.grant(ttl).await?;
                 Ok((format!("{}\n", lease.id), renewed(lease)))
             }
-            Self::KeepAlive { id, once: true } => {
-                Ok((String::new(), renewed(client.renew_lease(id).await?)))
-            }
+            Self::KeepAlive { id, once: true } => Ok((String::new(), renewed(kv.renew(id).await?))),
             Self::KeepAlive { id, once: false } => {
-                Err(Failure::lease_lost(client.keep_alive(id).await?.loss().await))
+                Err(Failure::lease_lost(kv.keep_alive(id).await?.loss().await))
             }
             Self::Revoke { id } => {
-                client.revoke_lease(id).await?;
+                kv.revoke(id).await?;
                 Ok((String::new(), lease_json(id, Value::Null)))
             }
             Self::Ttl { id } => {
-                let status = client.lease_status(id).await?;
+                let status = kv.lease_status(id).await?;
                 let remaining = status.remaining;
                 let ttl = status.ttl;
                 let mut text = format!("{}s of {}s left\n", remaining.as_secs(), ttl.as_secs());
                 for key in &status.keys {
-                    writeln!(text, "{}", cell(key)).expect("writing to a string cannot fail");
+                    writeln!(text, "{}", printable(key)).expect("writing to a string cannot fail");
                 }
                 let keys: Vec<Value> = status.keys.iter().map(|key| bytes_json(key)).collect();
                 let fields = json!({ "ttl_us": micros(ttl), "remaining_us": micros(remaining), "keys": keys });
                 Ok((text, lease_json(id, fields)))
             }
             Self::List => {
-                let ids: Vec<String> =
-                    client.leases().await?.iter().map(LeaseId::to_string).collect();
+                let ids: Vec<String> = kv.leases().await?.iter().map(LeaseId::to_string).collect();
                 let text = ids.iter().flat_map(|id| [id, "\n"]).collect();
                 Ok((text, object("raft-leases/1", json!({ "ids": ids }), Value::Null)))
             }

@@ -13,13 +13,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_console::exit::ProgramExit;
 use raft_console::units::HumanDuration;
+use raft_output::pair_json;
 use raft_sdk::{Lock, StoreError};
 use serde_json::json;
 use tokio::time::{Instant, sleep, timeout};
 
 use self::job::Job;
 use self::processes::JobSignals;
-use super::format::{Format, line, object, pair_json};
+use super::format::{Format, line, object};
 use super::lease::parse_ttl;
 use super::{
     CommandOutput, Context, Failure, bare_value, into_bytes, parse_timeout, print_message, quoted,
@@ -101,7 +102,7 @@ impl LockCommand {
         context: &Context,
     ) -> Result<Lock, Failure> {
         let acquiring = async {
-            let mut lock = pin!(context.client.campaign(name.clone(), value, self.ttl));
+            let mut lock = pin!(context.client.kv().campaign(name, value, self.ttl));
             if let Ok(lock) = timeout(NOTICE_DELAY, &mut lock).await {
                 return lock;
             }
@@ -167,7 +168,7 @@ impl LockCommand {
 
 async fn holder(name: Bytes, context: &Context) -> Result<CommandOutput, Failure> {
     let error_prefix = format!("could not read the lock {}", quoted(&name));
-    let found = context.client.elected(name.clone()).await;
+    let found = context.client.kv().elected(&name).await;
     let found = found.map_err(|error| Failure::from(error).context(&error_prefix))?;
     let code = if found.is_some() { ProgramExit::Done } else { ProgramExit::NotFound };
     let done = match (found, context.format) {

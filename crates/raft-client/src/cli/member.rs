@@ -1,4 +1,4 @@
-//! The `member` and `config` commands: aliases for `get-config` and `set-config`.
+//! The `member` command: `get-config` and `set-config` in the style of `etcdctl`.
 
 use super::address::{NewMember, node_id};
 use super::get_config::GetConfig;
@@ -49,14 +49,6 @@ pub(crate) struct Nodes {
     change_options: ChangeOptions,
 }
 
-#[derive(Debug, clap::Subcommand)]
-pub(crate) enum ConfigCommand {
-    /// Same as `get-config`.
-    Get(GetConfig),
-    /// Same as `set-config`.
-    Set(Box<SetConfig>),
-}
-
 impl MemberCommand {
     /// Whether the command changes the membership.
     pub(super) fn is_write(&self) -> bool {
@@ -87,22 +79,5 @@ impl MemberCommand {
             }
         };
         command.run(context).await
-    }
-}
-
-impl ConfigCommand {
-    /// Whether the command changes the membership.
-    pub(super) fn is_write(&self) -> bool {
-        match self {
-            Self::Get(_) => false,
-            Self::Set(command) => command.change_options.is_write(),
-        }
-    }
-
-    pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
-        match self {
-            Self::Get(command) => command.run(context).await,
-            Self::Set(command) => command.run(context).await,
-        }
     }
 }

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use futures_util::future::join_all;
 use raft_console::numbers::binary_size;
 use raft_console::table::table;
-use raft_sdk::{Client, NodeMemory, NodeStatus};
+use raft_sdk::Client;
+use raft_sdk::internal::{NodeMemory, NodeStatus};
 use serde_json::{Value, json};
 
 use super::format::{Format, line};
@@ -148,9 +149,7 @@ mod tests {
     #[test]
     fn a_nearly_full_quota_is_mentioned() {
         let note = |state, quota| {
-            let mut memory = NodeMemory::default();
-            memory.state = state;
-            memory.quota = quota;
+            let memory = NodeMemory { state, quota, ..NodeMemory::default() };
             Memory([(String::new(), memory)].into()).note()
         };
         assert_eq!(note(89, 100), None);
@@ -164,9 +163,7 @@ mod tests {
 
     #[test]
     fn a_state_above_the_quota_is_a_problem() {
-        let mut memory = NodeMemory::default();
-        memory.state = 100;
-        memory.quota = 100;
+        let mut memory = NodeMemory { state: 100, quota: 100, ..NodeMemory::default() };
         assert_eq!(Memory([(String::new(), memory)].into()).over_quota(2, ""), None);
         memory.state = 1500;
         let memory = Memory([(String::new(), memory)].into());

@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use raft_console::exit::ProgramExit;
 use raft_console::queued_writer::QueuedWriter;
+use raft_output::{escape_controls, json_text};
 use serde_json::json;
 
 use super::Failure;
-use super::bytes::escape_controls;
-use super::format::{Format, json_text};
+use super::format::Format;
 use super::terminal::Terminal;
 
 /// The result of a command.

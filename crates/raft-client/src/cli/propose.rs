@@ -4,11 +4,13 @@ use std::ffi::OsString;
 
 use bytes::Bytes;
 use raft_console::table::table;
+use raft_output::{bytes_json, printable};
+use raft_sdk::internal::commands;
 use raft_sdk::{ClientError, Consistency, Receipt};
 use serde_json::json;
 
 use super::bytes::verbatim;
-use super::format::{Format, bytes_json, cell, line, object, receipt_json, render_write};
+use super::format::{Format, line, object, receipt_json, render_write};
 use super::{CommandOutput, Context, Failure, bare_value, read_value};
 
 #[derive(Debug, clap::Args)]
@@ -32,9 +34,7 @@ impl Propose {
             let done = context.client.propose(data).await.map_err(to_failure("command"))?;
             return Ok(result("raft-propose-raw/1", &done.result, &done.receipt, context));
         }
-        let done = context
-            .client
-            .propose_data(data)
+        let done = commands::propose_data(&context.client, data)
             .await
             .map_err(|error| Failure::from(error).context("could not append the entry"))?;
         let receipt = done.receipt;
@@ -84,7 +84,7 @@ fn result(schema: &str, result: &Bytes, receipt: &Receipt, context: &Context) ->
         Format::Text => bare_value(result, context),
         Format::Raw => verbatim(result),
         Format::Table => {
-            table(["RESULT", "INDEX"], [[cell(result), receipt.index.to_string()]]).into()
+            table(["RESULT", "INDEX"], [[printable(result), receipt.index.to_string()]]).into()
         }
         Format::Json => {
             line(&object(schema, json!({ "result": bytes_json(result) }), receipt_json(receipt)))

@@ -2,10 +2,12 @@
 
 use std::ffi::OsString;
 
-use raft_sdk::LeaseId;
+use raft_output::bytes_json;
+use raft_sdk::internal::commands;
+use raft_sdk::{LeaseId, Op, Txn};
 use serde_json::json;
 
-use super::format::{bytes_json, render_write};
+use super::format::render_write;
 use super::lease::lease_id;
 use super::{CommandOutput, Context, Failure, into_bytes, quoted, read_value};
 
@@ -28,13 +30,14 @@ impl Put {
         let mut fields = json!({ "key": bytes_json(&key) });
         let value = read_value(self.value, context)?;
         let receipt = if let Some(lease) = self.lease {
-            let outcome = context.client.put_with_lease(key, value, lease).await;
+            let txn = Txn::new().then(Op::put_with_lease(key, value, lease));
+            let outcome = commands::transact(&context.client, txn).await;
             let done = outcome.map_err(|error| Failure::from(error).context(&error_prefix))?;
             fields["lease"] = lease.to_string().into();
-            fields["revision"] = done.value.into();
+            fields["revision"] = done.value.revision.into();
             done.receipt
         } else {
-            let outcome = context.client.put(key, value).await;
+            let outcome = commands::put(&context.client, key, value).await;
             let done = outcome.map_err(|error| Failure::from(error).context(&error_prefix))?;
             fields["replaced"] = done.value.into();
             done.receipt

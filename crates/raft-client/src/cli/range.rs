@@ -4,11 +4,12 @@ use std::ffi::OsString;
 
 use bytes::Bytes;
 use raft_console::table::table;
+use raft_output::{Rows, printable};
 use raft_sdk::{Consistency, KeyValue, Keys, Listing, Read, StoreError};
 use serde_json::{Value, json};
 
 use super::bytes::verbatim;
-use super::format::{Format, cell, json_text, line, object, pair_json};
+use super::format::{Format, line, object};
 use super::output::emit_in_background;
 use super::{CommandOutput, Context, Failure, emit, into_bytes};
 
@@ -74,7 +75,7 @@ impl Selection {
     ) -> Result<CommandOutput, Failure> {
         let failed = |error| Failure::from(error).context("could not read the keys");
         if self.count {
-            let found = context.client.read(self.read(keys).limit(0)).await.map_err(failed)?;
+            let found = context.client.kv().read(self.read(keys).limit(0)).await.map_err(failed)?;
             let fields = json!({ "count": found.count, "revision": found.revision });
             return Ok(CommandOutput::from_data(match context.format {
                 Format::Json => line(&object("raft-count/1", fields, Value::Null)),
@@ -84,12 +85,16 @@ impl Selection {
         }
         let read = self.read(keys).limit(self.limit.map_or(u64::MAX, u64::from));
         let mut pages =
-            context.client.read_pages(if self.keys_only { read.keys_only() } else { read });
+            context.client.kv().read_pages(if self.keys_only { read.keys_only() } else { read });
         let mut printer = Printer::new(context.format, self);
+        let mut next = pages.next().await;
         loop {
-            match pages.next().await {
+            match next {
                 Ok(Some(page)) => {
-                    if !emit_in_background(printer.page(&page)).await? {
+                    let printing = emit_in_background(printer.page(&page));
+                    let is_open;
+                    (is_open, next) = tokio::join!(printing, pages.next());
+                    if !is_open? {
                         return Ok(CommandOutput::default());
                     }
                 }
@@ -149,35 +154,23 @@ impl Printer {
     fn page(&mut self, page: &Listing) -> Vec<u8> {
         self.count = Some(page.count);
         self.revision = Some(page.revision);
-        let mut data = Vec::new();
-        for pair in &page.pairs {
-            data.extend_from_slice(&self.row(pair));
-            self.printed += 1;
-        }
-        if self.format == Format::Raw { verbatim(&data) } else { data }
-    }
-
-    fn row(&mut self, pair: &KeyValue) -> Vec<u8> {
-        let KeyValue { key, value, .. } = pair;
-        let tab = if self.has_values { "\t" } else { "" };
-        match self.format {
+        let rows = match self.format {
+            Format::Text => Rows::Text,
+            Format::Raw => Rows::Raw,
+            Format::Json => Rows::Json,
             Format::Table => {
-                self.table_rows.push([cell(key), cell(value)]);
-                Vec::new()
+                let row = |pair: &KeyValue| [printable(&pair.key), printable(&pair.value)];
+                self.table_rows.extend(page.pairs.iter().map(row));
+                return Vec::new();
             }
-            Format::Text => format!("{}{tab}{}\n", cell(key), cell(value)).into(),
-            Format::Raw => [key, tab.as_bytes(), value, b"\n"].concat(),
-            Format::Json => {
-                let mut pair = pair_json(pair);
-                if !self.has_values
-                    && let Some(fields) = pair.as_object_mut()
-                {
-                    fields.remove("value");
-                }
-                let separator = if self.printed == 0 { JSON_PREFIX } else { "," };
-                format!("{separator}{}", json_text(&pair)).into()
-            }
+        };
+        let mut data = Vec::new();
+        if rows == Rows::Json && !page.pairs.is_empty() {
+            data.extend_from_slice(if self.printed == 0 { JSON_PREFIX } else { "," }.as_bytes());
         }
+        rows.write(&page.pairs, self.has_values, &mut data);
+        self.printed += page.pairs.len() as u64;
+        if rows == Rows::Raw { verbatim(&data) } else { data }
     }
 
     fn finish(self) -> Vec<u8> {

@@ -1,5 +1,6 @@
 //! The `set-config` command.
 
+mod bootstrap;
 mod failed;
 mod history;
 mod last_copy;
@@ -11,12 +12,13 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::ArgGroup;
-use raft_api::cluster::NodeConfig;
-use raft_api::{ClusterSpec, ConfigError, NodeId};
+use raft_api::NodeId;
+use raft_config::{ClusterSpec, ConfigError, NodeConfig};
 use raft_console::exit::ProgramExit;
+use raft_sdk::internal::Difference;
 use raft_sdk::{
-    ChangeError, Client, ClientError, Configuration, Difference, Edit, Failed, FaultKind, Member,
-    MemberRole, MembershipChange, Refused, Safeguards, edited,
+    ChangeError, Client, ClientError, Configuration, Edit, Failed, FaultKind, Member, MemberRole,
+    MembershipChange, Refused, Safeguards, edited,
 };
 use tokio::time::Instant;
 
@@ -60,7 +62,7 @@ Examples:
     raft-client set-config --promote 4
   Show the changes needed to match a cluster file:
     raft-client set-config --file five.yaml --dry-run
-  Apply them, and replace any member that has lost its disk:
+  Apply them, and wait for new nodes to start:
     raft-client set-config --file five.yaml --reconcile
 
 Start a new node before you add it. The leader first sends it the log, and promotes it to voter once \
@@ -224,7 +226,7 @@ impl SetConfig {
                 None if is_member => NodeAddrs::default(), // The member keeps its addresses.
                 None => target.addrs(id)?,
             };
-            edits.push(Edit::Add(Member { id, role, peer, client, http }));
+            edits.push(Edit::Add(Member::new(id, role, peer, client, http)));
         }
         edits.extend(self.remove.iter().map(|id| Edit::Remove(*id)));
         edits.extend(self.promote.iter().map(|id| Edit::Promote(*id)));
@@ -339,12 +341,9 @@ fn members_from_spec(file: &ClusterSpec, base: &Configuration) -> Result<Vec<Mem
 }
 
 fn spec_voters(file: &ClusterSpec) -> Vec<Member> {
-    let member = |node: &NodeConfig| Member {
-        id: node.id.0,
-        role: MemberRole::Voter,
-        peer: node.peer.clone(),
-        client: node.client.clone(),
-        http: node.http.clone(),
+    let member = |node: &NodeConfig| {
+        let NodeConfig { id, peer, client, http, .. } = node.clone();
+        Member::new(id.0, MemberRole::Voter, peer, client, http)
     };
     file.nodes.iter().map(member).collect()
 }

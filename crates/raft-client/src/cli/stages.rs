@@ -11,7 +11,8 @@ use hdrhistogram::serialization::Deserializer;
 use raft_api::pb::{Role, Stage, StatusResponse};
 use raft_console::numbers::tenths_of_micros;
 use raft_console::table::table;
-use raft_sdk::{Client, NodeStatus};
+use raft_sdk::Client;
+use raft_sdk::internal::NodeStatus;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 

@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime};
 
 use raft_console::numbers::micros;
 use raft_console::units::HumanDuration;
-use raft_sdk::NodeStatus;
+use raft_sdk::internal::NodeStatus;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep_until};
 
@@ -182,6 +182,7 @@ fn json(survey: &Survey, verdict: &ClusterVerdict) -> Value {
 fn node_json(node: &NodeStatus, survey: &Survey, commit: u64) -> Value {
     let report = node.status.as_ref().ok();
     let fault = node.status.as_ref().err();
+    let diagnostics = survey.diagnostics(node);
     json!({
         "id": survey.id(node),
         "addr": node.addr,
@@ -205,7 +206,13 @@ fn node_json(node: &NodeStatus, survey: &Survey, commit: u64) -> Value {
         "version": report.map(|status| &status.version),
         "debug_build": report.map(|status| status.debug_build),
         "data_dir": report.map(|status| &status.data_dir),
-        "storage_repairs": survey.storage_repairs(node),
+        "in_doubt": report.map(|status| status.is_in_doubt),
+        "disputed": report.map(|status| status.is_disputed),
+        "readmitting": report.map(|status| &status.readmitting),
+        "waiting_for": diagnostics.map(|report| &report.waiting_for),
+        "readmissions": diagnostics.map(|report| report.readmissions),
+        "storage_repairs": diagnostics.map(|report| report.storage_repairs),
+        "set_aside": diagnostics.map(|report| report.set_aside),
         "memory": survey.memory.json(&node.addr),
         "cluster_id": survey.cluster_id(node).map(|id| format!("{id:016x}")),
     })

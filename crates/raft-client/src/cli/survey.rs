@@ -6,17 +6,18 @@ mod diagnostics;
 mod digests;
 mod disks;
 mod leaderless;
-mod levels;
 mod replacement;
 mod rows;
 mod verdict;
+mod versions;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::SystemTime;
 
 use futures_util::future::join_all;
 use raft_api::pb::{self, StatusResponse};
-use raft_sdk::{Client, NodeStatus, survey};
+use raft_sdk::Client;
+use raft_sdk::internal::{NodeStatus, survey};
 use tokio::time::{Instant, timeout};
 
 use super::memory::Memory;
@@ -63,9 +64,9 @@ impl Survey {
         survey.earlier = survey::poll_again(client, &mut survey.nodes, deadline).await;
         survey.digests = with_digests(client, &survey.nodes).await;
         let upgrade = [
-            levels::versions(&survey.reports()),
-            levels::pending_upgrade(&survey),
-            levels::shared_sessions(&survey),
+            versions::versions(&survey.reports()),
+            versions::pending_upgrade(&survey),
+            versions::shared_sessions(&survey),
         ];
         survey.notices.extend(upgrade.into_iter().flatten());
         survey.sort();
@@ -161,7 +162,10 @@ impl Survey {
     fn add_notices(&mut self) {
         let Self { notices, nodes, members, identities, .. } = self;
         notices.extend(unstarted_notes(members, nodes, &self.ids, &self.diagnostics));
-        notices.extend(identities.copied_data_dir_warning(nodes, members));
+        notices.extend(
+            nodes.iter().flat_map(|node| diagnostics::recovery_notes(&self.diagnostics, node)),
+        );
+        notices.extend(identities.copied_data_dir_warning(nodes));
         notices.extend(identities.insecure_nodes_warning(nodes));
         notices.extend(identities.cert_expiry_warnings(nodes, self.target.certificate.as_ref()));
         notices.extend(self.memory.note());
@@ -196,11 +200,9 @@ impl Survey {
         diagnostics::is_joining(&self.diagnostics, node)
     }
 
-    /// The number of corrupt files that the node has found since it started. `None` if it did not
-    /// respond.
-    pub(super) fn storage_repairs(&self, node: &NodeStatus) -> Option<u64> {
-        let report = self.diagnostics.get(&node.addr)?.as_ref().ok()?;
-        Some(report.storage_repairs)
+    /// What the node reports about its own problems. `None` if it did not respond.
+    pub(super) fn diagnostics(&self, node: &NodeStatus) -> Option<&pb::Diagnostics> {
+        self.diagnostics.get(&node.addr)?.as_ref().ok()
     }
 
     /// The ID that the node reported or, if it did not respond, the ID expected at its address.

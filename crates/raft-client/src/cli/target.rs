@@ -4,9 +4,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use raft_api::address;
-use raft_api::cluster::{ClusterSpec, TlsMode};
-use raft_api::discovery::{self, Discovered};
-use raft_sdk::{CertificateError, Client, ClientCertificate, Login, Options, Tracer};
+use raft_config::discovery::{self, Discovered};
+use raft_config::{ClusterSpec, TlsMode};
+use raft_sdk::internal::Tracer;
+use raft_sdk::{CertificateError, Client, ClientCertificate, Login, Options};
 
 use super::failure::Failure;
 

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use raft_console::numbers::{micros, tenths_of_millis};
-use raft_sdk::{Outcome, Step, Tracer};
+use raft_output::{escape_controls, json_text};
+use raft_sdk::internal::{Outcome, Step, Tracer};
 use serde_json::json;
 use tokio::time::Instant;
 
-use super::bytes::escape_controls;
-use super::format::{Format, json_text};
+use super::format::Format;
 use super::print_stderr;
 
 /// Prints every step to standard error.

@@ -32,7 +32,7 @@ impl TransferLeader {
             Ok(done) => done,
             Err(error) => return Err(self.to_failure(error, client).await),
         };
-        let LeaderInfo { node, addr, term } = &done.to;
+        let LeaderInfo { node, addr, term, .. } = &done.to;
         let text = match context.format {
             Format::Text if done.led_already() => {
                 format!("n{node} {addr} term {term} is already the leader\n")
@@ -94,5 +94,6 @@ fn to_failure(error: TransferError) -> Failure {
             Some("try again"),
         ),
         TransferError::Client(error) => error.into(),
+        _ => Failure::internal(error.to_string()),
     }
 }

@@ -5,10 +5,12 @@ use std::ffi::OsString;
 use bytes::Bytes;
 use clap::Parser;
 use raft_console::exit::ProgramExit;
+use raft_output::{pair_json, printable};
+use raft_sdk::internal::commands;
 use raft_sdk::{Condition, Keys, LeaseId, Op, OpResult, Relation, Txn};
 use serde_json::{Value, json};
 
-use super::format::{Format, cell, line, object, pair_json, receipt_json};
+use super::format::{Format, line, object, receipt_json};
 use super::lease::lease_id;
 use super::value::{Literals, ValueSource};
 use super::{CommandOutput, Context, Failure, into_bytes};
@@ -106,7 +108,7 @@ impl TxnCommand {
             txn = txn.otherwise(operation(text, &mut value)?);
         }
 
-        let outcome = context.client.txn(txn).await;
+        let outcome = commands::transact(&context.client, txn).await;
         let done = outcome
             .map_err(|error| Failure::from(error).context("could not run the transaction"))?;
         let result = done.value;
@@ -125,7 +127,7 @@ impl TxnCommand {
             });
             pairs
                 .flat_map(|pair| {
-                    format!("{}\t{}\n", cell(&pair.key), cell(&pair.value)).into_bytes()
+                    format!("{}\t{}\n", printable(&pair.key), printable(&pair.value)).into_bytes()
                 })
                 .collect()
         };

@@ -2,7 +2,8 @@
 
 use futures_util::future::join_all;
 use raft_console::exit::ProgramExit;
-use raft_sdk::{Client, ClientError, NodeIdentity, UpgradeError, Upgraded};
+use raft_sdk::internal::NodeIdentity;
+use raft_sdk::{Client, ClientError, UpgradeError, Upgraded};
 use serde_json::json;
 
 use super::format::{Format, line};
@@ -25,45 +26,55 @@ pub(crate) struct Upgrade {}
 impl Upgrade {
     pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let timeout = context.client.options().operation_timeout;
-        let Upgraded { level, level_before, rules, rules_before, .. } =
-            context.client.upgrade(timeout).await.map_err(to_failure)?;
-        let has_new_rules = rules_before < rules;
-        let changed = level_before < level || has_new_rules;
+        let Upgraded {
+            format_version,
+            format_version_before,
+            machine_version,
+            machine_version_before,
+            ..
+        } = context.client.upgrade(timeout).await.map_err(to_failure)?;
+        let has_new_machine_version = machine_version_before < machine_version;
+        let changed = format_version_before < format_version || has_new_machine_version;
         if !changed {
-            check_leader_is_newest(&context.client, level, rules).await?;
+            check_leader_is_newest(&context.client, format_version, machine_version).await?;
         }
         if context.format == Format::Json {
             return Ok(CommandOutput::from_data(line(&json!({
                 "schema": "raft-upgrade/1",
                 "changed": changed,
-                "level": level,
-                "level_before": level_before,
-                "rules": rules,
-                "rules_before": rules_before,
+                "level": format_version,
+                "level_before": format_version_before,
+                "rules": machine_version,
+                "rules_before": machine_version_before,
             }))));
         }
-        let raised = (level_before < level).then(|| {
-            format!("upgraded the cluster from format version {level_before} to {level}\n")
+        let raised = (format_version_before < format_version).then(|| {
+            format!("upgraded the cluster from format version {format_version_before} to {format_version}\n")
         });
-        let changed_rules = has_new_rules.then(|| {
-            format!("the state machine now uses version {rules} instead of {rules_before}\n")
+        let machine_change = has_new_machine_version.then(|| {
+            format!("the state machine now uses version {machine_version} instead of {machine_version_before}\n")
         });
-        let text: String = raised.into_iter().chain(changed_rules).collect();
-        let nothing =
-            || format!("nothing to do: the cluster is already at format version {level}\n");
+        let text: String = raised.into_iter().chain(machine_change).collect();
+        let nothing = || {
+            format!("nothing to do: the cluster is already at format version {format_version}\n")
+        };
         Ok(CommandOutput::from_data(if changed { text } else { nothing() }))
     }
 }
 
 /// Fails if a member supports a newer version than the cluster uses. A leader running the old
 /// binary cannot detect this, and reports that there is nothing to do.
-async fn check_leader_is_newest(client: &Client, level: u32, rules: u32) -> Result<(), Failure> {
+async fn check_leader_is_newest(
+    client: &Client,
+    format_version: u32,
+    machine_version: u32,
+) -> Result<(), Failure> {
     let members = client.get_configuration().await.unwrap_or_default().members;
     let identities =
         join_all(members.iter().map(|member| client.identity(&member.client_addr))).await;
-    let leader_reports_rules = rules > 0;
-    let has_newer_rules = |node: &NodeIdentity| leader_reports_rules && rules < node.rules_max;
-    let is_newer = |node: &NodeIdentity| level < node.level_max || has_newer_rules(node);
+    let is_newer = |node: &NodeIdentity| {
+        format_version < node.format_version_max || machine_version < node.machine_version_max
+    };
     let Some(newer) = identities.into_iter().flatten().find(is_newer) else { return Ok(()) };
     let message = format!("the leader is running an older version than n{}", newer.node);
     Err(to_failure(UpgradeError::Refused { message }))
@@ -75,11 +86,6 @@ fn to_failure(error: UpgradeError) -> Failure {
             ProgramExit::Refused,
             format!("not all members are running the new version: {message}"),
             Some("upgrade or remove these nodes, then retry"),
-        ),
-        UpgradeError::OldLeader { .. } => Failure::new(
-            ProgramExit::Refused,
-            error.to_string(),
-            Some("do a rolling upgrade of all nodes first"),
         ),
         UpgradeError::Client(ClientError::Unknown(unknown)) => Failure::new(
             ProgramExit::TimedOut,

@@ -2,10 +2,12 @@
 
 use std::ffi::OsString;
 
+use raft_output::{bytes_json, pair_json, printable};
+use raft_sdk::internal::report_outages;
 use raft_sdk::{Event, KeyValue, StoreError};
 use serde_json::json;
 
-use super::format::{Format, bytes_json, cell, line, object, pair_json};
+use super::format::{Format, line, object};
 use super::output::emit_in_background;
 use super::range::keys_to_read;
 use super::{CommandOutput, Context, Failure, into_bytes, print_message, quoted};
@@ -34,7 +36,7 @@ impl WatchCommand {
         let key = into_bytes(self.key);
         let error_prefix = format!("could not watch {}", quoted(&key));
         let failed = |error: StoreError| Failure::from(error).context(&error_prefix);
-        let client = &context.client;
+        let kv = context.client.kv();
         let keys = keys_to_read(key, self.prefix);
         let mut remaining = self.limit.unwrap_or(u64::MAX);
         // Returns whether to keep watching.
@@ -49,7 +51,7 @@ impl WatchCommand {
 
         let mut from = self.from;
         if self.initial {
-            let mut pages = client.read_pages(keys.clone());
+            let mut pages = kv.read_pages(keys.clone());
             while let Some(page) = pages.next().await.map_err(failed)? {
                 from = Some(page.revision + 1);
                 if !print(page.pairs.into_iter().map(Event::Put).collect()).await? {
@@ -59,10 +61,11 @@ impl WatchCommand {
         }
 
         let watch = match from {
-            Some(revision) => client.watch_from(keys, revision).await,
-            None => client.watch(keys).await,
+            Some(revision) => kv.watch_from(keys, revision).await,
+            None => kv.watch(keys).await,
         };
         let mut watch = watch.map_err(failed)?;
+        report_outages(&mut watch);
         let mut warned_at = None;
         loop {
             match watch.next().await {
@@ -93,8 +96,8 @@ fn event_line(event: &Event, format: Format) -> Vec<u8> {
         (Event::Put(pair), Format::Json) => json("put", pair_json(pair)),
         (_, Format::Json) => json("del", json!({ "key": bytes_json(key) })),
         (Event::Put(KeyValue { value, .. }), _) => {
-            format!("{revision}\tput\t{}\t{}\n", cell(key), cell(value)).into()
+            format!("{revision}\tput\t{}\t{}\n", printable(key), printable(value)).into()
         }
-        _ => format!("{revision}\tdel\t{}\n", cell(key)).into(),
+        _ => format!("{revision}\tdel\t{}\n", printable(key)).into(),
     }
 }

@@ -84,8 +84,9 @@ fn status_says_what_a_cluster_without_a_leader_needs() {
         ),
         (
             &[3],
-            "n1, n2 have no data. If this cluster had data, start n3 before you restart n1, n2: without the \
-             data, they could form a new, empty cluster\n",
+            "no responding voter has data. A new cluster waits for all its nodes: start n3. If this \
+             cluster has never had data, `raft-client set-config --file FILE --bootstrap` starts \
+             it with only 2 of the 3 nodes\n",
         ),
     ];
     for (down, expected) in table {

@@ -5,7 +5,8 @@ use std::io::{BufRead as _, BufReader};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use raft_client::{Event, Keys, Kv, Mirror, Op, StoreError, Txn};
+use raft_sdk::internal::commands;
+use raft_sdk::{Event, Keys, Kv, Mirror, Op, StoreError, Txn};
 use test_support::{Cluster, KillOnDrop, code_blocks, example, installed, until, within};
 use tokio::sync::watch;
 
@@ -138,7 +139,7 @@ async fn worker_needs_about_one_log_entry_per_job() {
     // The worker sees this job only after the deletions of the others.
     kv.put("jobs/last", "text").await.unwrap();
     until("the last job", is_idle).await;
-    let entries = client.put("end".into(), "".into()).await.unwrap().receipt.index;
+    let entries = commands::put(&client, "end".into(), "".into()).await.unwrap().receipt.index;
     assert!(entries < 3 * JOBS, "{entries} entries");
 }
 

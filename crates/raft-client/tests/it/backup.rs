@@ -9,7 +9,7 @@ use std::thread;
 use std::time::Duration;
 
 use raft_api::pb;
-use raft_client::{Client, Options};
+use raft_sdk::{Client, Options};
 use serde_json::Value;
 use test_support::{
     Cluster, KillOnDrop, Permit, built, cluster_yaml, free_ports, server, text, wait_for,
@@ -50,7 +50,7 @@ impl Workload {
                 let client = Client::new(options);
                 while !stopped.load(Ordering::Relaxed) {
                     let key = key(count.load(Ordering::Relaxed));
-                    client.put(key.into(), vec![b'v'; 1000].into()).await.unwrap();
+                    client.kv().put(key, vec![b'v'; 1000]).await.unwrap();
                     count.fetch_add(1, Ordering::Relaxed);
                 }
             });
@@ -258,15 +258,6 @@ fn incomplete_or_corrupt_transfer_creates_no_backup() {
     assert_eq!(output.status.code(), Some(4), "{printed}");
     assert!(printed.starts_with("error: n2 did not send the whole backup: "), "{printed}");
     assert!(printed.contains("7 of 8 bytes"), "{printed}");
-    assert_eq!(file_names, [] as [&str; 0]);
-
-    let (output, file_names, _) = backup_from(Vec::new());
-    let printed = text(&output.stderr);
-    assert_eq!(output.status.code(), Some(4), "{printed}");
-    assert!(
-        printed.starts_with("error: the nodes are running an older version that does not"),
-        "{printed}"
-    );
     assert_eq!(file_names, [] as [&str; 0]);
 }
 

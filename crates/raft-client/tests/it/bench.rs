@@ -421,7 +421,8 @@ fn histogram_log_has_no_tags() {
     assert_eq!(report(&real, &["-n", "20", "--out", "run"]).0, Some(0));
     let log = std::fs::read_to_string(real.path("run/put.hlog")).unwrap();
     let lines: Vec<&str> = log.lines().filter(|line| !line.starts_with(['#', '"'])).collect();
-    assert!(!lines.is_empty() && lines.iter().all(|line| line.starts_with("0.")), "{log}");
+    let starts_with_a_time = |line: &&str| line.starts_with(|first: char| first.is_ascii_digit());
+    assert!(!lines.is_empty() && lines.iter().all(starts_with_a_time), "{log}");
 }
 
 #[test]

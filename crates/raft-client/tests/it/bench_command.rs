@@ -4,10 +4,11 @@ use std::io::{BufRead as _, BufReader};
 use std::process::{Command, Output};
 use std::time::Duration;
 
+use chaos_files::load_report::LoadReport;
 use nix::sys::signal::Signal;
 use raft_api::pb::Refusal;
-use raft_client::Options;
-use raft_client::bench::{Bench, Kind, Mix, Plan, Reads, Shape, Sizes, System};
+use raft_bench::{Bench, Kind, Mix, Plan, Reads, Shape, Sizes, System};
+use raft_sdk::Options;
 use test_support::{built, output};
 
 use crate::command_line::{run, stderr, stdout};
@@ -120,7 +121,7 @@ fn a_bench_reports_json() {
 }
 
 /// A plan with 50 writes to 10 keys, which are read back.
-fn short_plan() -> Plan {
+pub(crate) fn short_plan() -> Plan {
     let minute = Duration::from_mins(1);
     let shape = Shape {
         mix: Mix::only(Kind::Append),
@@ -150,6 +151,17 @@ fn short_plan() -> Plan {
         history: None,
         final_reads: false,
         events: None,
+        clients: Vec::new(),
+        client_log: None,
+        workers_min: None,
+        readers: 0,
+        write_once: false,
+        has_deletions: false,
+        has_rests: false,
+        written: None,
+        key_set: None,
+        login: None,
+        certificate: None,
     }
 }
 
@@ -166,7 +178,8 @@ async fn final_reads_survive_an_aborted_workload() {
     let mut bench = Bench::prepare(options, plan, Duration::from_mins(1)).await.unwrap();
     bench.open_history().unwrap();
     bench.stop_handle().abort();
-    bench.run().await;
+    bench.measure().await;
+    bench.read_back(&mut LoadReport::default()).await.unwrap();
     let history = std::fs::read_to_string(path).unwrap();
     let lines =
         history.lines().map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap());
@@ -179,11 +192,13 @@ async fn progress_retains_operations_during_verification() {
     let fakes = Fakes::start(1);
     let plan = short_plan();
     let minute = Duration::from_mins(1);
-    let bench = Bench::prepare(Options::new([fakes.addr(1)]), plan, minute).await.unwrap();
+    let mut bench = Bench::prepare(Options::new([fakes.addr(1)]), plan, minute).await.unwrap();
     let watch = bench.watch();
-    assert_eq!(bench.run().await.ok, 50);
+    bench.measure().await;
+    bench.read_back(&mut LoadReport::default()).await.unwrap();
     let now = watch();
     assert!(now.reading_back);
+    assert_eq!(now.ok, 50);
     assert_eq!(now.slots.iter().sum::<u32>(), 50);
 }
 
@@ -377,4 +392,52 @@ fn runs_without_a_cluster_file_are_saved_if_the_directory_is_writable() {
     // With a cluster file in the directory, `compare` finds another run directory first.
     std::fs::write(dir.path().join("cluster.yaml"), "nodes: [{id: 1}]\n").unwrap();
     compare();
+}
+
+/// The shortest and the longest times that the options accept still produce every output.
+#[test]
+fn extreme_times_are_reported() {
+    let fakes = Fakes::start(1);
+    let addr = fakes.addr(1);
+    for time in ["1ms", "365d"] {
+        let bench = ["--endpoints", &*addr, "bench", "-n", "5", "--details", "--expect", "ops>0"];
+        let output = run(&[&bench[..], &["--outages-from", time, "--interval", time]].concat());
+        assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
+        assert!(stdout(&output).contains("  5 of 5\n"), "{}", stdout(&output));
+    }
+}
+
+/// `raft-client` 0.1.5 saved this benchmark. Earlier versions did not write `rtt_us` and `misses`,
+/// but only their old names.
+#[test]
+fn saved_benchmark_of_a_release_opens_and_compares() {
+    let golden = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/bench-0.1.5.json");
+    let output = run(&["--json", "bench", "compare", golden, golden]);
+    assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
+    let comparison: serde_json::Value = serde_json::from_str(stdout(&output)).unwrap();
+    let mut saved: serde_json::Value =
+        serde_json::from_slice(&std::fs::read(golden).unwrap()).unwrap();
+    assert_eq!(comparison["rows"][0]["before"], saved["ops_per_s"]);
+
+    let fakes = Fakes::start(1);
+    let addr = fakes.addr(1);
+    let load = ["-c", "2", "-n", "200", "--mix", "put=1,get=1", "--keys", "10", "--no-files"];
+    let bench = |more: &[&str]| run(&[&["--endpoints", &*addr, "bench"][..], &load, more].concat());
+    // Only equal builds are comparable.
+    let current = LoadReport::parse(stdout(&bench(&["--json"]))).unwrap();
+    saved["client_debug_build"] = current.client_debug_build.into();
+    saved["cluster"]["debug_build"] = current.cluster.debug_build.into();
+    saved.as_object_mut().unwrap().remove("rtt_us").unwrap();
+    for op in saved["ops"].as_array_mut().unwrap() {
+        op.as_object_mut().unwrap().remove("misses").unwrap();
+    }
+    let file = tempfile::NamedTempFile::new().unwrap();
+    serde_json::to_writer(&file, &saved).unwrap();
+
+    // The verdict depends on the speed of this machine.
+    let output = bench(&["--against", file.path().to_str().unwrap()]);
+    assert!(matches!(output.status.code(), Some(0 | 6 | 10)), "{}", stderr(&output));
+    for row in ["\nput average ", "\nget average "] {
+        assert!(stdout(&output).contains(row), "{}", stdout(&output));
+    }
 }

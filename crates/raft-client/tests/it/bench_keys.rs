@@ -4,7 +4,7 @@ use std::process::{Command, Stdio};
 
 use bytes::Bytes;
 use nix::sys::signal::Signal;
-use raft_client::{Client, Keys};
+use raft_sdk::{Client, Keys};
 use serde_json::Value;
 use test_support::{Cluster, output, signal, until, wait_for};
 
@@ -19,14 +19,14 @@ const OTHERS: [&str; 3] = ["bench/00000000/1", "bench/0000000001", "orders/1"];
 async fn add_other_keys(real: &Cluster) -> Client {
     let client = library_client(real).await;
     for key in OTHERS {
-        client.put(key.into(), "kept".into()).await.unwrap();
+        client.kv().put(key, "kept").await.unwrap();
     }
     client
 }
 
 /// The keys that benchmarks have left. Checks that the application's keys are unchanged.
 async fn benchmark_keys(client: &Client) -> Vec<Bytes> {
-    let pairs = client.read(Keys::all()).await.unwrap().pairs;
+    let pairs = client.kv().read(Keys::all()).await.unwrap().pairs;
     let (others, left): (Vec<_>, Vec<_>) =
         pairs.into_iter().partition(|pair| OTHERS.iter().any(|key| pair.key == key));
     assert_eq!(others.len(), OTHERS.len());
@@ -64,9 +64,9 @@ async fn a_run_deletes_its_keys_and_touches_no_others() {
         (&etcd, 0),
     ];
     for (load, code) in loads {
-        let before = client.read(Keys::all()).await.unwrap().revision;
+        let before = client.kv().read(Keys::all()).await.unwrap().revision;
         report(&real, &format!("-c 2 -n 40 --key-dist seq {load}"), code);
-        assert!(before < client.read(Keys::all()).await.unwrap().revision);
+        assert!(before < client.kv().read(Keys::all()).await.unwrap().revision);
         assert_eq!(benchmark_keys(&client).await, [""; 0], "{load}");
     }
 }
@@ -135,10 +135,10 @@ async fn kept_keys_are_shared_only_by_name() {
         report(&real, &format!("--keys 10 --key-dist seq -n 10 {load}"), 0);
         assert_eq!(benchmark_keys(&client).await.len(), total, "{load}");
     }
-    let before = client.read(Keys::all()).await.unwrap().revision;
+    let before = client.kv().read(Keys::all()).await.unwrap().revision;
     let reads = report(&real, "--keys 10 -n 50 --mix get --keep-keys=a", 0);
     assert_eq!(reads["ops"][0]["misses"], 0);
-    assert_eq!(client.read(Keys::all()).await.unwrap().revision, before);
+    assert_eq!(client.kv().read(Keys::all()).await.unwrap().revision, before);
 }
 
 /// The first deletion finds nothing, as if it had overtaken the write that timed out.

@@ -227,7 +227,7 @@ fn a_log_that_cannot_be_written_changes_nothing() {
     let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
     let mut command = std::process::Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
     command.args(["--endpoints", &fakes.addrs().join(","), "get-leader"]).stderr(full);
-    let output = command.env("RAFT_LOG", "trace").output().unwrap();
+    let output = command.env("RUST_LOG", "trace").output().unwrap();
     assert_eq!(output.status.code(), Some(0), "{}", stdout(&output));
 }
 

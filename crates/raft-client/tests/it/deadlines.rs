@@ -3,7 +3,8 @@
 
 use std::time::Duration;
 
-use raft_client::{
+use raft_sdk::internal::commands;
+use raft_sdk::{
     Client, ClientError, Consistency, MembershipChange, Options, TransferError, edited,
 };
 use test_support::until;
@@ -44,14 +45,14 @@ async fn no_operation_outlives_its_deadline() {
         let client = client(addr);
         let key = || "k".into();
         failed("ready", bounded("ready", client.ready(WITHIN)).await, addr);
-        failed("put", bounded("put", client.put(key(), key())).await, addr);
-        failed("append", bounded("append", client.append(key(), key())).await, addr);
-        failed("delete", bounded("delete", client.delete(key())).await, addr);
-        failed("cas", bounded("cas", client.cas(key(), None, None)).await, addr);
-        failed("propose", bounded("propose", client.propose_data(key())).await, addr);
+        failed("put", bounded("put", commands::put(&client, key(), key())).await, addr);
+        failed("append", bounded("append", commands::append(&client, key(), key())).await, addr);
+        failed("delete", bounded("delete", commands::delete(&client, key())).await, addr);
+        failed("cas", bounded("cas", commands::cas(&client, key(), None, None)).await, addr);
+        failed("propose", bounded("propose", commands::propose_data(&client, key())).await, addr);
         for consistency in [Consistency::Linearizable, Consistency::Stale] {
-            failed("get", bounded("get", client.get(key(), consistency)).await, addr);
-            let range = client.range(key(), key(), 0, consistency);
+            failed("get", bounded("get", commands::get(&client, key(), consistency)).await, addr);
+            let range = commands::range(&client, key(), key(), 0, consistency);
             failed("range", bounded("range", range).await, addr);
         }
         failed("get_leader", bounded("get_leader", client.get_leader()).await, addr);

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use raft_api::pb::MemberRole;
-use raft_client::{Client, ClientError, Consistency, FailedKind, FaultKind, Options, ReadFrom};
+use raft_sdk::internal::commands;
+use raft_sdk::{Client, ClientError, Consistency, FailedKind, FaultKind, Options, ReadFrom};
 use test_support::SHORT_TIMEOUT;
 use tokio::task::JoinSet;
 use tokio::time::{interval, timeout};
@@ -70,7 +71,7 @@ async fn removed_endpoint_leads_to_the_members() {
     fakes.elect(0);
     let operation_timeout = SHORT_TIMEOUT;
     let lost = Client::new(Options { operation_timeout, ..Options::new([fakes.addr(3)]) });
-    let error = lost.put("k".into(), "v".into()).await.unwrap_err().to_string();
+    let error = commands::put(&lost, "k".into(), "v".into()).await.unwrap_err().to_string();
     assert!(error.contains("removed from the cluster"), "{error}");
 }
 
@@ -96,8 +97,8 @@ async fn client_learns_members_after_a_newer_configuration() {
     let mut fakes = Fakes::start(2);
     fakes.world().members.remove(&2);
     let client = client([fakes.addr(1)]);
-    client.put("k".into(), "1".into()).await.unwrap();
-    client.put("k".into(), "2".into()).await.unwrap();
+    client.kv().put("k", "1").await.unwrap();
+    client.kv().put("k", "2").await.unwrap();
     let known = async |client: &Client| {
         let nodes = client.status_all().await;
         nodes.into_iter().map(|node| node.addr).collect::<Vec<_>>()
@@ -109,7 +110,7 @@ async fn client_learns_members_after_a_newer_configuration() {
     // One operation is usually enough. If the refresh is slow, a later operation retries it. A
     // hundred operations still take less time than the periodic refresh interval.
     for _ in 0..100 {
-        client.put("k".into(), "3".into()).await.unwrap();
+        client.kv().put("k", "3").await.unwrap();
         if known(&client).await.len() == 2 {
             break;
         }
@@ -117,7 +118,7 @@ async fn client_learns_members_after_a_newer_configuration() {
     assert_eq!(known(&client).await, [fakes.addr(1), fakes.addr(2)]);
     fakes.kill(1);
     fakes.elect(2);
-    client.put("k".into(), "4".into()).await.unwrap();
+    client.kv().put("k", "4").await.unwrap();
 }
 
 /// The client detects a leader crash from the broken connection. It finds the successor although
@@ -126,15 +127,15 @@ async fn client_learns_members_after_a_newer_configuration() {
 async fn a_dead_leaders_successor_is_found() {
     let mut fakes = Fakes::start(3);
     let client = client(fakes.addrs());
-    client.put("k".into(), "1".into()).await.unwrap();
+    client.kv().put("k", "1").await.unwrap();
     fakes.kill(1);
-    let (written, ()) = tokio::join!(client.put("k".into(), "2".into()), async {
+    let (written, ()) = tokio::join!(commands::put(&client, "k".into(), "2".into()), async {
         tokio::time::sleep(Duration::from_millis(50)).await;
         fakes.elect(3);
     });
     let receipt = written.unwrap().receipt;
     assert_eq!((receipt.node, receipt.term), (3, 2));
-    let found = client.get("k".into(), Consistency::Linearizable).await.unwrap();
+    let found = commands::get(&client, "k".into(), Consistency::Linearizable).await.unwrap();
     assert_eq!((found.value, found.receipt.node), (Some("2".into()), 3));
 }
 
@@ -149,9 +150,9 @@ async fn unresponsive_leader_is_abandoned_for_its_successor() {
         operation_timeout: long_timeout,
         ..Options::new(fakes.addrs())
     });
-    client.put("k".into(), "1".into()).await.unwrap();
+    client.kv().put("k", "1").await.unwrap();
     fakes.script(1, [Act::ApplyAndHang]);
-    let (written, ()) = tokio::join!(client.put("k".into(), "2".into()), async {
+    let (written, ()) = tokio::join!(commands::put(&client, "k".into(), "2".into()), async {
         fakes.wait_for_writes(2).await;
         fakes.elect(2);
     });
@@ -165,7 +166,7 @@ async fn unresponsive_leader_is_abandoned_for_its_successor() {
 async fn stale_read_uses_any_node() {
     let fakes = Fakes::start(2);
     let client = client([fakes.addr(2)]);
-    let found = client.get("k".into(), Consistency::Stale).await.unwrap();
+    let found = commands::get(&client, "k".into(), Consistency::Stale).await.unwrap();
     assert_eq!((found.value, found.receipt.node), (None, 2));
 }
 
@@ -179,7 +180,7 @@ async fn without_a_cluster_every_node_has_its_reason() {
     let endpoints = [dead.clone(), mute.clone()];
     let client =
         Client::new(Options { operation_timeout, attempt_timeout, ..Options::new(endpoints) });
-    let error = client.put("k".into(), "v".into()).await.unwrap_err();
+    let error = commands::put(&client, "k".into(), "v".into()).await.unwrap_err();
     let ClientError::Failed(failed) = error else { panic!("{error}") };
     assert_eq!(failed.kind, FailedKind::NoCluster);
     let reasons: Vec<_> = failed.reasons.iter().map(|(addr, fault)| (addr, fault.kind)).collect();
@@ -194,7 +195,7 @@ async fn without_a_leader_the_nodes_say_so() {
     fakes.elect(0);
     let operation_timeout = SHORT_TIMEOUT;
     let client = Client::new(Options { operation_timeout, ..Options::new(fakes.addrs()) });
-    let error = client.put("k".into(), "v".into()).await.unwrap_err();
+    let error = commands::put(&client, "k".into(), "v".into()).await.unwrap_err();
     let ClientError::Failed(failed) = error else { panic!("{error}") };
     assert_eq!(failed.kind, FailedKind::NoLeader);
     assert_eq!(failed.reasons.iter().count(), 2);
@@ -206,9 +207,9 @@ async fn error_distinguishes_a_dead_leader_from_no_leader() {
     let mut fakes = Fakes::start(2);
     let operation_timeout = SHORT_TIMEOUT;
     let client = Client::new(Options { operation_timeout, ..Options::new(fakes.addrs()) });
-    client.put("k".into(), "1".into()).await.unwrap();
+    client.kv().put("k", "1").await.unwrap();
     fakes.kill(1);
-    let error = client.put("k".into(), "2".into()).await.unwrap_err().to_string();
+    let error = commands::put(&client, "k".into(), "2".into()).await.unwrap_err().to_string();
     assert!(error.contains("redirected to n1, which is unavailable"), "{error}");
     assert!(!error.contains("no known leader") && !error.contains("no leader is known"), "{error}");
 }
@@ -225,8 +226,8 @@ async fn another_cluster_at_the_same_addresses_is_not_used() {
             ..Options::new(fakes.addrs())
         })
     };
-    client("fake").put("k".into(), "1".into()).await.unwrap();
-    let error = client("mine").put("k".into(), "2".into()).await.unwrap_err();
+    client("fake").kv().put("k", "1").await.unwrap();
+    let error = commands::put(&client("mine"), "k".into(), "2".into()).await.unwrap_err();
     let ClientError::Failed(failed) = error else { panic!("{error}") };
     let kinds: Vec<_> = failed.reasons.iter().map(|(_, fault)| fault.kind).collect();
     assert_eq!(kinds, [FaultKind::OtherCluster; 2]);
@@ -241,7 +242,7 @@ async fn another_cluster_at_the_same_addresses_is_not_used() {
         });
         // After a while without a leader, the client falls back to any node.
         for consistency in [Consistency::Linearizable, Consistency::Stale] {
-            let read = mine.get("k".into(), consistency).await;
+            let read = commands::get(&mine, "k".into(), consistency).await;
             assert!(read.is_err(), "{read:?}");
         }
     }
@@ -258,9 +259,9 @@ async fn endpoints_of_another_cluster_are_not_read_from() {
     ours.world().followers_serve = true;
     for _ in 0..20 {
         let key = raft_kv::Query::Get { key: "k".into() }.encode();
-        let level = Consistency::Linearizable;
+        let format_version = Consistency::Linearizable;
         let within = Duration::from_secs(2);
-        let found = client.query_from(key, level, ReadFrom::Any, within).await.unwrap();
+        let found = client.query_from(key, format_version, ReadFrom::Any, within).await.unwrap();
         assert_eq!(found.receipt.attempts, 1);
     }
     assert_eq!((ours.world().reads, theirs.world().reads), (20, 0));
@@ -283,9 +284,9 @@ async fn a_silent_member_is_avoided_by_reads_from_any() {
     let mut attempts = Vec::new();
     for _ in 0..40 {
         let key = raft_kv::Query::Get { key: "k".into() }.encode();
-        let level = Consistency::Linearizable;
+        let format_version = Consistency::Linearizable;
         let within = Duration::from_millis(600);
-        let found = client.query_from(key, level, ReadFrom::Any, within).await.unwrap();
+        let found = client.query_from(key, format_version, ReadFrom::Any, within).await.unwrap();
         attempts.push(found.receipt.attempts);
     }
     let twice = attempts.iter().filter(|count| **count > 1).count();

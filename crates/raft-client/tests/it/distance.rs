@@ -4,9 +4,10 @@ use std::fs;
 use std::time::Duration;
 
 use chaos_net::{Link, Net, Shape};
-use raft_api::ClusterSpec;
 use raft_api::pb::Refusal;
-use raft_client::{Client, Consistency, Options};
+use raft_config::ClusterSpec;
+use raft_sdk::internal::commands;
+use raft_sdk::{Client, Consistency, Options};
 use test_support::Cluster;
 
 use crate::fake::{Act, Fakes};
@@ -34,7 +35,7 @@ async fn behind_proxy(count: u64, attempt_timeout: Duration) -> (Fakes, Net, Cli
     hide(&fakes, 1, &proxy(&net, 1, &fakes.addr(1)).await);
     let options = Options::new(fakes.addrs());
     let client = Client::new(Options { attempt_timeout, operation_timeout: TIMEOUT, ..options });
-    client.put("k".into(), "1".into()).await.unwrap();
+    client.kv().put("k", "1").await.unwrap();
     (fakes, net, client)
 }
 
@@ -45,14 +46,17 @@ async fn late_response_completes_a_write() {
     delay(&net, 1).await;
     fakes.script(1, [Act::ApplyTwice]);
     fakes.script(1, [Act::Hang; 100]);
-    client.put("k".into(), "2".into()).await.unwrap();
+    client.kv().put("k", "2").await.unwrap();
 }
 
 #[tokio::test]
 async fn late_response_completes_a_stale_read() {
     let (_fakes, net, client) = behind_proxy(1, ROUND_TRIP / 2).await;
     delay(&net, 1).await;
-    assert_eq!(client.get("k".into(), Consistency::Stale).await.unwrap().value, Some("1".into()));
+    assert_eq!(
+        commands::get(&client, "k".into(), Consistency::Stale).await.unwrap().value,
+        Some("1".into())
+    );
 }
 
 /// After a failed attempt, the client trusts only the leader itself to confirm its leadership. The
@@ -62,7 +66,7 @@ async fn nearby_follower_does_not_hide_a_remote_leader() {
     let (fakes, net, client) = behind_proxy(2, Options::new([""]).attempt_timeout).await;
     delay(&net, 1).await;
     fakes.script(1, [Act::Refuse(Refusal::Stopping)]);
-    assert_eq!(client.put("k".into(), "2".into()).await.unwrap().receipt.node, 1);
+    assert_eq!(commands::put(&client, "k".into(), "2".into()).await.unwrap().receipt.node, 1);
 }
 
 /// The default options work for a cross-region cluster with TLS.

@@ -5,13 +5,12 @@ use std::panic;
 use std::sync::Once;
 use std::time::Duration;
 
+use chaos_files::load_report::LoadReport;
 use futures_util::FutureExt as _;
 use futures_util::future::join_all;
-use raft_client::bench::{
-    self, ArrivalRate, Arrivals, Bench, Expectation, KeyChoice, Kind, Mix, Plan, Reads, Shape,
-    Sizes, Summary, System,
-};
-use raft_client::{Client, Consistency, Keys, MembershipChange, Options, ReadFrom, edited};
+use raft_bench::{ArrivalRate, Arrivals, Bench, Kind, Mix, Plan, Shape, System};
+use raft_sdk::internal::commands;
+use raft_sdk::{Client, Consistency, Keys, MembershipChange, Options, ReadFrom, edited};
 use test_support::{Cluster, Permit};
 use tokio::time::timeout;
 
@@ -85,8 +84,8 @@ async fn call_everything(options: Options, change: &MembershipChange, time: Dura
         client.clone().connect(),
         client.ready(time),
         client.session_state(),
-        client.put("k".into(), "v".into()),
-        client.get("k".into(), Consistency::Linearizable),
+        commands::put(&client, "k".into(), "v".into()),
+        commands::get(&client, "k".into(), Consistency::Linearizable),
         client.propose_within("x".into(), time),
         query(Consistency::Linearizable, ReadFrom::Leader),
         query(Consistency::Stale, ReadFrom::Any),
@@ -152,48 +151,15 @@ async fn client_accepts_any_duration() {
 }
 
 fn plan() -> Plan {
-    Plan {
-        system: System::Raft,
-        concurrency: 1,
-        pipeline: 1,
-        requests: Some(2),
-        duration: None,
-        shape: Shape {
-            mix: Mix::only(Kind::Put),
-            sizes: Sizes { min: 16, max: 16 },
-            keys: 1,
-            choice: KeyChoice::Uniform,
-            key_size: 8,
-            seed: 1,
-        },
-        reads: Reads::default(),
-        pace: None,
-        warmup: Duration::ZERO,
-        calibration: Duration::ZERO,
-        operation_timeout: LONG,
-        give_up: LONG,
-        faults: None,
-        gap_min: Duration::ZERO,
-        interval: LONG,
-        verify: None,
-        history: None,
-        final_reads: false,
-        events: None,
-    }
-}
-
-fn report(summary: &Summary) {
-    bench::detailed(summary, "");
-    bench::brief(summary, "");
-    "unavail<1s".parse::<Expectation>().unwrap().judge(summary);
-    serde_json::to_string(summary).unwrap();
+    let plan = crate::bench_command::short_plan();
+    let shape = Shape { mix: Mix::only(Kind::Put), ..plan.shape };
+    Plan { concurrency: 1, requests: Some(2), shape, gap_min: Duration::ZERO, verify: None, ..plan }
 }
 
 async fn run_bench(options: Options, plan: Plan, wait: Duration) {
-    if plan.check().is_ok()
-        && let Ok(bench) = Bench::prepare(options, plan, wait).await
-    {
-        report(&bench.run().await);
+    if let Ok(mut bench) = Bench::prepare(options, plan, wait).await {
+        bench.measure().await;
+        bench.read_back(&mut LoadReport::default()).await.unwrap();
     }
 }
 
@@ -202,8 +168,9 @@ async fn benchmark_accepts_any_duration() {
     let _permit = Permit::many_sockets();
     let cluster = Cluster::started(1);
     let preparing = Bench::prepare(unlimited(&cluster), plan(), Duration::MAX);
-    let mut summary = timeout(LONG, preparing).await.unwrap().unwrap().run().await;
-    assert_eq!(summary.ok, 2);
+    let mut bench = timeout(LONG, preparing).await.unwrap().unwrap();
+    bench.measure().await;
+    assert_eq!(bench.watch()().ok, 2);
 
     let options = Options::new([cluster.client_address(1)]);
     let pace = Some(ArrivalRate { rate: 1000.0, arrivals: Arrivals::Constant });
@@ -219,14 +186,5 @@ async fn benchmark_accepts_any_duration() {
             }
         }
         assert_no_panic(calls).await;
-
-        summary.elapsed = time;
-        summary.longest_gap = time;
-        summary.cpu.client = time;
-        for gap in &mut summary.gaps {
-            gap.at = time;
-            gap.length = time;
-        }
-        report(&summary);
     }
 }

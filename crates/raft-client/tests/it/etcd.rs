@@ -1,25 +1,29 @@
 //! Runs the benchmark against a fake etcd server.
 
-#![expect(deprecated, reason = "the fake server needs only these few methods")]
-
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::fs::File;
+use std::future::ready;
 use std::io::{BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::process::{Child, Command, Output, Stdio};
 use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
-use raft_api::pb::etcd as wire;
+use prost::Message;
+use raft_api::etcd as wire;
 use serde_json::Value;
 use tempfile::TempDir;
 use test_support::installed;
 use tokio::runtime::Runtime;
 use tokio_stream::wrappers::TcpListenerStream;
+use tonic::body::Body;
+use tonic::codegen::http;
+use tonic::server::Grpc;
 use tonic::{Code, Request, Response, Status};
+use tonic_prost::ProstCodec;
+use tower::service_fn;
 
-use wire::kv_server::{Kv, KvServer};
-use wire::maintenance_server::{Maintenance, MaintenanceServer};
 use wire::{request_op, response_op};
 
 /// A server with a single node, which is the leader.
@@ -48,17 +52,32 @@ impl Fake {
         let addr = listener.local_addr().unwrap().to_string();
         let fake = Self::default();
         fake.0.lock().unwrap().refusal = refusal;
-        let kv = fake.clone();
-        let maintenance = fake.clone();
+        let server = fake.clone();
+        let service = service_fn(move |request| server.clone().serve(request));
         runtime.spawn(async move {
             let listener = tokio::net::TcpListener::from_std(listener).unwrap();
             tonic::transport::Server::builder()
-                .add_service(KvServer::new(kv))
-                .add_service(MaintenanceServer::new(maintenance))
-                .serve_with_incoming(TcpListenerStream::new(listener))
+                .serve_with_incoming(service, TcpListenerStream::new(listener))
                 .await
         });
         (fake, runtime, addr)
+    }
+
+    /// Serves the methods that the benchmark needs.
+    async fn serve(self, call: http::Request<Body>) -> Result<http::Response<Body>, Infallible> {
+        Ok(match call.uri().path() {
+            "/etcdserverpb.KV/Range" => unary(call, |request| Ok(self.range(&request))).await,
+            "/etcdserverpb.KV/Put" => {
+                unary(call, |request| self.check().map(|()| self.put(request))).await
+            }
+            "/etcdserverpb.KV/Txn" => {
+                unary(call, |request| self.check().map(|()| self.txn(request))).await
+            }
+            "/etcdserverpb.Maintenance/Status" => {
+                unary(call, |wire::StatusRequest {}| Ok(status())).await
+            }
+            _ => Status::unimplemented("the fake server does not have this method").into_http(),
+        })
     }
 
     fn range(&self, request: &wire::RangeRequest) -> wire::RangeResponse {
@@ -68,15 +87,50 @@ impl Fake {
             _ => (&world.keys, world.writes),
         };
         let key = request.key.clone();
-        let pair = keys.get(&key).cloned().map(|value| wire::KeyValue { key, value });
-        wire::RangeResponse { header: Some(header(writes)), kvs: pair.into_iter().collect() }
+        let pair = keys.get(&key).cloned().map(|value| wire::KeyValue {
+            key,
+            value,
+            ..Default::default()
+        });
+        wire::RangeResponse {
+            header: Some(header(writes)),
+            kvs: pair.into_iter().collect(),
+            ..Default::default()
+        }
     }
 
     fn put(&self, request: wire::PutRequest) -> wire::PutResponse {
         let mut world = self.0.lock().unwrap();
         world.keys.insert(request.key, request.value);
         world.writes += 1;
-        wire::PutResponse { header: Some(header(world.writes)) }
+        wire::PutResponse { header: Some(header(world.writes)), prev_kv: None }
+    }
+
+    fn txn(&self, request: wire::TxnRequest) -> wire::TxnResponse {
+        let wire::TxnRequest { compare, success, failure } = request;
+        let key = compare[0].key.clone();
+        let held = self.range(&wire::RangeRequest { key, ..Default::default() }).kvs.pop();
+        let held = held.map(|pair| pair.value);
+        let succeeded = match compare[0].target_union.clone() {
+            Some(wire::compare::TargetUnion::Value(value)) => held == Some(value),
+            Some(wire::compare::TargetUnion::Version(version)) => version == 0 && held.is_none(),
+            other => panic!("unexpected comparison: {other:?}"),
+        };
+        let mut responses = Vec::new();
+        for operation in if succeeded { success } else { failure } {
+            let response = match operation.request.expect("the operation is set") {
+                request_op::Request::RequestPut(put) => {
+                    response_op::Response::ResponsePut(self.put(put))
+                }
+                request_op::Request::RequestRange(range) => {
+                    response_op::Response::ResponseRange(self.range(&range))
+                }
+                other => panic!("unexpected operation: {other:?}"),
+            };
+            responses.push(wire::ResponseOp { response: Some(response) });
+        }
+        let header = Some(header(self.0.lock().unwrap().writes));
+        wire::TxnResponse { header, succeeded, responses }
     }
 
     fn check(&self) -> Result<(), Status> {
@@ -94,77 +148,27 @@ fn header(writes: u64) -> wire::ResponseHeader {
     wire::ResponseHeader { cluster_id: 1, member_id: 7, revision, raft_term: 3 }
 }
 
-#[tonic::async_trait]
-impl Maintenance for Fake {
-    async fn status(
-        &self,
-        _: Request<wire::StatusRequest>,
-    ) -> Result<Response<wire::StatusResponse>, Status> {
-        let version = "0.0.fake".to_owned();
-        let header = Some(header(0));
-        Ok(Response::new(wire::StatusResponse {
-            header,
-            version,
-            leader: 7,
-            raft_term: 3,
-            ..wire::StatusResponse::default()
-        }))
-    }
-
-    async fn hash_kv(
-        &self,
-        _: Request<wire::HashKvRequest>,
-    ) -> Result<Response<wire::HashKvResponse>, Status> {
-        Err(Status::unimplemented("the load generator does not need it"))
+fn status() -> wire::StatusResponse {
+    wire::StatusResponse {
+        header: Some(header(0)),
+        version: "0.0.fake".to_owned(),
+        leader: 7,
+        raft_term: 3,
+        ..wire::StatusResponse::default()
     }
 }
 
-#[tonic::async_trait]
-impl Kv for Fake {
-    async fn range(
-        &self,
-        request: Request<wire::RangeRequest>,
-    ) -> Result<Response<wire::RangeResponse>, Status> {
-        Ok(Response::new(self.range(&request.into_inner())))
-    }
-
-    async fn put(
-        &self,
-        request: Request<wire::PutRequest>,
-    ) -> Result<Response<wire::PutResponse>, Status> {
-        self.check()?;
-        Ok(Response::new(self.put(request.into_inner())))
-    }
-
-    async fn txn(
-        &self,
-        request: Request<wire::TxnRequest>,
-    ) -> Result<Response<wire::TxnResponse>, Status> {
-        self.check()?;
-        let wire::TxnRequest { compare, success, failure } = request.into_inner();
-        let key = compare[0].key.clone();
-        let held = self.range(&wire::RangeRequest { key, serializable: false }).kvs.pop();
-        let held = held.map(|pair| pair.value);
-        let succeeded = match compare[0].target_union.clone() {
-            Some(wire::compare::TargetUnion::Value(value)) => held == Some(value),
-            Some(wire::compare::TargetUnion::Version(version)) => version == 0 && held.is_none(),
-            None => panic!("the comparison has no target"),
-        };
-        let mut responses = Vec::new();
-        for operation in if succeeded { success } else { failure } {
-            let response = match operation.request.expect("the operation is set") {
-                request_op::Request::RequestPut(put) => {
-                    response_op::Response::ResponsePut(self.put(put))
-                }
-                request_op::Request::RequestRange(range) => {
-                    response_op::Response::ResponseRange(self.range(&range))
-                }
-            };
-            responses.push(wire::ResponseOp { response: Some(response) });
-        }
-        let header = Some(header(self.0.lock().unwrap().writes));
-        Ok(Response::new(wire::TxnResponse { header, succeeded, responses }))
-    }
+/// Decodes a unary call, and encodes the result of `handle`.
+async fn unary<Input, Reply>(
+    call: http::Request<Body>,
+    handle: impl Fn(Input) -> Result<Reply, Status>,
+) -> http::Response<Body>
+where
+    Input: Message + Default + 'static,
+    Reply: Message + 'static,
+{
+    let method = |request: Request<Input>| ready(handle(request.into_inner()).map(Response::new));
+    Grpc::new(ProstCodec::default()).unary(service_fn(method), call).await
 }
 
 /// The fake server cannot delete keys.
@@ -175,7 +179,7 @@ fn run(addr: &str, arguments: &[&str]) -> Output {
 fn run_and_clean_up(addr: &str, arguments: &[&str]) -> Output {
     let anywhere = tempfile::tempdir().unwrap();
     let mut client = Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
-    client.args(["--endpoints", addr, "bench", "--target", "etcd"]).args(arguments);
+    client.args(["--endpoints", addr, "bench", "--system", "etcd"]).args(arguments);
     client.current_dir(anywhere.path()).output().unwrap()
 }
 
@@ -194,14 +198,14 @@ fn report_matches_the_executed_workload() {
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!((&report["ok"], &report["load"]["system"]), (&1000.into(), &"etcd".into()));
     assert_eq!((&report["cluster"]["term"], &report["cluster"]["leader"]), (&3.into(), &1.into()));
-    assert!(report["empty_trip_us"]["count"].as_u64() > Some(0), "{report}");
+    assert!(report["rtt_us"]["count"].as_u64() > Some(0), "{report}");
     let count = |kind: &str, what: &str| {
         let ops = report["ops"].as_array().unwrap();
         ops.iter().find(|op| op["op"] == kind).unwrap()[what].as_u64().unwrap()
     };
     let writes = fake.0.lock().unwrap().writes;
-    assert_eq!(writes, count("put", "ok") + count("cas", "ok") - count("cas", "in_vain"));
-    assert!(count("cas", "in_vain") > 0 && count("cas", "in_vain") < count("cas", "ok"));
+    assert_eq!(writes, count("put", "ok") + count("cas", "ok") - count("cas", "misses"));
+    assert!(count("cas", "misses") > 0 && count("cas", "misses") < count("cas", "ok"));
 }
 
 /// The client retries a write that etcd rejected before processing it. If etcd rejects the write

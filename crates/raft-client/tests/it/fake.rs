@@ -13,7 +13,7 @@ use std::time::Duration;
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_server::ClusterRpcServer;
 use raft_api::pb::management_rpc_server::ManagementRpcServer;
-use raft_kv::{RULES_MAX, Store};
+use raft_kv::{MACHINE_VERSION_MAX, Store};
 use test_support::until;
 use tokio::net::TcpSocket;
 use tokio::runtime::Runtime;
@@ -38,7 +38,7 @@ static CLUSTERS: AtomicU64 = AtomicU64::new(1);
 /// An empty store with the current state machine version.
 fn new_store() -> Store {
     let mut store = Store::new();
-    store.use_rules(RULES_MAX);
+    store.use_version(MACHINE_VERSION_MAX);
     store
 }
 

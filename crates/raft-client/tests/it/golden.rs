@@ -81,12 +81,14 @@ impl goldenscript::Runner for Script {
                 self.fakes().world().obstacle =
                     "n3 is running an older version; n4 has not been heard from";
             }
-            "level" => self.fakes().world().level = first.parse()?,
-            "supports" => drop(self.fakes().world().level_max.insert(id()?, positions[1].parse()?)),
+            "level" => self.fakes().world().format_version = first.parse()?,
+            "supports" => {
+                self.fakes().world().format_version_max.insert(id()?, positions[1].parse()?);
+            }
             "rules" => {
                 let mut world = self.fakes().world();
-                world.rules = first.parse()?;
-                world.rules_max = positions[1].parse()?;
+                world.machine_version = first.parse()?;
+                world.machine_version_max = positions[1].parse()?;
             }
             "machine" => self.fakes().world().state_machine = Some(first),
             "hide_members" => self.fakes().world().hides_members = true,
@@ -94,7 +96,6 @@ impl goldenscript::Runner for Script {
             "digest" => drop(self.fakes().world().digests.insert(id()?, positions[1].parse()?)),
             "rights" => drop(self.fakes().world().rights.insert(id()?, positions[1].parse()?)),
             "updated" => self.fakes().world().obstacle = "",
-            "old" => self.fakes().world().is_old = true,
             "mute" => self.fakes().script(id()?, [Act::ApplyAndHang; 20]),
             "set" => drop(self.variables.insert(first, positions[1].clone())),
             "unset" => drop(self.variables.remove(&first)),

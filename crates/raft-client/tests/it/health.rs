@@ -1,7 +1,9 @@
 //! `raft-client status` distinguishes healthy nodes from nodes that respond but have a problem.
 
+use std::time::Instant;
+
 use assert_cmd::Command;
-use raft_api::pb::DiskSpace;
+use raft_api::pb::{Diagnostics, DiskSpace};
 use test_support::Cluster;
 
 use crate::fake::Fakes;
@@ -31,9 +33,8 @@ fn a_wiped_node_degrades_the_status() {
     assert_eq!(code, 8, "{printed}");
     let line = "\n\
          n2 responds, but is stalled at index 0 of 4006: its data directory may have been \
-         replaced. Stop n2, and restore its previous data directory. If that is lost, add n2 \
-         again as a new member: leave it running, and run `raft-client set-config --file FILE \
-         --reconcile`\n";
+         replaced. Leave n2 running: the leader readmits it, provided that its address is \
+         unchanged and its former process has exited\n";
     assert!(printed.ends_with(line), "{printed}");
 }
 
@@ -47,11 +48,71 @@ fn a_node_on_an_older_copy_of_its_disk_degrades_the_status() {
     assert_eq!(code, 8, "{printed}");
     let line = "\n\
          n3 has lost entries: its log ends at index 402, but n3 had acknowledged index 4006. Its \
-         data directory may be an older copy. Stop n3, and restore its previous data directory. \
-         If that is lost, add n3 again as a new member: move /data/n3 away, start the node with \
-         --join, and";
+         data directory may be an older copy. Leave n3 running: the leader sends the entries again";
     assert!(printed.contains(line), "{printed}");
     assert!(!printed.contains("recover"), "{printed}");
+}
+
+/// The cluster is idle, so only time shows that the follower is not catching up.
+#[test]
+fn a_follower_without_progress_degrades_the_status() {
+    let fakes = started();
+    fakes.world().started_at = Some(Instant::now());
+    fakes.world().stalled = [(3, 402)].into();
+    let (code, printed) = status(&fakes);
+    assert_eq!(code, 8, "{printed}");
+    assert!(printed.ends_with("\nn3 responds, but is stalled at index 402 of 4006\n"), "{printed}");
+}
+
+#[test]
+fn doubt_dispute_and_readmission_degrade_the_status() {
+    let fakes = started();
+    let expect = |line: &str| {
+        let (code, printed) = status(&fakes);
+        assert!(code == 8 && printed.contains(line), "{code}: {printed}");
+    };
+    fakes.world().in_doubt = [2].into();
+    expect("\nn2 is in doubt: ");
+    fakes.world().in_doubt.clear();
+    fakes.world().disputed = [1].into();
+    expect("\nthe state of n1 is disputed: ");
+    fakes.world().disputed.clear();
+    fakes.world().readmitting = vec![3];
+    expect("\nn3 is being readmitted: ");
+}
+
+#[test]
+fn past_recoveries_are_notes() {
+    let fakes = started();
+    let report =
+        Diagnostics { readmissions: 2, storage_repairs: 1, set_aside: 1, ..Diagnostics::default() };
+    fakes.world().diagnostics.insert(1, report);
+    let (code, printed) = status(&fakes);
+    assert_eq!(code, 0, "{printed}");
+    for note in ["has led 2 readmissions", "has repaired a corrupt file", "keeps 1 generation"] {
+        assert!(printed.contains(&format!("\nn1 {note}")), "{printed}");
+    }
+}
+
+/// n2 counts only in a unanimous election.
+#[test]
+fn an_election_with_a_node_in_doubt_waits_for_all_voters() {
+    let mut fakes = started();
+    fakes.elect(0);
+    fakes.world().in_doubt = [2].into();
+    // An election in which n1 has a new data directory can never be unanimous.
+    fakes.world().truncated_logs = [(1, 0)].into();
+    let printed = status(&fakes).1;
+    assert!(printed.contains("\nn1 has a new data directory, "), "{printed}");
+    assert!(printed.contains("`raft-server recover`"), "{printed}");
+
+    fakes.world().truncated_logs.clear();
+    fakes.kill(3);
+    let printed = status(&fakes).1;
+    assert!(
+        printed.contains("n2 may have lost state, so the election is waiting for n3"),
+        "{printed}"
+    );
 }
 
 #[test]
@@ -145,13 +206,8 @@ fn copied_data_directories_are_reported() {
     fakes.world().copied = [1, 2, 3].into();
     let (code, printed) = status(&fakes);
     assert_eq!(code, 0, "{printed}");
-    assert!(printed.contains("\nthe data directory of n1, n2, n3 is a copy. "), "{printed}");
-    assert!(printed.contains("`raft-server recover`"), "{printed}");
-    // n1 and n2 form a quorum, so recovering from n3 would cause a split brain.
-    fakes.world().copied = [3].into();
-    let (_, printed) = status(&fakes);
-    assert!(printed.contains("\nthe data directory of n3 is a copy. "), "{printed}");
-    assert!(printed.contains("restore the original") && !printed.contains("recover"), "{printed}");
+    assert!(printed.contains("\nn1, n2, n3 started on a copied data directory. "), "{printed}");
+    assert!(!printed.contains("recover"), "{printed}");
 }
 
 /// A cluster without TLS works, so it is not degraded, but `status` warns about the risk.
@@ -182,6 +238,7 @@ fn status_reports_certificates_that_expire_soon() {
 #[test]
 fn nodes_with_different_permissions_are_a_problem() {
     let fakes = started();
+    fakes.world().format_version = 4;
     fakes.world().rights = [(1, 7), (2, 5), (3, 7)].into();
     let (code, printed) = status(&fakes);
     assert_eq!(code, 8, "{printed}");

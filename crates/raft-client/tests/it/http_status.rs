@@ -38,7 +38,8 @@ fn status_page_matches_the_client_report() {
         assert_eq!(fields(&page), expected);
         assert_eq!(fields(&page["memory"]), fields(&node["memory"]));
         for field in
-            "id addr role term leader pid version debug_build data_dir cluster_id".split(' ')
+            "id addr role term leader pid version debug_build data_dir cluster_id set_aside"
+                .split(' ')
         {
             assert_eq!(page[field], node[field], "{field}");
         }

@@ -4,9 +4,8 @@ use std::time::Duration;
 
 use assert_cmd::Command;
 use raft_api::pb::MemberRole;
-use raft_client::{
-    Client, ClientError, Consistency, Failed, FaultKind, Options, ReadFrom, Unknown,
-};
+use raft_sdk::internal::commands;
+use raft_sdk::{Client, ClientError, Consistency, FaultKind, Options, ReadFrom};
 use test_support::SHORT_TIMEOUT;
 
 use crate::fake::{Fakes, mute, nobody};
@@ -18,7 +17,7 @@ fn client(endpoints: impl IntoIterator<Item = String>) -> Client {
 
 /// Nodes 1 to 3 form a cluster, but node 3's host has bootstrapped a separate one. Returns the
 /// original cluster, node 3's cluster, and the client's endpoints.
-fn split(is_old: bool) -> (Fakes, Fakes, [String; 3]) {
+fn split(lacks_id: bool) -> (Fakes, Fakes, [String; 3]) {
     let mut ours = Fakes::start(3);
     let theirs = Fakes::start_with_ids(3..=3);
     ours.kill(3);
@@ -26,22 +25,28 @@ fn split(is_old: bool) -> (Fakes, Fakes, [String; 3]) {
     ours.world().addrs.insert(3, stolen.clone());
     ours.world().members.get_mut(&3).unwrap().client_addr.clone_from(&stolen);
     for fakes in [&ours, &theirs] {
-        fakes.world().is_old = is_old;
+        fakes.world().lacks_id = lacks_id;
     }
     let addrs = [stolen, ours.addr(1), ours.addr(2)];
     (ours, theirs, addrs)
 }
 
 async fn write(client: &Client, key: &str) -> Result<u64, ClientError> {
-    client.put(key.to_owned().into(), "v".into()).await.map(|written| written.receipt.node)
+    commands::put(client, key.to_owned().into(), "v".into())
+        .await
+        .map(|written| written.receipt.node)
 }
 
 #[tokio::test]
 async fn separately_bootstrapped_node_receives_no_requests() {
-    for is_old in [false, true] {
-        let (mut ours, theirs, addrs) = split(is_old);
+    for lacks_id in [false, true] {
+        let (mut ours, theirs, addrs) = split(lacks_id);
         for _ in 0..10 {
-            assert_eq!(write(&client(addrs.clone()), "k").await.unwrap(), 1, "old: {is_old}");
+            assert_eq!(
+                write(&client(addrs.clone()), "k").await.unwrap(),
+                1,
+                "lacks ID: {lacks_id}"
+            );
         }
         // The leader is dead and has no successor yet. The client can find only the leader of the
         // other cluster.
@@ -53,17 +58,17 @@ async fn separately_bootstrapped_node_receives_no_requests() {
             operation_timeout: Duration::from_millis(600),
             ..Options::new(addrs.clone())
         });
-        assert!(write(&short, "k").await.is_err(), "old: {is_old}");
+        assert!(write(&short, "k").await.is_err(), "lacks ID: {lacks_id}");
         let (written, ()) = tokio::join!(write(&steady, "k"), async {
             tokio::time::sleep(Duration::from_millis(400)).await;
             ours.elect(2);
         });
-        assert_eq!(written.unwrap(), 2, "old: {is_old}");
+        assert_eq!(written.unwrap(), 2, "lacks ID: {lacks_id}");
         // Only the other cluster is still responding.
         ours.kill(2);
-        assert!(write(&steady, "k").await.is_err(), "old: {is_old}");
+        assert!(write(&steady, "k").await.is_err(), "lacks ID: {lacks_id}");
         let world = theirs.world();
-        assert_eq!((world.writes.len(), world.reads), (0, 0), "old: {is_old}");
+        assert_eq!((world.writes.len(), world.reads), (0, 0), "lacks ID: {lacks_id}");
     }
 }
 
@@ -71,13 +76,13 @@ async fn separately_bootstrapped_node_receives_no_requests() {
 /// late, as on an overloaded machine.
 #[tokio::test]
 async fn a_client_waits_for_the_slow_nodes_of_its_cluster() {
-    for is_old in [false, true] {
-        let (mut ours, theirs, addrs) = split(is_old);
+    for lacks_id in [false, true] {
+        let (mut ours, theirs, addrs) = split(lacks_id);
         ours.elect(0);
         ours.kill(1);
         ours.world().get_leader_delay = Duration::from_millis(500);
-        assert!(write(&client(addrs), "k").await.is_err(), "old: {is_old}");
-        assert_eq!(theirs.world().writes.len(), 0, "old: {is_old}");
+        assert!(write(&client(addrs), "k").await.is_err(), "lacks ID: {lacks_id}");
+        assert_eq!(theirs.world().writes.len(), 0, "lacks ID: {lacks_id}");
     }
 }
 
@@ -85,8 +90,8 @@ async fn a_client_waits_for_the_slow_nodes_of_its_cluster() {
 /// node.
 #[tokio::test]
 async fn reads_from_any_member_do_not_reach_another_cluster() {
-    for is_old in [false, true] {
-        let (ours, theirs, addrs) = split(is_old);
+    for lacks_id in [false, true] {
+        let (ours, theirs, addrs) = split(lacks_id);
         ours.world().followers_serve = true;
         let key = raft_kv::Query::Get { key: "k".into() }.encode();
         for from in [ReadFrom::Any, ReadFrom::Followers] {
@@ -98,7 +103,7 @@ async fn reads_from_any_member_do_not_reach_another_cluster() {
                 read.await.unwrap();
             }
         }
-        assert_eq!(theirs.world().reads, 0, "old: {is_old}");
+        assert_eq!(theirs.world().reads, 0, "lacks ID: {lacks_id}");
     }
 }
 
@@ -106,10 +111,10 @@ async fn reads_from_any_member_do_not_reach_another_cluster() {
 /// means.
 #[tokio::test]
 async fn without_a_majority_in_one_cluster_nothing_is_sent() {
-    for is_old in [false, true] {
+    for lacks_id in [false, true] {
         let clusters = [1, 2, 3].map(|id| Fakes::start_with_ids(id..=id));
         for fakes in &clusters {
-            fakes.world().is_old = is_old;
+            fakes.world().lacks_id = lacks_id;
         }
         let addrs: Vec<String> = clusters.iter().flat_map(Fakes::addrs).collect();
         let error = write(&client(addrs.clone()), "k").await.unwrap_err();
@@ -124,7 +129,7 @@ async fn without_a_majority_in_one_cluster_nothing_is_sent() {
             command.args(["--endpoints", &addrs.join(","), "put", "k", "v"]).output().unwrap();
         let printed = String::from_utf8(output.stderr).unwrap();
         assert_eq!(output.status.code(), Some(3), "{printed}");
-        assert!(printed.contains("hint: ") && printed.contains("--join"), "{printed}");
+        assert!(printed.contains("hint: a node whose cluster file lists only itself"), "{printed}");
     }
 }
 
@@ -132,7 +137,7 @@ async fn without_a_majority_in_one_cluster_nothing_is_sent() {
 /// the third node, which still has the data, so the client must not use the new cluster.
 #[tokio::test]
 async fn member_discovery_does_not_switch_clusters() {
-    for is_old in [false, true] {
+    for lacks_id in [false, true] {
         let mut ours = Fakes::start(3);
         let theirs = Fakes::start_with_ids(1..=2);
         for id in [1, 2] {
@@ -143,25 +148,25 @@ async fn member_discovery_does_not_switch_clusters() {
         }
         ours.elect(0);
         for fakes in [&ours, &theirs] {
-            fakes.world().is_old = is_old;
+            fakes.world().lacks_id = lacks_id;
         }
         for _ in 0..5 {
             let short = Options {
                 operation_timeout: Duration::from_millis(600),
                 ..Options::new([ours.addr(3)])
             };
-            assert!(write(&Client::new(short), "k").await.is_err(), "old: {is_old}");
+            assert!(write(&Client::new(short), "k").await.is_err(), "lacks ID: {lacks_id}");
         }
-        assert!(theirs.world().writes.is_empty(), "old: {is_old}");
+        assert!(theirs.world().writes.is_empty(), "lacks ID: {lacks_id}");
     }
 }
 
 /// The client has a stale cluster file, whose other endpoints no longer respond.
 #[tokio::test]
 async fn a_cluster_that_was_shrunk_works_with_an_old_file() {
-    for is_old in [false, true] {
+    for lacks_id in [false, true] {
         let fakes = Fakes::start(1);
-        fakes.world().is_old = is_old;
+        fakes.world().lacks_id = lacks_id;
         let (_one, one) = nobody();
         let (_other, other) = nobody();
         let client = client([one, other, fakes.addr(1)]);
@@ -183,8 +188,7 @@ async fn a_client_stays_with_its_cluster() {
     ours.kill(2);
     let error = write(&client, "k").await.unwrap_err();
     // Whether the outcome is unknown depends on when the client notices the broken connection.
-    let (ClientError::Failed(Failed { reasons, .. })
-    | ClientError::Unknown(Unknown { reasons, .. })) = &error;
+    let reasons = error.reasons();
     let kinds: Vec<FaultKind> = reasons.iter().map(|(_, fault)| fault.kind).collect();
     assert!(kinds.contains(&FaultKind::OtherCluster), "{error}");
     assert!(theirs.world().writes.is_empty());
@@ -233,7 +237,7 @@ fn status_says_which_node_belongs_to_which_cluster() {
     let line = "2 clusters have the name `fake`: n1, n2 (leader n1); n3 (leader n3)";
     assert!(printed.contains(line), "{printed}");
     assert!(printed.contains("n3 has formed its own cluster"), "{printed}");
-    assert!(printed.contains("--join"), "{printed}");
+    assert!(printed.contains("The leader then readmits it"), "{printed}");
 
     let ids = [&ours, &theirs].map(|fakes| format!("{:016x}", fakes.world().cluster_id));
     for (nodes, id) in ["n1, n2", "n3"].into_iter().zip(&ids) {

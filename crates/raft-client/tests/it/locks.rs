@@ -5,8 +5,8 @@ use std::process::{Child, ChildStdout, Stdio};
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::Signal;
-use raft_client::{Client, Keys, Op, Txn};
 use raft_console::process_stat::ProcessStat;
+use raft_sdk::{Client, Keys, Op, Txn};
 use test_support::{Cluster, captured_stderr, signal, until, within};
 use tokio::time::sleep;
 
@@ -17,7 +17,7 @@ use crate::screen::Terminal;
 const LONG: Duration = Duration::from_hours(1);
 
 async fn until_queue_has(client: &Client, keys: u64) {
-    let has_keys = async || client.count(Keys::prefix("job/")).await.unwrap() == keys;
+    let has_keys = async || client.kv().count(Keys::prefix("job/")).await.unwrap() == keys;
     until(&format!("{keys} keys in the queue"), has_keys).await;
 }
 
@@ -36,8 +36,9 @@ fn hold(real: &Cluster, ttl: &str, script: &str) -> (Child, BufReader<ChildStdou
 async fn lock_over_ordinary_keys_is_rejected() {
     let real = Cluster::started(3);
     let client = library_client(&real).await;
-    client.put("job/mode".into(), "fast".into()).await.unwrap();
-    let errors = [client.lock("job", LONG).await.err(), client.elected("job").await.err()];
+    client.kv().put("job/mode", "fast").await.unwrap();
+    let errors =
+        [client.kv().lock("job", LONG).await.err(), client.kv().elected("job").await.err()];
     assert!(errors.iter().all(|error| error.as_ref().unwrap().to_string().contains("`job/mode`")));
     until_queue_has(&client, 1).await;
 }
@@ -46,10 +47,10 @@ async fn lock_over_ordinary_keys_is_rejected() {
 async fn lock_passes_to_the_next_contender_with_a_higher_token() {
     let mut real = Cluster::started(3);
     let client = library_client(&real).await;
-    let first = client.lock("job", LONG).await.unwrap();
+    let first = client.kv().lock("job", LONG).await.unwrap();
     // A contender that gives up leaves the queue.
     tokio::select! {
-        lock = client.lock("job", LONG) => panic!("two holders: {lock:?}"),
+        lock = client.kv().lock("job", LONG) => panic!("two holders: {lock:?}"),
         () = until_queue_has(&client, 2) => (),
     }
     until_queue_has(&client, 1).await;
@@ -58,17 +59,17 @@ async fn lock_passes_to_the_next_contender_with_a_higher_token() {
     let release = async {
         until_queue_has(&client, 2).await;
         real.kill(client.get_leader().await.unwrap().node);
-        assert!(client.txn(old_write.clone()).await.unwrap().value.succeeded);
+        assert!(client.kv().txn(old_write.clone()).await.unwrap().succeeded);
         first.unlock().await.unwrap();
     };
     let acquire = async {
-        let lock = client.lock("job", LONG).await.unwrap();
-        assert!(!client.txn(old_write.clone()).await.unwrap().value.succeeded);
+        let lock = client.kv().lock("job", LONG).await.unwrap();
+        assert!(!client.kv().txn(old_write.clone()).await.unwrap().succeeded);
         lock
     };
     let (second, ()) = tokio::join!(acquire, release);
     assert!(old_token < second.token() && !second.keep_alive().is_lost());
-    client.delete(second.key().clone()).await.unwrap();
+    client.kv().delete(second.key()).await.unwrap();
     tokio::time::timeout(Duration::from_secs(30), second.lost()).await.unwrap();
 }
 
@@ -94,7 +95,7 @@ async fn lock_command_forwards_signals_and_the_exit_code() {
         [Some(42), Some(137)]
     );
     assert_eq!(std::fs::read_to_string(real.path("order")).unwrap(), "first\nsecond\n");
-    assert_eq!(client.leases().await, Ok(Vec::new()));
+    assert_eq!(client.kv().leases().await, Ok(Vec::new()));
 }
 
 /// A job with a child, and with an orphan in a session of its own. They all ignore SIGTERM.
@@ -134,7 +135,7 @@ async fn job_of_a_suspended_holder_ends_before_the_next_one_starts() {
     let (mut holder, _output) = hold(&real, "3s", "sleep 600 & echo $! > pid; echo; wait");
     let pid = std::fs::read_to_string(real.path("pid")).unwrap();
     signal(&holder, Signal::SIGSTOP);
-    let _next = client.lock("job", LONG).await.unwrap();
+    let _next = client.kv().lock("job", LONG).await.unwrap();
     let is_running = ProcessStat::of(pid.trim()).is_some_and(|stat| stat.is_alive());
     signal(&holder, Signal::SIGCONT);
     assert!(!is_running);
@@ -200,6 +201,6 @@ async fn lock_command_reports_a_deleted_key() {
     let output = real.bash(script).output().unwrap();
     let error: serde_json::Value = serde_json::from_slice(&output.stderr).unwrap();
     assert_eq!((output.status.code(), error["kind"].as_str()), (Some(4), Some("lease_lost")));
-    let reason = raft_client::StoreError::LockRevoked.to_string();
+    let reason = raft_sdk::StoreError::LockRevoked.to_string();
     assert!(error["message"].as_str().unwrap().ends_with(&reason), "{error}");
 }

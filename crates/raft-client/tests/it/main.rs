@@ -33,8 +33,6 @@ mod pipe;
 mod range;
 mod reconcile;
 mod relay;
-#[path = "generated/released.rs"]
-mod released;
 mod retries;
 mod schema;
 mod screen;

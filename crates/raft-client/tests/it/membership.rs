@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use raft_api::pb::{MemberRole as Wire, Refusal, SetConfigurationRequest};
-use raft_client::{
+use raft_sdk::internal::commands;
+use raft_sdk::{
     ChangeError, Client, Configuration, Edit, FailedKind, Member, MemberRole, MembershipChange,
     Options, Refused, edited,
 };
@@ -27,7 +28,7 @@ pub(crate) fn three_and_one() -> Fakes {
 
 fn new_member(fakes: &Fakes, id: u64, role: MemberRole) -> Member {
     let client = fakes.addr(id);
-    Member { id, role, peer: format!("10.0.0.9:{id}"), client, http: format!("10.0.0.9:9{id}") }
+    Member::new(id, role, format!("10.0.0.9:{id}"), client, format!("10.0.0.9:9{id}"))
 }
 
 /// A change that replaces node 2 with node 4.
@@ -145,7 +146,7 @@ async fn rejected_change_includes_the_leaders_message() {
     }
     fakes.on_next_change(|_, _| Some((Refusal::Invalid, "")));
     let error = client.change_membership(&change, LONG).await.unwrap_err();
-    let ChangeError::Client(raft_client::ClientError::Failed(failed)) = error else {
+    let ChangeError::Client(raft_sdk::ClientError::Failed(failed)) = error else {
         panic!("{error}")
     };
     assert_eq!(failed.kind, FailedKind::Invalid);
@@ -198,7 +199,7 @@ async fn unfinished_change_reports_its_progress() {
 async fn a_client_survives_the_replacement_of_every_member() {
     let mut fakes = Fakes::start(3);
     let client = client(fakes.addrs());
-    client.put("k".into(), "1".into()).await.unwrap();
+    client.kv().put("k", "1").await.unwrap();
     for (old, new) in [(1, 4), (2, 5), (3, 6)] {
         fakes.start_node(new);
         let base = client.configuration().await.unwrap();
@@ -209,7 +210,7 @@ async fn a_client_survives_the_replacement_of_every_member() {
         fakes.elect(new);
         fakes.kill(old);
     }
-    client.put("k".into(), "2".into()).await.unwrap();
+    client.kv().put("k", "2").await.unwrap();
     let known: Vec<String> = client.status_all().await.into_iter().map(|node| node.addr).collect();
     assert_eq!(known, [4, 5, 6].map(|id| fakes.addr(id)));
 }
@@ -220,7 +221,7 @@ async fn a_client_survives_the_replacement_of_every_member() {
 async fn writer_learns_new_members() {
     let mut fakes = Fakes::start(3);
     let client = client(fakes.addrs());
-    client.put("k".into(), "1".into()).await.unwrap();
+    client.kv().put("k", "1").await.unwrap();
     for new in [4, 5, 6] {
         fakes.start_node(new);
         let mut world = fakes.world();
@@ -237,7 +238,7 @@ async fn writer_learns_new_members() {
             nodes.into_iter().map(|node| node.addr).collect::<Vec<_>>()
         };
         while members().await != [4, 5, 6].map(|id| fakes.addr(id)) {
-            client.put("k".into(), "2".into()).await.unwrap();
+            client.kv().put("k", "2").await.unwrap();
         }
     };
     tokio::time::timeout(LONG, heard).await.unwrap();
@@ -245,7 +246,7 @@ async fn writer_learns_new_members() {
         fakes.kill(old);
     }
     fakes.elect(5);
-    assert_eq!(client.put("k".into(), "3".into()).await.unwrap().receipt.node, 5);
+    assert_eq!(commands::put(&client, "k".into(), "3".into()).await.unwrap().receipt.node, 5);
 }
 
 /// Removed nodes still know the current members. The client queries them before they are gone.
@@ -255,7 +256,7 @@ async fn former_members_lead_to_the_current_ones() {
     fakes.start_node(4);
     let operation_timeout = Duration::from_secs(1);
     let client = Client::new(Options { operation_timeout, ..Options::new([fakes.addr(1)]) });
-    client.put("k".into(), "1".into()).await.unwrap();
+    client.kv().put("k", "1").await.unwrap();
     {
         let mut world = fakes.world();
         let member = world.member(4, Wire::Voter);
@@ -263,7 +264,7 @@ async fn former_members_lead_to_the_current_ones() {
         world.leader = 0;
     }
     let found = async {
-        let (written, ()) = tokio::join!(client.put("k".into(), "2".into()), async {
+        let (written, ()) = tokio::join!(commands::put(&client, "k".into(), "2".into()), async {
             tokio::time::sleep(Duration::from_millis(50)).await;
             fakes.elect(4);
         });
@@ -273,7 +274,7 @@ async fn former_members_lead_to_the_current_ones() {
     // The client refreshes the members concurrently with an operation. If that takes too long, it
     // retries on the next operation.
     let is_listed = async || {
-        client.put("k".into(), "3".into()).await.unwrap();
+        client.kv().put("k", "3").await.unwrap();
         client.status_all().await.iter().any(|node| node.addr == fakes.addr(4))
     };
     let listed = async {

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use raft_api::pb::Refusal;
-use raft_client::{Client, ClientError, FaultKind, Options};
+use raft_sdk::internal::commands;
+use raft_sdk::{Client, ClientError, FaultKind, Options};
 use test_support::TIME_LIMIT;
 
 use crate::fake::{Act, Fakes};
@@ -17,8 +18,8 @@ fn client(fakes: &Fakes) -> Client {
     })
 }
 
-async fn put(client: &Client, key: u64) -> Result<raft_client::Receipt, ClientError> {
-    let put = client.put(key.to_string().into(), "v".into());
+async fn put(client: &Client, key: u64) -> Result<raft_sdk::Receipt, ClientError> {
+    let put = commands::put(client, key.to_string().into(), "v".into());
     put.await.map(|found| found.receipt)
 }
 

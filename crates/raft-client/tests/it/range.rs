@@ -3,9 +3,9 @@
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, ChildStdout, Stdio};
 
-use raft_client::{Client, Keys, Op, Txn};
 use raft_kv::messages::CompactionRequest;
 use raft_kv::request::Request;
+use raft_sdk::{Client, Keys, Op, Txn};
 use serde_json::Value;
 use test_support::Cluster;
 
@@ -25,12 +25,12 @@ impl Dump {
     /// Starts a dump, and then changes the first and the last key from `old` to `new`.
     async fn overtaken(real: &Cluster, client: &Client) -> Self {
         let small = (0..SMALL_KEYS).map(|key| Op::put(format!("k/{key:04}"), ".".repeat(100)));
-        client.txn(small.fold(Txn::new(), Txn::then)).await.unwrap();
+        client.kv().txn(small.fold(Txn::new(), Txn::then)).await.unwrap();
         for key in 0..LARGE_KEYS {
-            client.put(format!("l/{key:02}").into(), vec![b'.'; 1 << 20].into()).await.unwrap();
+            client.kv().put(format!("l/{key:02}"), vec![b'.'; 1 << 20]).await.unwrap();
         }
         let both = |value| Txn::new().then(Op::put("a", value)).then(Op::put("z", value));
-        client.txn(both("old")).await.unwrap();
+        client.kv().txn(both("old")).await.unwrap();
 
         let mut command = real.client(&["--timeout", "1m", "range", "-o", "raw"]);
         let mut process = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
@@ -38,7 +38,7 @@ impl Dump {
         let mut first = String::new();
         output.read_line(&mut first).unwrap();
         assert_eq!(first, "a\told\n");
-        client.txn(both("new")).await.unwrap();
+        client.kv().txn(both("new")).await.unwrap();
         Self { process, output }
     }
 
@@ -57,7 +57,7 @@ impl Dump {
 }
 
 async fn compact(client: &Client) {
-    let revision = client.read(Keys::one("a")).await.unwrap().revision;
+    let revision = client.kv().read(Keys::one("a")).await.unwrap().revision;
     let request = Request::Compact(CompactionRequest { revision, physical: false });
     client.propose(request.encode()).await.unwrap();
 }
@@ -98,7 +98,7 @@ async fn dump_fails_if_its_revision_is_gone() {
 async fn limit_applies_across_pages() {
     let real = Cluster::started(1);
     let puts = (0..1500).map(|key| Op::put(format!("{key:04}"), ""));
-    library_client(&real).await.txn(puts.fold(Txn::new(), Txn::then)).await.unwrap();
+    library_client(&real).await.kv().txn(puts.fold(Txn::new(), Txn::then)).await.unwrap();
     for limit in [0, 1000, 1001, 1500, 1501] {
         let output = real.run_client(&["range", "--json", "--limit", &limit.to_string()]);
         let found: Value = serde_json::from_slice(&output.stdout).unwrap();

@@ -1,15 +1,17 @@
-//! `set-config --reconcile` with its variants, and `health --can-stop`, against real servers that
-//! all run with `--join`.
+//! `set-config --reconcile` with its variants, and `health --can-stop`, against real servers.
+//! Unless a test says otherwise, they run with `--join`.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
+use std::net::TcpListener;
 use std::process::{Command, Output, Stdio};
 use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use raft_api::pb::FoundRequest;
-use raft_client::{Client, MemberRole, Options};
+use raft_sdk::{Client, FaultKind, MemberRole, Options};
+use serde_json::{Value, json};
 use test_support::{Cluster, KillOnDrop, finish, output, server, until};
 
 /// The exit code for a timeout.
@@ -39,7 +41,7 @@ impl Joiners {
     /// A three-node cluster that stores one key.
     fn bootstrapped() -> Self {
         let joiners = Self::start(&[1, 2, 3]);
-        joiners.succeeds("set-config --file 3.yaml --found");
+        joiners.succeeds("set-config --file 3.yaml --bootstrap");
         joiners.succeeds("-f 3.yaml put key value");
         joiners.succeeds("set-config --file 3.yaml --reconcile --wait");
         joiners
@@ -126,34 +128,77 @@ impl Joiners {
         members.filter(|member| member.role == MemberRole::Voter).map(|member| member.id).collect()
     }
 
-    async fn identity(&self, id: u64) -> raft_client::NodeIdentity {
+    async fn identity(&self, id: u64) -> raft_sdk::internal::NodeIdentity {
         until("a response", async || self.client().identity(&self.addr(id)).await).await
     }
 }
 
 #[tokio::test]
 async fn bootstrap_requires_all_nodes_and_happens_once() {
-    const FOUND: &str = "set-config --file 3.yaml --found --wait";
+    const BOOTSTRAP: &str = "set-config --file 3.yaml --bootstrap --wait";
     let mut joiners = Joiners::start(&[1, 2]);
     drop(
-        joiners.waiting(FOUND, "bootstrapping requires all nodes, but n3 is not responding").await,
+        joiners
+            .waiting(BOOTSTRAP, "bootstrapping requires all nodes, but n3 is not responding")
+            .await,
     );
     assert!(joiners.identity(1).await.members.is_empty());
     joiners.start_node(3);
-    for output in joiners.run_concurrently([FOUND; 3]) {
+    for output in joiners.run_concurrently([BOOTSTRAP; 3]) {
         assert!(output.status.success(), "{output:?}");
     }
     let mut clusters = BTreeSet::new();
     for id in 1..=3 {
         let identity = joiners.identity(id).await;
-        assert_eq!((identity.level, identity.rules), (identity.level_max, identity.rules_max));
+        assert_eq!(
+            (identity.format_version, identity.machine_version),
+            (identity.format_version_max, identity.machine_version_max)
+        );
         clusters.insert(identity.cluster_id);
     }
     assert!(clusters.len() == 1 && !clusters.contains(&0), "{clusters:?}");
     assert_eq!(joiners.voters().await, [1, 2, 3]);
-    assert_eq!(joiners.succeeds(FOUND), "nothing to do\n");
+    assert_eq!(joiners.succeeds(BOOTSTRAP), "nothing to do\n");
     let log = fs::read_to_string(joiners.cluster.path("n1.log")).unwrap();
     assert!(!log.contains("is a copy"), "{log}");
+}
+
+/// The nodes run without `--join`. The port of n3 accepts connections, as no node on loopback waits
+/// for a peer that refuses them.
+#[tokio::test]
+async fn bootstrap_overrides_the_wait_for_all_initial_members() {
+    const BOOTSTRAP: &str = "set-config --file 3.yaml --bootstrap";
+    let mut joiners = Joiners::start(&[]);
+    let silent = [2, 3].map(|id| TcpListener::bind(joiners.cluster.peer_address(id)).unwrap());
+    let [second, third] = silent;
+    joiners.start_with(1, "3.yaml", &[]);
+    drop(joiners.waiting(BOOTSTRAP, "bootstrapping requires a majority").await);
+    let incarnation = joiners.identity(1).await.incarnation;
+    for empty_nodes in [vec![1], vec![2, 3], vec![1, 4]] {
+        let request = FoundRequest { incarnation, empty_nodes };
+        let fault = joiners.client().found(&joiners.addr(1), request).await.unwrap_err();
+        assert_eq!(fault.kind, FaultKind::Rejected, "{fault}");
+    }
+
+    drop(second);
+    joiners.start_with(2, "3.yaml", &[]);
+    let status = until("n1 to wait only for n3", async || {
+        let [status] = joiners.run_concurrently(["-f 3.yaml status -o json"]);
+        let status: Value = serde_json::from_slice(&status.stdout).unwrap();
+        (status["nodes"][0]["waiting_for"] == json!([3])).then_some(status)
+    })
+    .await;
+    assert_eq!(status["nodes"][0]["in_doubt"], true, "{status}");
+    assert!(status["problems"].to_string().contains("--bootstrap"), "{status}");
+
+    let [bootstrap] = joiners.run_concurrently([BOOTSTRAP]);
+    assert!(bootstrap.status.success(), "{bootstrap:?}");
+    let notes = String::from_utf8(bootstrap.stderr).unwrap();
+    assert!(notes.contains("bootstrapping the cluster without n3"), "{notes}");
+    joiners.succeeds("-f 3.yaml put key value");
+    drop(third);
+    joiners.start_with(3, "3.yaml", &[]);
+    joiners.succeeds("set-config --file 3.yaml --reconcile --wait");
 }
 
 /// Simulates bootstrap requests from a client that was paused, or has a different cluster file.
@@ -193,7 +238,7 @@ async fn quorum_loss_triggers_neither_replacement_nor_bootstrap() {
         joiners.wipe(id);
         joiners.start_node(id);
     }
-    drop(joiners.waiting("set-config --file 3.yaml --found", "n1 is empty; n2 is empty").await);
+    drop(joiners.waiting("set-config --file 3.yaml --bootstrap", "n1 is empty; n2 is empty").await);
     assert!(joiners.identity(1).await.members.is_empty());
     assert_eq!(joiners.identity(3).await.members.len(), 3);
     assert_eq!(joiners.succeeds("set-config --file 3.yaml --shrink"), "nothing to do\n");
@@ -234,14 +279,22 @@ async fn members_grow_and_shrink_with_old_data_directories() {
 }
 
 #[tokio::test]
-async fn watch_replaces_an_empty_member_and_undoes_no_removal() {
+async fn watch_waits_for_a_readmission_and_undoes_no_removal() {
     let mut joiners = Joiners::bootstrapped();
-    joiners.wipe(2);
-    joiners.start_node(2);
-    assert!(joiners.succeeds("-f 3.yaml set-config --file 3.yaml").ends_with("nothing to do\n"));
     fs::copy(joiners.cluster.path("3.yaml"), joiners.cluster.path("watched.yaml")).unwrap();
+    joiners.wipe(2);
     let mut watch = joiners.spawn("set-config --file watched.yaml --watch");
-    until("the replacement", async || joiners.messages().contains("promoted n2 to voter")).await;
+    joiners.start_node(2);
+    joiners.succeeds("set-config --file 3.yaml --reconcile --wait");
+    assert_eq!(joiners.voters().await, [1, 2, 3]);
+    assert_eq!(joiners.succeeds("-f 3.yaml get key -o raw").trim(), "value");
+    let status = until("a healthy cluster", async || {
+        let [status] = joiners.run_concurrently(["-f 3.yaml status"]);
+        status.status.success().then(|| String::from_utf8(status.stdout).unwrap())
+    })
+    .await;
+    assert!(status.contains(" has led 1 readmission "), "{status}");
+
     joiners.succeeds("set-config --file 1.yaml --shrink");
     until("a note", async || joiners.messages().contains("another client has changed")).await;
     assert_eq!(joiners.voters().await, [1]);
@@ -267,7 +320,7 @@ async fn node_of_another_cluster_is_not_added() {
     }
     drop(
         joiners
-            .waiting("set-config --file 3.yaml --found", "n3 belongs to a different cluster")
+            .waiting("set-config --file 3.yaml --bootstrap", "n3 belongs to a different cluster")
             .await,
     );
     assert_eq!(joiners.identity(1).await.members.len(), 2);

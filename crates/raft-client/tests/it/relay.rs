@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use raft_client::{Client, ClientError, Consistency, FailedKind, Options};
+use raft_sdk::internal::commands;
+use raft_sdk::{Client, ClientError, Consistency, FailedKind, Options};
 use test_support::{SHORT_TIMEOUT, TIME_LIMIT, connect};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
@@ -59,11 +60,14 @@ async fn a_follower_serves_if_the_leaders_address_does_not() {
         assert_eq!(client.ready(TIME_LIMIT).await.unwrap().addr, announced);
         // The first response is lost, and the retry is deduplicated.
         fakes.script(1, [Act::ApplyInDoubt]);
-        let receipt = client.put("k".into(), "v".into()).await.unwrap().receipt;
+        let receipt = commands::put(&client, "k".into(), "v".into()).await.unwrap().receipt;
         assert_eq!((receipt.node, receipt.leader, receipt.duplicate), (2, 1, true));
         assert_eq!(fakes.world().applied, 1);
         for consistency in [Consistency::Linearizable, Consistency::Stale] {
-            assert_eq!(client.get("k".into(), consistency).await.unwrap().value, Some("v".into()));
+            assert_eq!(
+                commands::get(&client, "k".into(), consistency).await.unwrap().value,
+                Some("v".into())
+            );
         }
     }
 }
@@ -75,7 +79,7 @@ async fn the_client_returns_to_a_leader_that_it_reaches() {
     let (_nobody, refusing) = nobody();
     hide(&fakes, 1, &refusing);
     let client = Client::new(options(fakes.addr(2)));
-    let put = async || client.put("k".into(), "v".into()).await.unwrap().receipt.node;
+    let put = async || commands::put(&client, "k".into(), "v".into()).await.unwrap().receipt.node;
     assert_ne!(put().await, 1);
     let next = 5 - put().await;
     fakes.elect(next);
@@ -90,22 +94,22 @@ async fn the_client_returns_to_a_leader_that_it_reaches() {
 async fn a_failover_uses_no_relay() {
     let mut fakes = forwarding(2);
     let client = Client::new(options(fakes.addr(1)));
-    client.put("k".into(), "1".into()).await.unwrap();
+    client.kv().put("k", "1").await.unwrap();
     fakes.kill(1);
     let command = raft_kv::Command::Delete { key: "k".into() }.encode();
     client.propose_within(command, Duration::from_millis(200)).await.unwrap_err();
     assert_eq!(fakes.world().writes.len(), 1);
 }
 
-/// Older versions do not forward requests. The error reports that the write failed.
+/// The follower cannot forward requests either. The error reports that the write failed.
 #[tokio::test]
-async fn an_older_follower_cannot_help() {
+async fn a_follower_without_a_leader_cannot_help() {
     let fakes = Fakes::start(2);
     let (_nobody, refusing) = nobody();
     hide(&fakes, 1, &refusing);
     let operation_timeout = Duration::from_millis(500);
     let client = Client::new(Options { operation_timeout, ..options(fakes.addr(2)) });
-    let error = client.put("k".into(), "v".into()).await.unwrap_err();
+    let error = commands::put(&client, "k".into(), "v".into()).await.unwrap_err();
     let ClientError::Failed(failed) = error else { panic!("{error}") };
     assert!(!failed.kind.is_refusal() && fakes.world().writes.is_empty(), "{failed}");
 }
@@ -128,7 +132,8 @@ async fn a_dead_leader_is_reported_as_no_leader() {
         [(in_search, Duration::ZERO), (in_backoff, Duration::ZERO), (in_attempt, TIME_LIMIT)];
     for (options, read_delay) in cases {
         fakes.world().read_delay = read_delay;
-        let read = Client::new(options).get("k".into(), Consistency::Linearizable).await;
+        let read =
+            commands::get(&Client::new(options), "k".into(), Consistency::Linearizable).await;
         let Err(ClientError::Failed(failed)) = read else { panic!("{read:?}") };
         assert_eq!(failed.kind, FailedKind::NoLeader, "{failed}");
     }
@@ -149,8 +154,8 @@ async fn a_load_balancer_serves_all_requests() {
             let transferred = client.transfer_leadership(Some(leader), TIME_LIMIT).await.unwrap();
             assert_eq!(transferred.to.node, leader);
             for value in [vec![1], vec![2; 100_000]] {
-                client.put("k".into(), value.clone().into()).await.unwrap();
-                let found = client.get("k".into(), Consistency::Stale).await.unwrap();
+                client.kv().put("k", &value).await.unwrap();
+                let found = commands::get(&client, "k".into(), Consistency::Stale).await.unwrap();
                 assert_eq!(found.value, Some(value.into()));
             }
         }
@@ -178,7 +183,7 @@ async fn a_balancer_that_routes_each_call_serves_writes() {
     let _proxy = JoinSet::from_iter([Server::builder().serve_with_incoming(proxy, incoming)]);
 
     for _ in 0..2 {
-        let receipt = client.put("k".into(), "v".into()).await.unwrap().receipt;
+        let receipt = commands::put(&client, "k".into(), "v".into()).await.unwrap().receipt;
         assert_eq!((receipt.node, receipt.leader), (2, 1));
     }
     assert_eq!(fakes.world().applied, 2);

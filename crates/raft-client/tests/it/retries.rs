@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use raft_api::pb::Refusal;
-use raft_client::{CasOutcome, Client, ClientError, FailedKind, FaultKind, Found, Options};
+use raft_sdk::internal::commands::{self, CasOutcome};
+use raft_sdk::{Client, ClientError, FailedKind, FaultKind, Found, Options};
 
 use crate::fake::{Act, Fakes};
 
@@ -18,7 +19,7 @@ async fn warm(fakes: &Fakes) -> Client {
 }
 
 async fn put(client: &Client) -> Result<Found<bool>, ClientError> {
-    client.put("k".into(), "v".into()).await
+    commands::put(client, "k".into(), "v".into()).await
 }
 
 /// Node, sequence number and first outstanding number of every write that reached a node.
@@ -35,10 +36,11 @@ async fn writes_have_consecutive_sequence_numbers() {
     let fakes = Fakes::start(1);
     let client = warm(&fakes).await;
     put(&client).await.unwrap();
-    let swapped = client.cas("k".into(), Some("v".into()), Some("w".into())).await.unwrap();
+    let swapped =
+        commands::cas(&client, "k".into(), Some("v".into()), Some("w".into())).await.unwrap();
     assert_eq!(swapped.value, CasOutcome::Swapped);
     assert_eq!(arrived(&fakes), [(1, 1, 1), (1, 2, 2), (1, 3, 3)]);
-    assert_eq!(client.counters(), raft_client::Counters::default());
+    assert_eq!(client.counters(), raft_sdk::Counters::default());
 }
 
 /// The client follows a leader hint immediately, and retries with the same sequence number.

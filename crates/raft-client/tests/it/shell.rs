@@ -45,11 +45,12 @@ fn run_script(fakes: &Fakes, script: &[u8]) -> Output {
 #[test]
 fn script_stops_at_its_first_failure() {
     let fakes = Fakes::start(1);
-    let table: [(&[u8], i32); 9] = [
+    let table: [(&[u8], i32); 10] = [
         (b"get nothing", 7),
         (b"cas a 2 3", 7),
         (b"put b @nowhere", 2),
         (b"put b \xFF", 2),
+        (b"put b \0", 2),
         (b"put b 'open", 2),
         (b"nonsense", 2),
         (b"exit 3", 2),
@@ -71,13 +72,37 @@ fn script_stops_at_its_first_failure() {
 fn script_is_read_as_it_was_written() {
     let fakes = Fakes::start(1);
     let script = "\u{feff}put a 1\r\n\r\n\u{feff}put b 'x\x08 '\r\nget a -o raw\r\nget b -o raw\r";
-    let output = run_script(&fakes, script.as_bytes());
-    assert_eq!((output.status.code(), stderr(&output)), (Some(0), ""));
-    assert!(stdout(&output).ends_with("\n1x\x08 "), "{output:?}");
+    for bytes in [script.as_bytes(), &utf16(script)] {
+        let output = run_script(&fakes, bytes);
+        assert_eq!((output.status.code(), stderr(&output)), (Some(0), ""));
+        assert!(stdout(&output).ends_with("\n1x\x08 "), "{output:?}");
+    }
 }
 
 #[test]
+fn corrupt_utf16_stores_nothing() {
+    let fakes = Fakes::start(1);
+    let start = utf16("\u{feff}put a 1");
+    // Half a character, and a lone surrogate.
+    for end in [&b"2"[..], b"\0\xd8\n\0"] {
+        let output = run_script(&fakes, &[&start, end].concat());
+        assert_eq!(output.status.code(), Some(2), "{output:?}");
+    }
+    assert_eq!(run_script(&fakes, b"get a").status.code(), Some(7));
+}
+
+fn utf16(text: &str) -> Vec<u8> {
+    text.encode_utf16().flat_map(u16::to_le_bytes).collect()
+}
+
+/// The pipe stays open, so this also shows that a line runs as soon as it arrives.
+#[test]
 fn interrupt_between_commands_stops_a_script() {
+    interrupt_after(b"put a 1\n");
+    interrupt_after(&utf16("\u{feff}put a 1\r\n"));
+}
+
+fn interrupt_after(line: &[u8]) {
     let fakes = Fakes::start(1);
     let mut shell = std::process::Command::new(assert_cmd::cargo::cargo_bin("raft-client"))
         .args(["--endpoints", &fakes.addr(1), "shell"])
@@ -87,7 +112,7 @@ fn interrupt_between_commands_stops_a_script() {
         .spawn()
         .unwrap();
     let mut input = shell.stdin.take().unwrap();
-    input.write_all(b"put a 1\n").unwrap();
+    input.write_all(line).unwrap();
     BufReader::new(shell.stdout.take().unwrap()).read_line(&mut String::new()).unwrap();
     signal(&shell, Signal::SIGINT);
     assert_eq!(wait_for("the shell to exit", || shell.try_wait().unwrap()).code(), Some(130));

@@ -2,8 +2,7 @@
 
 use std::io::{BufRead as _, BufReader};
 
-use raft_api::diagnostics::{Diagnostics, LinkError, LinkState};
-use raft_api::pb::MemberRole;
+use raft_api::pb::{Diagnostics, LinkError, LinkState, MemberRole};
 
 use crate::command_line::{run, stdout};
 use crate::fake::Fakes;

@@ -4,20 +4,26 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use raft_client::{
-    Client, Condition, Consistency, Event, KeyValue, Keys, Op, Read, StoreError, Txn,
+use raft_sdk::internal::commands;
+use raft_sdk::{
+    Client, ClientError, Condition, Consistency, Event, FailedKind, KeyValue, Keys, Op, Read,
+    StoreError, Txn,
 };
 use test_support::Cluster;
 
 use crate::library::library_client;
 
 async fn leader(client: &Client) -> u64 {
-    client.put("probe".into(), "".into()).await.unwrap().receipt.leader
+    commands::put(client, "probe".into(), "".into()).await.unwrap().receipt.leader
 }
 
 async fn write_pairs(client: Client, count: usize) {
     for _ in 0..count {
-        client.txn(Txn::new().then(Op::put("w/a", "")).then(Op::put("w/b", ""))).await.unwrap();
+        client
+            .kv()
+            .txn(Txn::new().then(Op::put("w/a", "")).then(Op::put("w/b", "")))
+            .await
+            .unwrap();
     }
 }
 
@@ -33,7 +39,7 @@ async fn watch_and_transactions_survive_killed_nodes() {
     const WRITES: usize = 25;
     let mut real = Cluster::started(3);
     let client = library_client(&real).await;
-    let mut watch = client.watch(Keys::prefix("w/")).await.unwrap();
+    let mut watch = client.kv().watch(Keys::prefix("w/")).await.unwrap();
     let mut versions = 0;
     let mut revision = 0;
     for (round, node) in (1..).zip(real.ids()) {
@@ -57,7 +63,7 @@ async fn watch_and_transactions_survive_killed_nodes() {
         writers.join_all().await;
         real.start(node);
     }
-    assert_eq!(client.read(Keys::one("w/a")).await.unwrap().pairs[0].version, versions);
+    assert_eq!(client.kv().read(Keys::one("w/a")).await.unwrap().pairs[0].version, versions);
 }
 
 #[tokio::test]
@@ -67,13 +73,13 @@ async fn transaction_retried_on_the_next_leader_is_applied_once() {
     let leader = leader(&client).await;
     let txn = Txn::new().when(Condition::missing("owner")).then(Op::put("owner", "me"));
     let session = client.session_state().await.unwrap();
-    let first = client.txn(txn.clone()).await.unwrap();
+    let first = commands::transact(&client, txn.clone()).await.unwrap();
     real.kill(leader);
     client.resume(session);
-    let repeated = client.txn(txn.clone()).await.unwrap();
+    let repeated = commands::transact(&client, txn.clone()).await.unwrap();
     assert!(repeated.receipt.duplicate && repeated.value.succeeded);
     assert_eq!(repeated.value, first.value);
-    assert!(!client.txn(txn).await.unwrap().value.succeeded);
+    assert!(!client.kv().txn(txn).await.unwrap().succeeded);
 }
 
 /// The reads start on a shared stream. Together, the large results exceed its response budget.
@@ -83,13 +89,26 @@ async fn concurrent_reads_get_their_own_values() {
     let client = library_client(&real).await;
     let value = |key: u8| vec![key; if key == 0 { 512 << 10 } else { 10 }];
     for key in 0..3 {
-        client.put(vec![key].into(), value(key).into()).await.unwrap();
+        client.kv().put(vec![key], value(key)).await.unwrap();
     }
     let check = async |key| {
-        let found = client.get(vec![key].into(), Consistency::Linearizable).await.unwrap();
+        let found =
+            commands::get(&client, vec![key].into(), Consistency::Linearizable).await.unwrap();
         assert!(found.value.unwrap() == value(key), "key {key}");
     };
     join_all([0, 1, 2].repeat(100).into_iter().map(check)).await;
+}
+
+/// The node rejects the first command after reading it, and the second by its length alone.
+#[tokio::test]
+async fn oversized_write_fails_as_too_large() {
+    let real = Cluster::started(1);
+    let client = library_client(&real).await;
+    for bytes in [5 << 20, raft_api::pb::COMMAND_BYTES_MAX] {
+        let error = client.propose(vec![0; bytes].into()).await.unwrap_err();
+        let ClientError::Failed(failed) = error else { panic!("{bytes} bytes: {error}") };
+        assert_eq!(failed.kind, FailedKind::TooLarge, "{bytes} bytes: {failed}");
+    }
 }
 
 /// The large values do not fit in one message, so the client must also adapt the page size.
@@ -98,38 +117,38 @@ async fn pages_are_from_one_revision() {
     let real = Cluster::started(3);
     let client = library_client(&real).await;
     let small = (0..1500).map(|key| Op::put(format!("k/{key:04}"), "old"));
-    client.txn(small.fold(Txn::new(), Txn::then)).await.unwrap();
-    let mut pages = client.read_pages(Keys::prefix("k/"));
+    client.kv().txn(small.fold(Txn::new(), Txn::then)).await.unwrap();
+    let mut pages = client.kv().read_pages(Keys::prefix("k/"));
     let first = pages.next().await.unwrap().unwrap();
-    assert_eq!(client.delete_keys(Keys::prefix("k/")).await.unwrap().value, 1500);
+    assert_eq!(client.kv().delete_keys(Keys::prefix("k/")).await.unwrap(), 1500);
     let second = pages.next().await.unwrap().unwrap();
     assert_eq!((first.pairs.len() + second.pairs.len(), second.count), (1500, 1500));
     assert_eq!((second.revision, pages.next().await), (first.revision, Ok(None)));
-    assert_eq!(client.count(Keys::all()).await, Ok(0));
+    assert_eq!(client.kv().count(Keys::all()).await, Ok(0));
     let old = Read::new(Keys::all()).at(first.revision).limit(1200).keys_only();
-    let old = client.read(old).await.unwrap();
+    let old = client.kv().read(old).await.unwrap();
     assert_eq!((old.pairs.len(), old.count, old.pairs[0].value.len()), (1200, 1500, 0));
 
     for key in 0..6 {
-        client.put(format!("large/{key}").into(), vec![7; 3 << 20].into()).await.unwrap();
+        client.kv().put(format!("large/{key}"), vec![7; 3 << 20]).await.unwrap();
     }
-    assert_eq!(client.read(Keys::prefix("large/")).await.unwrap().pairs.len(), 6);
+    assert_eq!(client.kv().read(Keys::prefix("large/")).await.unwrap().pairs.len(), 6);
 }
 
 #[tokio::test]
 async fn compacted_revision_is_a_typed_error() {
     let real = Cluster::started(3);
     let client = library_client(&real).await;
-    for written in join_all((0..4).map(|_| client.put("k".into(), "".into()))).await {
+    for written in join_all((0..4).map(|_| client.kv().put("k", ""))).await {
         written.unwrap();
     }
     let compact = raft_kv::messages::CompactionRequest { revision: 4, physical: false };
     client.propose(raft_kv::request::Request::Compact(compact).encode()).await.unwrap();
-    let found = client.read(Read::new(Keys::all()).at(2)).await;
+    let found = client.kv().read(Read::new(Keys::all()).at(2)).await;
     assert!(matches!(found, Err(StoreError::Compacted { .. })), "{found:?}");
     // The watch may be on a follower, which applies the compaction slightly later.
     let error = loop {
-        match client.watch_from(Keys::all(), 2).await.unwrap().next().await {
+        match client.kv().watch_from(Keys::all(), 2).await.unwrap().next().await {
             Ok(events) => assert_eq!(events[0].revision(), 2),
             Err(error) => break error,
         }
@@ -143,7 +162,8 @@ async fn key_commands_print_their_results_and_errors() {
     let real = Cluster::started(3);
     let lease = library_client(&real)
         .await
-        .grant_lease(Duration::from_hours(1))
+        .kv()
+        .grant(Duration::from_hours(1))
         .await
         .unwrap()
         .id

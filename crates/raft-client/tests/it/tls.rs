@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
-use raft_client::ClientCertificate;
+use raft_sdk::ClientCertificate;
 use test_support::{Cluster, wait_for};
 
 pub(crate) fn text(output: &Output) -> String {
@@ -142,7 +142,7 @@ fn a_node_needs_its_own_certificate() {
 
     (1..=2).for_each(|id| real.start(id));
     assert!(real.run_client(&["put", "a", "1"]).status.success());
-    let config = raft_api::ClusterSpec::load(&real.config()).unwrap();
+    let config = raft_config::ClusterSpec::load(&real.config()).unwrap();
     let peer_port = &config.nodes[0].peer;
     let client = real.run_client(&["--endpoints", peer_port, "get", "a"]);
     assert!(text(&client).contains("this port is for the nodes"), "{}", text(&client));

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use assert_cmd::Command;
 use raft_api::pb::Refusal;
-use raft_client::{Client, Options, TransferError, Transferred};
+use raft_sdk::internal::commands;
+use raft_sdk::{Client, Options, TransferError, Transferred};
 
 use crate::fake::{Fakes, World};
 
@@ -30,7 +31,7 @@ async fn transfer_reaches_the_named_node() {
     assert_eq!(nodes(&done), (3, 1));
     let done = client.transfer_leadership(Some(1), LONG).await.unwrap();
     assert!(done.led_already());
-    assert_eq!(client.put("k".into(), "v".into()).await.unwrap().receipt.node, 1);
+    assert_eq!(commands::put(&client, "k".into(), "v".into()).await.unwrap().receipt.node, 1);
 }
 
 /// The client retries after a transient rejection, and follows a leader change.

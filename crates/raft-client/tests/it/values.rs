@@ -13,8 +13,8 @@ const HOSTILE: &str = "<\x1b]0;title\x07\u{9b}2J\x7f>";
 async fn text_is_escaped_on_a_terminal_and_exact_in_a_pipe() {
     let real = Cluster::started(1);
     let client = library_client(&real).await;
-    client.put(HOSTILE.into(), HOSTILE.into()).await.unwrap();
-    let _lock = client.campaign("job", HOSTILE, test_support::TIME_LIMIT).await.unwrap();
+    client.kv().put(HOSTILE, HOSTILE).await.unwrap();
+    let _lock = client.kv().campaign("job", HOSTILE, test_support::TIME_LIMIT).await.unwrap();
     let file = format!("@{HOSTILE}");
     let commands: [&[&str]; 14] = [
         &["get", HOSTILE],
@@ -46,7 +46,7 @@ async fn text_is_escaped_on_a_terminal_and_exact_in_a_pipe() {
     let json: serde_json::Value = serde_json::from_slice(&json.stdout).unwrap();
     assert_eq!(json["value"], HOSTILE);
 
-    client.put("k".into(), "C:\\dir\n\tsecond line".into()).await.unwrap();
+    client.kv().put("k", "C:\\dir\n\tsecond line").await.unwrap();
     Terminal::start(&real, &["get", "k"], [200, 24]).await_text("C:\\dir\r\n\tsecond line\r\n");
 }
 

@@ -42,6 +42,18 @@ pub(crate) struct Position {
     pub(crate) text: String,
 }
 
+impl Position {
+    /// The position of the character that follows `text`.
+    pub(crate) fn after(text: &str) -> Self {
+        let last_line = text.rsplit('\n').next().unwrap_or_default();
+        Self {
+            line: text.matches('\n').count() + 1,
+            column: last_line.chars().count() + 1,
+            text: last_line.to_owned(),
+        }
+    }
+}
+
 /// Maximum length of the source snippet, in characters.
 const SNIPPET_CHARS_MAX: usize = 100;
 
@@ -60,7 +72,6 @@ impl ConfigError {
     }
 
     /// Returns the error for a file that could not be read.
-    #[doc(hidden)]
     pub fn unreadable(path: &Path, source: io::Error) -> Self {
         let source = crate::owners::name_owner(path, source);
         let message = match source.kind() {
@@ -79,7 +90,6 @@ impl ConfigError {
     /// Returns the error for a cluster file that was not found at any of the tried paths.
     /// `variable` is the environment variable that contained the path, if it did not come from the
     /// command line.
-    #[doc(hidden)]
     pub fn not_found(path: &Path, variable: Option<&str>, tried: &[PathBuf]) -> Self {
         let link = tried.iter().find(|path| links::describe_broken(path).is_some());
         let path = link.map_or(path, PathBuf::as_path);
@@ -96,7 +106,6 @@ impl ConfigError {
 
     /// Returns the error for a directory at the path of the file. `variable` has the same meaning
     /// as for [`ConfigError::not_found`].
-    #[doc(hidden)]
     pub fn directory(path: &Path, variable: Option<&str>) -> Self {
         let file = path.join("cluster.yaml");
         Self::new(path, None, &format!("is a directory, not a file{}", origin_suffix(variable)))

@@ -16,7 +16,7 @@ use crate::config::{Config, Restored};
 use crate::types::{ClusterId, Incarnation, NodeId};
 
 /// Appends a configuration.
-pub fn put_config(out: &mut Vec<u8>, config: &Config) {
+pub(crate) fn put_config(out: &mut Vec<u8>, config: &Config) {
     let Config {
         cluster,
         id,
@@ -66,7 +66,7 @@ pub fn put_config(out: &mut Vec<u8>, config: &Config) {
 }
 
 /// Decodes the next configuration.
-pub fn take_config(input: &mut Bytes) -> Option<Config> {
+pub(crate) fn take_config(input: &mut Bytes) -> Option<Config> {
     Some(Config {
         cluster: ClusterId(take_u64(input)?),
         id: NodeId(take_u64(input)?),
@@ -92,7 +92,7 @@ pub fn take_config(input: &mut Bytes) -> Option<Config> {
 }
 
 /// Appends a node's restored state.
-pub fn put_restored(out: &mut Vec<u8>, restored: &Restored) {
+pub(crate) fn put_restored(out: &mut Vec<u8>, restored: &Restored) {
     let Restored { hard_state, bootstrap, snapshot, base, entries } = restored;
     put_hard_state(out, hard_state);
     put_membership(out, bootstrap);
@@ -102,7 +102,7 @@ pub fn put_restored(out: &mut Vec<u8>, restored: &Restored) {
 }
 
 /// Decodes a node's restored state.
-pub fn take_restored(input: &mut Bytes) -> Option<Restored> {
+pub(crate) fn take_restored(input: &mut Bytes) -> Option<Restored> {
     Some(Restored {
         hard_state: take_hard_state(input)?,
         bootstrap: take_membership(input)?,

@@ -1,10 +1,12 @@
 //! The message encoding.
 //!
 //! ```text
-//! message  cluster u64 · from u64 · incarnation u64 · to u64 · term u64 · kind u8 · body
+//! message  cluster u64 · from u64 · incarnation u64 · to u64 · term u64 · doubt · kind u8
+//!          · body
 //! ```
 //!
-//! A body consists of its fields in declaration order. A bool is one byte, 1 or 0.
+//! A body consists of its fields in declaration order. A bool is one byte, 1 or 0. An
+//! optional value is a bool, followed by the value if it is present.
 
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
@@ -13,10 +15,11 @@ use alloc::vec::Vec;
 use bytes::Bytes;
 
 use super::{
-    put_bool, put_bytes, put_count, put_entry, put_log_id, put_member_id, put_snapshot_meta,
-    put_u32, put_u64, take_bool, take_bytes, take_entry, take_log_id, take_member_id,
-    take_snapshot_meta, take_u8, take_u32, take_u64,
+    put_bool, put_bytes, put_count, put_entry, put_log_id, put_member_id, put_option,
+    put_snapshot_meta, put_u32, put_u64, take_bool, take_bytes, take_entry, take_log_id,
+    take_member_id, take_option, take_snapshot_meta, take_u8, take_u32, take_u64,
 };
+use crate::doubt::{Clearance, Doubt};
 use crate::membership::MemberId;
 use crate::message::{
     Append, AppendReply, Body, Heartbeat, HeartbeatReply, Message, ReadId, SnapshotChunk,
@@ -43,10 +46,11 @@ const REMOVED: u8 = 15;
 
 /// Appends a message.
 pub fn put_message(out: &mut Vec<u8>, message: &Message) {
-    let Message { cluster, from, incarnation, to, term, body } = message;
+    let Message { cluster, from, incarnation, to, term, doubt, body } = message;
     for number in [cluster.0, from.0, incarnation.0, to.0, term.0] {
         put_u64(out, number);
     }
+    put_option(out, doubt.as_ref(), |out, doubt| put_u64(out, doubt.0));
     match body {
         Body::PreVote(request) => put_vote_request(out, PRE_VOTE, request),
         Body::PreVoteReply(reply) => put_vote_reply(out, PRE_VOTE_REPLY, reply),
@@ -54,19 +58,22 @@ pub fn put_message(out: &mut Vec<u8>, message: &Message) {
         Body::VoteReply(reply) => put_vote_reply(out, VOTE_REPLY, reply),
         Body::Append(append) => put_append(out, append),
         Body::AppendReply(reply) => put_append_reply(out, reply),
-        Body::Heartbeat(Heartbeat { round, commit, met }) => {
+        Body::Heartbeat(Heartbeat { round, commit, commit_term, met, clearance }) => {
             out.push(HEARTBEAT);
             put_u64(out, *round);
             put_u64(out, commit.0);
+            put_option(out, commit_term.as_ref(), |out, term| put_u64(out, term.0));
             put_incarnations(out, met);
+            put_option(out, clearance.as_ref(), put_clearance);
         }
-        Body::HeartbeatReply(HeartbeatReply { round, received, matched, slow, founder }) => {
+        Body::HeartbeatReply(HeartbeatReply { round, received, matched, slow, founder, empty }) => {
             out.push(HEARTBEAT_REPLY);
             put_u64(out, *round);
             put_u64(out, received.0);
             put_u64(out, matched.0);
             put_bool(out, *slow);
             put_bool(out, *founder);
+            put_bool(out, *empty);
         }
         Body::SnapshotChunk(chunk) => {
             let SnapshotChunk { meta, offset, data, checksum, met } = &**chunk;
@@ -112,6 +119,7 @@ pub fn take_message(input: &mut Bytes) -> Option<Message> {
         incarnation: Incarnation(take_u64(input)?),
         to: NodeId(take_u64(input)?),
         term: Term(take_u64(input)?),
+        doubt: take_option(input, |input| take_u64(input).map(Doubt))?,
         body: take_body(input)?,
     })
 }
@@ -133,7 +141,9 @@ fn take_body(input: &mut Bytes) -> Option<Body> {
         HEARTBEAT => Body::Heartbeat(Heartbeat {
             round: take_u64(input)?,
             commit: Index(take_u64(input)?),
+            commit_term: take_option(input, |input| take_u64(input).map(Term))?,
             met: take_incarnations(input)?,
+            clearance: take_option(input, take_clearance)?,
         }),
         HEARTBEAT_REPLY => Body::HeartbeatReply(HeartbeatReply {
             round: take_u64(input)?,
@@ -141,6 +151,7 @@ fn take_body(input: &mut Bytes) -> Option<Body> {
             matched: Index(take_u64(input)?),
             slow: take_bool(input)?,
             founder: take_bool(input)?,
+            empty: take_bool(input)?,
         }),
         SNAPSHOT_CHUNK => Body::SnapshotChunk(Box::new(SnapshotChunk {
             meta: take_snapshot_meta(input)?,
@@ -195,12 +206,13 @@ fn take_vote_reply(input: &mut Bytes) -> Option<VoteReply> {
 }
 
 fn put_append(out: &mut Vec<u8>, append: &Append) {
-    let Append { prev, entries, commit, met } = append;
+    let Append { prev, entries, commit, met, clearance } = append;
     out.push(APPEND);
     put_log_id(out, *prev);
     put_entries(out, entries);
     put_u64(out, commit.0);
     put_incarnations(out, met);
+    put_option(out, clearance.as_ref(), put_clearance);
 }
 
 fn take_append(input: &mut Bytes) -> Option<Append> {
@@ -209,7 +221,17 @@ fn take_append(input: &mut Bytes) -> Option<Append> {
         entries: take_entries(input)?.into(),
         commit: Index(take_u64(input)?),
         met: take_incarnations(input)?,
+        clearance: take_option(input, take_clearance)?,
     })
+}
+
+fn put_clearance(out: &mut Vec<u8>, clearance: &Clearance) {
+    put_u64(out, clearance.doubt.0);
+    put_u64(out, clearance.index.0);
+}
+
+fn take_clearance(input: &mut Bytes) -> Option<Clearance> {
+    Some(Clearance { doubt: Doubt(take_u64(input)?), index: Index(take_u64(input)?) })
 }
 
 fn put_append_reply(out: &mut Vec<u8>, reply: &AppendReply) {

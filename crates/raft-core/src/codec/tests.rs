@@ -7,12 +7,14 @@ use proptest::prelude::*;
 
 use super::*;
 use crate::config::{Config, Restored};
+use crate::doubt::{Clearance, Doubt};
+use crate::extension::{Delegation, Extension, ExtensionBody, Fingerprint};
 use crate::input::{Input, MembershipChange, Proposal};
 use crate::message::{
     Append, AppendReply, Body, Heartbeat, HeartbeatReply, Message, ReadId, SnapshotChunk,
     SnapshotReply, VoteReply, VoteRequest,
 };
-use crate::types::{ClusterId, Token};
+use crate::types::{ClusterId, Instant, Token};
 
 fn ids() -> impl Strategy<Value = BTreeSet<NodeId>> {
     btree_set(any::<u64>().prop_map(NodeId), 0..5)
@@ -36,12 +38,12 @@ fn met() -> impl Strategy<Value = BTreeMap<MemberId, Incarnation>> {
 
 fn memberships() -> impl Strategy<Value = Membership> {
     let member = (log_ids(), data()).prop_map(|(since, contact)| Member { since, contact });
-    let seats = btree_map(any::<u64>().prop_map(NodeId), member, 0..4);
-    (ids(), ids(), ids(), seats).prop_map(|(voters, outgoing, learners, seats)| Membership {
+    let records = btree_map(any::<u64>().prop_map(NodeId), member, 0..4);
+    (ids(), ids(), ids(), records).prop_map(|(voters, outgoing, learners, records)| Membership {
         voters,
         outgoing,
         learners,
-        seats,
+        records,
     })
 }
 
@@ -61,10 +63,8 @@ fn snapshots() -> impl Strategy<Value = SnapshotMeta> {
 }
 
 fn hard_states() -> impl Strategy<Value = HardState> {
-    (any::<(u64, Option<u64>)>(), met()).prop_map(|((term, vote), peers)| HardState {
-        term: Term(term),
-        vote: vote.map(NodeId),
-        peers,
+    (any::<(u64, Option<u64>, bool)>(), met()).prop_map(|((term, vote, in_doubt), peers)| {
+        HardState { in_doubt, term: Term(term), vote: vote.map(NodeId), peers }
     })
 }
 
@@ -78,14 +78,20 @@ fn bodies() -> impl Strategy<Value = Body> {
         any::<(bool, u64)>().prop_map(|(granted, asked)| VoteReply { granted, asked: Term(asked) })
     };
     let id = || any::<(u64, u64)>().prop_map(|(start, number)| ReadId { start, number });
+    let clearance = || {
+        any::<Option<(u64, u64)>>().prop_map(|clearance| {
+            clearance.map(|(doubt, index)| Clearance { doubt: Doubt(doubt), index: Index(index) })
+        })
+    };
     prop_oneof![
         request().prop_map(Body::PreVote),
         reply().prop_map(Body::PreVoteReply),
         request().prop_map(Body::Vote),
         reply().prop_map(Body::VoteReply),
-        (log_ids(), vec(entries(), 0..4), any::<u64>(), met()).prop_map(
-            |(prev, entries, commit, met)| {
-                Body::Append(Append { prev, entries: entries.into(), commit: Index(commit), met })
+        (log_ids(), vec(entries(), 0..4), any::<u64>(), met(), clearance()).prop_map(
+            |(prev, entries, commit, met, clearance)| {
+                let entries = entries.into();
+                Body::Append(Append { prev, entries, commit: Index(commit), met, clearance })
             }
         ),
         any::<u64>()
@@ -93,14 +99,19 @@ fn bodies() -> impl Strategy<Value = Body> {
         (log_ids(), log_ids()).prop_map(|(rejected, hint)| {
             Body::AppendReply(AppendReply::Conflict { rejected, hint })
         }),
-        (any::<(u64, u64)>(), met()).prop_map(|((round, commit), met)| {
-            Body::Heartbeat(Heartbeat { round, commit: Index(commit), met })
-        }),
-        any::<(u64, u64, u64, bool, bool)>().prop_map(
-            |(round, received, matched, slow, founder)| {
+        (any::<(u64, u64, Option<u64>)>(), met(), clearance()).prop_map(
+            |((round, commit, term), met, clearance)| {
+                let commit = Index(commit);
+                let commit_term = term.map(Term);
+                Body::Heartbeat(Heartbeat { round, commit, commit_term, met, clearance })
+            }
+        ),
+        any::<(u64, u64, u64, bool, bool, bool)>().prop_map(
+            |(round, received, matched, slow, founder, empty)| {
                 let received = Index(received);
                 let matched = Index(matched);
-                Body::HeartbeatReply(HeartbeatReply { round, received, matched, slow, founder })
+                let reply = HeartbeatReply { round, received, matched, slow, founder, empty };
+                Body::HeartbeatReply(reply)
             }
         ),
         (snapshots(), any::<(u64, u32)>(), data(), met()).prop_map(
@@ -121,7 +132,34 @@ fn bodies() -> impl Strategy<Value = Body> {
 }
 
 fn messages() -> impl Strategy<Value = Message> {
-    (any::<(u64, u64, u64, u64, u64)>(), bodies()).prop_map(|(head, body)| Message {
+    (any::<(u64, u64, u64, u64, u64, Option<u64>)>(), bodies()).prop_map(|(head, body)| Message {
+        cluster: ClusterId(head.0),
+        from: NodeId(head.1),
+        incarnation: Incarnation(head.2),
+        to: NodeId(head.3),
+        term: Term(head.4),
+        doubt: head.5.map(Doubt),
+        body,
+    })
+}
+
+fn extensions() -> impl Strategy<Value = Extension> {
+    let delegation =
+        any::<(u64, u64, Option<(u64, u64)>)>().prop_map(|(index, recipient, read)| {
+            let read = read.map(|(start, number)| ReadId { start, number });
+            Delegation { index: Index(index), recipient: Incarnation(recipient), read }
+        });
+    let body = prop_oneof![
+        any::<u64>().prop_map(|index| ExtensionBody::Evict(Index(index))),
+        delegation.prop_map(ExtensionBody::Delegate),
+        Just(ExtensionBody::Subscribe),
+        Just(ExtensionBody::RequestCheck),
+        any::<u64>().prop_map(|index| ExtensionBody::Check(Index(index))),
+        any::<(u64, u64, Option<u64>)>().prop_map(|(index, hash, digest)| {
+            ExtensionBody::Report(Index(index), Fingerprint { hash, digest })
+        }),
+    ];
+    (any::<(u64, u64, u64, u64, u64)>(), body).prop_map(|(head, body)| Extension {
         cluster: ClusterId(head.0),
         from: NodeId(head.1),
         incarnation: Incarnation(head.2),
@@ -134,15 +172,17 @@ fn messages() -> impl Strategy<Value = Message> {
 fn inputs() -> impl Strategy<Value = Input> {
     let proposal =
         (any::<u64>(), data()).prop_map(|(token, data)| Proposal { token: Token(token), data });
-    let change = (any::<(u64, bool)>(), memberships(), proptest::option::of(memberships()));
+    let change =
+        (any::<(u64, bool, Option<u64>)>(), memberships(), proptest::option::of(memberships()));
     prop_oneof![
         Just(Input::Tick),
         messages().prop_map(Input::Message),
         vec(proposal, 0..4).prop_map(Input::Propose),
         any::<u64>().prop_map(|token| Input::Read(Token(token))),
-        change.prop_map(|((token, force), target, from)| {
+        change.prop_map(|((token, force, replaced), target, from)| {
             let token = Token(token);
-            Input::ChangeMembership(MembershipChange { token, target, from, force })
+            let replaced = replaced.map(NodeId);
+            Input::ChangeMembership(MembershipChange { token, target, from, force, replaced })
         }),
         any::<(u64, Option<u64>)>()
             .prop_map(|(token, to)| Input::Transfer { token: Token(token), to: to.map(NodeId) }),
@@ -150,6 +190,7 @@ fn inputs() -> impl Strategy<Value = Input> {
         any::<u64>().prop_map(|peer| Input::PeerDown { peer: NodeId(peer) }),
         any::<u64>().prop_map(|seq| Input::Persisted { seq }),
         Just(Input::PersistFailed),
+        snapshots().prop_map(Input::SnapshotPlanned),
         snapshots().prop_map(Input::SnapshotBuilt),
         (any::<(u64, u64, u32)>(), snapshots(), data()).prop_map(|(rest, meta, data)| {
             let (to, offset, checksum) = rest;
@@ -159,6 +200,12 @@ fn inputs() -> impl Strategy<Value = Input> {
             Input::SnapshotStaged { meta, next_offset, complete }
         }),
         log_ids().prop_map(|last| Input::SnapshotFailed { last }),
+        extensions().prop_map(Input::Extension),
+        any::<u64>().prop_map(Input::LimitKeptBytes),
+        log_ids().prop_map(|LogId { term, index }| Input::LearnCommit { index, term }),
+        any::<u64>().prop_map(|index| Input::Evict(Index(index))),
+        vec(entries(), 0..4).prop_map(Input::RestoreEvicted),
+        any::<u64>().prop_map(|to| Input::Delegate(NodeId(to))),
     ]
 }
 
@@ -216,6 +263,11 @@ fn round_trip<T>(
     (take(&mut input), input)
 }
 
+/// Decodes a step that follows one at time 0.
+fn take_first_step(from: &mut Bytes) -> Option<(Instant, Input)> {
+    take_step(take_u8(from)?, from, Instant(0))
+}
+
 proptest! {
     /// A decoded entry equals the original, and the decoder consumes no extra bytes.
     #[test]
@@ -244,8 +296,12 @@ proptest! {
 
     #[test]
     fn inputs_survive_a_round_trip(input in inputs()) {
-        let (taken, rest) = round_trip(&input, put_input, take_input);
-        prop_assert_eq!((taken, rest), (Some(input), Bytes::from("rest")));
+        let mut out = Vec::new();
+        put_step(&mut out, Instant(7), &input);
+        let mut bytes = Bytes::from(out);
+        let now = Instant(if input.advances_clock() { 7 } else { 0 });
+        prop_assert_eq!(take_first_step(&mut bytes), Some((now, input)));
+        prop_assert!(bytes.is_empty());
     }
 
     #[test]
@@ -256,13 +312,14 @@ proptest! {
         prop_assert_eq!((taken, rest), (Some(restored), Bytes::from("rest")));
     }
 
-    /// The decoder rejects a truncated input.
+    /// The decoder rejects a truncated input. Only the frame's length delimits evicted entries.
     #[test]
     fn truncated_input_is_rejected(input in inputs(), cut in any::<prop::sample::Index>()) {
+        prop_assume!(!matches!(input, Input::RestoreEvicted(_)));
         let mut out = Vec::new();
-        put_input(&mut out, &input);
+        put_step(&mut out, Instant(7), &input);
         out.truncate(cut.index(out.len()));
-        prop_assert_eq!(take_input(&mut Bytes::from(out)), None);
+        prop_assert_eq!(take_first_step(&mut Bytes::from(out)), None);
     }
 
     /// The decoders never panic on arbitrary bytes. Most bytes are small, so that the decoders
@@ -278,11 +335,12 @@ proptest! {
             take_hard_state(&mut bytes.clone()).is_some(),
             take_snapshot_meta(&mut bytes.clone()).is_some(),
             take_message(&mut bytes.clone()).is_some(),
-            take_input(&mut bytes.clone()).is_some(),
+            take_first_step(&mut bytes.clone()).is_some(),
+            take_timed_input(&mut bytes.clone()).is_some(),
             take_config(&mut bytes.clone()).is_some(),
             take_restored(&mut bytes.clone()).is_some(),
         ];
-        prop_assert!(!bytes.is_empty() || whole == [false; 6]);
+        prop_assert!(!bytes.is_empty() || whole == [false; 7]);
     }
 
     /// The decoder never panics on a valid input with one corrupt byte.
@@ -293,12 +351,12 @@ proptest! {
         flip in 1_u8..=255,
     ) {
         let mut out = Vec::new();
-        put_input(&mut out, &input);
+        put_step(&mut out, Instant(7), &input);
         let at = at.index(out.len());
         for byte in out.iter_mut().skip(at).take(1) {
             *byte ^= flip;
         }
-        drop(take_input(&mut Bytes::from(out)));
+        drop(take_first_step(&mut Bytes::from(out)));
     }
 }
 
@@ -308,7 +366,7 @@ fn huge_counts_are_rejected() {
     let mut out = Vec::new();
     out.push(2); // The tag of `Input::Propose`.
     out.extend_from_slice(&u32::MAX.to_le_bytes());
-    assert_eq!(take_input(&mut Bytes::from(out)), None);
+    assert_eq!(take_timed_input(&mut Bytes::from(out)), None);
     let mut entry = u32::MAX.to_le_bytes().to_vec();
     entry.extend_from_slice(&[1; 40]);
     assert_eq!(take_entry(&mut Bytes::from(entry)), None);

@@ -15,29 +15,29 @@ impl Node {
         self.config.id
     }
 
-    /// The node's settings. Internal.
-    #[doc(hidden)]
+    /// The node's settings.
     pub fn config(&self) -> &Config {
         &self.config
     }
 
-    /// The node's cluster. Internal.
-    #[doc(hidden)]
+    /// The node's cluster.
     pub fn cluster(&self) -> ClusterId {
         self.config.cluster
     }
 
     /// Whether this incarnation is a member of the active configuration, as far as the node knows.
-    /// Internal.
-    #[doc(hidden)]
     pub fn is_own_member(&self) -> bool {
         self.is_member_in(self.members.active())
     }
 
-    /// Whether the node has lost acknowledged entries, according to a leader. Internal.
-    #[doc(hidden)]
-    pub fn has_lost_entries(&self) -> bool {
-        self.log.last().index < self.lost_commit
+    /// Whether the node may have lost state. See [`crate::HardState::in_doubt`].
+    pub fn is_in_doubt(&self) -> bool {
+        self.hard_state.in_doubt
+    }
+
+    /// The recorded incarnation of another member of the active configuration.
+    pub fn incarnation_of(&self, id: NodeId) -> Option<Incarnation> {
+        self.verified_senders.incarnation(id)
     }
 
     /// The node's incarnation.
@@ -136,8 +136,7 @@ impl Node {
     }
 
     /// Whether the node was added to the cluster, but its log does not reach that entry yet. The
-    /// active configuration then says nothing about this node. Internal.
-    #[doc(hidden)]
+    /// active configuration then says nothing about this node.
     pub fn is_joining(&self) -> bool {
         if self.removed.is_some() || self.is_own_member() {
             return false;
@@ -173,9 +172,19 @@ impl Node {
         self.log.bytes_between(index, self.log.last().index)
     }
 
-    /// Whether this node and `peer` are a quorum of the active configuration. Internal.
-    #[doc(hidden)]
+    /// Whether the nodes that meet the condition are a quorum of the active configuration.
+    pub fn is_quorum(&self, condition: impl Fn(NodeId) -> bool) -> bool {
+        crate::quorum::reached(self.members.active(), condition)
+    }
+
+    /// Whether this node and `peer` are a quorum. On a leader, the peer must not be in doubt.
     pub fn forms_quorum_with(&self, peer: NodeId) -> bool {
-        crate::quorum::reached(self.members.active(), |id| id == self.config.id || id == peer)
+        let counts = match &self.role {
+            Role::Leader(leader) => {
+                leader.peers.get(peer).is_some_and(|peer| peer.counts(self.commit))
+            }
+            Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(..) => true,
+        };
+        self.is_quorum(|id| id == self.config.id || (id == peer && counts))
     }
 }

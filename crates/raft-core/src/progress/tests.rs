@@ -60,7 +60,7 @@ fn ops() -> impl Strategy<Value = Vec<Op>> {
 fn message(from: NodeId, term: Term, body: Body) -> Input {
     let cluster = ClusterId(7);
     let incarnation = Incarnation(1);
-    Input::Message(Message { cluster, from, incarnation, to: LEADER, term, body })
+    Input::Message(Message { cluster, from, incarnation, to: LEADER, term, doubt: None, body })
 }
 
 /// The leader of a three-node cluster.
@@ -125,7 +125,14 @@ fn perform(node: &mut Node, now: Instant, op: &Op) {
             let round = leader.round.saturating_sub(ago);
             let received = Index(received);
             let matched = Index(matched);
-            let reply = HeartbeatReply { round, received, matched, slow: false, founder: true };
+            let reply = HeartbeatReply {
+                round,
+                received,
+                matched,
+                slow: false,
+                founder: true,
+                empty: false,
+            };
             message(PEER, term, Body::HeartbeatReply(reply))
         }
         Op::Tick => Input::Tick,
@@ -148,6 +155,31 @@ fn perform(node: &mut Node, now: Instant, op: &Op) {
     node.step(now, input);
 }
 
+/// The transfer starts at once, but nothing is compacted for a snapshot that may still fail.
+#[test]
+fn a_peer_that_needs_evicted_entries_gets_the_planned_snapshot() {
+    let mut node = leader();
+    let now = node.now();
+    finish(&mut node, now);
+    perform(&mut node, now, &Op::Matched(1));
+    finish(&mut node, now);
+    let last = node.last();
+    let membership = node.membership().clone().into();
+    let meta = SnapshotMeta { last, membership, size: 9, checksum: 0 };
+    node.step(now, Input::Applied { index: last.index });
+    node.step(now, Input::SnapshotPlanned(meta.clone()));
+    assert_eq!(node.snapshots_being_sent().count(), 0, "the log still has the entries");
+
+    node.step(now, Input::Evict(last.index));
+    assert!(node.peer_needs_new_snapshot());
+    node.step(now, Input::SnapshotPlanned(meta));
+    assert_eq!(node.snapshots_being_sent().collect::<Vec<_>>(), [last]);
+    assert_eq!((node.take_effects().persist, node.snapshot()), (None, None));
+
+    node.step(now, Input::SnapshotFailed { last });
+    assert!(node.peer_needs_new_snapshot() && node.snapshots_being_sent().count() == 0);
+}
+
 proptest! {
     /// The match index only grows or is reset, and the next index always exceeds it. Only entries
     /// that were actually sent count as sent. In-flight appends stay within their count and byte
@@ -168,8 +200,7 @@ proptest! {
                     received: Index(0),
                     matched: Index(0),
                     slow: false,
-                    founder: true,
-                };
+                    founder: true, empty: false};
                 node.step(now, message(NodeId(3), node.term(), Body::HeartbeatReply(beat)));
             }
             perform(&mut node, now, op);

@@ -44,9 +44,19 @@ pub(super) struct Digest {
 }
 
 impl Digest {
-    /// The digest of all effects.
+    /// The digest of the effects, except for the extensions.
     pub(super) fn hash_effects(&mut self, effects: &Effects) -> u64 {
-        let Effects { send, persist, apply, reads, done, refused, snapshots, events } = effects;
+        let Effects {
+            send,
+            extensions: _,
+            persist,
+            apply,
+            reads,
+            done,
+            refused,
+            snapshots,
+            events,
+        } = effects;
         self.sum = 0;
         self.messages(send);
         if let Some(persist) = persist {
@@ -110,7 +120,6 @@ impl Digest {
             applied,
             disk,
             effects,
-            extensions: _,
             entries_to_persist,
             spare: _,
             rng,
@@ -119,7 +128,7 @@ impl Digest {
             voted_at,
             undecided,
             awaited_successor,
-            lost_commit,
+            excused,
             promotable_until,
             removed,
             staging,
@@ -133,7 +142,7 @@ impl Digest {
             self.entry(entry);
         }
         self.debug(&(now, hard_state, role, members, snapshot, commit, applying, applied));
-        let election_state = (failed_leader, lost_commit, promotable_until, removed);
+        let election_state = (failed_leader, excused, promotable_until, removed);
         self.debug(&(disk, rng, election_state, staging, is_bootstrap_member, start, questions));
         self.debug(&(failed, heard_term, voted_at, undecided, awaited_successor));
         self.debug(&(

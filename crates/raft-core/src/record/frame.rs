@@ -6,17 +6,11 @@ use bytes::{Buf as _, Bytes};
 
 use super::digest::hash;
 
+// All other kinds are steps, which the codec encodes.
 pub(super) const START: u8 = 0;
-pub(super) const STEP: u8 = 1;
 pub(super) const TURN: u8 = 2;
 pub(super) const STATE: u8 = 3;
 pub(super) const END: u8 = 4;
-pub(super) const KEEP: u8 = 5;
-pub(super) const COMMIT: u8 = 6;
-pub(super) const EVICT: u8 = 7;
-pub(super) const RESTORE: u8 = 8;
-pub(super) const EXTENSION: u8 = 9;
-pub(super) const DELEGATE: u8 = 10;
 
 /// Length, inverted length and checksum.
 const HEADER_BYTES: usize = 16;
@@ -31,13 +25,12 @@ pub(super) enum NextFrame {
     Invalid { len: Option<usize> },
 }
 
-/// Encodes a frame. The checksum also covers the frame's sequence number, to detect misplaced
-/// frames.
-pub(super) fn put(out: &mut Vec<u8>, number: u64, kind: u8, body: impl FnOnce(&mut Vec<u8>)) {
+/// Encodes a frame. `content` appends its kind and its body. The checksum also covers the frame's
+/// sequence number, to detect misplaced frames.
+pub(super) fn put(out: &mut Vec<u8>, number: u64, content: impl FnOnce(&mut Vec<u8>)) {
     out.clear();
     out.extend_from_slice(&[0; HEADER_BYTES]);
-    out.push(kind);
-    body(out);
+    content(out);
     let covered = out.get(HEADER_BYTES..).unwrap_or_default();
     let len = u32::try_from(covered.len()).expect("an input is bounded far below 4 GiB");
     let sum = hash(number, covered);

@@ -6,10 +6,10 @@ use core::fmt;
 
 use bytes::{Buf as _, Bytes};
 
+use super::FORMAT;
 use super::digest::Digest;
 use super::frame::{self, NextFrame};
-use super::{FORMAT, internal};
-use crate::codec::{take_config, take_input, take_restored};
+use crate::codec::{take_config, take_restored, take_step};
 use crate::effects::Effects;
 use crate::error::RestoreError;
 use crate::input::Input;
@@ -68,7 +68,6 @@ pub struct Summary {
 
 /// Why a replay failed or diverged.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum ReplayError {
     /// The input is not a recording, or its start is missing.
     Empty,
@@ -203,7 +202,6 @@ impl Player {
         }
         match kind {
             frame::START if self.node.is_none() => self.start(&mut body, observer)?,
-            frame::STEP => self.step(&mut body, observer).ok_or_else(|| self.corrupt_error())?,
             frame::TURN => self.turn(&mut body, observer)?,
             frame::STATE => {
                 let node = self.node.as_ref().ok_or(ReplayError::Empty)?;
@@ -216,10 +214,7 @@ impl Player {
                 self.compare(&mut body, state, Difference::State)?;
                 self.ended = true;
             }
-            _ => {
-                let input = internal::take(kind, &mut body).ok_or_else(|| self.corrupt_error())?;
-                self.node.as_mut().ok_or(ReplayError::Empty)?.step_internal(input);
-            }
+            _ => self.step(kind, &mut body, observer).ok_or_else(|| self.corrupt_error())?,
         }
         if body.is_empty() { Ok(()) } else { Err(self.corrupt_error()) }
     }
@@ -248,10 +243,14 @@ impl Player {
         Ok(())
     }
 
-    fn step(&mut self, body: &mut Bytes, observer: &mut dyn FnMut(Moment<'_>)) -> Option<()> {
+    fn step(
+        &mut self,
+        kind: u8,
+        body: &mut Bytes,
+        observer: &mut dyn FnMut(Moment<'_>),
+    ) -> Option<()> {
         let node = self.node.as_mut()?;
-        let now = Instant(body.try_get_u64_le().ok()?);
-        let input = take_input(body)?;
+        let (now, input) = take_step(kind, body, self.now)?;
         self.now = now;
         self.steps = self.steps.saturating_add(1);
         observer(Moment::Step { node, number: self.steps, now, input: &input });
@@ -266,7 +265,6 @@ impl Player {
     ) -> Result<(), ReplayError> {
         let node = self.node.as_mut().ok_or(ReplayError::Empty)?;
         let effects = node.take_effects();
-        node.take_extensions();
         observer(Moment::Turn { node, effects: &effects });
         let summary = Digest::hash_summary(node);
         let effects = self.digest.hash_effects(&effects);

@@ -13,7 +13,11 @@ impl Node {
         if !self.check_incarnations(from, &append.met) || !self.accept_leader(from) {
             return;
         }
-        let Append { prev, entries, commit, met } = append;
+        if self.is_replacement(&append.met) {
+            self.drop_message(from, DropReason::Forgotten);
+            return;
+        }
+        let Append { prev, entries, commit, met, clearance } = append;
         if !is_valid_sequence(prev, &entries, self.hard_state.term) {
             self.drop_message(from, DropReason::Malformed);
             return;
@@ -26,16 +30,10 @@ impl Node {
         }
         let received = self.record_received(last_match);
         self.commit = self.commit.max(commit.min(received));
-        if self.lost_commit != Index(0) && self.has_all_committed(commit) {
-            self.lost_commit = Index(0);
+        if let Some(clearance) = clearance {
+            self.on_clearance(from, clearance, received);
         }
         self.send_after_persist(from, Body::AppendReply(AppendReply::Matched { index: received }));
-    }
-
-    /// Whether the log has every entry that was committed when the leader reported `commit`. Until
-    /// it commits an entry of its own term, a leader may not know them all.
-    fn has_all_committed(&self, commit: Index) -> bool {
-        self.log.term_at(commit) == Some(self.hard_state.term)
     }
 
     /// Finds the new entries in an append, and truncates any that conflict with them. Returns
@@ -56,11 +54,11 @@ impl Node {
         // those still in memory.
         if prev.index < self.commit {
             let committed = entries.iter().filter(|entry| entry.id.index <= self.commit).count();
-            for entry in &entries.part(0..committed) {
-                if self.log.term_at(entry.id.index).is_some_and(|term| term != entry.id.term) {
-                    self.drop_message(from, DropReason::Contradiction);
-                    return None;
-                }
+            let committed_part = entries.part(0..committed);
+            let mut ids = committed_part.iter().map(|entry| entry.id).chain([prev]);
+            if ids.any(|id| self.has_other_entry(id)) {
+                self.drop_message(from, DropReason::Contradiction);
+                return None;
             }
             entries = entries.part(committed..usize::MAX);
             if entries.is_empty() {
@@ -94,6 +92,11 @@ impl Node {
         Some(NewEntries { entries, end })
     }
 
+    /// Whether the log has a different entry at the index of `id`.
+    fn has_other_entry(&self, id: LogId) -> bool {
+        self.log.term_at(id.index).is_some_and(|term| term != id.term)
+    }
+
     /// The AppendEntries consistency check (§5.3).
     fn has_prev_entry(&self, prev: LogId) -> bool {
         self.log.contains(prev)
@@ -118,21 +121,23 @@ impl Node {
         if !self.check_incarnations(from, &heartbeat.met) || !self.accept_leader(from) {
             return;
         }
-        if self.log.last().index < heartbeat.commit {
-            // The leader knows that this node held entries up to this index durably, but the node
-            // no longer has them. The reply confirms nothing. It makes the leader check this node's
-            // incarnation, and then send the entries again.
-            let none = Index(0);
-            let reply = self.heartbeat_reply(NO_ROUND, none, none);
-            self.send_after_persist(from, Body::HeartbeatReply(reply));
-            self.lost_commit = self.lost_commit.max(heartbeat.commit);
-            self.drop_message(from, DropReason::Forgotten);
+        let expected = heartbeat.commit_term.map(|term| LogId::new(term, heartbeat.commit));
+        let differs = expected.is_some_and(|id| self.has_other_entry(id));
+        if differs && heartbeat.commit <= self.commit {
+            self.drop_message(from, DropReason::Contradiction);
+            return;
+        }
+        if differs || self.log.last().index < heartbeat.commit {
+            self.report_lost_entries(from, heartbeat);
             return;
         }
         // A heartbeat's commit index never exceeds what this node has acknowledged in this term,
         // possibly before a restart. The logs therefore match up to it.
         let received = self.record_received(heartbeat.commit);
         self.commit = self.commit.max(heartbeat.commit);
+        if let Some(clearance) = heartbeat.clearance {
+            self.on_clearance(from, clearance, received);
+        }
         let matched = received.min(self.disk.durable());
         let reply = self.heartbeat_reply(heartbeat.round, received, matched);
         self.retry_read_index(from);
@@ -140,6 +145,20 @@ impl Node {
         // durable. It also implies that this node has not moved past the term, which holds even if
         // the term is lost in a crash.
         self.send(from, Body::HeartbeatReply(reply));
+    }
+
+    /// Responds to a leader that expects an entry which this member once held durably. The response
+    /// confirms nothing. It makes the leader check this node's incarnation, and then send the
+    /// entries again.
+    fn report_lost_entries(&mut self, leader: NodeId, heartbeat: &Heartbeat) {
+        // A replacement disk has made no promises, and will become a new member.
+        if !self.is_replacement(&heartbeat.met) {
+            self.enter_doubt();
+        }
+        let none = Index(0);
+        let reply = self.heartbeat_reply(NO_ROUND, none, none);
+        self.send_after_persist(leader, Body::HeartbeatReply(reply));
+        self.drop_message(leader, DropReason::Forgotten);
     }
 
     /// Accepts the sender as the leader of this term. Returns false if it cannot be the leader.

@@ -104,10 +104,18 @@ impl Node {
             | Input::PeerDown { .. }
             | Input::Persisted { .. }
             | Input::PersistFailed
+            | Input::SnapshotPlanned(_)
             | Input::SnapshotBuilt(_)
             | Input::SnapshotRead { .. }
             | Input::SnapshotStaged { .. }
-            | Input::SnapshotFailed { .. } => (),
+            | Input::SnapshotFailed { .. }
+            | Input::Extension(_)
+            | Input::LimitKeptBytes(_)
+            | Input::LearnCommit { .. }
+            | Input::Evict(_)
+            | Input::RestoreEvicted(_)
+            | Input::Delegate(_)
+            | Input::Excuse(_) => (),
         }
     }
 }

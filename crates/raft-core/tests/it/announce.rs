@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use raft_core::record::{Recorded, replay};
 use raft_core::{
     ClusterId, CommitAnnouncer, Config, Entry, HardState, Incarnation, Index, Input, Instant,
-    InternalInput, LogId, Membership, NodeId, Payload, Proposal, Restored, Term, Token,
+    LogId, Membership, NodeId, Payload, Proposal, Restored, Term, Token,
 };
 
 use crate::cluster::Cluster;
@@ -94,7 +94,7 @@ fn commit_after_response(terms: &[u64], index: u64) -> u64 {
     let config = Config::new(ClusterId(1), N2, Incarnation(2));
     let tape = RefCell::default();
     let mut node = Recorded::restore(config, restored, Instant(0), Some(&tape)).unwrap();
-    node.step_internal(InternalInput::LearnCommit { index: Index(index), term: Term(2) });
+    node.step(Instant(0), Input::LearnCommit { index: Index(index), term: Term(2) });
     let commit = node.commit_index();
     assert_eq!(node.take_effects().apply.is_empty(), commit == Index(0));
     drop(node);

@@ -7,8 +7,8 @@ use std::fmt::Write as _;
 use bytes::Bytes;
 use raft_core::{
     Apply, Body, ClusterId, Committed, Config, Entry, Event, Extension, HardState, Incarnation,
-    Index, Input, Instant, InternalInput, LogId, Membership, Message, Node, NodeId, Persist,
-    Restored, RoleName, SnapshotCommand, SnapshotMeta, Token,
+    Index, Input, Instant, LogId, Membership, Message, Node, NodeId, Persist, Restored, RoleName,
+    SnapshotCommand, SnapshotMeta, Token,
 };
 
 /// A node reports a rejection reason if and only if it rejects the vote request.
@@ -218,17 +218,13 @@ impl Cluster {
         }
     }
 
-    pub(crate) fn step_internal(&mut self, id: NodeId, input: InternalInput) {
-        let Some(node) = self.nodes.get_mut(&id) else { return };
-        node.step_internal(input);
-        self.settle(id);
-    }
-
     /// Delivers the matching extensions in order, even across a partition.
     pub(crate) fn deliver_extensions(&mut self, wanted: impl Fn(&Extension) -> bool) {
         let due: Vec<_> = self.extensions.extract_if(.., |extension| wanted(extension)).collect();
         for extension in due {
-            self.step_internal(extension.to, InternalInput::Extension(extension));
+            if self.nodes.contains_key(&extension.to) {
+                self.step(extension.to, Input::Extension(extension));
+            }
         }
     }
 
@@ -264,7 +260,7 @@ impl Cluster {
     fn settle(&mut self, id: NodeId) {
         let node = self.nodes.get_mut(&id).expect("the node is running");
         let effects = node.take_effects();
-        for extension in node.take_extensions() {
+        for extension in effects.extensions {
             self.say_lazily(|| extension.to_string());
             self.extensions.push(extension);
         }
@@ -586,6 +582,9 @@ impl Cluster {
             node.durable_index(),
             node.commit_index()
         );
+        if node.is_in_doubt() {
+            line.push_str(" in doubt");
+        }
         if let Some(leader) = node.leader() {
             write!(line, " leader={leader}").expect("writing to a string cannot fail");
         }

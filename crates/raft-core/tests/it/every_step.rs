@@ -44,7 +44,7 @@ fn begin() -> Cluster {
 fn ask(cluster: &mut Cluster, token: u64, target: Target) {
     let token = Token(token);
     let target = wanted(target);
-    let change = MembershipChange { token, target, from: None, force: false };
+    let change = MembershipChange { token, target, from: None, force: false, replaced: None };
     let leader = leader(cluster);
     cluster.ask(token);
     cluster.step(leader, Input::ChangeMembership(change));

@@ -7,14 +7,19 @@ use super::tidy::{root, sources};
 
 /// Each crate's layers, bottom to top, separated by `<`. A module may import only from lower
 /// layers.
-const LAYERS: [(&str, &str); 3] = [
+const LAYERS: [(&str, &str); 4] = [
+    (
+        "raft-admin",
+        "certificates, error, flags, memory, metrics, probe, program, services < logging < process < server, start \
+         < recover < cli",
+    ),
     (
         "raft-server",
-        "allocator, config, data, error, program < latency < logging < process < memory < identity < security \
-         < admin < transport < handle < node_watch, storage < event_loop < service < monitor < start \
-         < testing, compat < cli < entry",
+        "allocator, config, error, program < latency < logging < process < memory < identity < security \
+         < transport < handle < node_watch, storage < event_loop < service < entries, monitor < start \
+         < testing < binary < entry",
     ),
-    ("raft-bench", "load < measure < target < check < report < run"),
+    ("raft-bench", "load < measure < target < check < run"),
     (
         "chaos-ctl",
         "exit < output < process, plan, events < system, control < observe, store_load < supervisor < faults \

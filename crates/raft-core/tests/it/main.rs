@@ -8,13 +8,12 @@
 mod announce;
 mod cluster;
 mod every_step;
+mod extensions;
 mod fuzz;
 mod imports;
 mod lockstep;
 mod random_walk;
 mod record;
-#[path = "generated/released.rs"]
-mod released;
 mod rows;
 mod script;
 mod show;

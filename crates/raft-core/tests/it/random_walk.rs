@@ -7,9 +7,7 @@
 
 use std::collections::BTreeSet;
 
-use raft_core::{
-    Input, InternalInput, Membership, MembershipChange, Node, NodeId, Proposal, RoleName, Token,
-};
+use raft_core::{Input, Membership, MembershipChange, Node, NodeId, Proposal, RoleName, Token};
 
 use crate::cluster::{Cluster, Settings};
 
@@ -122,7 +120,7 @@ impl Walk {
     fn delegate(&mut self) {
         if let Some(id) = self.random_running_node() {
             let to = self.random_node();
-            self.cluster.step_internal(id, InternalInput::Delegate(to));
+            self.cluster.step(id, Input::Delegate(to));
         }
         let to = self.random_node();
         self.cluster.deliver_extensions(|extension| extension.to == to);
@@ -179,7 +177,7 @@ impl Walk {
                 let token = self.token();
                 let target = self.draw_membership();
                 let force = self.below(8) == 0;
-                let change = MembershipChange { token, target, from: None, force };
+                let change = MembershipChange { token, target, from: None, force, replaced: None };
                 self.cluster.step(id, Input::ChangeMembership(change));
             }
             1 => {

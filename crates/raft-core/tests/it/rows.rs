@@ -92,7 +92,7 @@ fn every_listed_script_claims_its_row() {
 fn every_row_is_covered_by_a_test() {
     let shown: BTreeMap<String, usize> =
         rows().into_iter().map(|row| (row.id, row.scripts.len() + row.tests.len())).collect();
-    for (letter, last) in [("E", 17), ("R", 21), ("D", 10), ("M", 13), ("P", 13)] {
+    for (letter, last) in [("E", 17), ("R", 21), ("D", 10), ("M", 15), ("P", 13)] {
         for id in (1..=last).map(|number| format!("{letter}{number}")) {
             assert!(shown.get(&id).is_some_and(|&count| count > 0), "no test covers {id}");
         }

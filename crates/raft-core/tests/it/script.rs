@@ -6,8 +6,8 @@ use std::error::Error;
 use bytes::Bytes;
 use raft_core::{
     Append, AppendReply, Body, ClusterId, Entry, HardState, Heartbeat, HeartbeatReply, Incarnation,
-    Index, Input, InternalInput, LogId, MemberId, Membership, MembershipChange, Message, NodeId,
-    Payload, Proposal, ReadId, RoleName, SnapshotChunk, SnapshotMeta, Term, Token, VoteReply,
+    Index, Input, LogId, MemberId, Membership, MembershipChange, Message, NodeId, Payload,
+    Proposal, ReadId, Restored, RoleName, SnapshotChunk, SnapshotMeta, Term, Token, VoteReply,
     VoteRequest,
 };
 
@@ -18,6 +18,8 @@ use crate::verb::Verb;
 pub(crate) struct Script {
     cluster: Cluster,
     requests: u64,
+    /// The saved copy of each disk.
+    copies: BTreeMap<u64, Restored>,
 }
 
 impl goldenscript::Runner for Script {
@@ -35,6 +37,17 @@ impl goldenscript::Runner for Script {
             | Verb::Succession { .. }
             | Verb::Requests => {
                 self.inspect(verb);
+            }
+            Verb::Copy { id } => {
+                self.copies.insert(*id, self.cluster.disks[&NodeId(*id)].durable.clone());
+            }
+            Verb::Revert { id } => *self.stop(*id) = self.copies[id].clone(),
+            Verb::Doubt { id } => {
+                self.stop(*id).hard_state.in_doubt = true;
+                self.cluster.start(NodeId(*id));
+            }
+            Verb::Excuse { id, absent } => {
+                self.cluster.step(NodeId(*id), Input::Excuse([NodeId(*absent)].into()));
             }
             _ => self.act(verb),
         }
@@ -175,7 +188,7 @@ impl Script {
                 cluster.deliver(matches(from, to));
             }
             Verb::Delegate { id, to } => {
-                cluster.step_internal(NodeId(*id), InternalInput::Delegate(NodeId(*to)));
+                cluster.step(NodeId(*id), Input::Delegate(NodeId(*to)));
             }
             Verb::DeliverExtensions { to } => {
                 cluster.deliver_extensions(|extension| to.is_none_or(|to| extension.to.0 == to));
@@ -205,7 +218,7 @@ impl Script {
     }
 
     fn change(&mut self, verb: &Verb) {
-        let Verb::Change { id, add, learner, remove, force, from } = verb else {
+        let Verb::Change { id, add, learner, remove, force, from, replaced } = verb else {
             unreachable!("dispatched above")
         };
         let ids = |text: &Option<String>| -> Vec<NodeId> {
@@ -231,6 +244,7 @@ impl Script {
             target,
             from: from.as_ref().map(|_| Membership::of_voters(ids(from))),
             force: force.unwrap_or(false),
+            replaced: replaced.map(NodeId),
         };
         self.cluster.step(NodeId(*id), Input::ChangeMembership(change));
     }
@@ -241,6 +255,12 @@ impl Script {
         let token = Token(self.requests);
         self.cluster.ask(token);
         token
+    }
+
+    /// Kills the process, and returns its disk.
+    fn stop(&mut self, id: u64) -> &mut Restored {
+        self.cluster.crash(NodeId(id));
+        &mut self.cluster.disks.entry(NodeId(id)).or_default().durable
     }
 
     fn slow(&mut self, id: u64, slow: bool) {
@@ -355,6 +375,7 @@ impl Script {
             incarnation: Incarnation(incarnation.unwrap_or(1)),
             to: NodeId(named.unwrap_or(*to)),
             term: Term(*term),
+            doubt: None,
             body,
         };
         self.cluster.step(NodeId(*to), Input::Message(message));
@@ -390,20 +411,20 @@ fn message(
         }),
         "vote-granted" => Body::VoteReply(VoteReply { granted: true, asked: Term(number) }),
         "append" => {
-            Body::Append(Append { prev: at, entries: entries.into(), commit, met: BTreeMap::new() })
+            Body::Append(Append { prev: at, entries: entries.into(), commit, ..Append::default() })
         }
         "matched" => Body::AppendReply(AppendReply::Matched { index: Index(number) }),
         "conflict" => Body::AppendReply(AppendReply::Conflict {
             rejected: at,
             hint: LogId { index: Index(number), ..at },
         }),
-        "heartbeat" => Body::Heartbeat(Heartbeat { round: 1, commit, met: BTreeMap::new() }),
+        "heartbeat" => Body::Heartbeat(Heartbeat { round: 1, commit, ..Heartbeat::default() }),
         "heartbeat-reply" => Body::HeartbeatReply(HeartbeatReply {
             round: number,
             received: at.index,
             matched: at.index,
-            slow: false,
             founder: true,
+            ..HeartbeatReply::default()
         }),
         "chunk" | "damaged-chunk" => {
             let membership = Membership::of_voters([1, 2, 3].map(NodeId));

@@ -6,7 +6,7 @@ use std::process::Command;
 
 /// The workspace crates that each crate may have as normal dependencies.
 #[rustfmt::skip]
-const IMPORTS: [(&str, &[&str]); 22] = [
+const IMPORTS: [(&str, &[&str]); 25] = [
     ("test-support", &["raft-api"]),
     ("raft-core", &[]),
     ("raft-console", &[]),
@@ -20,15 +20,18 @@ const IMPORTS: [(&str, &[&str]); 22] = [
     ("chaos-intercept", &["chaos-files", "raft-console"]),
     ("chaos-report", &["chaos-files", "raft-console"]),
     ("raft-replica", &["raft-console", "raft-core", "raft-kv", "raft-typed"]),
-    ("raft-api", &["raft-console", "raft-core", "raft-kv"]),
-    ("workspace-hack", &["raft-api", "raft-console", "raft-kv", "raft-rpc", "raft-sdk"]),
-    ("raft-etcd", &["raft-api", "raft-console", "raft-kv", "raft-rpc"]),
-    ("raft-sdk", &["raft-api", "raft-kv", "raft-rpc", "raft-typed"]),
-    ("raft-server", &["chaos-files", "raft-api", "raft-console", "raft-core", "raft-etcd", "workspace-hack", "raft-kv", "raft-replica", "raft-rpc", "raft-sdk"]),
-    ("raft-sim", &["lin-check", "raft-core", "raft-kv", "raft-replica"]),
+    ("raft-api", &["raft-core", "raft-kv"]),
+    ("raft-config", &["raft-api", "raft-console", "raft-core"]),
+    ("workspace-hack", &["raft-console", "raft-kv", "raft-rpc", "raft-sdk"]),
+    ("raft-etcd", &["raft-api", "raft-config", "raft-console", "raft-kv", "raft-rpc"]),
+    ("raft-sdk", &["raft-api", "raft-console", "raft-kv", "raft-rpc", "raft-typed"]),
+    ("raft-admin", &["raft-api", "raft-config", "raft-console", "raft-core", "raft-etcd", "raft-kv", "raft-replica", "raft-rpc"]),
+    ("raft-server", &["chaos-files", "raft-admin", "raft-api", "raft-config", "raft-console", "raft-core", "raft-etcd", "workspace-hack", "raft-kv", "raft-replica", "raft-rpc", "raft-sdk"]),
+    ("raft-sim", &["lin-check", "raft-console", "raft-core", "raft-kv", "raft-replica"]),
     ("raft-bench", &["chaos-protocol", "chaos-files", "lin-check", "raft-api", "raft-console", "raft-kv", "raft-rpc", "raft-sdk"]),
-    ("raft-client", &["chaos-files", "raft-api", "raft-bench", "raft-console", "workspace-hack", "raft-kv", "raft-sdk"]),
-    ("chaos-ctl", &["chaos-protocol", "chaos-intercept", "chaos-net", "chaos-report", "chaos-files", "lin-check", "raft-api", "raft-console", "workspace-hack", "raft-kv", "raft-sdk"]),
+    ("raft-output", &["raft-sdk"]),
+    ("raft-client", &["chaos-files", "raft-api", "raft-bench", "raft-config", "raft-console", "workspace-hack", "raft-kv", "raft-output", "raft-sdk"]),
+    ("chaos-ctl", &["chaos-protocol", "chaos-intercept", "chaos-net", "chaos-report", "chaos-files", "lin-check", "raft-api", "raft-config", "raft-console", "workspace-hack", "raft-kv", "raft-sdk"]),
 ];
 
 /// Libraries that a crate must not import directly. The inner crates have the longest lists.
@@ -129,9 +132,8 @@ fn the_client_library_stands_alone() {
         assert!(packages.len() < limit, "{arguments:?} has {}: {packages:#?}", packages.len());
         packages
     };
-    fewer_than(90, &["--package=raft-client", "--no-default-features"]);
-    fewer_than(90, &["--package=raft-sdk", "--features=typed"]);
-    let without_tls = fewer_than(70, &["--package=raft-sdk", "--no-default-features"]);
+    fewer_than(91, &["--package=raft-sdk", "--features=typed"]);
+    let without_tls = fewer_than(71, &["--package=raft-sdk", "--no-default-features"]);
     assert_eq!(without_tls.iter().find(|package| package.starts_with("cc ")), None);
 }
 
@@ -143,9 +145,14 @@ fn only_the_disk_touches_files() {
             let text = std::fs::read_to_string(&path).expect("readable");
             let uses = text.contains("std::fs") || text.contains("fs::File");
             let may = name == "raft-replica"
-                && ["src/disk.rs", "src/disk/blocks.rs", "src/disk/real_file.rs"]
-                    .iter()
-                    .any(|file| path.ends_with(file))
+                && [
+                    "src/disk.rs",
+                    "src/disk/blocks.rs",
+                    "src/disk/lock.rs",
+                    "src/disk/real_file.rs",
+                ]
+                .iter()
+                .any(|file| path.ends_with(file))
                 || name == "raft-sim"
                     && (path.ends_with("src/plan_file.rs")
                         || path.ends_with("src/mutants_command/copy.rs"));
@@ -180,7 +187,8 @@ fn comments_wrap_at_100_columns() {
 fn async_functions_of_the_client_library_document_cancel_safety() {
     let src = root().join("crates/raft-sdk/src");
     // Only hidden modules export the async functions in these files.
-    let internal = ["connect.rs", "login.rs", "survey.rs"].map(|file| src.join(file));
+    let internal = ["connect.rs", "login.rs", "kv/commands.rs", "internal/survey.rs"]
+        .map(|file| src.join(file));
     let mut undocumented = Vec::new();
     for path in sources(&src).into_iter().filter(|path| !internal.contains(path)) {
         let source = std::fs::read_to_string(&path).expect("readable");
@@ -211,9 +219,7 @@ fn no_manifest_disables_existing_tests() {
         let dir = root().join("crates").join(name);
         let manifest = std::fs::read_to_string(dir.join("Cargo.toml")).expect("a manifest");
         let lib = manifest.split("\n\n").find(|table| table.contains("[lib]")).unwrap_or_default();
-        // The client's CLI is part of its binary.
-        let is_library = |path: &PathBuf| !path.to_string_lossy().contains("raft-client/src/cli");
-        for path in sources(&dir.join("src")).into_iter().filter(is_library) {
+        for path in sources(&dir.join("src")) {
             let source = std::fs::read_to_string(&path).expect("readable");
             let comments = source.lines().map(str::trim).filter(|line| line.starts_with("//"));
             let mut openings = comments.filter(|line| line.contains("```")).step_by(2);

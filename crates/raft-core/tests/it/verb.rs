@@ -102,6 +102,9 @@ pub(crate) enum Verb {
         /// The voters that the request expects in the current membership.
         #[arg(key, optional)]
         from: Option<String>,
+        /// A learner that is to get a new membership entry.
+        #[arg(key, optional)]
+        replaced: Option<u64>,
     },
     /// Asks a node to transfer its leadership.
     Transfer {
@@ -173,6 +176,14 @@ pub(crate) enum Verb {
     Start { id: u64 },
     /// Kills the process and replaces its disk with an empty one.
     Wipe { id: u64 },
+    /// Saves a copy of the node's disk.
+    Copy { id: u64 },
+    /// Kills the process, and replaces its disk with the saved copy.
+    Revert { id: u64 },
+    /// Restarts the node in doubt, as an application does if the disk is empty or a copy.
+    Doubt { id: u64 },
+    /// Lets the first node win the first election without the second.
+    Excuse { id: u64, absent: u64 },
     /// The node creates a snapshot of the committed state.
     Snapshot { id: u64 },
     /// Elects the node: its election timeout expires, and all messages are delivered. Prints the

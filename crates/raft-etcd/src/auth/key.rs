@@ -5,7 +5,7 @@ use std::fmt;
 use std::path::Path;
 
 use bytes::Bytes;
-use raft_api::cluster::JwtConfig;
+use raft_config::JwtConfig;
 use raft_console::owners::name_owner;
 use raft_rpc::tls::pem::{Blocks, signing_key};
 use ring::hmac;
@@ -163,7 +163,8 @@ fn read<T>(path: &Path, parse: impl FnOnce(&[u8]) -> Result<T, String>) -> Resul
 }
 
 fn public_key_from_pem(bytes: &[u8]) -> Option<Vec<u8>> {
-    let (_, block) = parse_x509_pem(bytes).ok()?;
+    let text = raft_console::text::decode(bytes).ok()?;
+    let (_, block) = parse_x509_pem(text.as_bytes()).ok()?;
     match &*block.label {
         "CERTIFICATE" => public_key_from_spki(block.parse_x509().ok()?.public_key().raw),
         "RSA PUBLIC KEY" => Some(block.contents),

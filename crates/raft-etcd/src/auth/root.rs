@@ -29,7 +29,7 @@ pub enum RootState {
 
 /// Reads the root password. The error is a message for the operator.
 pub fn read_root_password(path: &Path) -> Result<String, String> {
-    let password = raft_api::password::read(path)?;
+    let password = raft_console::password::read(path)?;
     if password.len() > PASSWORD_BYTES_MAX {
         let path = path.display();
         return Err(format!("the password in {path} is longer than {PASSWORD_BYTES_MAX} bytes"));
@@ -49,7 +49,7 @@ pub(crate) async fn run(backend: Backend, file: PathBuf) {
             Ok(password) if password == applied_password => None,
             Ok(password) => match set_up_root(&backend, &password).await {
                 Ok(()) => {
-                    if let Some(warning) = raft_api::password::warning(&file, &password) {
+                    if let Some(warning) = raft_console::password::warning(&file, &password) {
                         tracing::warn!("{warning}");
                     }
                     applied_password = password;

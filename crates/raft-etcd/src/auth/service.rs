@@ -120,13 +120,16 @@ impl AuthService {
     }
 }
 
+// The methods are inline for the same reason as `add_admin_services`.
 #[tonic::async_trait]
 impl auth_server::Auth for AuthService {
+    #[inline]
     async fn auth_enable(&self, request: Request<AuthEnableRequest>) -> Reply<AuthEnableResponse> {
         let change = AuthChange::new(ChangeKind::Enable, "", "");
         Ok(Response::new(AuthEnableResponse { header: self.change(&request, change).await? }))
     }
 
+    #[inline]
     async fn auth_disable(
         &self,
         request: Request<AuthDisableRequest>,
@@ -135,6 +138,7 @@ impl auth_server::Auth for AuthService {
         Ok(Response::new(AuthDisableResponse { header: self.change(&request, change).await? }))
     }
 
+    #[inline]
     async fn auth_status(&self, request: Request<AuthStatusRequest>) -> Reply<AuthStatusResponse> {
         let caller = self.0.admit(&request).await?;
         let read = |store: &Store| (store.revision(), Arc::clone(store.auth()));
@@ -149,6 +153,7 @@ impl auth_server::Auth for AuthService {
         Ok(Response::new(AuthStatusResponse { header, enabled, auth_revision }))
     }
 
+    #[inline]
     async fn authenticate(
         &self,
         request: Request<AuthenticateRequest>,
@@ -185,6 +190,7 @@ impl auth_server::Auth for AuthService {
         Ok(Response::new(AuthenticateResponse { header: Some(self.0.header(0)), token }))
     }
 
+    #[inline]
     async fn user_add(&self, request: Request<AuthUserAddRequest>) -> Reply<AuthUserAddResponse> {
         let AuthUserAddRequest { name, password, options, hashed_password } = request.get_ref();
         let mut change = AuthChange::new(ChangeKind::AddUser, name, "");
@@ -194,6 +200,7 @@ impl auth_server::Auth for AuthService {
         Ok(Response::new(AuthUserAddResponse { header: self.change(&request, change).await? }))
     }
 
+    #[inline]
     async fn user_get(&self, request: Request<AuthUserGetRequest>) -> Reply<AuthUserGetResponse> {
         let name = &request.get_ref().name;
         let (header, auth) = self.read(&request, |user| user.name == *name).await?;
@@ -201,6 +208,7 @@ impl auth_server::Auth for AuthService {
         Ok(Response::new(AuthUserGetResponse { header, roles }))
     }
 
+    #[inline]
     async fn user_list(
         &self,
         request: Request<AuthUserListRequest>,
@@ -210,6 +218,7 @@ impl auth_server::Auth for AuthService {
         Ok(Response::new(AuthUserListResponse { header, users }))
     }
 
+    #[inline]
     async fn user_delete(
         &self,
         request: Request<AuthUserDeleteRequest>,
@@ -218,6 +227,7 @@ impl auth_server::Auth for AuthService {
         Ok(Response::new(AuthUserDeleteResponse { header: self.change(&request, change).await? }))
     }
 
+    #[inline]
     async fn user_change_password(
         &self,
         request: Request<AuthUserChangePasswordRequest>,
@@ -234,6 +244,7 @@ impl auth_server::Auth for AuthService {
         Ok(Response::new(AuthUserChangePasswordResponse { header }))
     }
 
+    #[inline]
     async fn user_grant_role(
         &self,
         request: Request<AuthUserGrantRoleRequest>,
@@ -248,6 +259,7 @@ impl auth_server::Auth for AuthService {
         }))
     }
 
+    #[inline]
     async fn user_revoke_role(
         &self,
         request: Request<AuthUserRevokeRoleRequest>,
@@ -262,11 +274,13 @@ impl auth_server::Auth for AuthService {
         }))
     }
 
+    #[inline]
     async fn role_add(&self, request: Request<AuthRoleAddRequest>) -> Reply<AuthRoleAddResponse> {
         let change = AuthChange::new(ChangeKind::AddRole, "", &request.get_ref().name);
         Ok(Response::new(AuthRoleAddResponse { header: self.change(&request, change).await? }))
     }
 
+    #[inline]
     async fn role_get(&self, request: Request<AuthRoleGetRequest>) -> Reply<AuthRoleGetResponse> {
         let role = &request.get_ref().role;
         let (header, auth) = self.read(&request, |user| user.roles.contains(role)).await?;
@@ -274,6 +288,7 @@ impl auth_server::Auth for AuthService {
         Ok(Response::new(AuthRoleGetResponse { header, perm }))
     }
 
+    #[inline]
     async fn role_list(
         &self,
         request: Request<AuthRoleListRequest>,
@@ -283,6 +298,7 @@ impl auth_server::Auth for AuthService {
         Ok(Response::new(AuthRoleListResponse { header, roles }))
     }
 
+    #[inline]
     async fn role_delete(
         &self,
         request: Request<AuthRoleDeleteRequest>,
@@ -291,6 +307,7 @@ impl auth_server::Auth for AuthService {
         Ok(Response::new(AuthRoleDeleteResponse { header: self.change(&request, change).await? }))
     }
 
+    #[inline]
     async fn role_grant_permission(
         &self,
         request: Request<AuthRoleGrantPermissionRequest>,
@@ -302,6 +319,7 @@ impl auth_server::Auth for AuthService {
         Ok(Response::new(AuthRoleGrantPermissionResponse { header }))
     }
 
+    #[inline]
     async fn role_revoke_permission(
         &self,
         request: Request<AuthRoleRevokePermissionRequest>,

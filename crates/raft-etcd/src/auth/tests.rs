@@ -6,12 +6,12 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 use futures_util::future::join_all;
-use raft_api::cluster::JwtConfig;
 use raft_api::etcd::auth_client::AuthClient;
 use raft_api::etcd::{
     AuthEnableRequest, AuthUserAddRequest, AuthUserChangePasswordRequest, AuthUserGrantRoleRequest,
     AuthenticateRequest, UserAddOptions,
 };
+use raft_config::JwtConfig;
 use tokio::time::sleep;
 use tonic::{Code, Status};
 

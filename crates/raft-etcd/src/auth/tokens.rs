@@ -35,7 +35,6 @@ const TOKEN_BYTES_MAX: usize = 4 << 10;
 
 /// The verification state of a call's token. `revision` is the auth revision at login.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[expect(missing_docs, reason = "the variants describe their fields")]
 pub enum TokenState {
     /// The call has no token.
     Absent,
@@ -87,7 +86,7 @@ struct Claims {
     username: String,
     /// The auth revision at login.
     revision: u64,
-    /// The expiry, in seconds since the Unix epoch. Older versions only accept an integer.
+    /// The expiry, in seconds since the Unix epoch.
     #[serde(default, deserialize_with = "deserialize_non_null")]
     exp: Option<Number>,
     /// The time before which the token is invalid. Only other issuers write this claim.

@@ -9,9 +9,11 @@ use raft_api::etcd::{
     Compare, DeleteRangeRequest, KeyValue, LeaseTimeToLiveResponse, PutRequest, RangeResponse,
     ResponseHeader, TxnRequest, WatchResponse,
 };
+use raft_kv::auth::Identity;
 use serde_json::Value;
 
 use super::*;
+use crate::kv::KvMethod;
 use crate::testing::Fixture;
 
 fn method(path: &str) -> &'static MethodType {
@@ -129,20 +131,29 @@ async fn chunks_of_large_deletion(free_memory: u64) -> Vec<Bytes> {
         json!({ "key": "YQ==", "range_end": "ZA==", "prev_kv": true, "start_revision": 5 });
     let watch = method("watch");
     let json = json!({ "create_request": create }).to_string();
-    let mut call = Request::new(request::to_grpc(watch, json.as_bytes()).unwrap());
-    *call.uri_mut() = watch.path.parse().unwrap();
-    *call.extensions_mut() = fixture.request(()).into_parts().1;
-    let budget = ResponseBudget::shared(1 << 20);
-    let body = fixture
-        .backend
-        .call(watch, call, Permit::default(), fixture.routes.clone(), budget, None)
-        .await;
-    let mut body = BodyDataStream::new(body.unwrap()).skip(1);
+    let message = request::to_grpc(watch, json.as_bytes()).unwrap();
+    let body = call(&fixture, watch, None, message).await;
+    let mut body = BodyDataStream::new(body).skip(1);
     let mut chunks = Vec::<Bytes>::new();
     while !chunks.last().is_some_and(|chunk| chunk.ends_with(b"\n")) {
         chunks.push(Bytes::copy_from_slice(&body.next().await.unwrap().unwrap()));
     }
     chunks
+}
+
+async fn call(
+    fixture: &Fixture,
+    method: &'static MethodType,
+    handler: Option<UnaryHandler>,
+    message: Bytes,
+) -> Body {
+    let (mut head, ()) = Request::new(()).into_parts();
+    head.uri = method.path.parse().unwrap();
+    head.extensions = fixture.request(()).into_parts().1;
+    let call = AdmittedCall { method, head, handler, bytes_max: None, is_exempt: false };
+    let routes = fixture.routes.clone();
+    let budget = ResponseBudget::shared(1 << 20);
+    fixture.backend.call(call, message, Permit::default(), routes, budget, None).await.unwrap()
 }
 
 #[tokio::test]
@@ -166,14 +177,16 @@ async fn range_beyond_the_response_budget_is_converted_in_chunks() {
     }
     let range = method("kv/range");
     let all = request::to_grpc(range, br#"{"key":"AA==","range_end":"AA=="}"#).unwrap();
-    let mut call = Request::new(all);
-    *call.extensions_mut() = fixture.request(()).into_parts().1;
-    let budget = ResponseBudget::shared(1 << 20);
-    let body = fixture
-        .backend
-        .call(range, call, Permit::default(), fixture.routes.clone(), budget, None)
-        .await;
-    let chunks: Vec<_> = BodyDataStream::new(body.unwrap()).try_collect().await.unwrap();
+    let headers = HeaderMap::new();
+    let handler = fixture.backend.kv_handler(
+        KvMethod::Range,
+        &headers,
+        &Identity::Node,
+        None,
+        Duration::ZERO,
+    );
+    let body = call(&fixture, range, Some(handler), all).await;
+    let chunks: Vec<_> = BodyDataStream::new(body).try_collect().await.unwrap();
     assert!(chunks.iter().all(|chunk| chunk.len() < 2 * CHUNK_BYTES));
 
     let response: Value = serde_json::from_slice(&chunks.concat()).unwrap();

@@ -6,7 +6,7 @@ use raft_kv::messages::{
     CompactionRequest, Compare, DeleteRangeRequest, PutRequest, PutResponse, RangeRequest,
     RangeResponse, RequestOp, ResponseHeader, TxnResponse,
 };
-use raft_kv::{RULES_MAX, prefix_end};
+use raft_kv::{MACHINE_VERSION_MAX, prefix_end};
 use tokio::time::timeout;
 
 use super::*;
@@ -271,7 +271,7 @@ async fn call_waits_for_the_state_machine_version_only_in_a_new_cluster() {
     let put = put("a", 1);
     let mut writing = Box::pin(new.send(KvMethod::Put, &put));
     timeout(MOMENT, &mut writing).await.unwrap_err();
-    fixture.node.change(|store| store.use_rules(RULES_MAX));
+    fixture.node.change(|store| store.use_version(MACHINE_VERSION_MAX));
     writing.await.unwrap();
 
     let fixture = Fixture::bootstrapping(|_| ());

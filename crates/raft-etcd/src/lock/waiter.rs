@@ -11,9 +11,6 @@
 //!   key only while an older key is ahead of it, because no call can have reported the lock by
 //!   then.
 //! * A call that is still waiting recreates the key if a failed call has deleted it.
-//!
-//! The rules are also safe alongside members running an older version, whose calls write the key
-//! when they start.
 
 use bytes::Bytes;
 use raft_api::etcd::compare::{CompareResult, CompareTarget, TargetUnion};

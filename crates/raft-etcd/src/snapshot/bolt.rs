@@ -21,7 +21,7 @@ use fnv::FnvHasher;
 
 pub(super) use self::reader::{Database, Item};
 pub use self::reader::{ReadAt, is_database};
-pub(super) use self::writer::{Bucket, Layout, write_head, write_trees};
+pub(super) use self::writer::{Bucket, Layout, TreeWriter, bucket, write_head, write_trees};
 
 /// The maximum database size that the reader accepts. etcd recommends at most 8 GiB.
 pub(super) const FILE_BYTES_MAX: u64 = 128 << 30;

@@ -74,7 +74,8 @@ impl EtcdDir {
     }
 
     /// Reads the WAL from etcd's `--wal-dir`, unless the directory has its own.
-    pub(crate) fn with_wal_dir(self, wal_dir: Option<&str>) -> Self {
+    #[must_use]
+    pub fn with_wal_dir(self, wal_dir: Option<&str>) -> Self {
         match wal_dir {
             Some(wal_dir) if !self.wal_dir.exists() => Self { wal_dir: wal_dir.into(), ..self },
             _ => self,
@@ -124,7 +125,7 @@ impl EtcdDir {
     }
 
     /// Returns the database's consistent index, and the current members.
-    pub(crate) fn index_and_members(&self) -> Result<(u64, Vec<EtcdMember>), SnapshotError> {
+    pub fn index_and_members(&self) -> Result<(u64, Vec<EtcdMember>), SnapshotError> {
         let file = File::open(self.database())?;
         let state = self.read_raft_state(&|offset, buffer| file.read_at(buffer, offset))?;
         Ok((state.applied, state.members))

@@ -1,12 +1,14 @@
 //! Reads a snapshot into a store.
 
 use std::collections::BTreeSet;
+use std::panic::resume_unwind;
+use std::thread;
 
 use bytes::{Buf as _, Bytes};
 use prost::Message as _;
 use raft_api::etcd::{AlarmMember, AlarmType};
 use raft_kv::messages::KeyValue;
-use raft_kv::{HistoryImport, KEY_BYTES_MAX, KeyInfo, RULES_MAX, Store, VALUE_BYTES_MAX};
+use raft_kv::{HistoryImport, KEY_BYTES_MAX, KeyInfo, MACHINE_VERSION_MAX, Store, VALUE_BYTES_MAX};
 use ring::digest::{Context, SHA256};
 
 use super::SnapshotError::{self, Damaged};
@@ -85,12 +87,24 @@ pub struct Imported {
 impl Importer {
     /// Reads and validates a whole snapshot.
     pub fn read(&self, read_at: ReadAt<'_>) -> Result<Imported, SnapshotError> {
-        let mut database = Database::open(read_at)?;
+        let database = Database::open(read_at)?;
         // Read the last byte to detect a truncated file.
         database.read(database.bytes() - 1, &mut [0])?;
-        if !self.skips_checksum {
-            verify_checksum(&database, read_at)?;
+        if self.skips_checksum {
+            return self.read_buckets(database);
         }
+        let expected = read_checksum(&database, read_at)?;
+        // The reader is safe on corrupt pages, so it need not wait for the checksum.
+        let pages = Database::open(read_at)?;
+        thread::scope(|scope| {
+            let verify = move || verify_checksum(&pages, &expected);
+            let verifying = thread::Builder::new().spawn_scoped(scope, verify)?;
+            let imported = self.read_buckets(database);
+            verifying.join().unwrap_or_else(|panic| resume_unwind(panic)).and(imported)
+        })
+    }
+
+    fn read_buckets(&self, mut database: Database<'_>) -> Result<Imported, SnapshotError> {
         let [keys, leases, meta, cluster, alarms, auth_buckets @ ..] = {
             let [state, users, roles] = users::BUCKETS;
             let names = ["key", "lease", "meta", "cluster", "alarm", state, users, roles];
@@ -105,7 +119,7 @@ impl Importer {
         let alarms = read_alarms(&mut database, alarms)?;
 
         let mut store = Store::new();
-        store.use_rules(RULES_MAX);
+        store.use_version(MACHINE_VERSION_MAX);
         store.import_auth(users.table);
         let mut imported =
             Imported { store, auth: users.summary, omitted_bytes: 0, problems: Vec::new(), alarms };
@@ -324,15 +338,17 @@ fn key_info(put: &KeyValue, revision: i64) -> Result<KeyInfo, SnapshotError> {
     Ok(KeyInfo { create_revision, mod_revision, version, lease })
 }
 
-/// Compares the SHA-256 of the pages with the end of the file.
-fn verify_checksum(database: &Database<'_>, read_at: ReadAt<'_>) -> Result<(), SnapshotError> {
+/// Reads the SHA-256 at the end of the file.
+fn read_checksum(database: &Database<'_>, read_at: ReadAt<'_>) -> Result<Vec<u8>, SnapshotError> {
     let mut stored = [0; CHECKSUM_BYTES + 1];
     match read_at(database.bytes(), &mut stored)? {
-        CHECKSUM_BYTES => (),
-        1..CHECKSUM_BYTES => return Err(Damaged("it is truncated")),
-        _ => return Err(SnapshotError::NoChecksum),
+        CHECKSUM_BYTES => Ok(stored[..CHECKSUM_BYTES].to_vec()),
+        1..CHECKSUM_BYTES => Err(Damaged("it is truncated")),
+        _ => Err(SnapshotError::NoChecksum),
     }
+}
 
+fn verify_checksum(database: &Database<'_>, expected: &[u8]) -> Result<(), SnapshotError> {
     let mut chunk = vec![0; CHUNK_BYTES];
     let empty = vec![0; CHUNK_BYTES];
     let mut checksum = Context::new(&SHA256);
@@ -349,7 +365,7 @@ fn verify_checksum(database: &Database<'_>, read_at: ReadAt<'_>) -> Result<(), S
         }
         checksum.update(&chunk);
     }
-    if checksum.finish().as_ref() != &stored[..CHECKSUM_BYTES] {
+    if checksum.finish().as_ref() != expected {
         return Err(Damaged("checksum mismatch"));
     }
     Ok(())

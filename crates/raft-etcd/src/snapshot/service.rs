@@ -11,9 +11,10 @@ use std::time::Duration;
 use raft_api::etcd::SnapshotResponse;
 use raft_kv::Store;
 use raft_kv::auth::Rights;
+use raft_rpc::Pace;
 use tokio::sync::{Semaphore, mpsc};
 use tokio::task::spawn_blocking;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 use tonic::Status;
 
 use super::export::Export;
@@ -24,10 +25,6 @@ use crate::{Backend, Freshness, NodeError, check_admin};
 
 /// The chunk size.
 const CHUNK_BYTES: usize = 256 << 10;
-
-/// The pause after each chunk. It throttles the transfer to 64 MiB/s, so that writes handled by the
-/// same thread are not delayed.
-const CHUNK_DELAY: Duration = Duration::from_millis(4);
 
 /// The time allowed per chunk, which requires the client to read 1 MiB/s.
 const TIME_PER_CHUNK: Duration = Duration::from_millis(250);
@@ -54,6 +51,9 @@ pub(crate) struct SnapshotSender {
 
 /// Splits the file into chunks.
 struct ChunkWriter {
+    pace: Arc<Pace>,
+    /// When the work on this chunk started.
+    started_at: std::time::Instant,
     chunks: mpsc::Sender<SnapshotResponse>,
     chunk: Vec<u8>,
     /// The database bytes still to be written.
@@ -81,9 +81,10 @@ impl SnapshotSender {
         let is_allowed = |permissions: &Rights| permissions.check_all().is_ok();
         Responses::spawn(backend, &caller, is_allowed, 1, |responses| async move {
             let (chunks, receiver) = mpsc::channel(1);
+            let pace = Arc::clone(&shared.settings().pace);
             // If the task has exited, the thread exits at its next chunk.
             let writing = spawn_blocking(move || {
-                let result = write(store, chunks);
+                let result = write(store, chunks, pace);
                 drop(permit);
                 result
             });
@@ -112,11 +113,17 @@ impl SnapshotSender {
     }
 }
 
-fn write(mut store: Store, chunks: mpsc::Sender<SnapshotResponse>) -> io::Result<()> {
+fn write(
+    mut store: Store,
+    chunks: mpsc::Sender<SnapshotResponse>,
+    pace: Arc<Pace>,
+) -> io::Result<()> {
     store.drop_older_history();
     let export = Export::new(&store);
     let layout = export.layout();
-    let mut out = ChunkWriter { chunks, chunk: Vec::new(), remaining: layout.bytes() };
+    let started_at = std::time::Instant::now();
+    let mut out =
+        ChunkWriter { pace, started_at, chunks, chunk: Vec::new(), remaining: layout.bytes() };
     let checksum = export.write(layout, &mut out)?;
     out.send(checksum)
 }
@@ -135,7 +142,6 @@ async fn forward(
         sent.map_err(|_evicted| Status::resource_exhausted(NO_MEMORY))?;
         delay_budget =
             (delay_budget.saturating_sub(started_at.elapsed()) + TIME_PER_CHUNK).min(delay_max);
-        sleep(CHUNK_DELAY).await;
     }
     Ok(())
 }
@@ -165,6 +171,9 @@ impl Write for ChunkWriter {
 
     fn flush(&mut self) -> io::Result<()> {
         let chunk = std::mem::replace(&mut self.chunk, Vec::with_capacity(CHUNK_BYTES));
-        self.send(chunk.into())
+        self.pace.end_step(self.started_at);
+        self.send(chunk.into())?;
+        self.started_at = std::time::Instant::now();
+        Ok(())
     }
 }

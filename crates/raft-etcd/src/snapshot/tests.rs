@@ -1,8 +1,7 @@
 //! Reading and writing snapshots. The `raft-server` tests pass them to a real etcd.
 
-use std::cell::Cell;
 use std::collections::BTreeMap;
-use std::fs;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use futures_util::{StreamExt as _, TryStreamExt as _};
@@ -11,18 +10,17 @@ use raft_api::etcd::maintenance_client::MaintenanceClient;
 use raft_api::etcd::{DeleteRangeRequest, LeaseGrantRequest, PutRequest, SnapshotRequest};
 use raft_kv::messages::KeyValue;
 use raft_kv::request::Request;
-use raft_kv::{KeyInfo, RULES_MAX, Store};
+use raft_kv::{KeyInfo, MACHINE_VERSION_MAX, Store};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use ring::digest::{SHA256, digest};
 use tonic::Code;
 
-use super::bolt::{self, Bucket, Database};
+use super::bolt::{self, Database};
 use super::export::{Export, change_key};
 use raft_kv::auth::Rights;
 
 use super::*;
-use crate::flags::{self, Environment, Invocation};
 use crate::testing::Fixture;
 
 pub(super) mod rejections;
@@ -51,7 +49,7 @@ fn read_sparse(
     end: &[u8],
     len: usize,
 ) -> (Result<Imported, SnapshotError>, usize) {
-    let total = Cell::new(0);
+    let total = AtomicUsize::new(0);
     let result = importer.read(&|offset, buffer| {
         let offset = usize::try_from(offset).unwrap();
         let count = buffer.len().min(len.saturating_sub(offset));
@@ -63,10 +61,10 @@ fn read_sparse(
                 buffer[from - offset..to - offset].copy_from_slice(&part[from - at..to - at]);
             }
         }
-        total.set(total.get() + count);
+        total.fetch_add(count, Ordering::Relaxed);
         Ok(count)
     });
-    (result, total.get())
+    (result, total.into_inner())
 }
 
 fn read(importer: Importer, file: &[u8]) -> Result<Store, SnapshotError> {
@@ -119,11 +117,7 @@ pub(super) fn with_buckets(items: &[(&'static str, Vec<Pair>)]) -> Vec<u8> {
     for (name, pairs) in items {
         merged.entry(name).or_default().extend_from_slice(pairs);
     }
-    let buckets = || {
-        let bucket =
-            |(name, pairs): (_, Vec<_>)| -> Bucket<'_> { (name, Box::new(pairs.into_iter())) };
-        merged.clone().into_iter().map(bucket).collect()
-    };
+    let buckets = || merged.iter().map(|(name, pairs)| bolt::bucket(name, pairs.clone())).collect();
     let mut file = Vec::new();
     bolt::write_head(bolt::write_trees(buckets(), &mut io::sink()).unwrap(), &mut file).unwrap();
     bolt::write_trees(buckets(), &mut file).unwrap();
@@ -160,7 +154,7 @@ fn content(store: &Store) -> impl PartialEq + use<> {
 fn random_store(seed: u64, commands: usize) -> Store {
     let mut rng = StdRng::seed_from_u64(seed);
     let mut store = Store::new();
-    store.use_rules(RULES_MAX);
+    store.use_version(MACHINE_VERSION_MAX);
     for _ in 0..commands {
         let key = format!("k{}", rng.random_range(0..commands)).into();
         let id = [-1, 1, 1 << 40][rng.random_range(0..3)];
@@ -263,24 +257,6 @@ fn unknown_storage_version_is_rejected() {
 }
 
 #[test]
-fn restored_directory_with_an_unknown_storage_version_is_rejected() {
-    let dir = tempfile::tempdir().unwrap();
-    let snap = dir.path().join("member/snap");
-    fs::create_dir_all(&snap).unwrap();
-    let take_over = |version| {
-        fs::write(snap.join("db"), with_version(version)).unwrap();
-        let parsed = flags::parse(&["--data-dir".into(), dir.path().into()], &Environment::new());
-        let Ok(Invocation::Start(mut flags)) = parsed else { panic!("invalid flags") };
-        flags.take_over()
-    };
-    // etcdutl 3.8 writes no `.snap` file.
-    take_over("3.8.0").unwrap_err();
-    fs::write(snap.join("0000000000000001-0000000000000001.snap"), "").unwrap();
-    take_over("3.8.0").unwrap_err();
-    assert!(take_over("3.7.0").unwrap().is_some());
-}
-
-#[test]
 fn key_of_a_missing_lease_stays_without_it() {
     let store = read(IMPORTER, &with_history(&[put(2, b"a", b"v", 7)], &[])).unwrap();
     assert_eq!(store.key_info(b"a").unwrap().lease, 0);
@@ -330,7 +306,7 @@ fn database_without_checksum_needs_opt_in() {
 
 #[test]
 fn invalid_tree_with_correct_checksums_is_rejected() {
-    let changes = [2, 3, 4].map(|revision| put(revision, b"a", &[1; 3000], 0));
+    let changes = [2, 3, 4].map(|revision| put(revision, b"a", &[1; 4000], 0));
     // The leaves are on pages 3 to 5, and their branch is on page 6.
     let file = with_history(&changes, &[]);
     let leaf = 3 * PAGE;
@@ -356,6 +332,17 @@ fn invalid_tree_with_correct_checksums_is_rejected() {
 }
 
 #[test]
+fn values_that_fit_a_page_badly_waste_little_space() {
+    for size in [100, 1500, 2100, 4100, 70_000] {
+        let changes: Vec<_> = (2..300).map(|at| put(at, b"a", &vec![1; size], 0)).collect();
+        let used: usize = changes.iter().map(|(key, value)| 16 + key.len() + value.len()).sum();
+        let file = with_history(&changes, &[]);
+        assert!(file.len() < used + used / 14 + 16 * PAGE, "{size}: {} of {used}", file.len());
+        assert_eq!(read(IMPORTER, &file).unwrap().revision(), 299);
+    }
+}
+
+#[test]
 fn huge_sparse_file_is_rejected_early() {
     let claiming = |bytes: usize| patched(REAL, &[56, PAGE + 56], &(bytes / PAGE).to_le_bytes());
     for (start, bytes, read_max, expected) in [
@@ -374,7 +361,7 @@ fn huge_sparse_file_is_rejected_early() {
 #[test]
 fn intact_file_with_huge_old_values_is_not_reported_as_corrupt() {
     let file = with_history(&[put(2, b"a", &vec![0; 65 << 20], 0), deletion(3, b"a")], &[]);
-    // The scan for zeros runs first, as part of checksum verification.
+    // The scan for zeros is part of checksum verification, whose error takes precedence.
     for skips_checksum in [false, true] {
         let error = read(Importer { skips_checksum, ..IMPORTER }, &file).map(drop).unwrap_err();
         assert!(error.hint().unwrap().contains("etcdctl compaction"), "{error}");
@@ -423,7 +410,7 @@ fn mutated_file_with_correct_checksums_is_rejected_or_usable() {
         match result {
             Ok(Imported { store, .. }) => {
                 let mut image = Vec::new();
-                store.image().write_to(&mut image).unwrap();
+                store.image(raft_kv::WINDOW_BYTES).write_to(&mut image).unwrap();
                 assert!(Store::restore(&mut &image[..]).unwrap() == store, "seed {seed}");
                 let reimported = read(IMPORTER, &write(&store)).unwrap();
                 assert!(content(&reimported) == content(&store), "seed {seed}");
@@ -520,8 +507,7 @@ async fn slow_client_loses_its_snapshot_when_memory_is_short() {
     fixture.node.change(|store| *store = random_store(7, 1000));
     let backend = &fixture.backend;
     let request = fixture.request(());
-    let set_free =
-        |bytes| fixture.node.free_memory.store(bytes, std::sync::atomic::Ordering::Relaxed);
+    let set_free = |bytes| fixture.node.free_memory.store(bytes, Ordering::Relaxed);
     let unread = backend.snapshots().send(backend, &request).await.unwrap();
     set_free(0);
     let rejected = backend.snapshots().send(backend, &request).await.unwrap_err();

@@ -4,10 +4,10 @@ use bytes::{Buf as _, Bytes};
 use prost::Message as _;
 use raft_kv::auth::{Auth, AuthChange, AuthError, ChangeKind, Identity, ROOT, User};
 use raft_kv::messages::{self, Permission, Role, UserAddOptions};
-use raft_kv::{RULES_MAX, Store};
+use raft_kv::{MACHINE_VERSION_MAX, Store};
 
 use super::SnapshotError::{self, Damaged};
-use super::bolt::{Bucket, Database};
+use super::bolt::{Bucket, Database, bucket};
 use super::excerpt;
 use crate::auth::is_password_hash;
 
@@ -91,7 +91,7 @@ pub(super) fn read(
 /// some invalid permissions that grant nothing there, but would grant access here.
 fn validate(table: &Auth) -> Result<(), SnapshotError> {
     let mut store = Store::new();
-    store.use_rules(RULES_MAX);
+    store.use_version(MACHINE_VERSION_MAX);
     let mut apply = |kind, user: &str, role: &str, permission: Option<&Permission>| {
         let change = AuthChange::new(kind, user, role);
         apply_change(&mut store, &AuthChange { permission: permission.cloned(), ..change })
@@ -168,9 +168,5 @@ pub(super) fn buckets(auth: &Auth) -> [Bucket<'_>; 3] {
     });
     let roles = auth.roles().map(|role| (role.name.to_vec(), role.encode_to_vec()));
     let [state_bucket, users_bucket, roles_bucket] = BUCKETS;
-    [
-        (state_bucket, Box::new(state.into_iter())),
-        (users_bucket, Box::new(users)),
-        (roles_bucket, Box::new(roles)),
-    ]
+    [bucket(state_bucket, state), bucket(users_bucket, users), bucket(roles_bucket, roles)]
 }

@@ -33,12 +33,7 @@ use super::{OpenStream, RETRY_DELAY, Watches};
 use crate::auth::StreamPermissions;
 use crate::caller::{Caller, DEFAULT_TIMEOUT};
 use crate::errors::stream_memory_error;
-use crate::{Freshness, NodeError, count_denial};
-
-const PATH: &str = "/etcdserverpb.Watch/Watch";
-
-/// The maximum size of a request. A valid request has two keys and a few numbers.
-const REQUEST_BYTES_MAX: usize = 16 << 10;
+use crate::{Backend, Freshness, NodeError, count_denial};
 
 /// The initial size of a stream's request buffer.
 const BUFFER_BYTES: usize = 256;
@@ -89,9 +84,6 @@ async fn open_watch(
     watches: Watches,
     request: Request<tonic::body::Body>,
 ) -> Result<Response<tonic::body::Body>, Status> {
-    if request.uri().path() != PATH {
-        return Err(Status::unimplemented("this service only implements Watch"));
-    }
     let encoding = match request.headers().get("grpc-encoding").map(AsRef::<[u8]>::as_ref) {
         None | Some(b"identity") => None,
         Some(b"gzip") => Some(CompressionEncoding::Gzip),
@@ -111,7 +103,8 @@ async fn open_watch(
 
     let buffer = BufferSettings::new(BUFFER_BYTES, BUFFER_BYTES);
     let decoder = ProstCodec::<WatchResponse, WatchRequest>::raw_decoder(buffer);
-    let requests = Streaming::new_request(decoder, body, encoding, Some(REQUEST_BYTES_MAX));
+    let bytes_max = Some(Backend::SHORT_MESSAGE_BYTES_MAX);
+    let requests = Streaming::new_request(decoder, body, encoding, bytes_max);
     let permissions = StreamPermissions::new(&watches.0.backend, &caller.client);
     let serving = Arc::clone(&stream).serve(caller, permissions.clone(), requests);
     let state = BodyState::Open(Box::pin(serving));

@@ -53,7 +53,6 @@ pub struct AuthChange {
 /// The type of a change. Most correspond to methods of etcd's `Auth` service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
 #[repr(i32)]
-#[expect(missing_docs, reason = "the names describe the changes")]
 pub enum ChangeKind {
     Unknown = 0,
     Enable = 1,
@@ -77,7 +76,6 @@ pub enum ChangeKind {
 /// exist in etcd use etcd's message, because clients match on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, prost::Enumeration)]
 #[repr(i32)]
-#[expect(missing_docs, reason = "the messages describe the variants")]
 pub enum AuthError {
     #[error("invalid auth management")]
     Invalid = 0,

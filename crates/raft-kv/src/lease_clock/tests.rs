@@ -15,7 +15,7 @@ fn ms(millis: u64) -> Duration {
 
 fn new_store() -> Store {
     let mut store = Store::new();
-    store.use_rules(2);
+    store.use_version(2);
     store
 }
 

@@ -19,8 +19,7 @@ const RANGE_REVISION: u32 = 4;
 const COMPARE_RANGE_END: u32 = 64;
 const PUT_LEASE: u32 = 3;
 
-/// The cost of a request, independent of the store's state. Internal.
-#[doc(hidden)]
+/// The cost of a request, independent of the store's state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Outline {
     /// An upper bound on the keys, leases and lease attachments that the request adds or

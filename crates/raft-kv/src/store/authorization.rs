@@ -9,7 +9,6 @@ use crate::auth::{Auth, AuthChange, AuthError, Identity, Rights, without_identit
 use crate::command::CommandRef;
 use crate::request::{KeyUse, Request, StoreError};
 
-#[doc(hidden)]
 impl Store {
     /// The users and roles. A caller that keeps a clone of the `Arc` can detect a change by
     /// comparing the pointers.

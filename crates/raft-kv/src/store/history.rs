@@ -17,6 +17,8 @@
 //! it has the `CREATED` bit set, the four numbers are omitted.
 
 mod erasure;
+mod retention;
+mod reversed;
 mod sections;
 
 use std::cmp::Ordering::{Greater, Less};
@@ -26,6 +28,9 @@ use bytes::{Buf as _, Bytes};
 use imbl::Vector;
 
 use self::erasure::Erasure;
+pub(super) use self::retention::LargeDeletion;
+use self::retention::Retention;
+pub(super) use self::reversed::ReversedChanges;
 pub(crate) use self::sections::SECTION_CHANGES;
 use self::sections::Sections;
 use super::version::{Change, Entry, KeyInfo, Value, Version};
@@ -71,6 +76,7 @@ pub(crate) struct History {
     /// The sum of [`Block::erased_bytes`].
     erased_bytes: u64,
     erasure: Erasure,
+    retention: Retention,
     pub(super) limits: HistoryLimits,
 }
 
@@ -80,17 +86,17 @@ pub struct HistoryLimits {
     /// The size above which the oldest changes are dropped.
     pub bytes: u64,
     /// The first revision that watchers have yet to read. Changes from there onwards are retained
-    /// despite `bytes` and compactions, up to `unread_bytes`.
+    /// despite `bytes` and compactions, up to `retained_bytes`.
     pub unread_from: i64,
-    /// The size limit for retaining unread changes. It includes headroom for the changes that
-    /// deleting every key would add, so a large deletion never forces unread changes out.
-    pub unread_bytes: u64,
+    /// The size limit for retaining unread changes and large deletions. It includes headroom for
+    /// the changes that deleting every key would add, so a deletion never forces them out.
+    pub retained_bytes: u64,
 }
 
 impl HistoryLimits {
     /// The limits of a node without watchers.
     pub fn of(bytes: u64) -> Self {
-        Self { bytes, unread_from: i64::MAX, unread_bytes: 0 }
+        Self { bytes, unread_from: i64::MAX, retained_bytes: 0 }
     }
 }
 
@@ -127,6 +133,7 @@ impl History {
             complete_from,
             erased_bytes: 0,
             erasure: Erasure::completed(-1),
+            retention: Retention::default(),
             limits: HistoryLimits::of(LIMIT_DEFAULT),
         }
     }
@@ -143,6 +150,11 @@ impl History {
     /// The size of all changes, without erased values.
     pub(super) fn bytes(&self) -> u64 {
         self.open.end - self.start - self.erased_bytes
+    }
+
+    /// The size of all changes and values that were dropped or erased.
+    pub(super) fn dropped_bytes(&self) -> u64 {
+        self.start + self.erased_bytes
     }
 
     pub(super) fn push(&mut self, change: &Change<'_>) {
@@ -181,6 +193,7 @@ impl History {
     /// bytes.
     pub(super) fn trim(&mut self, compacted: i64, newest: i64, deletable: u64, bytes: u64) {
         let stop = self.start + bytes + 2 * BLOCK_BYTES;
+        self.release_lost_deletions(compacted);
         self.drop_blocks(compacted, newest, deletable, stop);
         if !self.is_erased(compacted) && !self.is_unread(compacted, deletable) {
             self.erase(compacted, stop.saturating_sub(self.start));
@@ -189,7 +202,18 @@ impl History {
 
     /// Whether this revision is retained for a watcher that has yet to read it.
     fn is_unread(&self, revision: i64, deletable: u64) -> bool {
-        self.limits.unread_from <= revision && self.bytes() + deletable <= self.limits.unread_bytes
+        self.limits.unread_from <= revision && self.can_retain(deletable)
+    }
+
+    fn can_retain(&self, deletable: u64) -> bool {
+        self.bytes() + deletable <= self.limits.retained_bytes
+    }
+
+    /// Drops the oldest blocks until the history fits in `bytes`, but keeps the shared window.
+    pub(super) fn truncate(&mut self, bytes: u64) {
+        let limits = std::mem::replace(&mut self.limits, HistoryLimits::of(bytes));
+        self.drop_blocks(-1, i64::MAX, 0, u64::MAX);
+        self.limits = limits;
     }
 
     /// Drops blocks that are compacted or over the limit, and start before the position `stop`.
@@ -201,7 +225,8 @@ impl History {
             let Some(first) = self.closed.front() else { return };
             let is_surplus = limits.bytes < self.bytes()
                 && WINDOW_BYTES <= self.open.end - first.end
-                && first.last_revision < newest;
+                && first.last_revision < newest
+                && !(self.is_needed_for_undo(first.last_revision) && self.can_retain(deletable));
             let is_compacted = first.last_revision < compacted;
             let may_drop = is_surplus || is_compacted;
             if self.is_unread(first.last_revision, deletable) || !may_drop {
@@ -275,7 +300,9 @@ impl History {
         let sections = Sections::from_position(self.open.start);
         let erased_bytes =
             closed.iter().map(|block| block.erased_bytes).sum::<u64>() + open.erased_bytes;
-        Self { closed, open, sections, start, complete_from: revision, erased_bytes, ..*self }
+        let retention = self.retention.clone();
+        let complete_from = revision;
+        Self { closed, open, sections, start, complete_from, erased_bytes, retention, ..*self }
     }
 
     /// Iterates over the blocks, skipping the leading ones for which `is_too_old` holds. The open

@@ -13,7 +13,7 @@ use crate::request::{NO_LEASE, OPERATIONS_MAX, Request, StoreError};
 use crate::{KEY_BYTES_MAX, VALUE_BYTES_MAX};
 
 /// Collects another system's history from the newest change backwards. It keeps the longest suffix
-/// of whole revisions that fits the size limits. Internal.
+/// of whole revisions that fits the size limits.
 #[derive(Debug)]
 pub struct HistoryImport {
     /// The newest change comes first.
@@ -107,7 +107,6 @@ impl ImportedChange {
 
 /// Import the leases and keys first, which changes neither the revision nor the history. Then call
 /// [`Store::skip_revisions`] to advance to at least the highest key revision.
-#[doc(hidden)]
 impl Store {
     /// Adds a lease, if a client could have granted it.
     pub fn import_lease(&mut self, id: i64, ttl: i64) -> Result<(), StoreError> {
@@ -137,12 +136,15 @@ impl Store {
         if info.lease != NO_LEASE && self.lease(info.lease).is_none() {
             return Err(StoreError::LeaseNotFound);
         }
-        if self.entry(key).is_some() {
+        let stored_key = Key::from_slice(key);
+        let entry = Entry { value: Bytes::copy_from_slice(value), info };
+        // Duplicates are rare, so undoing one is cheaper than looking up every key.
+        if let Some(previous) = self.pairs.insert(stored_key.clone(), entry) {
+            self.pairs.insert(stored_key, previous);
             return Err(StoreError::DuplicateKey);
         }
+        self.leases.reattach(&stored_key, NO_LEASE, info.lease);
         self.bytes += (key.len() + value.len()) as u64;
-        let entry = Entry { value: Bytes::copy_from_slice(value), info };
-        self.insert(Key::from_slice(key), entry);
         Ok(())
     }
 
@@ -153,5 +155,24 @@ impl Store {
         for change in import.changes.into_iter().rev() {
             self.history.push(&change.view());
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::MACHINE_VERSION_MAX;
+
+    #[test]
+    fn a_duplicate_key_changes_nothing() {
+        let mut store = Store::new();
+        store.use_version(MACHINE_VERSION_MAX);
+        store.import_lease(7, 60).unwrap();
+        store.import_key(b"key", b"first", KeyInfo::FIRST).unwrap();
+        let before = store.item_bytes();
+        let leased = KeyInfo { lease: 7, ..KeyInfo::FIRST };
+        assert_eq!(store.import_key(b"key", b"second", leased), Err(StoreError::DuplicateKey));
+        assert_eq!(store.get(b"key").unwrap(), "first");
+        assert_eq!((store.len(), store.item_bytes()), (1, before));
     }
 }

@@ -74,7 +74,6 @@ impl Leases {
     }
 }
 
-#[doc(hidden)]
 impl Store {
     /// The lease with this ID.
     pub fn lease(&self, id: i64) -> Option<Lease> {

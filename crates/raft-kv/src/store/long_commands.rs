@@ -12,7 +12,7 @@ use super::execution::Execution;
 use super::leases::Leases;
 use super::range::ReadBudget;
 use super::version::Entry;
-use super::{RULES_WITH_REVISIONS, Store};
+use super::{Store, VERSION_WITH_REVISIONS};
 use crate::key::Key;
 use crate::request::{Outline, Request, Response, StoreError};
 use crate::tree::Tree;
@@ -62,7 +62,7 @@ impl LongCommands {
     pub fn prepare(&mut self, store: &Store, command: &Bytes, keys_max: usize) -> u64 {
         match &mut self.running {
             Some(running) if running.is_for(command) => running.run_batch(keys_max),
-            _ if store.rules >= RULES_WITH_REVISIONS
+            _ if store.version >= VERSION_WITH_REVISIONS
                 && Outline::of(store.strip_identity(command)).may_take_long =>
             {
                 self.running = LongCommand::start(store, command);
@@ -84,6 +84,7 @@ impl LongCommands {
         };
         if result.is_ok() {
             changed.history.limits = store.history.limits;
+            changed.history.copy_retention_from(&store.history);
             changed.finish_command(store.history.bytes().min(changed.history.bytes()));
             *store = changed;
             self.garbage.extend(maps);

@@ -72,7 +72,6 @@ impl ReadBudget {
     }
 }
 
-#[doc(hidden)]
 impl Store {
     /// Reads a range. The request must have passed [`crate::request::check_range`].
     pub fn range(

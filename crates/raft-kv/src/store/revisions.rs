@@ -5,7 +5,7 @@ use bytes::Bytes;
 use super::execution::Execution;
 use super::history::{History, HistoryLimits, WINDOW_BYTES};
 use super::version::{CHANGE_OVERHEAD, Change, KeyInfo};
-use super::{RULES_MAX, RULES_WITH_REVISIONS, RULES_WITH_USERS, Store, mix};
+use super::{MACHINE_VERSION_MAX, Store, VERSION_WITH_REVISIONS, VERSION_WITH_USERS, mix};
 use crate::KeyRange;
 use crate::auth::{Auth, AuthChange, AuthError, without_identity};
 use crate::messages::request_op::Request as Op;
@@ -15,23 +15,22 @@ use crate::request::{NO_LEASE, OPERATIONS_MAX, Request, Response, StoreError};
 /// The approximate limit on how much one call to [`Store::limit_history`] drops.
 const TRIMMED_BYTES_MAX: u64 = 4 << 20;
 
-#[doc(hidden)]
 impl Store {
     /// The state machine version.
-    pub fn rules(&self) -> u32 {
-        self.rules
+    pub fn version(&self) -> u32 {
+        self.version
     }
 
     /// Upgrades the state machine version without changing any key. At version 2, an empty store
     /// stays at revision 1. Any other store is compacted at revision 2, so that no watcher expects
     /// events for its existing keys.
-    pub fn use_rules(&mut self, rules: u32) {
-        let before = self.rules;
-        self.rules = before.max(rules.min(RULES_MAX));
+    pub fn use_version(&mut self, version: u32) {
+        let before = self.version;
+        self.version = before.max(version.min(MACHINE_VERSION_MAX));
         if before == 1 && !self.is_empty() {
             self.skip_revisions(1);
         }
-        if before < RULES_WITH_USERS && self.rules >= RULES_WITH_USERS {
+        if before < VERSION_WITH_USERS && self.version >= VERSION_WITH_USERS {
             self.auth = Auth::at_revision(1, false).into();
         }
     }
@@ -39,7 +38,7 @@ impl Store {
     /// Bumps the revision, and compacts the store up to it. Keys keep their revisions. Does nothing
     /// in state machine version 1.
     pub fn skip_revisions(&mut self, count: i64) {
-        if self.rules >= RULES_WITH_REVISIONS && count > 0 {
+        if self.version >= VERSION_WITH_REVISIONS && count > 0 {
             self.revision += count;
             self.base_revision = self.revision;
             self.compacted = self.revision;
@@ -85,6 +84,22 @@ impl Store {
         self.history.bytes()
     }
 
+    /// How much of the history a snapshot should include, so that it survives a restart.
+    pub fn history_bytes_to_save(&self) -> u64 {
+        self.history.bytes_to_save()
+    }
+
+    /// How much history the store has dropped since it was loaded.
+    pub fn history_bytes_dropped(&self) -> u64 {
+        self.history.dropped_bytes()
+    }
+
+    /// Advances the log time. It determines how much history this node retains, but no result.
+    #[inline]
+    pub fn set_time(&mut self, time_ms: u64) {
+        self.history.set_time(time_ms);
+    }
+
     /// Bounds this node's history. A large excess is dropped incrementally, by later commands and
     /// calls to this method.
     pub fn limit_history(&mut self, limits: HistoryLimits) {
@@ -115,7 +130,7 @@ impl Store {
         let digest = mix(mix(0, revisions.as_flattened()), counts.as_flattened());
         let auth = &self.auth;
         let users = [auth.revision(), auth.is_enabled().into(), auth.bytes()].map(u64::to_le_bytes);
-        match self.rules {
+        match self.version {
             1 => None,
             2 => Some(digest),
             _ => Some(mix(digest, users.as_flattened())),
@@ -123,13 +138,7 @@ impl Store {
     }
 
     /// Like [`crate::validate`], but for the current state machine version.
-    pub fn validate(&self, command: &[u8]) -> Result<(), String> {
-        self.validate_bytes(&Bytes::copy_from_slice(command))
-    }
-
-    /// Like [`Store::validate`], without a copy. Internal.
-    #[doc(hidden)]
-    pub fn validate_bytes(&self, command: &Bytes) -> Result<(), String> {
+    pub fn validate(&self, command: &Bytes) -> Result<(), String> {
         if AuthChange::has_tag(without_identity(command)) {
             if !self.auth.is_supported() {
                 return Err(AuthError::NotUpgraded.to_string());
@@ -148,7 +157,7 @@ impl Store {
 
     /// Fails in state machine version 1.
     pub fn check_upgraded(&self) -> Result<(), StoreError> {
-        if self.rules >= RULES_WITH_REVISIONS { Ok(()) } else { Err(StoreError::NotUpgraded) }
+        if self.version >= VERSION_WITH_REVISIONS { Ok(()) } else { Err(StoreError::NotUpgraded) }
     }
 }
 
@@ -196,7 +205,7 @@ impl Store {
     /// Whether the command is a [`Request`]. Always false at state machine version 1, which must
     /// treat those tags as unknown.
     pub(super) fn is_request(&self, command: &[u8]) -> bool {
-        self.rules >= RULES_WITH_REVISIONS && Request::has_tag(command)
+        self.version >= VERSION_WITH_REVISIONS && Request::has_tag(command)
     }
 
     /// Runs a command. All its changes get the same revision.
@@ -211,14 +220,23 @@ impl Store {
     /// Completes a command. `history_before` is the size of the history before it ran.
     #[inline]
     pub(super) fn finish_command(&mut self, history_before: u64) {
+        let added = self.history.bytes() - history_before;
+        if self.base_revision < self.revision {
+            self.history.retain_if_large_deletion(self.revision, added);
+        }
         self.base_revision = self.revision;
-        self.trim_history(self.history.bytes() - history_before);
+        self.trim_history(added);
     }
 
     #[inline]
     fn trim_history(&mut self, bytes: u64) {
-        let deletable = self.bytes + (CHANGE_OVERHEAD * self.len()) as u64;
-        self.history.trim(self.compacted, self.revision, deletable, bytes);
+        self.history.trim(self.compacted, self.revision, self.deletable_bytes(), bytes);
+    }
+
+    /// The size of the changes that deleting every key would add.
+    #[inline]
+    pub(super) fn deletable_bytes(&self) -> u64 {
+        self.bytes + (CHANGE_OVERHEAD * self.len()) as u64
     }
 
     pub(super) fn apply_request(

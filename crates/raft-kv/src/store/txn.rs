@@ -28,7 +28,6 @@ pub(super) struct Plan<'t> {
     pub(super) ops: Vec<&'t Op>,
 }
 
-#[doc(hidden)]
 impl Store {
     /// Runs a transaction that has passed [`crate::request::check_txn`] and
     /// [`crate::request::is_read_only`].

@@ -16,7 +16,7 @@ use crate::messages::{
     WatchProgressRequest, WatchRequest,
 };
 use crate::request::Request;
-use crate::{Command, HistoryLimits, prefix_end};
+use crate::{Command, HistoryLimits, WINDOW_BYTES, prefix_end};
 
 /// A store with its watchers, and an open stream.
 struct Member {
@@ -27,7 +27,7 @@ struct Member {
 
 fn upgraded() -> Store {
     let mut store = Store::new();
-    store.use_rules(2);
+    store.use_version(2);
     store
 }
 
@@ -50,7 +50,7 @@ fn compact(store: &mut Store, revision: i64) {
 /// The store of a node that has received a snapshot of this store.
 fn restored(store: &Store) -> Store {
     let mut image = Vec::new();
-    store.image().write_to(&mut image).unwrap();
+    store.image(WINDOW_BYTES).write_to(&mut image).unwrap();
     Store::restore(&mut &image[..]).unwrap()
 }
 
@@ -110,7 +110,7 @@ impl Member {
     fn advance(&mut self) -> usize {
         let calls = (1..100_000).find(|_| !self.watchers.advance(&self.store, WORK));
         let unread_from = self.watchers.unread_from();
-        self.store.limit_history(HistoryLimits { bytes: 0, unread_from, unread_bytes: 20 << 20 });
+        self.store.limit_history(HistoryLimits { bytes: 0, unread_from, retained_bytes: 20 << 20 });
         calls.expect("the work terminates")
     }
 
@@ -509,7 +509,7 @@ fn unread_responses_apply_backpressure_to_requests() {
 #[test]
 fn range_counts_from_the_request_until_the_last_response_is_taken() {
     let mut store = Store::new();
-    store.use_rules(2);
+    store.use_version(2);
     let mut watchers = Watchers::new(WatchLimits::default());
     let id = watchers.open().unwrap();
     let other = watchers.open().unwrap();

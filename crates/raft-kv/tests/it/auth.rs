@@ -12,7 +12,7 @@ use raft_kv::messages::{
     DeleteRangeRequest, LeaseGrantRequest, LeaseKeepAliveRequest, Permission, PutRequest,
 };
 use raft_kv::request::{KeyUse, Request, Revoke, StoreError};
-use raft_kv::{Command, KeyRange, LongCommands, Query, RULES_MAX, Store};
+use raft_kv::{Command, KeyRange, LongCommands, MACHINE_VERSION_MAX, Query, Store, WINDOW_BYTES};
 
 use crate::requests::{put, range, txn, upgraded};
 
@@ -36,7 +36,7 @@ fn grant(store: &mut Store, role: &str, kind: Type, keys: [&[u8]; 2]) -> Result<
 /// `w`.
 fn guarded() -> (Store, Identity) {
     let mut store = Store::new();
-    store.use_rules(RULES_MAX);
+    store.use_version(MACHINE_VERSION_MAX);
     for (kind, user, role) in [
         (AddUser, "root", ""),
         (GrantRole, "root", "root"),
@@ -220,7 +220,7 @@ fn users_roles_and_keys_have_limits_and_count_in_the_quota() {
     let permissions = vec![Permission::default(); PERMISSIONS_MAX + 1];
     assert_eq!(auth.put_role("r", permissions), Err(AuthError::TooManyPermissions));
 
-    let growth = |kind| store.growth(&Identity::Node.change(&AuthChange::new(kind, "u", "r")));
+    let growth = |kind| store.growth(&Identity::Node.change(&AuthChange::new(kind, "u", "r")), 0);
     assert_eq!(
         [AddUser, GrantRole, ChangePassword, RevokeRole].map(|kind| growth(kind) > 0),
         [true, true, false, false]
@@ -243,7 +243,7 @@ fn image_preserves_users_and_permissions() {
     let token_key = Some(TokenKey { member: 1, public_key: "key".into() });
     apply(&mut store, &AuthChange { token_key, ..AuthChange::new(AddTokenKey, "", "") }).unwrap();
     let mut image = Vec::new();
-    store.image().write_to(&mut image).unwrap();
+    store.image(WINDOW_BYTES).write_to(&mut image).unwrap();
     let restored = Store::restore(&mut &*image).unwrap();
     assert!(restored == store && restored.digest() == store.digest());
     assert_eq!(restored.rights(&user), store.rights(&user));
@@ -325,7 +325,7 @@ proptest! {
         let (mut store, _) = guarded();
         let command = Bytes::from([&[tag], &rest[..]].concat());
         let is_valid = store.validate(&command).is_ok();
-        store.growth(&command);
+        store.growth(&command, 0);
         drop(store.query_bytes(&command));
         prop_assert!(!store.apply_bytes(&command).is_empty(), "{}", is_valid);
     }

@@ -4,9 +4,9 @@ use bytes::Bytes;
 use raft_kv::messages::request_op::Request as Op;
 use raft_kv::messages::{CompactionRequest, DeleteRangeRequest, RangeRequest};
 use raft_kv::request::{Request, StoreError};
-use raft_kv::{HistoryLimits, Store, WINDOW_BYTES};
+use raft_kv::{HistoryLimits, MACHINE_VERSION_MAX, Store, WINDOW_BYTES};
 
-use crate::requests::{put, range, run, txn, upgraded};
+use crate::requests::{IMAGE_VERSIONS, at_version, put, range, run, txn};
 
 /// The accounted size of a change, excluding its key and values.
 const CHANGE_OVERHEAD: u64 = 96;
@@ -17,8 +17,13 @@ fn secret(len: usize) -> Vec<u8> {
     SECRET.iter().copied().cycle().take(len).collect()
 }
 
-fn with_secrets(count: usize, len: usize) -> Store {
-    let mut store = upgraded();
+/// Each case at each of the image versions.
+fn at_each_version<T: Copy>(cases: &[T]) -> impl Iterator<Item = (u32, T)> {
+    IMAGE_VERSIONS.into_iter().flat_map(|version| cases.iter().map(move |&case| (version, case)))
+}
+
+fn with_secrets(version: u32, count: usize, len: usize) -> Store {
+    let mut store = at_version(version);
     for number in 0..count {
         run(&mut store, &Request::Put(put(&number.to_string(), secret(len)))).unwrap();
     }
@@ -44,7 +49,7 @@ fn trim(store: &mut Store, limits: HistoryLimits) {
 
 fn image_of(store: &Store) -> Vec<u8> {
     let mut image = Vec::new();
-    store.image_with_history(64 << 20).write_to(&mut image).unwrap();
+    store.image(64 << 20).write_to(&mut image).unwrap();
     image
 }
 
@@ -58,8 +63,9 @@ fn has_secret(image: &[u8]) -> bool {
 
 #[test]
 fn compaction_at_a_deletion_frees_the_values_and_keeps_the_events() {
-    for (count, len) in [(1, 6), (1, 96), (1, 300), (5000, 10), (5000, 300), (80, 100_000)] {
-        let mut store = with_secrets(count, len);
+    let cases = [(1, 6), (1, 96), (1, 300), (5000, 10), (5000, 300), (80, 100_000)];
+    for (version, (count, len)) in at_each_version(&cases) {
+        let mut store = with_secrets(version, count, len);
         let values: Vec<Bytes> = store.iter().map(|(_, value)| value.clone()).collect();
         delete_all(&mut store);
         compact(&mut store);
@@ -81,7 +87,7 @@ fn compaction_at_a_deletion_frees_the_values_and_keeps_the_events() {
 
 #[test]
 fn compaction_at_a_put_frees_the_overwritten_value() {
-    let mut store = with_secrets(1, 1000);
+    let mut store = with_secrets(MACHINE_VERSION_MAX, 1, 1000);
     let value = store.get(b"0").unwrap().clone();
     run(&mut store, &Request::Put(put("0", "public"))).unwrap();
     compact(&mut store);
@@ -91,11 +97,11 @@ fn compaction_at_a_put_frees_the_overwritten_value() {
 
 #[test]
 fn deleted_values_stay_in_memory_until_watchers_have_read_them() {
-    let mut store = with_secrets(1, 1000);
+    let mut store = with_secrets(MACHINE_VERSION_MAX, 1, 1000);
     let value = store.get(b"0").unwrap().clone();
     delete_all(&mut store);
     let unread_from = store.revision();
-    let watched = HistoryLimits { bytes: 0, unread_from, unread_bytes: 1 << 20 };
+    let watched = HistoryLimits { bytes: 0, unread_from, retained_bytes: 1 << 20 };
     store.limit_history(watched);
     compact(&mut store);
     trim(&mut store, watched);
@@ -110,8 +116,8 @@ fn deleted_values_stay_in_memory_until_watchers_have_read_them() {
 /// All binaries must agree on the last such command, so freed values still count.
 #[test]
 fn freed_values_still_count_towards_the_shared_window() {
-    for len in [0, 1, 95, 96, 97, 1000, 500_000, 2_000_000] {
-        let mut store = with_secrets(1, len);
+    for (version, len) in at_each_version(&[0, 1, 95, 96, 97, 1000, 500_000, 2_000_000]) {
+        let mut store = with_secrets(version, 1, len);
         delete_all(&mut store);
         compact(&mut store);
         trim(&mut store, HistoryLimits::of(0));

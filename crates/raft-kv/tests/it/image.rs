@@ -4,13 +4,13 @@ use std::io::{self, Read as _, Write};
 
 use bytes::Bytes;
 use proptest::prelude::*;
-use raft_kv::{Command, Store};
+use raft_kv::{Command, Store, WINDOW_BYTES};
 
 use crate::commands;
 
 fn image_of(store: &Store) -> Vec<u8> {
     let mut out = Vec::new();
-    store.image().write_to(&mut out).unwrap();
+    store.image(WINDOW_BYTES).write_to(&mut out).unwrap();
     out
 }
 
@@ -157,10 +157,10 @@ fn a_full_disk_is_reported() {
     store.apply(&Command::Put { key: "k".into(), value: Bytes::from(vec![7; 200_000]) });
     let size = image_of(&store).len();
     for capacity in [0, 1, 65_536, size - 1] {
-        let error = store.image().write_to(&mut Full(capacity)).unwrap_err();
+        let error = store.image(WINDOW_BYTES).write_to(&mut Full(capacity)).unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::StorageFull);
     }
-    store.image().write_to(&mut Full(size)).unwrap();
+    store.image(WINDOW_BYTES).write_to(&mut Full(size)).unwrap();
     // An image that fits into the write buffer must also report the error.
-    assert!(Store::new().image().write_to(&mut Full(0)).is_err());
+    assert!(Store::new().image(WINDOW_BYTES).write_to(&mut Full(0)).is_err());
 }

@@ -8,9 +8,8 @@ mod encoding;
 mod image;
 mod model;
 mod outline;
-#[path = "generated/released.rs"]
-mod released;
 mod requests;
+mod retention;
 mod revisions;
 mod scan;
 

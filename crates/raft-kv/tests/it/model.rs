@@ -6,6 +6,7 @@ use bytes::Bytes;
 use proptest::prelude::*;
 use raft_kv::{
     Answer, Command, Query, RANGE_BYTES_MAX, RANGE_PAIRS_MAX, Reply, Store, VALUE_BYTES_MAX,
+    WINDOW_BYTES,
 };
 
 use crate::{commands, keys};
@@ -89,7 +90,7 @@ proptest! {
                 prop_assert_eq!(store.apply_bytes(&command.encode()), expected.encode());
             }
             if position == image_after {
-                then = Some((store.image(), model.clone()));
+                then = Some((store.image(WINDOW_BYTES), model.clone()));
             }
         }
         prop_assert_eq!(store.len(), model.pairs.len());

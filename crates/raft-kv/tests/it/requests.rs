@@ -9,11 +9,18 @@ use raft_kv::messages::{
     PutRequest, RangeRequest, RequestOp, TxnRequest,
 };
 use raft_kv::request::{KeyUse, OPERATIONS_MAX, Request, Response, Revoke, StoreError};
-use raft_kv::{Command, KeyRange, ReadBudget, Reply, Store};
+use raft_kv::{Command, KeyRange, ReadBudget, Reply, Store, WINDOW_BYTES};
+
+/// One version for each way in which an image stores the history.
+pub(crate) const IMAGE_VERSIONS: [u32; 2] = [2, raft_kv::MACHINE_VERSION_MAX];
 
 pub(crate) fn upgraded() -> Store {
+    at_version(2)
+}
+
+pub(crate) fn at_version(version: u32) -> Store {
     let mut store = Store::new();
-    store.use_rules(2);
+    store.use_version(version);
     store
 }
 
@@ -47,7 +54,7 @@ fn grant(id: i64) -> Request {
 
 fn image_of(store: &Store) -> Vec<u8> {
     let mut out = Vec::new();
-    store.image().write_to(&mut out).unwrap();
+    store.image(WINDOW_BYTES).write_to(&mut out).unwrap();
     out
 }
 
@@ -122,7 +129,7 @@ fn image_has_each_version_of_the_history_once() {
 fn error_for_a_foreign_request_mentions_the_store() {
     let store = Store::new();
     for (what, error) in [
-        ("command", store.validate(b"{}").unwrap_err()),
+        ("command", store.validate(&Bytes::from_static(b"{}")).unwrap_err()),
         ("query", store.query_bytes(b"{}").unwrap_err()),
     ] {
         assert_eq!(error, format!("invalid key-value store {what}: unknown kind 123"));
@@ -149,7 +156,7 @@ fn upgrade_keeps_the_keys_and_promises_no_events_for_them() {
     let mut store = Store::new();
     store.apply(&Command::Put { key: "a".into(), value: "1".into() });
     for _ in 0..2 {
-        store.use_rules(2);
+        store.use_version(2);
         assert_eq!((store.revision(), store.compacted()), (2, 2));
     }
     assert_eq!(store.changes(1).err(), Some(StoreError::Compacted));
@@ -166,18 +173,18 @@ fn read_modify_write_keeps_the_lease_since_version_4() {
     let cas = Command::Cas { key: "a".into(), expected: Some("1".into()), value: Some("2".into()) };
     let overwrite = Command::Put { key: "a".into(), value: "2".into() };
     for (command, leases) in [(append, [0, 0, 7]), (cas, [0, 0, 7]), (overwrite, [0, 0, 0])] {
-        for (rules, lease) in (2..).zip(leases) {
+        for (version, lease) in (2..).zip(leases) {
             let mut store = upgraded();
             run(&mut store, &grant(7)).unwrap();
             run(&mut store, &Request::Put(PutRequest { lease: 7, ..put("a", "1") })).unwrap();
-            store.use_rules(rules);
+            store.use_version(version);
             let mut store = Store::restore(&mut &*image_of(&store)).unwrap();
 
             store.apply_bytes(&command.encode());
             let info = store.key_info(b"a").unwrap();
-            assert_eq!((info.version, info.lease), (2, lease), "{command:?} at version {rules}");
+            assert_eq!((info.version, info.lease), (2, lease), "{command:?} at version {version}");
             run(&mut store, &Request::Revoke(Revoke::new(7))).unwrap();
-            assert_eq!(store.is_empty(), lease == 7, "{command:?} at version {rules}");
+            assert_eq!(store.is_empty(), lease == 7, "{command:?} at version {version}");
         }
     }
 }

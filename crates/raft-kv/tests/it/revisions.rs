@@ -13,7 +13,7 @@ use raft_kv::messages::{
 use raft_kv::request::{Request, Revoke, StoreError};
 use raft_kv::{HistoryLimits, LongCommands, ReadBudget, Store, WINDOW_BYTES};
 
-use crate::requests::{put, range, run, txn, upgraded};
+use crate::requests::{IMAGE_VERSIONS, at_version, put, range, run, txn, upgraded};
 use crate::{commands, keys};
 
 /// A step of a test. Revisions count back from the current one.
@@ -23,8 +23,8 @@ enum Step {
     /// A put, and a read of all keys at an old revision, in one transaction.
     PutAndRead(PutRequest, i64),
     Compact(i64),
-    /// The second store is replaced by its image with this much history.
-    Restart(u64),
+    /// The second store is replaced by its image with this much history, within this much memory.
+    Restart(u64, u64),
 }
 
 fn puts() -> impl Strategy<Value = PutRequest> {
@@ -61,7 +61,7 @@ fn steps() -> impl Strategy<Value = Step> {
         10 => commands().prop_map(|command| Step::Command(command.encode())),
         20 => (puts(), 0..60_i64).prop_map(|(put, back)| Step::PutAndRead(put, back)),
         1 => (10..80_i64).prop_map(Step::Compact),
-        2 => (0..2 * WINDOW_BYTES).prop_map(Step::Restart),
+        2 => (0..2 * WINDOW_BYTES, 0..3 * WINDOW_BYTES).prop_map(|(history, memory)| Step::Restart(history, memory)),
     ]
 }
 
@@ -82,7 +82,7 @@ fn apply_in_batches(store: &mut Store, command: &Bytes) -> Bytes {
 
 fn image_of(store: &Store, history: u64) -> Vec<u8> {
     let mut out = Vec::new();
-    store.image_with_history(history).write_to(&mut out).unwrap();
+    store.image(history).write_to(&mut out).unwrap();
     out
 }
 
@@ -113,9 +113,12 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(40))]
 
     #[test]
-    fn nodes_with_different_history_agree(steps in prop::collection::vec(steps(), 100..200)) {
-        let mut full = upgraded();
-        let mut short = upgraded();
+    fn nodes_with_different_history_agree(
+        version in prop::sample::select(&IMAGE_VERSIONS),
+        steps in prop::collection::vec(steps(), 100..200),
+    ) {
+        let mut full = at_version(version);
+        let mut short = at_version(version);
         let mut states = BTreeMap::from([(1, Vec::new())]);
         for step in steps {
             short.limit_history(HistoryLimits::of(0));
@@ -129,14 +132,16 @@ proptest! {
                 Step::Compact(back) => {
                     Request::Compact(CompactionRequest { revision: ago(back), physical: false }).encode()
                 }
-                Step::Restart(history) => {
+                Step::Restart(history, memory) => {
                     prop_assert!(image_of(&full, 0) == image_of(&short, 0));
-                    short = Store::restore(&mut &image_of(&short, history)[..]).unwrap();
+                    let mut image = &image_of(&full, history)[..];
+                    short = Store::restore_within(&mut image, memory).unwrap();
+                    prop_assert!(image.is_empty() && short == full);
                     continue;
                 }
             };
             let size = |store: &Store| store.bytes() + 100 * store.items() as u64;
-            let size_max = size(&full) + full.growth_with(&command, 100);
+            let size_max = size(&full) + full.growth(&command, 100);
             let before = full.revision();
             prop_assert_eq!(full.apply_bytes(&command), apply_in_batches(&mut short, &command));
             prop_assert!(size(&full) <= size_max && full.revision() <= before + 1);
@@ -152,6 +157,7 @@ proptest! {
         prop_assert_eq!(full.oldest_revision(), full.compacted().max(0));
         check_history(&full, &states);
         check_history(&short, &states);
+        check_history(&Store::restore(&mut &image_of(&full, u64::MAX)[..]).unwrap(), &states);
     }
 }
 
@@ -223,8 +229,11 @@ fn limit_applies_after_sorting_the_whole_range() {
 }
 
 #[test]
-fn corrupt_version_2_image_never_panics() {
-    let mut store = upgraded();
+fn corrupt_image_with_history_never_panics() {
+    IMAGE_VERSIONS.map(at_version).into_iter().for_each(check_corrupt_images);
+}
+
+fn check_corrupt_images(mut store: Store) {
     run(&mut store, &Request::Grant(LeaseGrantRequest { id: 1, ttl: 5 })).unwrap();
     for key in ["a", "b", "a"] {
         run(&mut store, &Request::Put(PutRequest { lease: 1, ..put(key, "x") })).unwrap();
@@ -265,12 +274,12 @@ fn lease_and_history_share_the_keys_and_values_of_the_store() {
 #[test]
 fn map_and_history_store_each_value_once_even_after_a_restore() {
     let mut store = Store::new();
-    store.use_rules(raft_kv::RULES_MAX);
+    store.use_version(raft_kv::MACHINE_VERSION_MAX);
     for (key, byte, length) in [("created", 1, 300), ("updated", 2, 300), ("updated", 3, 300)] {
         store.apply(&raft_kv::Command::Put { key: key.into(), value: vec![byte; length].into() });
     }
     let mut image = Vec::new();
-    store.image().write_to(&mut image).unwrap();
+    store.image(WINDOW_BYTES).write_to(&mut image).unwrap();
     for store in [store, Store::restore(&mut &image[..]).unwrap()] {
         let versions = store.changes(2).unwrap().flat_map(|change| [change.old, change.new]);
         let past = versions.flatten().map(|version| version.value().as_ptr());

@@ -6,7 +6,7 @@ use prost::Message as _;
 use raft_kv::messages::range_request::SortOrder;
 use raft_kv::messages::{RangeRequest, RangeResponse};
 use raft_kv::request::StoreError;
-use raft_kv::{Command, RULES_MAX, RangeScan, ReadBudget, Store};
+use raft_kv::{Command, MACHINE_VERSION_MAX, RangeScan, ReadBudget, Store};
 
 /// Enough keys for a tree with three levels.
 const KEYS: usize = 700;
@@ -27,7 +27,7 @@ fn write(store: &mut Store, number: usize, length: Option<usize>) {
 
 fn filled(keys: usize, length: usize) -> Store {
     let mut store = Store::new();
-    store.use_rules(RULES_MAX);
+    store.use_version(MACHINE_VERSION_MAX);
     for number in 0..keys {
         write(&mut store, number, Some(length));
     }

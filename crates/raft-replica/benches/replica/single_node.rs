@@ -1,12 +1,11 @@
 //! The replica of a single-node cluster. It commits every request without waiting for peers.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use raft_core::{ClusterId, Config, Incarnation, Instant, Membership, NodeId, Token};
 use raft_replica::{
-    Answer, Disk, KvStore, Opened, Options, Outcome, Replica, Request, RequestKind, SessionHeader,
-    SnapshotStore, Turn, Wal, open,
+    Answer, Disk, KvStore, Opened, Options, Outcome, Owner, Replica, Request, RequestKind,
+    SessionHeader, SnapshotStore, Turn, Wal, open,
 };
 
 use crate::disk::Unsynced;
@@ -66,9 +65,9 @@ impl SingleNode {
         assert_eq!(applied.count() as u64, count, "all are applied: {answers:?}");
     }
 
-    fn request(&mut self, kind: RequestKind) -> Request {
+    fn request(&mut self, kind: RequestKind) -> (Owner, Request) {
         self.tokens += 1;
-        Request { token: Token(self.tokens), kind }
+        (Owner::ANONYMOUS, Request { token: Token(self.tokens), kind })
     }
 
     /// Runs the replica until it has no more work.
@@ -112,8 +111,9 @@ fn options() -> Options {
         snapshot_entries: 100_000,
         snapshot_bytes: 64 << 20,
         session_ttl_ms: 60_000,
-        check_entries: 0,
-        distrust: BTreeSet::new(),
+        check_interval: std::time::Duration::from_secs(30),
+        is_copy: false,
+        memory_budget: u64::MAX,
         record: None,
     }
 }

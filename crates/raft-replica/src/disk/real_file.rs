@@ -2,6 +2,7 @@
 
 use std::fs::File;
 use std::io;
+use std::num::NonZeroU64;
 use std::os::unix::fs::{FileExt as _, MetadataExt as _};
 
 use rustix::fs::{Advice, AtFlags, FallocateFlags, StatxFlags, fadvise, fallocate, statx};
@@ -38,11 +39,12 @@ impl DiskFile for RealFile {
     }
 
     fn read_uncached_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
-        if let Some(count) = self.file.read_direct(offset, buffer)? {
-            return Ok(count);
-        }
+        // A file system may accept `O_DIRECT` and ignore it, as ext4 does with `data=journal`.
         self.drop_cache();
-        self.read_at(offset, buffer)
+        match self.file.read_direct(offset, buffer)? {
+            Some(count) => Ok(count),
+            None => self.read_at(offset, buffer),
+        }
     }
 
     fn write_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()> {
@@ -91,6 +93,12 @@ impl DiskFile for RealFile {
         Ok(retry_on_intr(|| fallocate(self.file.in_any_mode(), FallocateFlags::empty(), 0, len))?)
     }
 
+    fn start_writeback(&self, offset: u64, len: u64) {
+        // For dirty pages, this advice starts the writeback, but evicts nothing.
+        let _ignored =
+            fadvise(self.file.in_any_mode(), offset, NonZeroU64::new(len), Advice::DontNeed);
+    }
+
     fn drop_cache(&self) {
         // If this fails, the file merely uses more page cache.
         let _ignored = fadvise(self.file.in_any_mode(), 0, None, Advice::DontNeed);
@@ -104,5 +112,44 @@ fn link_count(file: &File) -> io::Result<u64> {
         Ok(stat) if stat.stx_mask & StatxFlags::NLINK.bits() != 0 => Ok(stat.stx_nlink.into()),
         // Old kernels and some sandboxes do not support `statx`.
         _ => Ok(file.metadata()?.nlink()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::IoSliceMut;
+
+    use rustix::io::{Errno, ReadWriteFlags, preadv2};
+
+    use super::super::blocks::BLOCK;
+    use super::*;
+
+    /// Whether `action` evicts a file from the page cache. The check starts a readahead, which may
+    /// complete in time to hide the eviction, so there are several attempts.
+    fn evicts(action: impl Fn(&RealFile)) -> bool {
+        (0..10).any(|_| {
+            let mut file = RealFile::new(tempfile::tempfile().unwrap());
+            file.write_at(0, &[7; BLOCK]).unwrap();
+            file.file.in_any_mode().sync_data().unwrap();
+            action(&file);
+            let mut byte = [0];
+            let buffers = &mut [IoSliceMut::new(&mut byte)];
+            let cached = file.file.cached().unwrap();
+            preadv2(cached, buffers, 0, ReadWriteFlags::NOWAIT) == Err(Errno::AGAIN)
+        })
+    }
+
+    /// Nothing reveals whether a direct read was served from the cache, so none may find it filled.
+    /// A file system without a disk, such as tmpfs, can evict nothing.
+    #[test]
+    fn an_uncached_read_evicts_the_file_even_if_direct_io_is_accepted() {
+        let read = |file: &RealFile| {
+            let mut buffer = vec![0; 2 * BLOCK];
+            let start = buffer.as_ptr().addr().wrapping_neg() % BLOCK;
+            // The read is at the end of the file, so that it cannot fill the cache again.
+            let count = file.read_uncached_at(BLOCK as u64, &mut buffer[start..start + BLOCK]);
+            assert_eq!(count.unwrap(), 0);
+        };
+        assert_eq!(evicts(read), evicts(RealFile::drop_cache));
     }
 }

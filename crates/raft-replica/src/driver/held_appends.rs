@@ -98,13 +98,20 @@ mod tests {
     fn append(index: u64) -> Message {
         let payload = Payload::Data(vec![0; 1 << 20].into());
         let entries = vec![Entry { id: LogId::new(Term(1), Index(index)), payload }].into();
-        let append = Append { prev: LogId::ZERO, entries, commit: Index(0), met: BTreeMap::new() };
+        let append = Append {
+            prev: LogId::ZERO,
+            entries,
+            commit: Index(0),
+            met: BTreeMap::new(),
+            clearance: None,
+        };
         Message {
             cluster: ClusterId(1),
             from: NodeId(1),
             incarnation: Incarnation(1),
             to: NodeId(2),
             term: Term(1),
+            doubt: None,
             body: Body::Append(append),
         }
     }

@@ -9,7 +9,7 @@
 
 use std::time::Duration;
 
-use raft_core::{Body, Extension, ExtensionBody, Instant, InternalInput, Message, NodeId};
+use raft_core::{Body, Extension, ExtensionBody, Instant, Message, NodeId};
 
 use super::Driver;
 use crate::StateMachine;
@@ -26,9 +26,13 @@ impl<S: StateMachine> Driver<S> {
         }
         let may_be_stale = self.pauses.may_be_stale(now);
         let now = self.advance_clock(now);
+        if self.is_leader() {
+            self.readmission.observe(now, self.replica.node(), &message);
+        }
         match &message.body {
             // The leader may have abandoned this transfer. If not, it repeats the message.
             Body::TimeoutNow if may_be_stale => (),
+            Body::TimeoutNow if !self.replica.is_trusted() => (),
             Body::Append(append) if !append.entries.is_empty() => {
                 self.repeat_heartbeat(now, message.from);
                 self.on_entries(now, message);
@@ -57,7 +61,7 @@ impl<S: StateMachine> Driver<S> {
         if extension.body == ExtensionBody::Subscribe {
             self.on_subscribe(now, &extension);
         } else {
-            self.replica.step_internal(InternalInput::Extension(extension));
+            self.replica.receive_extension(extension);
         }
     }
 

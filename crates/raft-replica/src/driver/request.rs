@@ -54,7 +54,7 @@ pub enum Operation {
     /// Transfers leadership.
     Transfer { to: Option<NodeId> },
     /// Raises the format version.
-    Upgrade { level: u32 },
+    Upgrade { format_version: u32 },
     /// Provides a snapshot for a backup.
     BackUp(Backup),
 }

@@ -46,8 +46,11 @@ impl<S: StateMachine> Driver<S> {
     /// Whether the replica can handle requests that need a leader: a leader is known or the node
     /// was removed, and no leadership transfer is in progress. A removed node never hears from a
     /// leader, even if a restart made it forget that its removal was committed, so its requests
-    /// must not wait.
+    /// must not wait. A leader also needs a trusted state, which determines the results of writes.
     fn can_route_requests(&self) -> bool {
+        if self.is_leader() && !self.replica.is_trusted() {
+            return false;
+        }
         let node = self.replica.node();
         let is_unlisted = || !node.membership().contains(node.id()) && !node.is_joining();
         (self.leader.is_some() || node.is_removed() || is_unlisted()) && !self.is_transferring
@@ -177,7 +180,9 @@ impl<S: StateMachine> Driver<S> {
                 self.replica.change_membership(now, change);
             }
             Operation::Transfer { to } => self.replica.transfer(now, token, to),
-            Operation::Upgrade { level } => self.replica.upgrade(now, token, level),
+            Operation::Upgrade { format_version } => {
+                self.replica.upgrade(now, token, format_version);
+            }
             Operation::BackUp(backup) => self.replica.back_up(now, token, &backup),
         }
     }

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use raft_core::{Extension, ExtensionBody, Index, Instant, InternalInput, NodeId, Term};
+use raft_core::{Extension, ExtensionBody, Index, Instant, NodeId, Term};
 
 use super::{Driver, Environment};
 use crate::StateMachine;
@@ -49,7 +49,7 @@ impl<S: StateMachine> Driver<S> {
         for (&id, subscriber) in subscribers {
             if subscriber.delegated < durable {
                 subscriber.delegated = durable;
-                self.replica.step_internal(InternalInput::Delegate(id));
+                self.replica.delegate(id);
             }
         }
     }

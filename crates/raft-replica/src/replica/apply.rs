@@ -16,7 +16,8 @@ impl<S: StateMachine> Replica<S> {
             Apply::Install(meta) => {
                 self.abandon_next_snapshot();
                 self.free_memory_for_loading();
-                self.turn.snapshots.push(SnapshotJob(Job::Load(meta.clone())));
+                let job = Job::Load(meta.clone(), self.loading_limits());
+                self.turn.snapshots.push(SnapshotJob(job));
                 self.loading = Some(meta);
             }
             Apply::Entries(committed) => self.apply_entries(&committed),
@@ -28,7 +29,7 @@ impl<S: StateMachine> Replica<S> {
     fn apply_entries(&mut self, committed: &Committed) {
         let clock_ms = self.state.sessions.clock_ms();
         for (position, (entry, token)) in committed.iter().enumerate() {
-            if self.divergence().is_some() {
+            if self.halt.is_some() {
                 return;
             }
             let envelope = Envelope::from_entry(entry);
@@ -40,6 +41,7 @@ impl<S: StateMachine> Replica<S> {
             let started_at = self.call_timer.now();
             let outcome = self.state.apply_decoded(entry, envelope.as_ref());
             self.call_timer.record(Call::Apply(entry.id.index), started_at);
+            self.report_if_due();
             self.record_copies(entry);
             self.permission_changes.record::<S>(envelope.as_ref(), &outcome);
             self.report_command(envelope.as_ref(), &outcome);
@@ -68,12 +70,11 @@ impl<S: StateMachine> Replica<S> {
 
     /// Switches to a state loaded from a snapshot.
     pub(super) fn replace_state(&mut self, loaded: State<S>) {
-        let checks = std::mem::take(&mut self.state.checks);
-        let old = std::mem::replace(&mut self.state, State { checks, ..loaded });
+        let old = std::mem::replace(&mut self.state, loaded);
         self.discard(old.machine);
         self.reset_state_peak();
         self.limit_history();
-        self.state.checks.restart(self.state.applied, self.state.fingerprint());
+        self.report_if_due();
         self.log_time.follow(self.node.now(), self.state.sessions.clock_ms());
     }
 }

@@ -23,6 +23,8 @@ struct WaitingBackup {
     token: Token,
     /// The snapshot must contain this entry.
     index: Index,
+    /// Whether its snapshot is written after the request.
+    has_waited: bool,
     request: BackupRequest,
 }
 
@@ -52,7 +54,7 @@ impl<S: StateMachine> Replica<S> {
     pub(super) fn await_snapshot(&mut self, token: Token, request: BackupRequest) {
         request.mark_up_to_date();
         let index = self.state.applied.index;
-        self.backups.waiting.push(WaitingBackup { token, index, request });
+        self.backups.waiting.push(WaitingBackup { token, index, has_waited: false, request });
     }
 
     /// Opens the newest snapshot for the backups that it satisfies.
@@ -61,17 +63,25 @@ impl<S: StateMachine> Replica<S> {
             return;
         }
         let newest = self.node.snapshot().filter(|_| !self.is_snapshot_corrupt()).cloned();
+        // If the job runs after the snapshot has failed, its verification notices that.
+        let is_planned = self.pipeline.planned.is_some();
+        let newest = self.pipeline.planned.clone().or(newest);
         for waiting in std::mem::take(&mut self.backups.waiting) {
-            let WaitingBackup { token, index, ref request } = waiting;
+            let WaitingBackup { token, index, has_waited, ref request } = waiting;
             if request.is_finished() {
                 // Nobody reads this response, but every request must get one.
                 self.respond(token, Outcome::Done);
             } else if let Some(meta) = newest.as_ref().filter(|meta| index <= meta.last.index) {
                 self.backups.being_copied.push((meta.last, request.clone()));
-                let job = Job::Open { meta: meta.clone(), token, request: request.clone() };
+                let job = Job::Open {
+                    meta: meta.clone(),
+                    is_new: has_waited && !is_planned,
+                    token,
+                    request: request.clone(),
+                };
                 self.turn.snapshots.push(SnapshotJob(job));
             } else {
-                self.backups.waiting.push(waiting);
+                self.backups.waiting.push(WaitingBackup { has_waited: true, ..waiting });
             }
         }
     }

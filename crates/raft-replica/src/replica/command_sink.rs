@@ -11,7 +11,7 @@ use crate::envelope::{Content, Envelope};
 use crate::request::Outcome;
 use crate::state_machine::StateMachine;
 
-/// The arguments and the result of one call to the state machine. Internal.
+/// The arguments and the result of one call to the state machine.
 #[derive(Clone, Debug)]
 pub struct AppliedCommand {
     /// The encoded command.
@@ -24,15 +24,14 @@ pub struct AppliedCommand {
     pub result: Bytes,
 }
 
-/// Receives the commands that a replica applies, without deduplicated retries. Internal.
+/// Receives the commands that a replica applies, without deduplicated retries.
 pub trait CommandSink: Debug + Send + Sync {
     /// Called before the client receives the result, and again on replay after a restart.
     fn record(&self, index: Index, applied: AppliedCommand);
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// Reports all subsequent commands to `sink`. Internal.
-    #[doc(hidden)]
+    /// Reports all subsequent commands to `sink`.
     pub fn set_command_sink(&mut self, sink: Arc<dyn CommandSink>) {
         self.command_sink = Some(sink);
     }
@@ -45,7 +44,7 @@ impl<S: StateMachine> Replica<S> {
             let applied = AppliedCommand {
                 // A clone would keep the command's whole buffer alive.
                 command: Bytes::copy_from_slice(command),
-                version: self.state.rules,
+                version: self.state.machine_version,
                 time_ms: self.state.sessions.clock_ms(),
                 result: result.clone(),
             };

@@ -40,6 +40,7 @@ impl<S: StateMachine> Replica<S> {
     /// Responds to the requests that are waiting for the entry that has just been applied.
     pub(super) fn complete_forwarded(&mut self, envelope: Option<&Envelope>, outcome: &Outcome) {
         if self.has_forwarded_writes()
+            && self.is_trusted()
             && let Outcome::Applied { .. } = outcome
             && let Some(Envelope { content, .. }) = envelope
             && let Content::Command { session: Some(header), command, .. } = content

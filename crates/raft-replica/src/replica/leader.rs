@@ -1,4 +1,4 @@
-//! What a leader adds to the log on its own: the format version, log time, and its state hash.
+//! What a leader adds to the log on its own: the format version and log time.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use raft_core::{Index, Input, Instant, Message, Node, NodeId, Payload, Proposal,
 
 use super::{INTERNAL_TOKEN, Replica};
 use crate::envelope::{Content, Envelope, Upgrade};
-use crate::format_version::{LEVEL_MAX, LEVEL_WITH_NAMES, LEVEL_WITH_RULES};
+use crate::format_version::{FORMAT_VERSION_MAX, FORMAT_WITH_MACHINE_VERSIONS, FORMAT_WITH_NAMES};
 use crate::inspection::EntryInspection;
 use crate::random::Random;
 use crate::request::{Outcome, Refused};
@@ -19,8 +19,8 @@ pub(super) struct UnappliedLog {
     /// The term in which this replica is leader. 0 if it has not been leader yet.
     term: Term,
     /// The format version and the state machine version after the last log entry.
-    level: u32,
-    rules: u32,
+    format_version: u32,
+    machine_version: u32,
     /// Whether the log contains a client entry or an upgrade entry.
     has_started: bool,
     /// The latest time in the log, in milliseconds.
@@ -39,10 +39,11 @@ impl UnappliedLog {
             unapplied.has_started = true;
             if let Some(Envelope { clock_ms, content }) = Envelope::decode(data.clone()) {
                 unapplied.clock_ms = unapplied.clock_ms.max(clock_ms);
-                if let Content::Upgrade(Upgrade { level, rules, .. }) = content {
+                if let Content::Upgrade(Upgrade { format_version, machine_version, .. }) = content {
                     let to_u32 = |number| u32::try_from(number).unwrap_or(u32::MAX);
-                    unapplied.level = unapplied.level.max(to_u32(level));
-                    unapplied.rules = unapplied.rules.max(to_u32(rules.unwrap_or_default()));
+                    unapplied.format_version = unapplied.format_version.max(to_u32(format_version));
+                    unapplied.machine_version =
+                        unapplied.machine_version.max(to_u32(machine_version.unwrap_or_default()));
                 }
             }
         }
@@ -58,17 +59,14 @@ pub(super) fn has_data(node: &Node) -> bool {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// Whether this leader has yet to send its commit index to some peer. Internal.
-    #[doc(hidden)]
-    pub fn has_unannounced_commit(&self) -> bool {
-        self.divergence().is_none() && self.announcer.is_due(&self.node)
+    /// Whether this leader has yet to send its commit index to some peer.
+    pub(crate) fn has_unannounced_commit(&self) -> bool {
+        self.halt.is_none() && self.announcer.is_due(&self.node)
     }
 
     /// Returns a message with the commit index for each `wanted` peer that does not have it yet.
-    /// Internal.
-    #[doc(hidden)]
-    pub fn announce_commit(&mut self, wanted: impl Fn(NodeId) -> bool) -> Vec<Message> {
-        if self.divergence().is_some() {
+    pub(crate) fn announce_commit(&mut self, wanted: impl Fn(NodeId) -> bool) -> Vec<Message> {
+        if self.halt.is_some() {
             return Vec::new();
         }
         self.announcer.announce(&self.node, wanted)
@@ -91,42 +89,51 @@ impl<S: StateMachine> Replica<S> {
     /// This is the version in use, or a higher one that this leader has already appended to the
     /// log. Until the log contains an upgrade or a client entry, it is at least the version at
     /// which this node bootstrapped the cluster.
-    pub fn level(&self) -> u32 {
+    pub fn format_version(&self) -> u32 {
         let is_leader = self.is_leader() && self.unapplied.term == self.node.term();
-        let level = if is_leader { self.level_at_log_end() } else { self.state.level };
+        let format_version =
+            if is_leader { self.format_version_at_log_end() } else { self.state.format_version };
         let has_started = self.state.sessions.has_seen_client_entry();
-        if has_started { level } else { level.max(self.bootstrap_level) }
+        if has_started { format_version } else { format_version.max(self.bootstrap_format_version) }
     }
 
     /// The state machine version that a binary must support to be a member of this cluster; see
-    /// [`StateMachine::version`]. As with [`Replica::level`], it may be one that this leader has
-    /// already appended to the log, or with which this node is bootstrapping the cluster.
-    pub fn rules(&self) -> u32 {
+    /// [`StateMachine::version`]. As with [`Replica::format_version`], it may be one that this
+    /// leader has already appended to the log, or with which this node is bootstrapping the
+    /// cluster.
+    pub fn machine_version(&self) -> u32 {
         let is_leader = self.is_leader() && self.unapplied.term == self.node.term();
-        let rules = if is_leader { self.rules_at_log_end() } else { self.state.rules };
+        let machine_version =
+            if is_leader { self.machine_version_at_log_end() } else { self.state.machine_version };
         // If the cluster is already at this node's format version, the node will not choose the
         // state machine version.
-        let level = if is_leader { self.level_at_log_end() } else { self.state.level };
-        let has_started =
-            self.state.sessions.has_seen_client_entry() || self.bootstrap_level <= level;
-        if has_started { rules } else { rules.max(self.bootstrap_rules) }
+        let format_version =
+            if is_leader { self.format_version_at_log_end() } else { self.state.format_version };
+        let has_started = self.state.sessions.has_seen_client_entry()
+            || self.bootstrap_format_version <= format_version;
+        if has_started {
+            machine_version
+        } else {
+            machine_version.max(self.bootstrap_machine_version)
+        }
     }
 
     /// Whether the state machine version is about to increase without operator action: the cluster
     /// is new, or the log contains an unapplied upgrade. Requests that need the newer version
-    /// should wait. Internal.
-    #[doc(hidden)]
+    /// should wait.
     pub fn awaits_version(&self) -> bool {
-        let rules_in_use = self.state.rules;
-        if self.newest_rules() <= rules_in_use {
+        let version_in_use = self.state.machine_version;
+        if self.newest_machine_version() <= version_in_use {
             return false;
         }
         let is_leader = self.is_leader() && self.unapplied.term == self.node.term();
-        if rules_in_use < self.rules() {
+        if version_in_use < self.machine_version() {
             return true;
         }
-        // Only a leader's `rules` include the unapplied entries. Other nodes must read them.
-        !is_leader && rules_in_use < UnappliedLog::read(&self.node, self.applied()).rules
+        // Only a leader's `machine_version` include the unapplied entries. Other nodes must read
+        // them.
+        !is_leader
+            && version_in_use < UnappliedLog::read(&self.node, self.applied()).machine_version
     }
 
     /// The random cluster ID, which distinguishes clusters with the same name. 0 until it is
@@ -140,26 +147,29 @@ impl<S: StateMachine> Replica<S> {
     pub fn cluster_id_in_log(&self) -> u64 {
         let indexes = self.node.first_index().0..=self.node.last().index.0;
         let entries = indexes.filter_map(|index| self.node.entry(Index(index)));
-        let mut ids = entries.filter_map(EntryInspection::upgrade).map(|(_level, id)| id);
+        let mut ids = entries.filter_map(EntryInspection::upgrade).map(|(_format_version, id)| id);
         ids.find(|&id| id != 0).unwrap_or_default()
     }
 
-    /// Upgrades the cluster to format version `level` and the latest state machine version, at an
-    /// operator's request. The caller must first check that every member supports both. Neither can
-    /// be downgraded.
-    pub fn upgrade(&mut self, now: Instant, token: Token, level: u32) {
+    /// Upgrades the cluster to format version `format_version` and the latest state machine
+    /// version, at an operator's request. The caller must first check that every member supports
+    /// both. Neither can be downgraded.
+    pub fn upgrade(&mut self, now: Instant, token: Token, format_version: u32) {
         if !self.is_leader() {
             let leader = self.node.leader();
             self.respond(token, Outcome::Refused(Refused::NotLeader { leader }));
             return;
         }
-        if level <= self.state.level && !self.has_new_rules(self.state.level, self.state.rules) {
+        if format_version <= self.state.format_version
+            && !self.has_new_machine_version(self.state.format_version, self.state.machine_version)
+        {
             self.respond(token, Outcome::Done);
             return;
         }
-        if level > LEVEL_MAX {
-            let text =
-                format!("this binary supports format versions up to {LEVEL_MAX}, not {level}");
+        if format_version > FORMAT_VERSION_MAX {
+            let text = format!(
+                "this binary supports format versions up to {FORMAT_VERSION_MAX}, not {format_version}"
+            );
             self.respond(token, Outcome::Refused(Refused::Invalid(text)));
             return;
         }
@@ -168,7 +178,7 @@ impl<S: StateMachine> Replica<S> {
             return;
         }
         self.prepare_to_lead(now);
-        self.propose_level(now, token, level);
+        self.propose_format_version(now, token, format_version);
     }
 
     /// Prepares a new leader to accept client requests: scans the unapplied entries, and sets a new
@@ -183,46 +193,52 @@ impl<S: StateMachine> Replica<S> {
             self.record_inherited_entries();
         }
         let has_started = self.unapplied.has_started || self.state.sessions.has_seen_client_entry();
-        if !has_started && self.level_at_log_end() < self.bootstrap_level {
-            self.propose_level(now, INTERNAL_TOKEN, self.bootstrap_level);
+        if !has_started && self.format_version_at_log_end() < self.bootstrap_format_version {
+            self.propose_format_version(now, INTERNAL_TOKEN, self.bootstrap_format_version);
         }
     }
 
     /// On a leader, the format version at which the next entry will be applied.
-    pub(super) fn level_at_log_end(&self) -> u32 {
-        self.state.level.max(self.unapplied.level)
+    pub(super) fn format_version_at_log_end(&self) -> u32 {
+        self.state.format_version.max(self.unapplied.format_version)
     }
 
     /// On a leader, the state machine version at which the next entry will be applied.
-    fn rules_at_log_end(&self) -> u32 {
-        self.state.rules.max(self.unapplied.rules)
+    fn machine_version_at_log_end(&self) -> u32 {
+        self.state.machine_version.max(self.unapplied.machine_version)
     }
 
-    fn newest_rules(&self) -> u32 {
+    fn newest_machine_version(&self) -> u32 {
         self.state.machine.version()
     }
 
-    /// Whether this binary has a state machine version newer than `rules`, and a cluster at format
-    /// version `level` can use it.
-    fn has_new_rules(&self, level: u32, rules: u32) -> bool {
-        level >= LEVEL_WITH_RULES && rules < self.newest_rules()
+    /// Whether this binary has a state machine version newer than `machine_version`, and a cluster
+    /// at format version `format_version` can use it.
+    fn has_new_machine_version(&self, format_version: u32, machine_version: u32) -> bool {
+        format_version >= FORMAT_WITH_MACHINE_VERSIONS
+            && machine_version < self.newest_machine_version()
     }
 
-    fn propose_level(&mut self, now: Instant, token: Token, level: u32) {
-        let level = level.max(self.level_at_log_end());
-        let rules = (level >= LEVEL_WITH_RULES).then(|| self.newest_rules().into());
-        let machine = Bytes::from(if level >= LEVEL_WITH_NAMES { S::NAME } else { "" });
-        let upgrade =
-            Upgrade { level: level.into(), cluster_id: self.random.next(), rules, machine };
+    fn propose_format_version(&mut self, now: Instant, token: Token, format_version: u32) {
+        let format_version = format_version.max(self.format_version_at_log_end());
+        let machine_version = (format_version >= FORMAT_WITH_MACHINE_VERSIONS)
+            .then(|| self.newest_machine_version().into());
+        let machine = Bytes::from(if format_version >= FORMAT_WITH_NAMES { S::NAME } else { "" });
+        let upgrade = Upgrade {
+            format_version: format_version.into(),
+            cluster_id: self.random.next(),
+            machine_version,
+            machine,
+        };
         let content = Content::Upgrade(upgrade);
         let data = Envelope { clock_ms: 0, content }.encode(&mut self.arena);
         let before = self.node.last();
         self.node.step(now, Input::Propose(vec![Proposal { token, data }]));
         if self.node.last() != before {
-            self.unapplied.level = level;
+            self.unapplied.format_version = format_version;
             self.unapplied.has_started = true;
-            if rules.is_some() {
-                self.unapplied.rules = self.newest_rules();
+            if machine_version.is_some() {
+                self.unapplied.machine_version = self.newest_machine_version();
             }
         }
     }
@@ -235,9 +251,8 @@ impl<S: StateMachine> Replica<S> {
         self.log_time.now(now).unwrap_or(wall_ms)
     }
 
-    /// Fast-forwards log time to `ms`. Internal, for tests.
-    #[doc(hidden)]
-    pub fn skip_time(&mut self, now: Instant, ms: u64) {
+    /// Fast-forwards log time to `ms`. For tests.
+    pub(crate) fn skip_time(&mut self, now: Instant, ms: u64) {
         self.log_time.advance_to(now, ms);
     }
 
@@ -254,23 +269,6 @@ impl<S: StateMachine> Replica<S> {
             self.log_time.advance_to(now, ms);
         } else {
             self.log_time.follow(now, ms);
-        }
-    }
-
-    /// Appends the hash of the leader's state when the leader has applied enough entries.
-    pub(super) fn propose_check(&mut self) {
-        if !self.is_leader() {
-            return;
-        }
-        if let Some(mut check) = self.state.checks.take_due(self.node.id()) {
-            if self.level_at_log_end() < LEVEL_WITH_RULES {
-                check.digest = None;
-            }
-            let data =
-                Envelope { clock_ms: 0, content: Content::Check(check) }.encode(&mut self.arena);
-            let proposal = Proposal { token: INTERNAL_TOKEN, data };
-            // This input is not an external event, so it does not advance the node's time.
-            self.node.step(Instant::default(), Input::Propose(vec![proposal]));
         }
     }
 }

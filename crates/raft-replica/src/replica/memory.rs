@@ -20,16 +20,15 @@
 //! [`PressureLevel`].
 
 use bytes::Bytes;
-use raft_core::{Apply, Entry, Index, InternalInput};
+use raft_core::{Apply, Entry, Index, Input};
 
 use super::Replica;
 use crate::envelope::Content;
 use crate::jobs::{Job, SnapshotJob};
-use crate::state_machine::{MachineLimits, StateMachine};
+use crate::state_machine::{HistorySize, MachineLimits, StateMachine};
 
 /// A replica's estimated memory usage in bytes: the data plus a typical per-item overhead.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct MemoryUse {
     /// The state machine's data, without any overhead.
     pub data: u64,
@@ -41,8 +40,7 @@ pub struct MemoryUse {
     pub log: u64,
     /// Old data pinned only by an in-progress snapshot.
     pub snapshot: u64,
-    /// The memory saved by evicting log entries. Not part of the total. Internal.
-    #[doc(hidden)]
+    /// The memory saved by evicting log entries. Not part of the total.
     pub evicted: u64,
 }
 
@@ -53,8 +51,7 @@ impl MemoryUse {
     }
 }
 
-/// How a replica degrades under memory pressure. Each level includes the earlier ones. Internal.
-#[doc(hidden)]
+/// How a replica degrades under memory pressure. Each level includes the earlier ones.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum PressureLevel {
     #[default]
@@ -101,6 +98,8 @@ struct FrozenState {
     state_peak: u64,
     /// The size of the history that the snapshot includes.
     history: u64,
+    /// [`crate::HistorySize::dropped`] at the freeze.
+    history_dropped: u64,
     /// The number of items written since the freeze, in excess of one per command.
     extra_items: u64,
 }
@@ -122,19 +121,42 @@ const MIN_LOG_BUDGET_DIVISOR: u64 = 4;
 /// At [`PressureLevel::ShortenLog`] and above, the log gets 1/16 of the memory budget.
 const SHORTENED_LOG_BUDGET_DIVISOR: u64 = 16;
 
-/// The history may use 1/4 of the memory that the state leaves unused. Internal.
-#[doc(hidden)]
+/// The history may use 1/4 of the memory that the state leaves unused.
 pub const HISTORY_DIVISOR: u64 = 4;
+
+/// A snapshot is loaded while it arrives only if it is at most 1/4 of the memory budget.
+const PRELOAD_BUDGET_DIVISOR: u64 = 4;
 
 /// The default limit for the in-memory history.
 const HISTORY_DEFAULT: u64 = 64 << 20;
+
+impl MachineLimits {
+    /// The limits while a node with this memory budget loads or replays its state. With a budget
+    /// of 0, it keeps only the history that all nodes share.
+    pub(crate) fn for_loading(budget: u64) -> Self {
+        Self {
+            history: budget / HISTORY_DIVISOR,
+            history_saved: u64::MAX,
+            unread_from: i64::MAX,
+            retained_bytes: budget - budget / MIN_LOG_BUDGET_DIVISOR,
+            is_short: false,
+            time_ms: 0,
+        }
+    }
+
+    /// Like [`MachineLimits::for_loading`], if the log already takes this much of the budget.
+    pub(crate) fn for_loading_beside(budget: u64, log: u64) -> Self {
+        let limits = Self::for_loading(budget);
+        Self { retained_bytes: limits.retained_bytes.min(budget.saturating_sub(log)), ..limits }
+    }
+}
 
 impl<S> Default for Memory<S> {
     fn default() -> Self {
         Self {
             budget: u64::MAX,
             history: HISTORY_DEFAULT,
-            history_saved: 0,
+            history_saved: u64::MAX,
             unread_from: i64::MAX,
             frozen: None,
             state_peak: 0,
@@ -152,8 +174,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Sets the maximum history size in memory and in snapshots. The in-memory history also shrinks
-    /// as the state grows. Internal.
-    #[doc(hidden)]
+    /// as the state grows.
     pub fn set_history_limits(&mut self, bytes: u64, saved_bytes: u64) {
         self.memory.history = bytes;
         self.memory.history_saved = saved_bytes;
@@ -161,16 +182,14 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Retains the history from this revision onwards for the node's watchers, as long as the
-    /// minimum log budget remains. Internal.
-    #[doc(hidden)]
+    /// minimum log budget remains.
     pub fn keep_history_from(&mut self, revision: i64) {
         if std::mem::replace(&mut self.memory.unread_from, revision) != revision {
             self.limit_history();
         }
     }
 
-    /// Sets how far the replica must degrade to save memory. Internal.
-    #[doc(hidden)]
+    /// Sets how far the replica must degrade to save memory.
     pub fn set_pressure(&mut self, pressure: PressureLevel) {
         self.memory.pressure = pressure;
         if pressure != PressureLevel::Reload {
@@ -179,15 +198,12 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Makes the replica free its state before loading a snapshot from the leader, so that it never
-    /// holds two states. `empty` creates the placeholder. Internal.
-    #[doc(hidden)]
+    /// holds two states. `empty` creates the placeholder.
     pub fn free_state_before_loading(&mut self, empty: fn() -> S) {
         self.memory.empty = Some(empty);
     }
 
     /// Whether the replica is loading a snapshot, in which case [`Replica::machine`] may be empty.
-    /// Internal.
-    #[doc(hidden)]
     pub fn is_loading(&self) -> bool {
         self.loading.is_some()
     }
@@ -196,16 +212,16 @@ impl<S: StateMachine> Replica<S> {
     pub fn memory_use(&self) -> MemoryUse {
         let data = self.state.machine.bytes();
         let state = self.state_bytes();
+        let HistorySize { held: history, dropped, .. } = self.state.machine.history();
         let snapshot = self.memory.frozen.map_or(0, |frozen| {
             // Each byte written since the freeze has either grown the state, or replaced old data
             // that the snapshot still pins.
             let copied = COPIED_ITEMS * self.state.machine.item_overhead();
             let added = self.log_bytes_with(frozen.applied, copied) + frozen.extra_items * copied;
             let replaced = (frozen.bytes + added).saturating_sub(state);
-            // The snapshot needs at most the whole frozen state, and always its history.
-            replaced.min(frozen.bytes) + frozen.history
+            let dropped = dropped.saturating_sub(frozen.history_dropped);
+            replaced.min(frozen.bytes) + dropped.min(frozen.history)
         });
-        let history = self.state.machine.history_bytes();
         let last_evicted = self.node.evicted_index();
         let log = self.log_bytes_with(last_evicted, ENTRY_OVERHEAD)
             + EVICTED_ENTRY_BYTES * (last_evicted.next().0 - self.node.first_index().0);
@@ -213,24 +229,22 @@ impl<S: StateMachine> Replica<S> {
         MemoryUse { data, state, history, log, snapshot, evicted }
     }
 
-    /// Frees the applied entries up to `index`. Internal.
-    #[doc(hidden)]
+    /// Frees the applied entries up to `index`.
     pub fn evict(&mut self, index: Index) {
-        self.node.step_internal(InternalInput::Evict(index));
+        self.node.step(self.node.now(), Input::Evict(index));
     }
 
     /// Puts evicted entries back into memory, in batches that can be freed independently.
     pub(super) fn restore_evicted(&mut self, entries: &[Entry]) {
         const BATCH_ENTRIES_MAX: usize = 1024;
         for batch in entries.rchunks(BATCH_ENTRIES_MAX) {
-            self.node.step_internal(InternalInput::RestoreEvicted(batch.to_vec()));
+            self.node.step(self.node.now(), Input::RestoreEvicted(batch.to_vec()));
         }
     }
 
     /// The remaining memory budget for new entries, in bytes. At 0, the driver must apply
     /// backpressure to writes and to AppendEntries. This cannot deadlock: the replica does not need
-    /// a new entry to free memory. Internal.
-    #[doc(hidden)]
+    /// a new entry to free memory.
     pub fn capacity(&self) -> u64 {
         self.capacity_at(self.memory_use())
     }
@@ -252,9 +266,8 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// The maximum memory overhead of a single-item entry, excluding the two copies of its data in
-    /// the log and the state. Internal.
-    #[doc(hidden)]
-    pub fn entry_overhead_max(&self) -> u64 {
+    /// the log and the state.
+    pub(crate) fn entry_overhead_max(&self) -> u64 {
         let copies = if self.is_frozen() { COPIED_ITEMS } else { 1 };
         ENTRY_OVERHEAD + copies * self.state.machine.item_overhead()
     }
@@ -264,8 +277,7 @@ impl<S: StateMachine> Replica<S> {
         machine.bytes() + machine.item_overhead() * machine.items_in_memory()
     }
 
-    /// How much history the state machine may keep in addition to the current state. Internal.
-    #[doc(hidden)]
+    /// How much history the state machine may keep in addition to the current state.
     pub fn history_bytes_max(&self) -> u64 {
         self.history_bytes_beside(self.state_bytes())
     }
@@ -282,13 +294,14 @@ impl<S: StateMachine> Replica<S> {
         let state = self.state_bytes();
         let history = self.history_bytes_beside(state);
         let is_short_of_memory = PressureLevel::RefuseGrowth <= pressure;
-        let all_but_log_budget = budget - budget / MIN_LOG_BUDGET_DIVISOR;
+        let MachineLimits { retained_bytes, .. } = MachineLimits::for_loading(budget);
         self.state.machine.limit_memory(MachineLimits {
             history,
-            history_saved: history_saved.min(history),
+            history_saved,
             unread_from,
-            unread_bytes: if is_short_of_memory { 0 } else { all_but_log_budget },
+            retained_bytes: if is_short_of_memory { 0 } else { retained_bytes },
             is_short: is_short_of_memory,
+            time_ms: self.log_time.now(self.node.now()).unwrap_or(0),
         });
         self.memory.state_peak = self.memory.state_peak.max(state);
         if let Some(frozen) = &mut self.memory.frozen {
@@ -351,7 +364,7 @@ impl<S: StateMachine> Replica<S> {
         if PressureLevel::ShortenLog <= self.memory.pressure {
             return self.memory.budget / SHORTENED_LOG_BUDGET_DIVISOR;
         }
-        let current = self.state_bytes() + self.state.machine.history_bytes();
+        let current = self.state_bytes() + self.state.machine.history().held;
         let reserved =
             if self.is_loading() { u64::MAX } else { current.max(self.memory.state_peak) };
         self.memory.budget.saturating_sub(reserved).max(self.memory.budget / MIN_LOG_BUDGET_DIVISOR)
@@ -390,18 +403,33 @@ impl<S: StateMachine> Replica<S> {
         self.turn.snapshots.push(SnapshotJob(Job::Discard(Box::new(machine))));
     }
 
-    /// The size of the history that a snapshot would include now.
-    pub(super) fn saved_history_bytes(&self) -> u64 {
-        self.state.machine.history_bytes().min(self.memory.history_saved)
+    /// Whether the state of a snapshot of this size is unlikely to bring the node near its limit.
+    pub(super) fn has_spare_memory(&self, snapshot_bytes: u64) -> bool {
+        self.memory.pressure == PressureLevel::None
+            && snapshot_bytes <= self.memory.budget / PRELOAD_BUDGET_DIVISOR
+    }
+
+    /// The limits for loading a snapshot.
+    pub(super) fn loading_limits(&self) -> MachineLimits {
+        let Memory { budget, pressure, .. } = self.memory;
+        let budget = if pressure == PressureLevel::None { budget } else { 0 };
+        MachineLimits::for_loading_beside(budget, self.memory_use().log)
     }
 
     /// Records that a snapshot of the current state is being written.
     pub(super) fn freeze(&mut self) {
         let applied = self.state.applied.index;
         let bytes = self.state_bytes();
-        let history = self.saved_history_bytes();
-        let frozen = FrozenState { applied, bytes, state_peak: bytes, history, extra_items: 0 };
-        self.memory.frozen = Some(frozen);
+        let HistorySize { saved: history, dropped: history_dropped, .. } =
+            self.state.machine.history();
+        self.memory.frozen = Some(FrozenState {
+            applied,
+            bytes,
+            state_peak: bytes,
+            history,
+            history_dropped,
+            extra_items: 0,
+        });
     }
 
     /// Counts the items that an entry may write while a snapshot is in progress, to estimate the

@@ -39,16 +39,14 @@ impl PermissionChanges {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// The index, command and result of each permission change in the last turn. Internal.
-    #[doc(hidden)]
+    /// The index, command and result of each permission change in the last turn.
     pub fn permission_changes(&self) -> &[(Index, Bytes, Bytes)] {
         &self.permission_changes.last_turn
     }
 
     /// Whether the log has an unapplied permission change. If it does at startup, the event loop
     /// must not trust the permissions in the state until a linearizable read has succeeded. Scans
-    /// all unapplied entries. Internal.
-    #[doc(hidden)]
+    /// all unapplied entries.
     pub fn has_unapplied_permissions(&self) -> bool {
         let unapplied = self.applied().next().0..=self.node.last().index.0;
         let mut entries = unapplied.filter_map(|index| self.node.entry(Index(index)));

@@ -6,13 +6,14 @@
 
 use std::time::Duration;
 
-use raft_core::{Index, Input, Instant, InternalInput, LogId, SnapshotCommand, SnapshotMeta};
+use raft_core::{Index, Input, Instant, LogId, SnapshotCommand, SnapshotMeta};
 
 use super::Replica;
 use crate::error::StorageError;
 use crate::jobs::{Job, SnapshotJob};
 use crate::scrub::{CorruptFile, Corruption};
 use crate::state_machine::StateMachine;
+use crate::wal::{RepairReport, RepairState};
 
 /// A repair starts immediately, unless it follows another within this time.
 const QUIET_PERIOD: Duration = Duration::from_mins(10);
@@ -21,10 +22,7 @@ const QUIET_PERIOD: Duration = Duration::from_mins(10);
 const BACKOFF_MIN: Duration = Duration::from_secs(1);
 const BACKOFF_MAX: Duration = Duration::from_secs(16);
 
-/// The limit of unreported events, for event loops that never take them.
-const EVENTS_MAX: usize = 256;
-
-/// An event for logs and metrics. Internal.
+/// An event for logs and metrics.
 #[derive(Debug)]
 pub enum RepairEvent {
     /// A file is corrupt, and will be replaced.
@@ -39,9 +37,9 @@ pub(super) struct Repairs {
     corrupt_snapshot: Option<SnapshotMeta>,
     /// The last entry of the latest corrupt snapshot, even after its repair.
     last_corrupt: Option<LogId>,
-    /// The last entry in the corrupt WAL segments.
-    corrupt_entries: Option<Index>,
-    /// Whether the log has been compacted beyond that entry, although the WAL may not know yet.
+    /// The state in the WAL's latest report.
+    wal: RepairState,
+    /// Whether the compaction that the WAL awaits has been done, although it may not know yet.
     has_compacted: bool,
     /// Whether a [`Job::Verify`] is pending.
     is_verifying: bool,
@@ -51,16 +49,12 @@ pub(super) struct Repairs {
     backoff: Option<(Instant, Duration)>,
     /// Whether a repair has started since the last [`RepairEvent::Completed`].
     has_started: bool,
-    events: Vec<RepairEvent>,
 }
 
 impl Repairs {
-    /// Reports a corrupt file, and schedules its repair. Returns whether another was recent.
-    fn add(&mut self, now: Instant, error: StorageError) -> bool {
+    /// Schedules a repair. Returns whether another was recent.
+    fn schedule(&mut self, now: Instant) -> bool {
         self.has_started = true;
-        if self.events.len() < EVENTS_MAX {
-            self.events.push(RepairEvent::Started(error));
-        }
         let recent = self.backoff.filter(|(start, _)| now < start.after(QUIET_PERIOD));
         self.backoff = Some(match recent {
             None => (now, BACKOFF_MIN),
@@ -71,6 +65,14 @@ impl Repairs {
             }
         });
         recent.is_some()
+    }
+
+    /// The index up to which the WAL needs the log to be compacted.
+    fn corrupt_entries(&self) -> Option<Index> {
+        match self.wal {
+            RepairState::AwaitsCompaction(last) => Some(last),
+            RepairState::Intact | RepairState::AwaitsWal => None,
+        }
     }
 
     /// Whether a command would read the corrupt snapshot.
@@ -90,27 +92,25 @@ impl Repairs {
     }
 }
 
-/// Internal.
-#[doc(hidden)]
 impl<S: StateMachine> Replica<S> {
-    /// Handles a finding that [`crate::Wal::on_corruption`] has returned.
-    pub fn on_corruption(&mut self, now: Instant, Corruption { file, error }: Corruption) {
-        match file {
-            // The file may have been replaced since. A job runs in order with those that do so.
-            CorruptFile::Snapshot(meta) if self.node.snapshot() == Some(&meta) => {
-                self.verify_snapshot();
-            }
-            CorruptFile::Snapshot(_) => (),
-            CorruptFile::Identity | CorruptFile::Segment(_) => {
-                self.repairs.add(now, error);
+    /// Handles a report of [`crate::Wal::repair`].
+    pub fn on_repair_report(&mut self, now: Instant, report: RepairReport) {
+        if self.repairs.wal != report.state {
+            self.repairs.wal = report.state;
+            self.repairs.has_compacted = false;
+        }
+        for Corruption { file, error } in report.findings {
+            match file {
+                // The file may have been replaced since. A job runs in order with those that do so.
+                CorruptFile::Snapshot(meta) if self.node.snapshot() == Some(&meta) => {
+                    self.verify_snapshot();
+                }
+                CorruptFile::Snapshot(_) => (),
+                CorruptFile::Identity | CorruptFile::Segment(_) => {
+                    self.start_repair(now, error);
+                }
             }
         }
-    }
-
-    /// Reports a change of [`crate::Wal::corrupt_entries`], before the finding that caused it.
-    pub fn set_corrupt_entries(&mut self, last: Option<Index>) {
-        self.repairs.corrupt_entries = last;
-        self.repairs.has_compacted = false;
     }
 
     /// Whether the next start would still need a file that is known to be corrupt.
@@ -118,21 +118,24 @@ impl<S: StateMachine> Replica<S> {
         self.repairs.has_started
     }
 
-    /// Takes the events since the last call. Call this after [`Replica::take`].
-    pub fn take_repair_events(&mut self) -> Vec<RepairEvent> {
+    /// Reports a corrupt file, and schedules its repair. Returns whether another was recent.
+    fn start_repair(&mut self, now: Instant, error: StorageError) -> bool {
+        self.turn.repair_events.push(RepairEvent::Started(error));
+        self.repairs.schedule(now)
+    }
+
+    /// Reports the end of the repairs, once the next start needs none of the corrupt files.
+    pub(super) fn complete_repairs(&mut self) {
         if self.repairs.has_started
-            && self.repairs.corrupt_entries.is_none()
+            && self.repairs.wal == RepairState::Intact
             && !self.is_snapshot_corrupt()
             && !self.markers.is_pending()
         {
             self.repairs.has_started = false;
-            self.repairs.events.push(RepairEvent::Completed);
+            self.turn.repair_events.push(RepairEvent::Completed);
         }
-        std::mem::take(&mut self.repairs.events)
     }
-}
 
-impl<S: StateMachine> Replica<S> {
     /// Whether the newest snapshot's file is known to be corrupt.
     pub(super) fn is_snapshot_corrupt(&self) -> bool {
         self.repairs
@@ -176,7 +179,7 @@ impl<S: StateMachine> Replica<S> {
         } else if !self.is_snapshot_corrupt() {
             self.repairs.last_corrupt = Some(meta.last);
             self.repairs.corrupt_snapshot = Some(meta);
-            let is_repeated = self.repairs.add(now, error);
+            let is_repeated = self.start_repair(now, error);
             if is_repeated {
                 // This disk may corrupt the next snapshot too.
                 self.transfer_if_peer_needs_snapshot(now);
@@ -192,7 +195,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Restarts the transfers of a snapshot with the newest one.
-    fn restart_transfers(&mut self, now: Instant, meta: &SnapshotMeta) {
+    pub(super) fn restart_transfers(&mut self, now: Instant, meta: &SnapshotMeta) {
         if self.node.snapshots_being_sent().any(|last| last == meta.last) {
             self.node.step(now, Input::SnapshotFailed { last: meta.last });
         }
@@ -205,13 +208,13 @@ impl<S: StateMachine> Replica<S> {
         let (covered, _size) = self.newest_snapshot();
         let replaces_snapshot = self.is_snapshot_corrupt() && covered <= applied;
         let replaces_segments = self.has_new_state()
-            && self.repairs.corrupt_entries.is_some_and(|last| covered < last && last <= applied);
+            && self.repairs.corrupt_entries().is_some_and(|last| covered < last && last <= applied);
         start <= self.node.now() && (replaces_snapshot || replaces_segments)
     }
 
     /// Compacts the entries of the corrupt segments, once a snapshot covers them.
     pub(super) fn compact_corrupt_entries(&mut self) {
-        let Some(last) = self.repairs.corrupt_entries else { return };
+        let Some(last) = self.repairs.corrupt_entries() else { return };
         let Some(meta) = self.node.snapshot().cloned() else { return };
         let covered = meta.last.index;
         // A snapshot from the leader must first be loaded and recorded in the WAL.
@@ -223,7 +226,7 @@ impl<S: StateMachine> Replica<S> {
         self.repairs.has_compacted = true;
         let intact_bytes = self.node.log_bytes_after(last) - self.node.log_bytes_after(covered);
         let kept_bytes = intact_bytes.min(self.bytes_for_peers_max());
-        self.node.step_internal(InternalInput::LimitKeptBytes(kept_bytes));
+        self.node.step(self.node.now(), Input::LimitKeptBytes(kept_bytes));
         self.node.step(self.node.now(), Input::SnapshotBuilt(meta));
     }
 }

@@ -20,7 +20,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Sets the maximum total size of a turn's results. The default is 8 MiB.
-    pub fn limit_results(&mut self, bytes: usize) {
+    pub(crate) fn limit_results(&mut self, bytes: usize) {
         self.turn_limits.set_result_bytes_max(bytes);
     }
 
@@ -57,10 +57,12 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Serves reads whose index is applied, until the turn's budget is exhausted. Reads wait while
-    /// a snapshot is loading.
+    /// a snapshot is loading, and linearizable ones until the state is trusted.
     pub(super) fn serve_ready_reads(&mut self) {
         let applied = self.state.applied.index;
-        self.reads.record_applied(applied);
+        if self.is_trusted() {
+            self.reads.record_applied(applied);
+        }
         while self.loading.is_none()
             && self.turn_limits.has_result_budget()
             && let Some((token, kind)) = self.reads.pop_due()

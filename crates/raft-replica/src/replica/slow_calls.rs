@@ -15,8 +15,7 @@ const BUDGET_DIVISOR: u32 = 3;
 /// How much of a query is searched for its name.
 const NAME_BYTES_MAX: usize = 48;
 
-/// A state machine call that exceeded its time budget. Internal.
-#[doc(hidden)]
+/// A state machine call that exceeded its time budget.
 #[derive(Debug)]
 pub struct SlowCall {
     call: String,
@@ -80,15 +79,13 @@ impl CallTimer {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// Times each `apply` and `query` call with this monotonic clock. Internal.
-    #[doc(hidden)]
+    /// Times each `apply` and `query` call with this monotonic clock.
     pub fn time_calls(&mut self, clock: fn() -> Duration) {
         let budget = self.node.config().election_timeout / BUDGET_DIVISOR;
         self.call_timer = CallTimer { clock: Some(clock), budget, slowest: None };
     }
 
-    /// Takes the slowest unreported call that exceeded its budget. Internal.
-    #[doc(hidden)]
+    /// Takes the slowest unreported call that exceeded its budget.
     pub fn take_slow_call(&mut self) -> Option<SlowCall> {
         self.call_timer.slowest.take()
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_core::{Apply, Index, Input, Instant, Membership, SnapshotMeta};
 
 use super::{INTERNAL_TOKEN, Replica};
-use crate::jobs::{Job, RetainedSnapshots, SnapshotJob};
+use crate::jobs::{Build, Job, RetainedSnapshots, SnapshotJob};
 use crate::snapshot_schedule;
 use crate::state::StateImage;
 use crate::state_machine::StateMachine;
@@ -19,17 +19,20 @@ const BACKOFF_EXPONENT_MAX: u32 = 6;
 /// The maximum backoff while a backup, a peer or writes are waiting for the snapshot.
 const AWAITED_BACKOFF_MAX: Duration = Duration::from_secs(2);
 
-/// After a restart, replaying the log should not take longer than loading the snapshot. Both were
-/// measured at about a nanosecond per byte, plus these costs per loaded item and per replayed
-/// entry.
+/// After a restart, replaying the log may take this many times as long as loading the snapshot.
+const REPLAY_FACTOR: u64 = 3;
+
+/// Loading and replaying were both measured at about a nanosecond per byte, plus these costs per
+/// loaded item and per replayed entry.
 const ITEM_LOAD_NS: u64 = 500;
 const ENTRY_REPLAY_NS: u64 = 2000;
 
 /// A replay time below this does not justify extra snapshots.
 const REPLAY_NS_MIN: u64 = 500_000_000;
 
-/// A saved history up to this size does not delay snapshots.
-const SHORT_HISTORY_BYTES: u64 = 64 << 20;
+/// The saved history lengthens the log between snapshots by up to this size. A small state would
+/// otherwise spend most of its snapshot writes on history.
+const HISTORY_DELAY_BYTES_MAX: u64 = 64 << 20;
 
 /// The steps before the replica writes a snapshot. Each waits for a fixed index, so it completes
 /// even if entries keep arriving.
@@ -72,6 +75,11 @@ impl FailedSnapshots {
     pub(super) fn add(&mut self, now: Instant) {
         self.backoff = Some((now, INITIAL_BACKOFF * (1 << self.count.min(BACKOFF_EXPONENT_MAX))));
         self.count = self.count.saturating_add(1);
+    }
+
+    /// Whether the last snapshot failed.
+    pub(super) fn any(&self) -> bool {
+        self.count != 0
     }
 
     /// Allows the next attempt now.
@@ -160,15 +168,17 @@ impl<S: StateMachine> Replica<S> {
 
     /// The log size in bytes that triggers a snapshot. This is twice the size of the last snapshot,
     /// so that snapshots cost half as much as the log itself, unless restart time or the memory
-    /// budget requires more frequent ones. Restart time does not apply to a long saved history: it
-    /// grows with the write rate, so rewriting it often would cost most when the load is highest.
+    /// budget requires more frequent ones. Restart time is no reason to save a history twice.
     fn log_bytes_between_snapshots(&self, last_size: u64) -> u64 {
         // Loading takes about a nanosecond per byte.
         let load_ns = last_size + ITEM_LOAD_NS * self.state.machine.items_in_memory();
-        let replayable_bytes = self.entry_bytes_within(load_ns.max(REPLAY_NS_MIN), ENTRY_REPLAY_NS);
-        let history = self.saved_history_bytes().saturating_sub(SHORT_HISTORY_BYTES);
+        let replay_ns = (REPLAY_FACTOR * load_ns).max(REPLAY_NS_MIN);
+        let replayable_bytes = self.entry_bytes_within(replay_ns, ENTRY_REPLAY_NS);
+        let history = self.state.machine.history().saved;
+        let amortised_bytes =
+            2 * last_size + history.min(2 * last_size).min(HISTORY_DELAY_BYTES_MAX);
         let target_bytes =
-            replayable_bytes.max(2 * history).min(2 * last_size).max(self.policy.snapshot_bytes);
+            replayable_bytes.max(2 * history).min(amortised_bytes).max(self.policy.snapshot_bytes);
         target_bytes.min(self.bytes_for_peers_max())
     }
 
@@ -191,7 +201,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Whether a backup or a peer is waiting for a new snapshot.
-    fn is_snapshot_requested(&self) -> bool {
+    pub(super) fn is_snapshot_requested(&self) -> bool {
         self.backups.need_snapshot() || self.node.peer_needs_new_snapshot()
     }
 
@@ -235,7 +245,9 @@ impl<S: StateMachine> Replica<S> {
                 if image.applied().index <= self.node.durable_index() =>
             {
                 let retained = self.markers.durable().cloned().map(|newest| self.retained(newest));
-                self.turn.snapshots.push(SnapshotJob(Job::Build { membership, image, retained }));
+                let is_planned = self.should_plan_snapshot(image.applied().index);
+                let build = Build { membership, image: *image, retained, is_planned };
+                self.turn.snapshots.push(SnapshotJob(Job::Build(Box::new(build))));
             }
             waiting => self.next_snapshot = waiting,
         }

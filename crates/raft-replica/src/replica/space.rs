@@ -41,9 +41,8 @@ impl<S: StateMachine> Replica<S> {
         self.space.transfer_at = Instant::default();
     }
 
-    /// Sets whether the snapshot disk has stalled, which blocks log compaction. Internal.
-    #[doc(hidden)]
-    pub fn set_snapshots_stalled(&mut self, have_stalled: bool) {
+    /// Sets whether the snapshot disk has stalled, which blocks log compaction.
+    pub(crate) fn set_snapshots_stalled(&mut self, have_stalled: bool) {
         self.space.have_snapshots_stalled = have_stalled;
     }
 

@@ -11,7 +11,7 @@ use raft_core::{Index, Input, Instant, Proposal};
 use super::Replica;
 use super::memory::decode_command;
 use crate::envelope::{Content, Envelope};
-use crate::format_version::{LEVEL_WITH_IDS, LEVEL_WITH_NAMES};
+use crate::format_version::{FORMAT_WITH_IDS, FORMAT_WITH_NAMES};
 use crate::panic_guard;
 use crate::request::{Refused, Request, RequestKind};
 use crate::sessions::Owner;
@@ -22,16 +22,10 @@ use crate::state_machine::{Invalid, StateMachine};
 const SCANNED_ENTRIES_MAX: u64 = 4096;
 
 impl<S: StateMachine> Replica<S> {
-    /// Appends client requests to the log. `clock_ms` is the wall clock in milliseconds. It is only
-    /// used until an entry carries a timestamp. After that, log time advances with `now`.
-    pub fn propose(&mut self, now: Instant, clock_ms: u64, requests: Vec<Request>) {
-        let anonymous = requests.into_iter().map(|request| (Owner::ANONYMOUS, request));
-        self.propose_for(now, clock_ms, anonymous.collect());
-    }
-
-    /// Like [`Replica::propose`], with the authenticated client for each request. Internal.
-    #[doc(hidden)]
-    pub fn propose_for(&mut self, now: Instant, clock_ms: u64, requests: Vec<(Owner, Request)>) {
+    /// Appends requests to the log, each with its authenticated client. `clock_ms` is the wall
+    /// clock in milliseconds. It is only used until an entry carries a timestamp. After that, log
+    /// time advances with `now`.
+    pub fn propose(&mut self, now: Instant, clock_ms: u64, requests: Vec<(Owner, Request)>) {
         if let Some(rejected) = self.reason_to_reject_all() {
             for (client, request) in requests {
                 self.reject_write(&client, &request, rejected.clone());
@@ -77,21 +71,19 @@ impl<S: StateMachine> Replica<S> {
     /// Validates a command against the active state machine version.
     fn validate(&self, command: &Bytes) -> Result<(), Invalid> {
         panic_guard::catch("validate", || {
-            self.state.machine.validate_by_rules(command, self.state.rules)
+            self.state.machine.validate_at_version(command, self.state.machine_version)
         })
     }
 
     /// Whether a leader has yet to apply entries from earlier terms, or a state machine upgrade. A
     /// valid command may then look invalid or too large, so the leader reports such a rejection as
-    /// overload, and the client retries. Internal.
-    #[doc(hidden)]
-    pub fn has_old_state(&self) -> bool {
+    /// overload, and the client retries.
+    pub(crate) fn has_old_state(&self) -> bool {
         self.state.applied.term < self.node.term() || self.awaits_version()
     }
 
-    /// Whether a leader might reject this command as invalid or over quota. Internal.
-    #[doc(hidden)]
-    pub fn may_refuse(&self, command: &Bytes) -> bool {
+    /// Whether a leader might reject this command as invalid or over quota.
+    pub(crate) fn may_refuse(&self, command: &Bytes) -> bool {
         self.validate(command).is_err() || self.may_exceed_quota(command)
     }
 
@@ -124,11 +116,11 @@ impl<S: StateMachine> Replica<S> {
         client: Owner,
         Request { token, kind }: Request,
     ) -> Proposal {
-        let level = self.level_at_log_end();
-        let client = if level >= LEVEL_WITH_NAMES { client } else { Owner::ANONYMOUS };
+        let format_version = self.format_version_at_log_end();
+        let client = if format_version >= FORMAT_WITH_NAMES { client } else { Owner::ANONYMOUS };
         let content = match kind {
             RequestKind::OpenSession => {
-                let id = (level >= LEVEL_WITH_IDS).then(|| self.random.next());
+                let id = (format_version >= FORMAT_WITH_IDS).then(|| self.random.next());
                 Content::OpenSession { ttl_ms: self.policy.session_ttl_ms, id, client }
             }
             RequestKind::Command { session, command } => {

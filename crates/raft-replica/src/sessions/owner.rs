@@ -4,9 +4,6 @@ use bytes::Bytes;
 
 /// A client's authenticated name. Since format version 4, a session belongs to the client that
 /// opened it, and is invisible to clients with other names.
-///
-/// This type is internal to the binaries of this workspace.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Owner(pub(crate) Bytes);
 

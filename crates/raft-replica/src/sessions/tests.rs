@@ -83,13 +83,13 @@ fn log_time_never_goes_back() {
 
 #[test]
 fn the_table_survives_a_snapshot() {
-    for level in 1..=crate::LEVEL_MAX {
-        let is_limited = level > 1;
+    for format_version in 1..=crate::FORMAT_VERSION_MAX {
+        let is_limited = format_version > 1;
         let mut sessions = opened();
         if is_limited {
             sessions.enable_result_limits();
         }
-        let owner = client(if level >= LEVEL_WITH_NAMES { "web" } else { "" });
+        let owner = client(if format_version >= FORMAT_WITH_NAMES { "web" } else { "" });
         sessions.check_duplicate(&owner, &header(1, 1), 8);
         sessions.cache_response(&header(1, 1), at(8), Bytes::from_static(b"one"));
         sessions.cache_response(&header(2, 1), at(9), Bytes::new());
@@ -98,10 +98,13 @@ fn the_table_survives_a_snapshot() {
         let dropped = sessions.table.open[&SESSION_ID].responses.get(4).unwrap().result.is_none();
         assert_eq!(dropped, is_limited);
         let mut out = Vec::new();
-        sessions.table().write_to(&mut out, level).unwrap();
-        assert_eq!(Sessions::read_from(&mut out.as_slice(), level).unwrap(), sessions);
+        sessions.table().write_to(&mut out, format_version).unwrap();
+        assert_eq!(Sessions::read_from(&mut out.as_slice(), format_version).unwrap(), sessions);
         for end in 0..out.len() {
-            assert!(Sessions::read_from(&mut &out[..end], level).is_err(), "truncated at {end}");
+            assert!(
+                Sessions::read_from(&mut &out[..end], format_version).is_err(),
+                "truncated at {end}"
+            );
         }
     }
 }
@@ -165,7 +168,7 @@ fn results_have_a_limit_in_bytes_for_a_session() {
 /// A node retries several clients' writes after a failover. Each result is 1.5 KiB (1.5 MiB in
 /// production), so five fit in the session's 8 KiB.
 #[test]
-fn session_keeps_several_large_results_from_level_4_on() {
+fn session_keeps_several_large_results_from_format_version_4_on() {
     let mut sessions = opened();
     sessions.enable_result_limits();
     sessions.raise_result_limit();
@@ -184,7 +187,7 @@ fn session_keeps_several_large_results_from_level_4_on() {
 /// At format version 1, older binaries cache all results, and a mixed-version cluster must respond
 /// consistently.
 #[test]
-fn the_limits_begin_with_level_2() {
+fn the_limits_begin_with_format_version_2() {
     let mut sessions = opened();
     for sequence in 1..=20 {
         sessions.cache_response(&header(sequence, 1), at(10 + sequence), large(1 << 10));
@@ -402,9 +405,9 @@ mod random {
                     }
                     Step::Restart => {
                         let mut out = Vec::new();
-                        let level = if two.table.is_limited { LEVEL_WITH_NAMES } else { 1 };
-                        two.table().write_to(&mut out, level).unwrap();
-                        two = Sessions::read_from(&mut out.as_slice(), level).unwrap();
+                        let format_version = if two.table.is_limited { FORMAT_WITH_NAMES } else { 1 };
+                        two.table().write_to(&mut out, format_version).unwrap();
+                        two = Sessions::read_from(&mut out.as_slice(), format_version).unwrap();
                     }
                 }
                 prop_assert!(one == two);

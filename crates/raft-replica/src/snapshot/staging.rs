@@ -18,7 +18,9 @@ use std::path::{Path, PathBuf};
 
 use raft_core::{ClusterId, SnapshotMeta};
 
+use super::growing::Growth;
 use super::{header, stream};
+use crate::backup::OpenedSnapshot;
 use crate::disk::{Disk, DiskFile, remove_if_exists, sync_parent};
 use crate::error::{DiskError, IoContext as _};
 
@@ -40,6 +42,8 @@ pub(super) struct Staging {
     /// Offset of the payload in the file.
     start: u64,
     progress: Progress,
+    /// Set while a reader follows the file.
+    pub(super) growth: Option<Growth>,
 }
 
 /// The state of the transfer, according to the records.
@@ -72,7 +76,7 @@ impl Staging {
         sync_parent(disk, &path)?;
         let start = head.len() as u64;
         let progress = Progress::at_start(&head);
-        Ok(Self { meta: meta.clone(), path, file, checksums, start, progress })
+        Ok(Self { meta: meta.clone(), path, file, checksums, start, progress, growth: None })
     }
 
     /// Resumes the transfer of an earlier process, if it was exactly this snapshot.
@@ -99,12 +103,21 @@ impl Staging {
             .during("write", &path)?;
         let len = progress.count * RECORD_BYTES as u64;
         checksums.set_len(len).during("truncate", &dir.join(CHECKSUMS))?;
-        Ok(Some(Self { meta: meta.clone(), path, file, checksums, start, progress }))
+        Ok(Some(Self { meta: meta.clone(), path, file, checksums, start, progress, growth: None }))
     }
 
     /// Number of received payload bytes.
     pub(super) fn end(&self) -> u64 {
         self.progress.end
+    }
+
+    /// Opens the file, whose header is `head`, for a reader that follows it.
+    pub(super) fn follow(&mut self, disk: &dyn Disk, head: Vec<u8>) -> Option<OpenedSnapshot> {
+        let file = disk.open(&self.path).ok()?;
+        let growth = self.growth.insert(Growth::default());
+        growth.advance(self.progress.end);
+        let tail = Some(growth.tail());
+        Some(OpenedSnapshot { path: self.path.clone(), file, head, meta: self.meta.clone(), tail })
     }
 
     /// Appends a chunk if it starts at the current end, matches `checksum`, and fits in the
@@ -117,9 +130,13 @@ impl Staging {
         }
         let path = &self.path;
         self.file.write_at(self.start + progress.end, data).during("write", path)?;
+        self.file.start_writeback(self.start + progress.end, data.len() as u64);
         let at = progress.count * RECORD_BYTES as u64;
         let record = progress.push(data.len() as u64, checksum);
         self.checksums.write_at(at, &record).during("write", path)?;
+        if let Some(growth) = &self.growth {
+            growth.advance(progress.end);
+        }
         if progress.end - progress.durable >= SYNC_INTERVAL_BYTES {
             self.file.sync_data().during("sync", path)?;
             self.checksums.sync_data().during("sync", path)?;

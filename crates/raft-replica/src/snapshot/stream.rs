@@ -1,25 +1,41 @@
 //! Writes and reads the payload of a snapshot as a stream.
 
 use std::io::{self, BufReader, Read, Write};
+use std::path::Path;
 
+use bytes::Bytes;
 use raft_core::SnapshotMeta;
 
 use crate::disk::DiskFile;
+use crate::error::{IoContext as _, StorageError};
 
 /// Size of the buffers in bytes.
 const BUFFER_BYTES: usize = 256 << 10;
 
-/// A snapshot is synced incrementally, in chunks of this size. A WAL fsync therefore never waits
-/// behind more than one chunk, and the pause after each chunk gives it priority.
-const SYNC_INTERVAL_BYTES: u64 = 1 << 20;
+/// A snapshot is written in steps of this size. While clients are active, each step ends with an
+/// fsync. A WAL fsync therefore never waits behind more than one step, and the pause after each
+/// gives it priority.
+const STEP_BYTES: u64 = 1 << 20;
 
-/// Larger snapshots are dropped from the page cache. They would evict the WAL's pages, and make its
-/// writer wait for free ones.
+/// The interval between fsyncs on an idle node. It bounds the delay for the next client.
+const IDLE_SYNC_INTERVAL_BYTES: u64 = 8 << 20;
+
+/// While clients are active, larger snapshots are dropped from the page cache. They would evict the
+/// WAL's pages, and make its writer wait for free ones.
 const CACHED_BYTES_MAX: u64 = 16 << 20;
+
+/// Whether clients compete with a long operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Clients {
+    /// The node is serving requests.
+    Active,
+    /// The operation has the disk to itself.
+    Idle,
+}
 
 /// An optional function that pauses a long operation between two steps.
 #[derive(Default)]
-pub(super) struct Throttle(pub(super) Option<Box<dyn FnMut() + Send>>);
+pub(super) struct Throttle(pub(super) Option<Box<dyn FnMut() -> Clients + Send>>);
 
 /// Writes a payload, and computes its length and checksum.
 pub(super) struct SnapshotWriter<'a> {
@@ -30,6 +46,8 @@ pub(super) struct SnapshotWriter<'a> {
     size: u64,
     checksum: u32,
     throttle: &'a mut Throttle,
+    /// As of the last step.
+    clients: Clients,
 }
 
 /// Reads a verified payload.
@@ -43,17 +61,28 @@ struct Payload {
 
 impl Throttle {
     /// Called after each step of a long operation.
-    pub(super) fn step(&mut self) {
-        if let Some(pause) = &mut self.0 {
-            pause();
-        }
+    pub(super) fn step(&mut self) -> Clients {
+        self.0.as_mut().map_or(Clients::Idle, |pause| pause())
     }
 }
 
 impl<'a> SnapshotWriter<'a> {
     pub(super) fn new(file: Box<dyn DiskFile>, position: u64, throttle: &'a mut Throttle) -> Self {
         let buffer = Vec::with_capacity(BUFFER_BYTES);
-        Self { file, buffer, position, size: 0, checksum: 0, throttle }
+        Self { file, buffer, position, size: 0, checksum: 0, throttle, clients: Clients::Active }
+    }
+
+    /// Allocates the space for a payload of this size, if the file system supports that.
+    pub(super) fn reserve(&mut self, size: u64) -> io::Result<()> {
+        match self.file.reserve(self.position + size) {
+            Err(error) if error.kind() == io::ErrorKind::Unsupported => Ok(()),
+            reserved => reserved,
+        }
+    }
+
+    /// The number of payload bytes in the file.
+    pub(super) fn size(&self) -> u64 {
+        self.size
     }
 
     /// Writes the rest of the buffer. Returns the file, and the length and the checksum of the
@@ -78,13 +107,23 @@ impl<'a> SnapshotWriter<'a> {
         self.buffer.clear();
         self.position += count;
         self.size += count;
-        if self.position.is_multiple_of(SYNC_INTERVAL_BYTES) && count != 0 {
-            self.file.sync_data()?;
-            if self.size > CACHED_BYTES_MAX {
-                self.file.drop_cache();
-            }
-            self.throttle.step();
+        if self.position.is_multiple_of(STEP_BYTES) && count != 0 {
+            self.end_step()?;
         }
+        Ok(())
+    }
+
+    fn end_step(&mut self) -> io::Result<()> {
+        let has_clients = self.clients == Clients::Active;
+        if has_clients || self.position.is_multiple_of(IDLE_SYNC_INTERVAL_BYTES) {
+            self.file.sync_data()?;
+        } else {
+            self.file.start_writeback(self.position - STEP_BYTES, STEP_BYTES);
+        }
+        if has_clients && self.size > CACHED_BYTES_MAX {
+            self.file.drop_cache();
+        }
+        self.clients = self.throttle.step();
         Ok(())
     }
 }
@@ -161,6 +200,22 @@ pub(super) fn checksum(file: &dyn DiskFile, start: u64, end: u64) -> io::Result<
         checksum = crc32c::crc32c_append(checksum, &buffer[..count]);
         position += count as u64;
     }
+}
+
+/// Reads exactly `len` bytes of the file `path`.
+pub(crate) fn read_exact(
+    file: &dyn DiskFile,
+    path: &Path,
+    position: u64,
+    len: usize,
+) -> Result<Bytes, StorageError> {
+    let mut bytes = vec![0; len];
+    let count = file.read_at(position, &mut bytes).during("read", path)?;
+    if count < len {
+        let end = position.saturating_add(count as u64);
+        return Err(StorageError::corrupt(path, Some(end), "unexpected end of file"));
+    }
+    Ok(bytes.into())
 }
 
 /// Rewrites a byte range with its current contents.

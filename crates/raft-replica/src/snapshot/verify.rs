@@ -9,7 +9,7 @@ use crate::disk::uncached::{CHUNK_BYTES, Pace, UncachedReader};
 use crate::error::{IoContext as _, StorageError};
 
 /// A job that only reads makes a step of progress after this many bytes.
-const STEP_BYTES: usize = 16 << 20;
+pub(super) const STEP_BYTES: usize = 16 << 20;
 
 impl SnapshotStore {
     /// Reads a whole snapshot, bypassing the page cache.

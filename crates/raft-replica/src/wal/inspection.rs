@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_core::{Entry, HardState, LogId, SnapshotMeta};
+use raft_core::{ClusterId, Entry, HardState, LogId, NodeId, SnapshotMeta};
 
 use super::format::LogOwner;
 use super::recover::{self, Replay};
@@ -88,6 +88,14 @@ pub(crate) fn owner(disk: &dyn Disk, root: &Path) -> Option<WalOptions> {
     let LogOwner { cluster, node, incarnation } =
         Segment::owner(disk, &segment_path(&dir, number)).ok()?;
     Some(WalOptions { cluster, node, incarnation, segment_bytes: 0 })
+}
+
+/// The cluster and node that the segment at this path belongs to.
+pub(crate) fn segment_owner(
+    disk: &dyn Disk,
+    path: &Path,
+) -> Result<(ClusterId, NodeId), StorageError> {
+    Segment::owner(disk, path).map(|owner| (owner.cluster, owner.node))
 }
 
 /// Fails if recovery would. Otherwise returns the first error in a retired segment, if any.

@@ -14,7 +14,7 @@ use crate::disk::uncached::{Pace, UncachedReader};
 use crate::error::{IoContext as _, StorageError};
 
 /// Reads a segment's frames in order.
-struct FrameReader<'a> {
+pub(super) struct FrameReader<'a> {
     path: &'a Path,
     file: UncachedReader<'a>,
     seed: u32,
@@ -25,7 +25,7 @@ struct FrameReader<'a> {
 }
 
 impl<'a> FrameReader<'a> {
-    fn open(
+    pub(super) fn open(
         disk: &dyn Disk,
         path: &'a Path,
         number: u64,
@@ -43,6 +43,22 @@ impl<'a> FrameReader<'a> {
         let seed = header.seed();
         let number = header.first_frame;
         Ok(Self { path, file, seed, offset: FIRST_FRAME, number, previous: seed })
+    }
+
+    /// The number of the next frame.
+    pub(super) fn next_number(&self) -> u64 {
+        self.number
+    }
+
+    /// Reads and decodes the next frame. `payload` is a reusable buffer.
+    pub(super) fn read_records(
+        &mut self,
+        payload: &mut Vec<u8>,
+    ) -> Result<Vec<Record>, StorageError> {
+        let offset = self.offset;
+        let count = self.read(payload)?;
+        let records = record::take_all(Bytes::copy_from_slice(payload), count);
+        records.ok_or_else(|| StorageError::corrupt(self.path, Some(offset), "invalid records"))
     }
 
     /// Reads the next frame's payload, and returns its number of records.
@@ -118,8 +134,8 @@ pub(crate) fn read_entries(
             continue;
         };
         let mut payload = Vec::new();
-        while let Ok(records) = frames.read(&mut payload) {
-            for entry in entries_in(&payload, records).filter(|entry| after < entry.id.index) {
+        while let Ok(records) = frames.read_records(&mut payload) {
+            for entry in entries_in(records).filter(|entry| after < entry.id.index) {
                 let id = entry.id;
                 entries.truncate(entries.partition_point(|old| old.id.index < id.index));
                 entries.push(entry);
@@ -132,8 +148,7 @@ pub(crate) fn read_entries(
     Vec::new()
 }
 
-fn entries_in(payload: &[u8], records: u32) -> impl Iterator<Item = Entry> {
-    let records = record::take_all(Bytes::copy_from_slice(payload), records).unwrap_or_default();
+fn entries_in(records: Vec<Record>) -> impl Iterator<Item = Entry> {
     records.into_iter().flat_map(|record| match record {
         Record::Entries(entries) => entries,
         _ => Vec::new(),

@@ -157,8 +157,8 @@ mod tests {
     fn membership(count: u64, contact: usize) -> Membership {
         let ids = (1..=count).map(NodeId);
         let member = Member { since: LogId::ZERO, contact: vec![b'a'; contact].into() };
-        let seats = ids.clone().map(|id| (id, member.clone())).collect();
-        Membership { seats, ..Membership::of_voters(ids) }
+        let records = ids.clone().map(|id| (id, member.clone())).collect();
+        Membership { records, ..Membership::of_voters(ids) }
     }
 
     fn any_membership() -> impl Strategy<Value = Box<Membership>> {
@@ -182,7 +182,7 @@ mod tests {
         (vote, 0..=MEMBERS_MAX as u64).prop_map(|(vote, count)| {
             let member = |id| MemberId { node: NodeId(id), since: LogId::ZERO };
             let peers = (1..=count).map(|id| (member(id), Incarnation(id))).collect();
-            HardState { term: Term(1), vote, peers }
+            HardState { term: Term(1), vote, peers, in_doubt: false }
         })
     }
 

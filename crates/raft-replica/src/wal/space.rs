@@ -6,6 +6,7 @@
 //! available.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use raft_core::Persist;
 
@@ -18,6 +19,10 @@ use crate::error::DiskError;
 /// If there is no space for another segment, this fraction (1/4) of the current segment is reserved
 /// for votes and other hard state.
 const RESERVE_DIVISOR: u64 = 4;
+
+/// How often to call [`Wal::try_again`] while the WAL [needs it](Wal::needs_retry), whether or not
+/// the writer is busy.
+pub const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
 impl Wal {
     /// Ensures that there is space for these jobs before [`Wal::run`] writes them. If [the disk is
@@ -73,15 +78,16 @@ impl Wal {
         self.full && self.spare.is_none() && self.remaining() <= capacity / RESERVE_DIVISOR
     }
 
-    /// Whether the disk had no space for another segment. The WAL does not retry until
-    /// [`Wal::try_again`].
-    pub fn is_full(&self) -> bool {
-        self.full
+    /// Whether the disk had no space for another segment, or the replacement of `IDENTITY` has
+    /// failed. The WAL does not retry either until [`Wal::try_again`].
+    pub fn needs_retry(&self) -> bool {
+        self.full || self.is_identity_corrupt()
     }
 
-    /// Allows the next [`Wal::prepare`] to retry after a full disk.
+    /// Allows the next [`Wal::repair`] and [`Wal::prepare`] to retry their failed work.
     pub fn try_again(&mut self) {
         self.should_retry = true;
+        self.allow_identity_retry();
     }
 
     /// Keeps a spare. If there are two, the shorter spare is removed like an old segment.

@@ -18,8 +18,7 @@ use super::format::{FRAME_HEADER, FrameHeader, SECTOR};
 use crate::disk::DiskFile;
 use crate::error::{DiskError, IoContext as _};
 
-/// How long the WAL must be idle before its owner calls [`Wal::write_trailer`]. Internal.
-#[doc(hidden)]
+/// How long the WAL must be idle before its owner calls [`Wal::write_trailer`].
 pub const TRAILER_DELAY: Duration = Duration::from_millis(100);
 
 /// File systems and disks lose data in blocks of this size.
@@ -79,8 +78,6 @@ pub(super) fn len_with_trailer(end: u64) -> u64 {
     Trailer::offset(end) + BLOCK as u64
 }
 
-/// Internal.
-#[doc(hidden)]
 impl Wal {
     /// Whether corruption in the last write would look like a torn write.
     pub fn needs_trailer(&self) -> bool {

@@ -15,8 +15,8 @@ use raft_replica::driver::{
     STALL_THRESHOLD,
 };
 use raft_replica::{
-    Consistency, Disk, KvStore, LEVEL_MAX, Opened, Options, Outcome, Owner, Refused, RequestKind,
-    SessionHeader, Wal,
+    Consistency, Disk, FORMAT_VERSION_MAX, KvStore, Opened, Options, Outcome, Owner, Refused,
+    RequestKind, SessionHeader, Wal,
 };
 
 use crate::machine::options;
@@ -58,6 +58,14 @@ impl Environment<KvStore> for Unlimited {
 
     fn snapshot_bytes_written(&self) -> Option<u64> {
         self.snapshot_bytes_written
+    }
+
+    fn wants_vote(&self, _: &Bytes) -> bool {
+        false
+    }
+
+    fn with_wants_vote(&self, contact: &Bytes, _: bool) -> Bytes {
+        contact.clone()
     }
 }
 
@@ -110,7 +118,13 @@ impl Node {
     /// Starts one of three nodes, which follows node 3.
     fn follower() -> Self {
         let mut node = Self::open(&MemDisk::new(), 3);
-        let heartbeat = Heartbeat { round: 1, commit: Index(0), met: BTreeMap::new() };
+        let heartbeat = Heartbeat {
+            round: 1,
+            commit: Index(0),
+            met: BTreeMap::new(),
+            clearance: None,
+            commit_term: None,
+        };
         node.receive(3, 1, Body::Heartbeat(heartbeat));
         node.sync();
         node
@@ -187,6 +201,7 @@ impl Node {
             incarnation: Incarnation(from),
             to: NodeId(1),
             term: Term(term),
+            doubt: None,
             body,
         };
         self.driver.wake(self.now, &self.env);
@@ -210,7 +225,7 @@ fn a_leader_whose_disk_is_far_behind_delays_writes_and_serves_reads() {
     let write = node.request(put());
     let query = raft_kv::Query::Get { key: "key".into() }.encode();
     let read = node.request(Operation::query(query, Consistency::Stale));
-    let upgrade = node.request(Operation::Upgrade { level: LEVEL_MAX });
+    let upgrade = node.request(Operation::Upgrade { format_version: FORMAT_VERSION_MAX });
     assert!(matches!(node.results[&read], Ok(Outcome::Read { .. })));
     assert_eq!(node.results[&upgrade], Err(Rejection::Refused(Refused::Overloaded)));
     assert!(!node.submitted.contains(&write) && !node.results.contains_key(&write));
@@ -325,8 +340,9 @@ fn a_snapshot_is_urgent_while_a_new_member_waits_for_it() {
 
     let mut target = leader.membership().clone();
     target.learners.insert(NodeId(2));
-    target.seats.insert(NodeId(2), Member::default());
-    let change = MembershipChange { token: Token(0), target, from: None, force: false };
+    target.records.insert(NodeId(2), Member::default());
+    let change =
+        MembershipChange { token: Token(0), target, from: None, force: false, replaced: None };
     node.commit(Operation::ChangeMembership(Box::new(change))).unwrap();
     node.env.snapshot_bytes_written = Some(1 << 20);
     node.run();
@@ -356,9 +372,8 @@ fn a_shutdown_waits_for_a_slow_repair() {
     bytes[20] ^= 1;
     disk.set_bytes(&segment(1), bytes);
     let mut findings = Vec::new();
-    node.wal.scrub().run(|| true, |corruption| findings.extend(node.wal.on_corruption(corruption)));
-    node.driver.set_corrupt_entries(node.wal.corrupt_entries());
-    node.driver.on_corruption(node.now, findings.pop().unwrap());
+    node.wal.scrub().run(|| true, |corruption| findings.push(corruption));
+    node.driver.on_repair_report(node.now, node.wal.repair(findings).unwrap().unwrap());
 
     node.driver.stop(node.now);
     node.driver.clients_drained();
@@ -377,7 +392,7 @@ fn await_write(session: u64, client: &Owner) -> Operation {
 fn leader_with_session(owner: &Owner) -> (Node, u64) {
     let mut node = Node::new_leader(&MemDisk::new());
     node.commit(put()).unwrap();
-    node.commit(Operation::Upgrade { level: LEVEL_MAX }).unwrap();
+    node.commit(Operation::Upgrade { format_version: FORMAT_VERSION_MAX }).unwrap();
     let opened = node.commit(Operation::write(RequestKind::OpenSession, owner.clone()));
     let Ok(Outcome::SessionOpened { session, .. }) = opened else { panic!("{opened:?}") };
     (node, session)

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use raft_core::{ClusterId, Incarnation, Index, Instant, Membership, NodeId};
 use raft_replica::{
-    Disk, ForceNewClusterError, ForcedNewCluster, LEVEL_MAX, NewCluster, OpenError, Options,
-    Outcome, Refused, force_new_cluster, inspect,
+    Disk, FORMAT_VERSION_MAX, ForceNewClusterError, ForcedNewCluster, NewCluster, OpenError,
+    Options, Outcome, Refused, force_new_cluster, inspect,
 };
 
 use crate::machine::{Lines, SingleNode, once, options};
@@ -21,6 +21,7 @@ fn new_cluster() -> NewCluster {
         contact: Bytes::from_static(b"here"),
         incarnation: Incarnation(0xBEEF),
         segment_bytes: 8 << 10,
+        memory_budget: u64::MAX,
     }
 }
 
@@ -201,7 +202,7 @@ fn a_recovered_cluster_has_a_new_id() {
     drop(node);
     run(&disk).unwrap();
     let node = SingleNode::open_with(&disk, into(), new_options()).unwrap();
-    assert_eq!(node.replica.level(), LEVEL_MAX);
+    assert_eq!(node.replica.format_version(), FORMAT_VERSION_MAX);
     let new = node.replica.cluster_id();
     assert!(old != 0 && new != 0 && old != new, "{old} {new}");
 }

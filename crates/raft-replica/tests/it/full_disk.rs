@@ -17,7 +17,7 @@ fn fill(cluster: &mut Cluster, id: u64, is_full: bool) {
 /// Afterwards, the old leader redirects clients instead of reporting its full disk.
 #[test]
 fn a_leader_without_space_transfers_leadership_immediately() {
-    let mut cluster = Cluster::new(8, &[]);
+    let mut cluster = Cluster::new(&[]);
     cluster.elect(1);
     cluster.write_all(1, 3);
     fill(&mut cluster, 1, true);
@@ -33,7 +33,7 @@ fn a_leader_without_space_transfers_leadership_immediately() {
 /// leader.
 #[test]
 fn a_leader_without_space_waits_for_a_node_that_has_some() {
-    let mut cluster = Cluster::new(8, &[]);
+    let mut cluster = Cluster::new(&[]);
     cluster.elect(1);
     cluster.write_all(1, 3);
     for id in [2, 3] {
@@ -66,7 +66,7 @@ fn a_leader_without_space_waits_for_a_node_that_has_some() {
 /// for votes.
 #[test]
 fn a_new_leader_without_space_keeps_leading_while_all_disks_are_full() {
-    let mut cluster = Cluster::new(8, &[]);
+    let mut cluster = Cluster::new(&[]);
     for leader in [1, 2, 3, 1] {
         cluster.elect(leader);
         let term = cluster.replica(leader).node().term();
@@ -86,7 +86,7 @@ fn a_new_leader_without_space_keeps_leading_while_all_disks_are_full() {
 /// The term's first heartbeat discovers which voters have disk space.
 #[test]
 fn a_new_leader_without_space_transfers_leadership_after_its_first_heartbeat() {
-    let mut cluster = Cluster::new(8, &[]);
+    let mut cluster = Cluster::new(&[]);
     cluster.elect(1);
     cluster.write_all(1, 3);
     cluster.elect(2);
@@ -102,7 +102,7 @@ fn a_new_leader_without_space_transfers_leadership_after_its_first_heartbeat() {
 /// Adds n4 after all nodes have evicted their logs. The nodes in `full` have space for the WAL, but
 /// not for a snapshot. Returns the cluster and the number of elections.
 fn join_after_eviction(full: &[u64]) -> (Cluster, u64) {
-    let mut cluster = Cluster::new(8, &[]);
+    let mut cluster = Cluster::new(&[]);
     cluster.segment_bytes = 1 << 20;
     for id in 1..=3 {
         cluster.start_empty(id, &[1, 2, 3]);
@@ -121,8 +121,9 @@ fn join_after_eviction(full: &[u64]) -> (Cluster, u64) {
     let term = leader.node().term();
     let mut target = leader.node().membership().clone();
     target.learners.insert(NodeId(4));
-    target.seats.insert(NodeId(4), Member::default());
-    let change = MembershipChange { token: Token(900), target, from: None, force: false };
+    target.records.insert(NodeId(4), Member::default());
+    let change =
+        MembershipChange { token: Token(900), target, from: None, force: false, replaced: None };
     leader.change_membership(cluster.now, change);
     cluster.pass(Duration::from_secs(20));
     let elections = cluster.replica(1).node().term().0 - term.0;

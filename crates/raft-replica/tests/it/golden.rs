@@ -9,8 +9,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use raft_core::{ClusterId, Index, NodeId, Payload};
 use raft_replica::{
-    Disk, LEVEL_MAX, NewCluster, Options, Outcome, Owner, ReadOnlyDisk, RealDisk, Refused,
-    force_new_cluster, inspect, restore_backup,
+    Disk, FORMAT_VERSION_MAX, NewCluster, Options, Outcome, Owner, REVISION_BUMP, ReadOnlyDisk,
+    RealDisk, Refused, force_new_cluster, inspect, restore_backup,
 };
 
 use crate::backup::new_cluster;
@@ -20,7 +20,7 @@ use crate::machine::{CLUSTER, Lines, SingleNode, once, options};
 struct Golden {
     name: &'static str,
     /// The cluster's format version.
-    level: u32,
+    format_version: u32,
     /// The ID of the session in the directory.
     session: u64,
     /// The index of the last log entry.
@@ -33,7 +33,7 @@ struct Golden {
 const GOLDEN: [Golden; 4] = [
     Golden {
         name: "id2-wal3-snap2",
-        level: 1,
+        format_version: 1,
         session: 6,
         last: 38,
         snapshot_index: 28,
@@ -41,7 +41,7 @@ const GOLDEN: [Golden; 4] = [
     },
     Golden {
         name: "id3-wal3-snap2-state2",
-        level: 2,
+        format_version: 2,
         session: 0xaffb_d4ba_b75e_1a40,
         last: 39,
         snapshot_index: 29,
@@ -49,7 +49,7 @@ const GOLDEN: [Golden; 4] = [
     },
     Golden {
         name: "id3-wal3-snap2-state3",
-        level: 3,
+        format_version: 3,
         session: 0xaffb_d4ba_b75e_1a40,
         last: 39,
         snapshot_index: 29,
@@ -57,7 +57,7 @@ const GOLDEN: [Golden; 4] = [
     },
     Golden {
         name: "id3-wal3-snap2-state4",
-        level: 4,
+        format_version: 4,
         session: 0xaffb_d4ba_b75e_1a40,
         last: 39,
         snapshot_index: 29,
@@ -92,6 +92,7 @@ fn write_golden(dir: &Path) {
         contact: Bytes::from_static(b"10.0.0.1:7001"),
         incarnation: options().fresh_incarnation,
         segment_bytes: 8 << 10,
+        memory_budget: u64::MAX,
     };
     force_new_cluster((&disk, &old), (&disk, dir), new, Lines::default).unwrap();
     let mut node = SingleNode::open_with(&RealDisk, dir, golden_options()).unwrap().lead();
@@ -176,9 +177,13 @@ fn directories_of_all_versions_open() {
         node.client = Owner::named("other".into());
         let of_other = node.request(once(known.session, 1, "once"));
         let unknown = Outcome::Refused(Refused::SessionUnknown);
-        assert_eq!(of_other, if known.level < 4 { retry } else { unknown }, "{name}");
+        assert_eq!(of_other, if known.format_version < 4 { retry } else { unknown }, "{name}");
         node.write("more");
-        assert_eq!(node.replica.level(), known.level, "{name} is not upgraded automatically");
+        assert_eq!(
+            node.replica.format_version(),
+            known.format_version,
+            "{name} is not upgraded automatically"
+        );
         drop(node);
         let node = SingleNode::open_with(&RealDisk, &dir, golden_options()).unwrap().lead();
         assert_eq!(node.replica.machine().0.len(), 35);
@@ -223,8 +228,8 @@ fn every_version_can_be_upgraded() {
         let open = || SingleNode::open_with(&RealDisk, &dir, golden_options()).unwrap().lead();
         let mut node = open();
         let before = node.replica.cluster_id();
-        assert_eq!(before != 0, known.level > 1);
-        assert!(!matches!(node.upgrade(LEVEL_MAX), Outcome::Refused(_)), "{name}");
+        assert_eq!(before != 0, known.format_version > 1);
+        assert!(!matches!(node.upgrade(FORMAT_VERSION_MAX), Outcome::Refused(_)), "{name}");
         let id = node.replica.cluster_id();
         assert!(id != 0 && (before == 0 || before == id), "{name}: {before} {id}");
         let session = node.open_session();
@@ -236,7 +241,11 @@ fn every_version_can_be_upgraded() {
         node.request(once(session, 1, "new"));
         drop(node);
         let mut node = open();
-        assert_eq!((node.replica.level(), node.replica.cluster_id()), (LEVEL_MAX, id), "{name}");
+        assert_eq!(
+            (node.replica.format_version(), node.replica.cluster_id()),
+            (FORMAT_VERSION_MAX, id),
+            "{name}"
+        );
         for (session, line) in [(known.session, "once"), (session, "new")] {
             let retry = node.request(once(session, 1, line));
             assert!(matches!(retry, Outcome::Applied { duplicate: true, .. }), "{name}: {retry:?}");
@@ -248,8 +257,8 @@ fn every_version_can_be_upgraded() {
 /// Until the upgrade, a named client's entries are identical to anonymous ones, so the older binary
 /// can read them and the snapshots.
 #[test]
-fn below_level_4_no_name_is_written() {
-    for known in GOLDEN.iter().filter(|known| known.level < 4) {
+fn below_format_version_4_no_name_is_written() {
+    for known in GOLDEN.iter().filter(|known| known.format_version < 4) {
         let written = |client: Owner| {
             let temp = tempfile::tempdir().unwrap();
             let dir = temp.path().join("n1");
@@ -284,7 +293,8 @@ fn the_backup_of_every_version_can_be_restored() {
         let disk: Arc<dyn Disk> = Arc::new(RealDisk);
         let new = (NodeId(1), new_cluster());
         let restored =
-            restore_backup::<Lines>((&ReadOnlyDisk, &backup), (&disk, &dir), new).unwrap();
+            restore_backup::<Lines>((&ReadOnlyDisk, &backup), (&disk, &dir), new, REVISION_BUMP)
+                .unwrap();
         assert_eq!(
             (restored.state_hash, restored.items),
             (known.snapshot_hash, 25),
@@ -294,7 +304,7 @@ fn the_backup_of_every_version_can_be_restored() {
         let NewCluster { cluster, name: cluster_name, .. } = new_cluster();
         let options = Options { cluster, cluster_name, ..options() };
         let mut node = SingleNode::open_with(&RealDisk, &dir, options).unwrap().lead();
-        assert_eq!(node.replica.level(), LEVEL_MAX);
+        assert_eq!(node.replica.format_version(), FORMAT_VERSION_MAX);
         node.client = Owner::named("golden".into());
         let written = node.request(once(known.session, 1, "once"));
         assert!(matches!(written, Outcome::Applied { duplicate: false, .. }), "{written:?}");

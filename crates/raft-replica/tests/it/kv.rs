@@ -2,15 +2,15 @@
 
 mod golden;
 mod long_commands;
+mod machine_version;
 mod memory;
-mod rules;
 
 use bytes::Bytes;
 use raft_kv::Store;
 use raft_kv::messages::request_op::Request as Op;
 use raft_kv::messages::{LeaseGrantRequest, PutRequest, RequestOp, TxnRequest};
 use raft_kv::request::{Request, Response};
-use raft_replica::{KvStore, LEVEL_MAX, Options, Outcome, RequestKind};
+use raft_replica::{FORMAT_VERSION_MAX, KvStore, Options, Outcome, RequestKind};
 
 use crate::machine::{SingleNode, options};
 use crate::mem_disk::MemDisk;
@@ -32,19 +32,19 @@ impl KvNode {
 }
 
 /// Starts a node that only takes snapshots for backups. A new cluster starts at format version
-/// `level`.
-fn start_at(disk: &MemDisk, level: u32) -> KvNode {
+/// `format_version`.
+fn start_at(disk: &MemDisk, format_version: u32) -> KvNode {
     let options = Options {
         segment_bytes: 1 << 20,
         snapshot_entries: 1 << 20,
         snapshot_bytes: 1 << 30,
         ..options()
     };
-    SingleNode::open_as(disk, root(), options, level).unwrap()
+    SingleNode::open_as(disk, root(), options, format_version).unwrap()
 }
 
 fn new_leader() -> KvNode {
-    start_at(&MemDisk::new(), LEVEL_MAX).lead()
+    start_at(&MemDisk::new(), FORMAT_VERSION_MAX).lead()
 }
 
 fn command(request: &Request) -> RequestKind {

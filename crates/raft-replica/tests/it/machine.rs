@@ -1,7 +1,6 @@
 //! A complete single-node replica on any disk, with a simple state machine and driver.
 
 use std::cell::Cell;
-use std::collections::BTreeSet;
 use std::io::{self, Read, Write};
 use std::path::Path;
 use std::sync::Arc;
@@ -12,9 +11,9 @@ use raft_core::{
     ClusterId, Config, Incarnation, Instant, Member, Membership, MembershipChange, NodeId, Token,
 };
 use raft_replica::{
-    Answer, Backup, Consistency, Disk, Image, Invalid, LEVEL_MAX, OpenError, OpenReport, Opened,
-    Options, Outcome, Owner, Replica, Request, RequestKind, SessionHeader, SnapshotStore,
-    StateMachine, Turn, Wal, open_at_level,
+    Answer, Backup, Consistency, Disk, FORMAT_VERSION_MAX, Image, Invalid, OpenError, OpenReport,
+    Opened, Options, Outcome, Owner, Replica, Request, RequestKind, SessionHeader, SnapshotStore,
+    StateMachine, Turn, Wal, open_at_format_version,
 };
 
 /// A command and a query with a long result.
@@ -24,6 +23,9 @@ pub(crate) const LONG_BYTES: usize = 1 << 20;
 /// A command that removes all lines.
 pub(crate) const CLEAR: &[u8] = b"clear";
 
+/// A command that changes nothing.
+pub(crate) const NOOP: &[u8] = b"-";
+
 /// A command that is invalid if the state already has this line.
 pub(crate) const UNIQUE: &str = "unique";
 
@@ -32,7 +34,7 @@ thread_local! {
     pub(crate) static SUPPORTED_VERSION: Cell<u32> = const { Cell::new(1) };
 }
 
-/// A state machine that stores each command except [`CLEAR`] as a line. The number is its active
+/// A state machine that stores each other command as a line. The number is its active
 /// version. Since version 2, it marks each new line.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Lines(pub(crate) Vec<Bytes>, u32);
@@ -41,6 +43,9 @@ impl StateMachine for Lines {
     type Image = Self;
 
     fn apply(&mut self, command: &Bytes) -> Bytes {
+        if command == NOOP {
+            return Bytes::new();
+        }
         if command == CLEAR {
             self.0.clear();
             return Bytes::new();
@@ -150,8 +155,9 @@ pub(crate) fn options() -> Options {
         snapshot_entries: 12,
         snapshot_bytes: 1 << 20,
         session_ttl_ms: 60_000,
-        check_entries: 0,
-        distrust: BTreeSet::new(),
+        check_interval: Duration::from_secs(30),
+        is_copy: false,
+        memory_budget: u64::MAX,
         record: None,
     }
 }
@@ -169,17 +175,17 @@ impl SingleNode {
         dir: &Path,
         options: Options,
     ) -> Result<Self, OpenError> {
-        Self::open_at(disk, dir, options, LEVEL_MAX)
+        Self::open_at(disk, dir, options, FORMAT_VERSION_MAX)
     }
 
-    /// Opens a directory. If it is new, the cluster starts at format version `level`.
+    /// Opens a directory. If it is new, the cluster starts at format version `format_version`.
     pub(crate) fn open_at(
         disk: &(impl Disk + Clone + 'static),
         dir: &Path,
         options: Options,
-        level: u32,
+        format_version: u32,
     ) -> Result<Self, OpenError> {
-        Self::open_as(disk, dir, options, level)
+        Self::open_as(disk, dir, options, format_version)
     }
 }
 
@@ -189,12 +195,12 @@ impl<S: StateMachine + Default> SingleNode<S> {
         disk: &(impl Disk + Clone + 'static),
         dir: &Path,
         options: Options,
-        level: u32,
+        format_version: u32,
     ) -> Result<Self, OpenError> {
         let disk: Arc<dyn Disk> = Arc::new(disk.clone());
         let now = Instant::default();
         let Opened { replica, wal, snapshots, lock: _, report } =
-            open_at_level(&disk, dir, options, level, S::default, now)?;
+            open_at_format_version(&disk, dir, options, format_version, S::default, now)?;
         Ok(Self {
             replica,
             report,
@@ -259,7 +265,7 @@ impl<S: StateMachine + Default> SingleNode<S> {
         self.tokens += 1;
         let token = Token(self.tokens);
         let requests = vec![(self.client.clone(), Request { token, kind })];
-        self.replica.propose_for(self.now, wall_ms, requests);
+        self.replica.propose(self.now, wall_ms, requests);
         self.outcome(token)
     }
 
@@ -269,7 +275,10 @@ impl<S: StateMachine + Default> SingleNode<S> {
             self.tokens += 1;
             Token(self.tokens)
         };
-        let requests = writes.into_iter().map(|kind| Request { token: token(), kind }).collect();
+        let requests = writes
+            .into_iter()
+            .map(|kind| (Owner::ANONYMOUS, Request { token: token(), kind }))
+            .collect();
         let reads: Vec<_> = reads.into_iter().map(|consistency| (token(), consistency)).collect();
         self.replica.propose(self.now, 1, requests);
         for (token, consistency) in reads {
@@ -285,10 +294,10 @@ impl<S: StateMachine + Default> SingleNode<S> {
         }
     }
 
-    /// Upgrades the cluster to format version `level`.
-    pub(crate) fn upgrade(&mut self, level: u32) -> Outcome {
+    /// Upgrades the cluster to format version `format_version`.
+    pub(crate) fn upgrade(&mut self, format_version: u32) -> Outcome {
         self.tokens += 1;
-        self.replica.upgrade(self.now, Token(self.tokens), level);
+        self.replica.upgrade(self.now, Token(self.tokens), format_version);
         self.outcome(Token(self.tokens))
     }
 
@@ -314,8 +323,8 @@ impl<S: StateMachine + Default> SingleNode<S> {
         let mut target = self.replica.node().membership().clone();
         target.learners.insert(id);
         let member = Member { contact: Bytes::from_static(contact), ..Member::default() };
-        target.seats.insert(id, member);
-        let change = MembershipChange { token, target, from: None, force: true };
+        target.records.insert(id, member);
+        let change = MembershipChange { token, target, from: None, force: true, replaced: None };
         self.replica.change_membership(self.now, change);
         self.settle();
         let done = self.answers.iter().any(|response| response.outcome == Outcome::Done);

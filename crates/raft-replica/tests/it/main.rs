@@ -18,13 +18,14 @@ mod machine;
 mod mem_disk;
 mod memory;
 mod names;
+mod pipeline;
 mod reads;
-#[path = "generated/released.rs"]
-mod released;
+mod rebuild;
 mod repair;
 mod replicas;
 mod results;
 mod retries;
+mod set_aside;
 mod slow_follower;
 mod slow_start;
 mod snapshot;

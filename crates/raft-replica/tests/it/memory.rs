@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_replica::{Options, Outcome, Refused, RequestKind};
 
-use crate::machine::{CLEAR, SingleNode, options};
+use crate::machine::{CLEAR, NOOP, SingleNode, options};
 use crate::mem_disk::MemDisk;
 use crate::support::root;
 
@@ -88,7 +88,7 @@ fn replay_time_shortens_the_log() {
     let newest = |node: &SingleNode| node.replica.node().snapshot().unwrap().last.index.0;
     let mut indexes = Vec::new();
     for _ in 0..500 {
-        node.request_all(vec![command(Bytes::from("x")); 1000], vec![]);
+        node.request_all(vec![command(Bytes::from(NOOP)); 1000], vec![]);
         node.answers.clear();
         indexes.push(newest(&node));
     }

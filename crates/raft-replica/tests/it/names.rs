@@ -7,8 +7,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use raft_core::{Instant, NodeId};
 use raft_replica::{
-    Disk, Invalid, LEVEL_MAX, Outcome, Owner, Refused, StateMachine, force_new_cluster, inspect,
-    open, restore_backup,
+    Disk, FORMAT_VERSION_MAX, Invalid, Outcome, Owner, REVISION_BUMP, Refused, StateMachine,
+    force_new_cluster, inspect, open, restore_backup,
 };
 
 use crate::backup::new_cluster;
@@ -51,7 +51,7 @@ fn client(name: &'static str) -> Owner {
 }
 
 /// The problems that an inspection for the state machine `S` finds.
-fn problems<S: StateMachine>(disk: &Arc<dyn Disk>) -> Vec<String> {
+fn problems<S: StateMachine + Default>(disk: &Arc<dyn Disk>) -> Vec<String> {
     let mut inspection = inspect(disk, root()).unwrap();
     inspection.check_state::<S>(disk, root());
     inspection.problems.iter().map(ToString::to_string).collect()
@@ -62,13 +62,14 @@ fn problems<S: StateMachine>(disk: &Arc<dyn Disk>) -> Vec<String> {
 #[test]
 fn no_binary_uses_the_data_of_another_state_machine() {
     let refusal = "the data belongs to the state machine `unnamed`, but this binary runs `bank`";
-    for (level, before, after) in
+    for (format_version, before, after) in
         [(4, 1, 0), (4, 40, 0), (1, 1, 0), (3, 13, 0), (3, 1, 10), (2, 1, 40)]
     {
         let memory = MemDisk::new();
-        let mut node = SingleNode::open_at(&memory, root(), options(), level).unwrap().lead();
+        let mut node =
+            SingleNode::open_at(&memory, root(), options(), format_version).unwrap().lead();
         (0..before).for_each(|_| node.write("line"));
-        node.upgrade(LEVEL_MAX);
+        node.upgrade(FORMAT_VERSION_MAX);
         (0..after).for_each(|_| node.write("line"));
         drop(node);
         let disk: Arc<dyn Disk> = Arc::new(memory.clone());
@@ -85,8 +86,12 @@ fn no_binary_uses_the_data_of_another_state_machine() {
         assert_eq!(node.replica.machine().len(), before + after, "nothing is lost");
         node.back_up();
         let backup = inspect(&disk, root()).unwrap().snapshots.pop().unwrap().path;
-        let restored =
-            restore_backup::<Bank<true>>((&*disk, &backup), into, (NodeId(1), new_cluster()));
+        let restored = restore_backup::<Bank<true>>(
+            (&*disk, &backup),
+            into,
+            (NodeId(1), new_cluster()),
+            REVISION_BUMP,
+        );
         errors.push(restored.unwrap_err().to_string());
         assert!(
             errors.len() == 4 && errors.iter().all(|error| error.ends_with(refusal)),
@@ -115,13 +120,14 @@ fn an_inspection_reads_the_snapshot() {
 /// claimed by its next writer.
 #[test]
 fn a_session_stays_with_its_client() {
-    for level in 1..=LEVEL_MAX {
+    for format_version in 1..=FORMAT_VERSION_MAX {
         let disk = MemDisk::new();
-        let mut node = SingleNode::open_at(&disk, root(), options(), level).unwrap().lead();
+        let mut node =
+            SingleNode::open_at(&disk, root(), options(), format_version).unwrap().lead();
         node.client = client("admin");
         let old = node.open_session();
         node.request(once(old, 1, "before"));
-        node.upgrade(LEVEL_MAX);
+        node.upgrade(FORMAT_VERSION_MAX);
         node.request(once(old, 2, "after"));
         let unused = node.open_session();
         for lines in [0, 30] {
@@ -134,7 +140,7 @@ fn a_session_stays_with_its_client() {
                 assert_eq!(
                     outcome,
                     Outcome::Refused(Refused::SessionUnknown),
-                    "format version {level}"
+                    "format version {format_version}"
                 );
             }
         }

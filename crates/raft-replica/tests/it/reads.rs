@@ -1,7 +1,7 @@
 //! A follower loses its connection to the leader after receiving a read index, but before applying
 //! it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
 use std::sync::Arc;
 use std::time::Duration;
@@ -70,8 +70,9 @@ fn follower() -> Replica<Nothing> {
         snapshot_entries: 1000,
         snapshot_bytes: 1 << 20,
         session_ttl_ms: 1000,
-        check_entries: 0,
-        distrust: BTreeSet::new(),
+        check_interval: Duration::from_secs(30),
+        is_copy: false,
+        memory_budget: u64::MAX,
         record: None,
     };
     let disk: Arc<dyn Disk> = Arc::new(MemDisk::new());
@@ -85,6 +86,7 @@ fn from_leader(body: Body) -> Message {
         incarnation: Incarnation(1),
         to: NodeId(2),
         term: Term(1),
+        doubt: None,
         body,
     }
 }
@@ -92,7 +94,13 @@ fn from_leader(body: Body) -> Message {
 #[test]
 fn a_read_that_nothing_can_serve_any_more_is_rejected() {
     let mut replica = follower();
-    let beat = Heartbeat { round: 1, commit: Index(0), met: BTreeMap::new() };
+    let beat = Heartbeat {
+        round: 1,
+        commit: Index(0),
+        met: BTreeMap::new(),
+        clearance: None,
+        commit_term: None,
+    };
     replica.receive(Instant(1), from_leader(Body::Heartbeat(beat)));
     replica.query(Instant(2), Token(9), Bytes::new(), Consistency::Linearizable);
     let asked = replica.take().send.into_iter().find_map(|message| match message.body {

@@ -4,17 +4,19 @@ use std::path::Path;
 use std::time::Duration;
 
 use raft_core::{Compact, Index, NodeId, Persist, Token};
-use raft_replica::{Backup, Disk as _, Outcome, PressureLevel, RepairEvent, Replica, StorageError};
+use raft_replica::{
+    Backup, Disk as _, DiskError, Outcome, PressureLevel, RepairEvent, Replica, StorageError,
+};
 
 use crate::mem_disk::MemDisk;
-use crate::replicas::{Cluster, Counter};
+use crate::replicas::{Cluster, Counter, Process};
 use crate::support::{create, entry, id, open, root, segment, snapshot, term};
 
 const LEADER: NodeId = NodeId(1);
 
 /// A quiet cluster whose leader has a snapshot of its whole state.
 fn quiet_cluster() -> Cluster {
-    let mut cluster = Cluster::new(0, &[]);
+    let mut cluster = Cluster::new(&[]);
     cluster.elect(LEADER.0);
     cluster.write_all(LEADER.0, 5);
     back_up(&mut cluster);
@@ -22,7 +24,19 @@ fn quiet_cluster() -> Cluster {
 }
 
 fn leader(cluster: &mut Cluster) -> &mut Replica<Counter> {
-    &mut cluster.processes.get_mut(&LEADER).unwrap().replica
+    &mut process(cluster).replica
+}
+
+fn process(cluster: &mut Cluster) -> &mut Process {
+    cluster.processes.get_mut(&LEADER).unwrap()
+}
+
+/// Lets the leader scrub and repair. Returns the reported outcome of replacing `IDENTITY`.
+fn scrub(cluster: &mut Cluster) -> Option<Result<(), DiskError>> {
+    let now = cluster.now;
+    let identity = process(cluster).scrub(now);
+    cluster.settle();
+    identity
 }
 
 /// Takes a backup and verifies it. Returns the time that the leader needed.
@@ -59,7 +73,7 @@ fn a_backup_replaces_a_corrupt_snapshot() {
     let mut cluster = quiet_cluster();
     corrupt_snapshot(&cluster);
     assert_eq!(back_up(&mut cluster), Duration::ZERO);
-    let events = leader(&mut cluster).take_repair_events();
+    let events = &process(&mut cluster).repair_events;
     assert!(matches!(events[..], [RepairEvent::Started(_), RepairEvent::Completed]), "{events:?}");
     cluster.stop(LEADER.0);
     cluster.start(LEADER.0);
@@ -70,16 +84,16 @@ fn a_backup_replaces_a_corrupt_snapshot() {
 fn a_corrupt_snapshot_is_removed_once_a_newer_one_exists() {
     let mut cluster = quiet_cluster();
     corrupt_snapshot(&cluster);
-    cluster.processes.get_mut(&LEADER).unwrap().holds_jobs = true;
+    process(&mut cluster).holds_jobs = true;
     let backup = Backup::default();
     let now = cluster.now;
     leader(&mut cluster).back_up(now, Token(999), &backup);
     cluster.settle();
     cluster.write_all(LEADER.0, 1);
     drop(backup);
-    cluster.processes.get_mut(&LEADER).unwrap().holds_jobs = false;
+    process(&mut cluster).holds_jobs = false;
     cluster.settle();
-    assert_eq!(leader(&mut cluster).take_repair_events().len(), 2);
+    assert_eq!(process(&mut cluster).repair_events.len(), 2);
     assert_eq!(cluster.disks[&LEADER].list(&root().join("snapshots")).unwrap().len(), 1);
 }
 
@@ -88,14 +102,56 @@ fn a_corrupt_snapshot_is_removed_once_a_newer_one_exists() {
 fn an_idle_node_replaces_a_corrupt_segment() {
     let mut cluster = quiet_cluster();
     flip(&cluster.disks[&LEADER], &segment(1), 20);
+    // The WAL needs a spare, then rolls over, and then retires the segment.
     for _ in 0..2 {
-        cluster.processes.get_mut(&LEADER).unwrap().scrub(cluster.now);
-        cluster.settle();
+        scrub(&mut cluster);
+        assert!(leader(&mut cluster).is_repairing());
     }
-    let events = leader(&mut cluster).take_repair_events();
+    scrub(&mut cluster);
+    let events = &process(&mut cluster).repair_events;
     assert!(matches!(events[..], [RepairEvent::Started(_), RepairEvent::Completed]), "{events:?}");
     cluster.stop(LEADER.0);
     cluster.start(LEADER.0);
+}
+
+/// Corrupts the leader's `IDENTITY`, and lets the first replacement fail.
+fn fail_to_replace_identity(cluster: &mut Cluster) {
+    let disk = cluster.disks[&LEADER].clone();
+    flip(&disk, &root().join("IDENTITY"), 20);
+    disk.leave_space(Some(0));
+    assert!(scrub(cluster).unwrap().unwrap_err().is_full());
+}
+
+#[test]
+fn a_failed_identity_repair_is_retried_on_the_timer() {
+    let mut cluster = quiet_cluster();
+    fail_to_replace_identity(&mut cluster);
+    process(&mut cluster).wal.try_again();
+    assert!(scrub(&mut cluster).is_none(), "only the first failure is reported");
+
+    cluster.disks[&LEADER].leave_space(None);
+    assert!(scrub(&mut cluster).is_none(), "a busy writer does not retry after each batch");
+    assert!(process(&mut cluster).wal.needs_retry() && leader(&mut cluster).is_repairing());
+
+    process(&mut cluster).wal.try_again();
+    scrub(&mut cluster).unwrap().unwrap();
+    let events = &process(&mut cluster).repair_events;
+    assert!(matches!(events[..], [RepairEvent::Started(_), RepairEvent::Completed]), "{events:?}");
+    cluster.stop(LEADER.0);
+    cluster.start(LEADER.0);
+}
+
+#[test]
+fn a_corrupt_identity_does_not_delay_the_repair_of_a_segment() {
+    let mut cluster = quiet_cluster();
+    let disk = cluster.disks[&LEADER].clone();
+    flip(&disk, &segment(1), 20);
+    scrub(&mut cluster);
+    // The WAL has a spare by now, so it rolls over although the disk is full.
+    fail_to_replace_identity(&mut cluster);
+    scrub(&mut cluster);
+    assert!(disk.open(&segment(1)).is_err(), "the segment still exists");
+    assert!(leader(&mut cluster).is_repairing());
 }
 
 #[test]
@@ -116,7 +172,7 @@ fn a_reload_does_not_trust_an_old_snapshot() {
     corrupt_snapshot(&cluster);
     leader(&mut cluster).set_pressure(PressureLevel::Reload);
     cluster.settle();
-    assert_eq!(leader(&mut cluster).take_repair_events().len(), 2);
+    assert_eq!(process(&mut cluster).repair_events.len(), 2);
     leader(&mut cluster).set_pressure(PressureLevel::None);
     cluster.write_all(LEADER.0, 1);
 }
@@ -154,7 +210,7 @@ fn recovery_skips_corrupt_segments_that_the_snapshot_covers() {
             let compact =
                 Some(Compact { snapshot: snapshot(id(21, 1)), first_kept: Index(base + 1) });
             wal.run(vec![Persist { seq: 1, compact, ..Persist::default() }]).unwrap();
-            assert_eq!(wal.corrupt_entries(), None);
+            assert!(!wal.is_repairing());
             wal.prepare().map(|job| job.run().unwrap());
             let names = disk.list(&root().join("wal")).unwrap();
             assert_eq!(root().join("wal").join(&names[0]), segment(number + 1));

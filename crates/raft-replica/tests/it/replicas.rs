@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{
-    Config, Incarnation, Instant, Membership, Message, NodeId, Persist, RoleName, Token,
+    Config, Extension, Incarnation, Instant, Membership, Message, NodeId, Persist, RoleName, Token,
 };
 use raft_replica::{
-    Disk, Image, Invalid, Opened, Options, Outcome, Replica, Request, RequestKind, SnapshotJob,
-    SnapshotStore, StateMachine, Turn, Wal, open,
+    Consistency, Disk, DiskError, Image, Invalid, Opened, Options, Outcome, Owner, RepairEvent,
+    Replica, Request, RequestKind, SnapshotJob, SnapshotStore, StateMachine, Turn, Wal, open,
 };
 
 use crate::machine::{SUPPORTED_VERSION, options};
@@ -69,7 +69,7 @@ impl Image for Counter {
 /// A running node.
 pub(crate) struct Process {
     pub(crate) replica: Replica<Counter>,
-    wal: Wal,
+    pub(crate) wal: Wal,
     snapshots: SnapshotStore,
     /// How many of the latest WAL writes stay unsynced, and those writes.
     pub(crate) syncs_behind: usize,
@@ -77,15 +77,16 @@ pub(crate) struct Process {
     /// Whether snapshot jobs are held back, and those jobs.
     pub(crate) holds_jobs: bool,
     jobs: VecDeque<SnapshotJob<Counter>>,
+    pub(crate) repair_events: Vec<RepairEvent>,
 }
 
 /// Three nodes and the network between them.
 pub(crate) struct Cluster {
     pub(crate) disks: BTreeMap<NodeId, MemDisk>,
     pub(crate) processes: BTreeMap<NodeId, Process>,
-    broken: BTreeSet<NodeId>,
-    pub(crate) distrust: BTreeSet<NodeId>,
-    check_entries: u64,
+    pub(crate) broken: BTreeSet<NodeId>,
+    /// The nodes that are told at startup that their directory is a copy.
+    pub(crate) copies: BTreeSet<NodeId>,
     pub(crate) snapshot_entries: u64,
     pub(crate) segment_bytes: u64,
     pub(crate) now: Instant,
@@ -94,15 +95,13 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
-    /// Creates a cluster that compares states after every `check_entries` entries. The nodes in
-    /// `broken` count wrongly.
-    pub(crate) fn new(check_entries: u64, broken: &[u64]) -> Self {
+    /// Creates a cluster. The nodes in `broken` count wrongly.
+    pub(crate) fn new(broken: &[u64]) -> Self {
         let mut cluster = Self {
             disks: (1..=3).map(|id| (NodeId(id), MemDisk::new())).collect(),
             processes: BTreeMap::new(),
             broken: broken.iter().copied().map(NodeId).collect(),
-            distrust: BTreeSet::new(),
-            check_entries,
+            copies: BTreeSet::new(),
             snapshot_entries: 1_000,
             segment_bytes: options().segment_bytes,
             now: Instant(0),
@@ -136,8 +135,8 @@ impl Cluster {
                 seed: id.0,
                 ..Config::new(base.cluster, id, incarnation)
             },
-            check_entries: self.check_entries,
-            distrust: self.distrust.clone(),
+            is_copy: self.copies.contains(&id),
+            memory_budget: u64::MAX,
             snapshot_entries: self.snapshot_entries,
             segment_bytes: self.segment_bytes,
             ..base
@@ -155,6 +154,7 @@ impl Cluster {
             unsynced: VecDeque::new(),
             holds_jobs: false,
             jobs: VecDeque::new(),
+            repair_events: Vec::new(),
         };
         self.processes.insert(id, process);
     }
@@ -171,15 +171,22 @@ impl Cluster {
     /// Runs all processes until they have no more work. The time does not advance.
     pub(crate) fn settle(&mut self) {
         let mut messages = VecDeque::new();
+        let mut extensions = Vec::new();
         loop {
             let mut idle = true;
             for process in self.processes.values_mut() {
-                idle &= process.turn(self.now, &mut messages, &mut self.answers);
+                idle &= process.turn(self.now, &mut messages, &mut extensions, &mut self.answers);
             }
             while let Some(message) = messages.pop_front() {
                 let Message { to, .. } = message;
                 if let Some(process) = self.processes.get_mut(&to) {
                     process.replica.receive(self.now, message);
+                }
+                idle = false;
+            }
+            for extension in extensions.drain(..) {
+                if let Some(process) = self.processes.get_mut(&extension.to) {
+                    process.replica.receive_extension(extension);
                 }
                 idle = false;
             }
@@ -194,7 +201,7 @@ impl Cluster {
     pub(crate) fn leader(&mut self) -> u64 {
         for _ in 0..1_000 {
             self.settle();
-            let alive = || self.processes.values().filter(|one| one.replica.divergence().is_none());
+            let alive = || self.processes.values().filter(|one| one.replica.halt().is_none());
             let mut leaders: Vec<_> = alive().map(|one| one.replica.node().leader()).collect();
             leaders.dedup();
             if let [Some(leader)] = leaders[..]
@@ -236,12 +243,21 @@ impl Cluster {
         let kind = RequestKind::Command { session: None, command };
         let now = self.now;
         let process = self.processes.get_mut(&NodeId(leader)).unwrap();
-        process.replica.propose(now, 1_000, vec![Request { token, kind }]);
+        process.replica.propose(now, 1_000, vec![(Owner::ANONYMOUS, Request { token, kind })]);
         self.settle();
         // The leader's next message carries the new commit index.
         self.now = self.now.after(Duration::from_millis(50));
         self.settle();
         self.answers.remove(&token)
+    }
+
+    /// Starts a linearizable read. Its outcome appears in `answers`.
+    pub(crate) fn read(&mut self, id: u64) -> Token {
+        self.tokens += 1;
+        let token = Token(self.tokens);
+        let process = self.processes.get_mut(&NodeId(id)).unwrap();
+        process.replica.query(self.now, token, Bytes::new(), Consistency::Linearizable);
+        token
     }
 
     pub(crate) fn write_all(&mut self, leader: u64, count: u64) {
@@ -253,7 +269,7 @@ impl Cluster {
 
     /// The nodes that have stopped because of a divergence.
     pub(crate) fn diverged(&self) -> Vec<u64> {
-        let diverged = self.processes.iter().filter(|(_, one)| one.replica.divergence().is_some());
+        let diverged = self.processes.iter().filter(|(_, one)| one.replica.halt().is_some());
         diverged.map(|(id, _)| id.0).collect()
     }
 }
@@ -267,19 +283,20 @@ impl Process {
         true
     }
 
-    /// Scrubs the files, and does the WAL writer's part of any repair.
-    pub(crate) fn scrub(&mut self, now: Instant) {
+    /// Scrubs the files, and does the WAL writer's part of any repair. Returns the reported outcome
+    /// of replacing `IDENTITY`.
+    pub(crate) fn scrub(&mut self, now: Instant) -> Option<Result<(), DiskError>> {
         let mut findings = Vec::new();
-        let job = self.wal.scrub();
-        job.run(|| true, |corruption| findings.extend(self.wal.on_corruption(corruption)));
+        self.wal.scrub().run(|| true, |corruption| findings.push(corruption));
+        let mut identity = None;
+        if let Some(mut report) = self.wal.repair(findings).unwrap() {
+            identity = report.identity.take();
+            self.replica.on_repair_report(now, report);
+        }
         if let Some(job) = self.wal.prepare() {
             self.wal.prepared(job.run().unwrap());
         }
-        self.wal.leave_corrupt_segment().unwrap();
-        self.replica.set_corrupt_entries(self.wal.corrupt_entries());
-        for corruption in findings {
-            self.replica.on_corruption(now, corruption);
-        }
+        identity
     }
 
     /// Runs a turn. Returns whether there was nothing to do.
@@ -287,12 +304,16 @@ impl Process {
         &mut self,
         now: Instant,
         messages: &mut VecDeque<Message>,
+        extensions: &mut Vec<Extension>,
         answers: &mut BTreeMap<Token, Outcome>,
     ) -> bool {
         if self.replica.next_deadline() <= now {
             self.replica.tick(now);
         }
-        let Turn { send, persist, answers: new_answers, snapshots, .. } = self.replica.take();
+        let turn = self.replica.take();
+        extensions.extend(turn.extensions);
+        let Turn { send, persist, answers: new_answers, snapshots, repair_events, .. } = turn;
+        self.repair_events.extend(repair_events);
         let mut idle = send.is_empty() && persist.is_none() && snapshots.is_empty();
         messages.extend(send);
         self.unsynced.extend(persist);

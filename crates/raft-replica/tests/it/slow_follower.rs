@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{Index, NodeId, Token};
-use raft_replica::{Backup, Consistency, Outcome, Request, RequestKind, StateMachine as _};
+use raft_replica::{Backup, Consistency, Outcome, Owner, Request, RequestKind, StateMachine as _};
 
 use crate::replicas::{Cluster, Counter, Process};
 
@@ -20,7 +20,7 @@ fn snapshot_of(cluster: &Cluster, id: u64) -> Index {
 
 /// n1 is the leader, and n3's durable index always lags behind its applied index.
 fn with_slow_disk(snapshot_entries: u64) -> Cluster {
-    let mut cluster = Cluster::new(0, &[]);
+    let mut cluster = Cluster::new(&[]);
     cluster.snapshot_entries = snapshot_entries;
     cluster.stop(3);
     cluster.start(3);
@@ -33,7 +33,7 @@ fn with_slow_disk(snapshot_entries: u64) -> Cluster {
 
 /// n1 is the leader, with a small budget. n3 needs a snapshot, but is not processing it yet.
 fn with_transfer() -> Cluster {
-    let mut cluster = Cluster::new(0, &[]);
+    let mut cluster = Cluster::new(&[]);
     cluster.elect(1);
     cluster.stop(3);
     process(&mut cluster, 1).replica.set_memory_budget(BUDGET);
@@ -119,7 +119,11 @@ fn the_log_grows_in_step_with_a_transfer() {
     while cluster.replica(1).capacity() != 0 {
         let token = Token(tokens.next().expect("backpressure never started"));
         let kind = RequestKind::Command { session: None, command: Bytes::from_static(b"count") };
-        process(&mut cluster, 1).replica.propose(now, 1_000, vec![Request { token, kind }]);
+        process(&mut cluster, 1).replica.propose(
+            now,
+            1_000,
+            vec![(Owner::ANONYMOUS, Request { token, kind })],
+        );
         cluster.settle();
     }
     assert!(cluster.replica(1).memory_use().total() < BUDGET / 3);
@@ -155,7 +159,7 @@ fn a_follower_frees_its_state_before_it_loads_a_snapshot() {
 /// A log full of uncommitted entries still admits the entry that commits or replaces them.
 #[test]
 fn a_log_that_no_snapshot_can_shorten_has_room() {
-    let mut cluster = Cluster::new(0, &[]);
+    let mut cluster = Cluster::new(&[]);
     cluster.elect(1);
     process(&mut cluster, 1).replica.set_memory_budget(100);
     cluster.write_all(1, 1);

@@ -315,6 +315,7 @@ fn a_large_snapshot_is_written_and_removed_in_steps() {
     let counter = Arc::clone(&steps);
     store.set_pace(move || {
         counter.fetch_add(1, Relaxed);
+        raft_replica::Clients::Active
     });
     let old = write_large(&mut store);
     assert_eq!(steps.swap(0, Relaxed), 36);

@@ -76,6 +76,7 @@ fn a_batch_costs_one_write_and_one_sync() {
         to: NodeId(2),
         incarnation: Incarnation(1),
         term: Term(1),
+        doubt: None,
         body: Body::Stranger { known: Incarnation(round) },
     };
     batch[1].then_send = vec![message(1)];

@@ -44,21 +44,21 @@ fn a_full_disk_is_waited_for() {
     for _ in 0..3 {
         assert!(wal.make_room(&jobs).unwrap_err().is_full());
         wal.try_again();
-        assert!(wal.is_full() && wal.is_short_of_space(), "still full before the retry");
+        assert!(wal.needs_retry() && wal.is_short_of_space(), "still full before the retry");
         let retry = wal.prepare().expect("there may be space by now");
-        assert!(wal.is_full() && wal.is_short_of_space(), "still full during the retry");
+        assert!(wal.needs_retry() && wal.is_short_of_space(), "still full during the retry");
         wal.prepared(retry.run().unwrap());
         prepare(&mut wal);
-        assert!(wal.is_full() && wal.is_short_of_space());
+        assert!(wal.needs_retry() && wal.is_short_of_space());
     }
     assert_eq!(open(&disk.copy()).unwrap().1.entries.len() as u64, seq - 1, "nothing was written");
 
     disk.leave_space(None);
     wal.make_room(&jobs).unwrap();
-    assert!(!wal.is_full(), "there was space for a segment");
+    assert!(!wal.needs_retry(), "there was space for a segment");
     wal.run(jobs).unwrap();
     prepare(&mut wal);
-    assert!(!wal.is_full() && !wal.is_short_of_space());
+    assert!(!wal.needs_retry() && !wal.is_short_of_space());
     for seq in seq + 1..100 {
         let jobs = job(seq, vec![entry(seq, 1, 400)]);
         wal.make_room(&jobs).unwrap();

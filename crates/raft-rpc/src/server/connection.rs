@@ -7,6 +7,7 @@
 mod dispatch;
 
 use std::collections::VecDeque;
+use std::fmt::Display;
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -17,15 +18,15 @@ use bytes::{Bytes, BytesMut};
 use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, OptionFuture};
 use h2::server::SendResponse;
+use http::Response;
 use http::header::{CONTENT_TYPE, HeaderValue};
-use http::{Request, Response};
 use slab::Slab;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::task::unconstrained;
 use tonic::Status;
 use tonic::service::Routes;
 
-use self::dispatch::Upload;
+use self::dispatch::{AdmittedCall, Upload};
 use super::completion_queue::CompletionQueue;
 use super::fallback;
 use super::fallback::{deadline_exceeded, reject};
@@ -37,9 +38,9 @@ use super::read_limit::{FRAMES_PER_TURN_MAX, MeteredSocket, ReadLimit, yield_tas
 use super::unary::Rejection;
 use super::unary_handler::{PendingCall, ReadyResponse};
 use super::wakeups::{FutureSet, MutingWaker};
-use super::{Handler, Options, http1, preface};
+use super::{Callbacks, Handler, OnClose, Options, ResponseEviction, http1, preface};
 use crate::batching::BatchingSocket;
-use crate::body::{Incoming, send};
+use crate::body::send;
 use crate::budget::Permit;
 use crate::frame;
 use crate::keepalive::Pinger;
@@ -54,11 +55,13 @@ pub(super) struct Connection<T, D: Handler> {
     cancelled: CancelledStreams,
     memory: ConnectionMemory,
     handler: D,
+    response_eviction: Option<ResponseEviction>,
+    on_close: Option<OnClose>,
     routes: Routes,
     /// Serves non-gRPC requests.
     http_service: Option<HttpService>,
     message_bytes_max: usize,
-    queue: Arc<CompletionQueue<D::Ended>>,
+    queue: Arc<CompletionQueue<D::Outcome>>,
     /// The calls in progress.
     calls: Slab<Call<D>>,
     /// Work that cannot be finished in one step.
@@ -74,7 +77,7 @@ pub(super) struct Connection<T, D: Handler> {
     /// The buffer in which responses are encoded.
     out: BytesMut,
     /// Results that are waiting to be sent.
-    results: Vec<(usize, Option<D::Ended>)>,
+    results: Vec<(usize, Option<D::Outcome>)>,
 }
 
 struct Call<D: Handler> {
@@ -84,8 +87,6 @@ struct Call<D: Handler> {
     method: D::Method,
     /// See [`ReceivedCall::handler`].
     handler: Option<D>,
-    /// Dropped together with the call.
-    guard: Option<D::Held>,
     permit: Permit,
     deadline: Option<Instant>,
     /// A read's request, kept so that the read can be re-executed if the response budget is
@@ -101,7 +102,7 @@ type DeferredWork<D> = Pin<Box<dyn Future<Output = Option<Step<D>>> + Send>>;
 
 /// The stage that a call has reached.
 enum Step<D: Handler> {
-    Admitted(D, Box<Request<Incoming>>, SendResponse<Bytes>, Option<Instant>),
+    Admitted(Box<AdmittedCall<D>>),
     Uploaded(Box<Upload<D>>, Result<Bytes, Rejection>),
     /// A read must be re-executed.
     Retried(ReceivedCall<D>),
@@ -110,6 +111,7 @@ enum Step<D: Handler> {
 /// A call whose request message has been received.
 struct ReceivedCall<D: Handler> {
     method: D::Method,
+    is_read: bool,
     /// The handler that [`Handler::admit`] selected for this call, or `None` to use the
     /// connection's.
     handler: Option<D>,
@@ -155,19 +157,20 @@ where
     pub(super) async fn serve(
         socket: T,
         handler: D,
+        callbacks: Callbacks,
         routes: Routes,
         options: Options,
         memory: ConnectionMemory,
-        queue: Arc<CompletionQueue<D::Ended>>,
+        queue: Arc<CompletionQueue<D::Outcome>>,
     ) {
-        let http_service = handler.http_handler().map(|handler| HttpService {
+        let Callbacks { readiness, response_eviction, on_close, http, .. } = callbacks;
+        let http_service = http.map(|handler| HttpService {
             handler,
             routes: routes.clone(),
             budget: memory.requests.clone(),
             response_budget: memory.responses.clone(),
         });
-        let negotiating =
-            Box::pin(negotiate(socket, http_service.as_ref(), handler.readiness(), &queue));
+        let negotiating = Box::pin(negotiate(socket, http_service.as_ref(), readiness, &queue));
         let Some(socket) = negotiating.await else { return };
 
         let read_limit = ReadLimit::default();
@@ -196,6 +199,8 @@ where
             cancelled,
             memory,
             handler,
+            response_eviction,
+            on_close,
             routes,
             http_service,
             message_bytes_max: options.message_bytes_max,
@@ -233,7 +238,7 @@ where
         self.send_results();
         self.poll_in_flight(context);
         for completed in self.completed.drain(..RESPONSES_PER_TURN.min(self.completed.len())) {
-            if let Some(sending) = completed.send(&self.memory, &self.handler) {
+            if let Some(sending) = completed.send(&self.memory, self.response_eviction.as_ref()) {
                 self.deferred.push(Box::pin(sending.map(|()| None)));
             }
         }
@@ -246,7 +251,7 @@ where
             match self.http.poll_accept(&mut self.http_waker.unmute()) {
                 Poll::Ready(Some(Ok((request, respond)))) => self.accept(context, request, respond),
                 Poll::Ready(Some(Err(error))) if error.is_library() => {
-                    self.handler.on_close(&error);
+                    self.report_close(&error);
                     return Poll::Ready(());
                 }
                 Poll::Ready(Some(Err(_)) | None) => return Poll::Ready(()),
@@ -265,9 +270,7 @@ where
         self.propagate_cancellations();
         while let Poll::Ready(step) = self.deferred.poll_next(&mut self.deferred_waker.unmute()) {
             match step {
-                Some(Step::Admitted(handler, request, respond, deadline)) => {
-                    self.dispatch(context, Some(handler), *request, respond, deadline);
-                }
+                Some(Step::Admitted(call)) => self.dispatch(context, *call),
                 Some(Step::Uploaded(upload, message)) => self.start_call(*upload, message),
                 Some(Step::Retried(read)) => self.pass_to_handler(read),
                 None => continue,
@@ -279,7 +282,13 @@ where
         if self.queue.take_ping_request() {
             pinger.ping_now();
         }
-        pinger.poll_timeout(context).map(|()| self.handler.on_close(&"it did not answer a ping"))
+        pinger.poll_timeout(context).map(|()| self.report_close(&"it did not answer a ping"))
+    }
+
+    fn report_close(&self, reason: &dyn Display) {
+        if let Some(on_close) = &self.on_close {
+            on_close(reason);
+        }
     }
 
     /// Whether a unary call is in flight.
@@ -317,9 +326,8 @@ where
         self.results = results;
     }
 
-    fn send_result(&mut self, call: Call<D>, outcome: Option<D::Ended>) {
-        let Call { respond, method, handler, guard, permit, deadline, request, reservation } = call;
-        drop(guard);
+    fn send_result(&mut self, call: Call<D>, outcome: Option<D::Outcome>) {
+        let Call { respond, method, handler, permit, deadline, request, reservation } = call;
         let Some(respond) = respond else { return };
         if outcome.is_none() && deadline.is_some_and(|deadline| deadline <= Instant::now()) {
             reject(respond, deadline_exceeded());
@@ -342,6 +350,7 @@ where
                     (None, Some(request)) => {
                         let read = ReceivedCall {
                             method,
+                            is_read: true,
                             handler,
                             message: request,
                             permit,
@@ -372,12 +381,12 @@ where
     fn encode_response(
         &mut self,
         method: D::Method,
-        outcome: Option<D::Ended>,
+        outcome: Option<D::Outcome>,
     ) -> Result<Bytes, Status> {
         if self.out.capacity() < BUFFER_BYTES / 16 {
             self.out.reserve(BUFFER_BYTES);
         }
-        let result = self.handler.answer(method, outcome, &mut self.out);
+        let result = self.handler.respond(method, outcome, &mut self.out);
         let message = self.out.split().freeze();
         result.map(|()| message)
     }
@@ -398,23 +407,29 @@ where
 
     /// Passes a call whose message has arrived to its handler.
     fn pass_to_handler(&mut self, received: ReceivedCall<D>) {
-        let ReceivedCall { method, handler, message, permit, respond, deadline, reservation } =
-            received;
-        let request = self.handler.is_read(method).then(|| message.clone());
+        let ReceivedCall {
+            method,
+            is_read,
+            handler,
+            message,
+            permit,
+            respond,
+            deadline,
+            reservation,
+        } = received;
+        let request = is_read.then(|| message.clone());
         let respond = Some(respond);
+        let entry = self.calls.vacant_entry();
+        let responder = self.queue.responder(entry.key(), deadline);
         let call =
-            Call { respond, method, handler, guard: None, permit, deadline, request, reservation };
-        let slot = self.calls.insert(call);
-        let handler = self.calls[slot].handler.as_ref().unwrap_or(&self.handler);
-        match handler.take_up(method, message, self.queue.responder(slot, deadline)) {
-            Ok(guard) => self.calls[slot].guard = Some(guard),
-            // The responder was dropped, which is reported in the next turn. Until then, the slot
-            // stays in use.
-            Err(status) => {
-                if let Some(respond) = self.calls[slot].respond.take() {
-                    reject(respond, status);
-                }
-            }
+            entry.insert(Call { respond, method, handler, permit, deadline, request, reservation });
+        let handler = call.handler.as_ref().unwrap_or(&self.handler);
+        // After an error, the dropped responder reports in the next turn. Until then, the slot
+        // stays in use.
+        if let Err(status) = handler.start(method, message, &mut call.permit, responder)
+            && let Some(respond) = call.respond.take()
+        {
+            reject(respond, status);
         }
     }
 }

@@ -14,7 +14,7 @@ use crate::frame::{Decompress, too_large};
 pub(super) enum Encoding {
     Identity,
     Gzip,
-    /// Any other algorithm. tonic either supports it or rejects the call.
+    /// Any other algorithm, which the server rejects.
     Other,
 }
 

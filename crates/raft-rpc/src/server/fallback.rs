@@ -6,7 +6,7 @@ use std::time::Instant;
 use bytes::Bytes;
 use h2::server::SendResponse;
 use h2::{Reason, RecvStream};
-use http::header::{ALLOW, CONTENT_TYPE, HeaderMap, HeaderValue};
+use http::header::{ALLOW, CONTENT_TYPE, HeaderValue};
 use http::request::Parts;
 use http::{Method, Request, Response, StatusCode};
 use tonic::Status;
@@ -72,7 +72,6 @@ pub(super) async fn serve(
     // If the service reserved memory for the response, it stays reserved until the response is
     // sent.
     let reservation = head.extensions.remove::<Reservation>();
-    fix_status_code(&mut head.headers);
     let is_finished = http_body::Body::is_end_stream(&body);
     let stream = respond.send_response(Response::from_parts(head, ()), is_finished);
     // If this fails, the client has cancelled the call.
@@ -86,26 +85,6 @@ pub(super) async fn serve(
     }
     drop(reservation);
 }
-
-/// Corrects the status of a message that is too large. tonic sends `OUT_OF_RANGE`, but gRPC's
-/// documentation requires `RESOURCE_EXHAUSTED`, and clients expect that code.
-fn fix_status_code(headers: &mut HeaderMap) {
-    const OUT_OF_RANGE: &[u8] = b"11";
-    const RESOURCE_EXHAUSTED: &str = "8";
-    let header_matches = |name, test: fn(&[u8]) -> bool| {
-        headers.get(name).is_some_and(|value| test(value.as_bytes()))
-    };
-    if header_matches("grpc-status", |code| code == OUT_OF_RANGE)
-        && header_matches("grpc-message", |text| {
-            text.ends_with(b"%20bytes") && text.starts_with(TOO_LARGE)
-        })
-    {
-        headers.insert("grpc-status", HeaderValue::from_static(RESOURCE_EXHAUSTED));
-    }
-}
-
-/// The prefix of tonic's message for this error.
-const TOO_LARGE: &[u8] = b"Error,%20decoded%20message%20length%20too%20large:";
 
 /// Sends a trailers-only error response.
 pub(super) fn reject(mut respond: SendResponse<Bytes>, status: Status) {

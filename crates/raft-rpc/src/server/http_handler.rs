@@ -24,16 +24,14 @@ use crate::ResponseBudget;
 use crate::body::{Incoming, send};
 use crate::budget::{Permit, RequestBudget};
 
-/// Handles a connection's non-gRPC requests. Internal.
-#[doc(hidden)]
+/// Handles a connection's non-gRPC requests.
 #[derive(Clone)]
 pub struct HttpHandler {
     pub(super) version: Option<Version>,
     respond: Arc<dyn Fn(HttpRequest) -> BoxFuture<'static, Response<Body>> + Send + Sync>,
 }
 
-/// A request whose headers have arrived. Internal.
-#[doc(hidden)]
+/// A request whose headers have arrived.
 #[derive(Debug)]
 pub struct HttpRequest {
     /// The method, the URI and the headers.
@@ -46,8 +44,7 @@ pub struct HttpRequest {
     pub budget: ResponseBudget,
 }
 
-/// The body of an [`HttpRequest`]. Internal.
-#[doc(hidden)]
+/// The body of an [`HttpRequest`].
 #[derive(Debug)]
 pub struct HttpBody {
     body: Body,

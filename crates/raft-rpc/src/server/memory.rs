@@ -68,7 +68,7 @@ mod tests {
 
     #[test]
     fn only_a_connection_that_holds_scarce_memory_may_starve_others() {
-        let requests = RequestBudget::for_partial_messages(100_000.into());
+        let requests = RequestBudget::for_uploads(80_000);
         let responses = GlobalResponseBudget::new(100_000.into());
         let connect = || ConnectionMemory::new(requests.connection(), responses.connection());
         let all = [connect(), connect(), connect()];

@@ -1,4 +1,4 @@
-//! Connection threads with batched cross-thread wake-ups. Internal.
+//! Connection threads with batched cross-thread wake-ups.
 //!
 //! Each thread has its own runtime, and a connection is pinned to one thread. Waking a task on
 //! another runtime costs a system call, and the task would start with only the first of many

@@ -3,11 +3,10 @@
 use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
-use http::HeaderMap;
 use http_body::Body as _;
 use tonic::Status;
 
-use super::MessageCheck;
+use crate::MessageCheck;
 use crate::body::Incoming;
 use crate::budget::{Overloaded, Permit, SMALL_MESSAGE_BYTES_MAX};
 use crate::frame::{self, UnaryDecoder};
@@ -17,11 +16,9 @@ pub(super) struct Unary {
     pub(super) body: Incoming,
     pub(super) decoder: UnaryDecoder,
     pub(super) permit: Permit,
-    /// See [`super::UnaryRoute::is_exempt`].
+    /// See [`super::Dispatch::is_exempt`].
     pub(super) is_exempt: bool,
     pub(super) bytes_max: usize,
-    /// See [`is_ours`].
-    pub(super) expects_tonic_code: bool,
     pub(super) check: Option<MessageCheck>,
 }
 
@@ -46,7 +43,6 @@ impl Unary {
         };
         let message = match message {
             Ok(message) => MessageCheck::apply(self.check.as_ref(), message),
-            Err(status) if self.expects_tonic_code => Err(status),
             Err(status) => Err(frame::with_standard_code(status)),
         };
         let message = message.map_err(Rejection::Failed)?;
@@ -65,10 +61,4 @@ impl Unary {
         let message = std::mem::take(&mut self.decoder).finish(self.bytes_max)?;
         Poll::Ready(message.ok_or_else(|| Status::internal("Missing request message.")))
     }
-}
-
-/// Whether the client uses this crate. Its released versions expect tonic's code for an oversized
-/// message, not the one that gRPC specifies. Internal.
-pub fn is_ours(headers: &HeaderMap) -> bool {
-    crate::header(headers, "user-agent").is_some_and(|agent| agent == "raft-rpc")
 }

@@ -15,7 +15,7 @@ use h2::{Reason, SendStream};
 use tokio::time::timeout;
 use tonic::Status;
 
-use super::Handler;
+use super::ResponseEviction;
 use super::connection::{LargeResponse, respond_with, response_head, until_evicted};
 use super::fallback::{expired, reject};
 use super::memory::ConnectionMemory;
@@ -24,15 +24,10 @@ use crate::{Permit, ResponseBudget, frame};
 
 type ResponseFuture = BoxFuture<'static, Result<ResponseBody, Status>>;
 
-/// Handles one unary call. Internal.
-#[doc(hidden)]
-pub struct UnaryHandler {
-    pub(super) message_bytes_max: usize,
-    handler: Box<dyn FnOnce(Bytes, Permit, ResponseBudget) -> ResponseFuture + Send>,
-}
+/// Handles one unary call.
+pub struct UnaryHandler(Box<dyn FnOnce(Bytes, Permit, ResponseBudget) -> ResponseFuture + Send>);
 
-/// The length-prefixed messages of a response. Internal.
-#[doc(hidden)]
+/// The length-prefixed messages of a response.
 pub enum ResponseBody {
     /// One complete message.
     Message(Bytes),
@@ -66,19 +61,22 @@ pub(super) fn read_timeout(bytes: usize) -> Duration {
 }
 
 impl UnaryHandler {
-    /// Creates a handler for a request of up to `message_bytes_max` bytes. `handler` receives the
-    /// message, its permit and the connection's response budget. Its future must complete by the
-    /// caller's deadline. It is dropped if the call is cancelled.
-    pub fn new<F>(
-        message_bytes_max: usize,
-        handler: impl FnOnce(Bytes, Permit, ResponseBudget) -> F + Send + 'static,
-    ) -> Self
+    /// Creates a handler. `handler` receives the message, its permit and the connection's response
+    /// budget. Its future must complete by the caller's deadline. It is dropped if the call is
+    /// cancelled.
+    pub fn new<F>(handler: impl FnOnce(Bytes, Permit, ResponseBudget) -> F + Send + 'static) -> Self
     where
         F: Future<Output = Result<ResponseBody, Status>> + Send + 'static,
     {
         let handler =
             |message, permit, budget| Box::pin(handler(message, permit, budget)) as ResponseFuture;
-        Self { message_bytes_max, handler: Box::new(handler) }
+        Self(Box::new(handler))
+    }
+
+    /// Computes the response to a message.
+    #[inline]
+    pub fn call(self, message: Bytes, permit: Permit, budget: ResponseBudget) -> ResponseFuture {
+        (self.0)(message, permit, budget)
     }
 
     /// Starts a call whose message has arrived.
@@ -90,7 +88,7 @@ impl UnaryHandler {
         budget: ResponseBudget,
         deadline: Option<Instant>,
     ) -> PendingCall {
-        let response = (self.handler)(message, permit, budget);
+        let response = self.call(message, permit, budget);
         PendingCall { respond: Some(respond), response, deadline }
     }
 }
@@ -113,13 +111,13 @@ impl ReadyResponse {
     pub(super) fn send(
         mut self,
         memory: &ConnectionMemory,
-        handler: &impl Handler,
+        eviction: Option<&ResponseEviction>,
     ) -> Option<BoxFuture<'static, ()>> {
         match self.response {
             Ok(ResponseBody::Message(message)) => {
                 let response = respond_with(self.respond, memory.track(message))?;
                 let sending = send_large(response, self.deadline);
-                Some(Box::pin(until_evicted(sending, handler.answer_eviction())))
+                Some(Box::pin(until_evicted(sending, eviction.map(|eviction| eviction()))))
             }
             Ok(ResponseBody::Chunks(chunks)) => {
                 let mut stream = self.respond.send_response(response_head(), false).ok()?;

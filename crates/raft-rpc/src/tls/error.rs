@@ -7,7 +7,6 @@ use super::messages;
 
 /// Why a TLS connection failed.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum TlsError {
     /// The connection broke.
     #[error("{0}")]

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 const BEGIN: &str = "-----BEGIN CERTIFICATE-----";
 const END: &str = "-----END CERTIFICATE-----";
 
-/// Certificates in PEM format, each with the time until which it is trusted. Internal.
+/// Certificates in PEM format, each with the time until which it is trusted.
 #[derive(Clone, Debug, Default)]
 pub struct FormerAuthorities(Vec<(String, Instant)>);
 

@@ -1,4 +1,4 @@
-//! Host name verification, and TLS settings for interoperability. Internal.
+//! Host name verification, and TLS settings for interoperability.
 
 use std::sync::Arc;
 

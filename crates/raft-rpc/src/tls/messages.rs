@@ -110,7 +110,7 @@ fn describe_certificate_error(reason: &CertificateError) -> String {
         CertificateError::NotValidForNameContext { expected, presented } => {
             // The library writes a name as `DnsName("example.com")`.
             let names = presented.iter().filter_map(|name| name.split('"').nth(1));
-            of_names(&names.collect::<Vec<_>>(), &expected.to_str())
+            lacks_name(&names.collect::<Vec<_>>(), &expected.to_str())
         }
         CertificateError::InvalidPurposeContext { required, .. } => {
             let is_server = *required == ExtendedKeyPurpose::ServerAuth;
@@ -150,9 +150,8 @@ pub(super) fn describe_path_error(error: &webpki::Error) -> &'static str {
     }
 }
 
-/// Describes a mismatch between a certificate's DNS names and the expected name. Internal.
-#[doc(hidden)]
-pub fn of_names(names: &[impl std::borrow::Borrow<str>], expected: &str) -> String {
+/// Describes a mismatch between a certificate's DNS names and the expected name.
+pub fn lacks_name(names: &[impl std::borrow::Borrow<str>], expected: &str) -> String {
     if names.is_empty() {
         return format!("it has no DNS name in subjectAltName, but needs one for {expected}");
     }

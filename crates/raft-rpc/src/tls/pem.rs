@@ -1,4 +1,4 @@
-//! A strict PEM parser. Internal: only `raft-server` needs this module.
+//! A strict PEM parser.
 //!
 //! Common parsers skip blocks that they do not recognise. A node would then silently trust fewer
 //! CAs than its file lists. This parser either returns every block or rejects the file.
@@ -23,12 +23,17 @@ pub struct Blocks {
 impl Blocks {
     /// Parses all blocks. Text between them, such as OpenSSL writes, is allowed.
     pub fn read(content: &[u8]) -> Result<Self, String> {
-        if content.iter().any(|&byte| byte < b'\t') {
-            return Err("the file is binary (DER, PKCS #12 or UTF-16), not PEM".into());
+        // Decode lossily, because the text between the blocks may be in any encoding.
+        let (text, ..) = encoding_rs::UTF_8.decode(content);
+        if text.contains(|ch| ch < '\t') {
+            return Err(
+                "the file is binary (DER, PKCS #12, or UTF-16 without a byte-order mark), not PEM"
+                    .into(),
+            );
         }
-        // Tolerate files concatenated with `cat`: they can contain byte order marks in the middle,
-        // and an END line joined to the next BEGIN line.
-        let text = String::from_utf8_lossy(content).replace('\u{feff}', "");
+        // PEM is ASCII, so other characters mean nothing. In files concatenated with `cat`, they
+        // can precede a BEGIN line, and so can the END line of the previous file.
+        let text = text.replace(|ch: char| !ch.is_ascii(), "");
         let text = text.replace("----------BEGIN ", "-----\r-----BEGIN ");
         let mut lines = (1..)
             .zip(text.split('\n'))
@@ -119,4 +124,26 @@ fn is_part_of_block(line: &str) -> bool {
 pub fn signing_key(key: &PrivateKeyDer<'_>) -> Result<Arc<dyn SigningKey>, String> {
     let loaded = super::provider().key_provider.load_private_key(key.clone_key());
     loaded.map_err(|_unknown| format!("the key is corrupt, or is not {KEY_TYPES}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const KEY: &str = "-----BEGIN PRIVATE KEY-----\r\na2V5\r\n-----END PRIVATE KEY-----\r\n";
+
+    #[test]
+    fn a_block_is_the_same_in_every_encoding() {
+        let marked = format!("\u{feff}{KEY}");
+        for content in [
+            marked.clone().into_bytes(),
+            marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+            marked.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+            [b"friendlyName: caf\xe9\n", KEY.as_bytes()].concat(),
+        ] {
+            assert_eq!(Blocks::read(&content).unwrap().key().unwrap().secret_der(), b"key");
+        }
+        let unmarked: Vec<u8> = KEY.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        assert!(Blocks::read(&unmarked).is_err());
+    }
 }

@@ -26,20 +26,17 @@ impl<T> TlsStream<T> {
         certificates.first().and_then(|leaf| dns_names(leaf).ok()).unwrap_or_default()
     }
 
-    /// The peer's DER-encoded certificate, if it sent one. Internal.
-    #[doc(hidden)]
+    /// The peer's DER-encoded certificate, if it sent one.
     pub fn remote_certificate(&self) -> Option<&[u8]> {
         self.tls_state().peer_certificates()?.first().map(AsRef::as_ref)
     }
 
-    /// The protocol negotiated by ALPN, such as `h2`. `None` if the client offered none. Internal.
-    #[doc(hidden)]
+    /// The protocol negotiated by ALPN, such as `h2`. `None` if the client offered none.
     pub fn alpn(&self) -> Option<&[u8]> {
         self.tls_state().alpn_protocol()
     }
 
-    /// The Unix time at which the peer's certificate expires. Internal.
-    #[doc(hidden)]
+    /// The Unix time at which the peer's certificate expires.
     pub fn remote_expires_at(&self) -> Option<i64> {
         certificate_expiry(self.tls_state().peer_certificates()?.first()?)
     }

@@ -61,6 +61,15 @@ async fn oversized_response_leaves_the_other_calls_in_doubt() {
     assert_eq!(call(&calls, text("next")).await.unwrap(), text("next"));
 }
 
+/// The status that ends a stream does not say which of its requests was too large.
+#[tokio::test]
+async fn oversized_request_is_not_reported_as_a_rejection() {
+    let rig = Rig::start();
+    let calls = calls(&rig).await;
+    assert_eq!(code(call(&calls, text(vec![1; 5 << 20])).await), Some(Code::Internal));
+    assert_eq!(call(&calls, text("next")).await.unwrap(), text("next"));
+}
+
 #[tokio::test]
 async fn call_fails_if_its_stream_cannot_be_opened() {
     let rig = Rig::start();

@@ -63,7 +63,7 @@ async fn failed_calls_have_the_right_status() {
     assert_eq!(code(text(vec![0; 100]), 99).await, Code::OutOfRange, "rejected by the client");
     assert_eq!(
         code(text(vec![0; 5 << 20]), 9 << 20).await,
-        Code::OutOfRange,
+        Code::ResourceExhausted,
         "rejected by the server"
     );
     let missing: Result<Text, Status> = channel.unary(MISSING, &text(""), 99).await;

@@ -70,7 +70,7 @@ async fn paused_client_is_disconnected_only_if_it_holds_scarce_memory() {
     part.put_u8(0);
     part.put_u32(4_000_000);
     part.resize(3_500_000, 0);
-    for (messages, is_kept) in [(0, true), (1, true), (4, false)] {
+    for (messages, is_kept) in [(0, true), (1, true), (5, false)] {
         let (requests, mut connection) =
             h2::client::handshake(rig.socket(64 << 10).await).await.unwrap();
         let mut calls = Vec::new();

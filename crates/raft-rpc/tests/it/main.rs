@@ -6,7 +6,5 @@ mod call_stream;
 mod calls;
 mod foreign;
 mod limits;
-#[path = "generated/released.rs"]
-mod released;
 mod stream;
 mod support;

@@ -108,7 +108,7 @@ async fn invalid_stream_is_rejected() {
     stream.flush().await.unwrap_or(());
     assert_eq!(
         rest(stream).await.1.unwrap_err().code(),
-        Code::OutOfRange,
+        Code::ResourceExhausted,
         "rejected by the server"
     );
 

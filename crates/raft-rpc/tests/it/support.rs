@@ -8,15 +8,20 @@ use std::time::Duration;
 use bytes::{Bytes, BytesMut};
 use prost::Message as _;
 use raft_rpc::client::{self, Channel};
-use raft_rpc::server::{self, Handler, Responder};
-use raft_rpc::{BidiStream, Disconnected, KeepAlive, StreamHandler};
+use raft_rpc::server::{self, Admission, Callbacks, Dispatch, Handler, Responder, Server, Target};
+use raft_rpc::{
+    BidiStream, Disconnected, KeepAlive, Overloaded, Permit, RequestBudget, StreamHandler,
+};
 use test_support::{until, within};
 use tokio::io::DuplexStream;
-use tokio::sync::{mpsc, watch};
+use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio_stream::StreamExt as _;
 use tokio_stream::wrappers::ReceiverStream;
+use tokio_util::sync::CancellationToken;
 use tonic::Status;
+use tonic::codegen::http::HeaderMap;
+use tonic::codegen::http::request::Parts;
 use tonic::codegen::http::uri::{Authority, PathAndQuery};
 use tonic::service::Routes;
 use tonic_health::ServingStatus;
@@ -55,29 +60,51 @@ enum Method {
     Hold,
 }
 
+#[derive(Clone, Copy)]
+enum Route {
+    Method(Method),
+    Talk,
+    Tonic,
+}
+
 impl Handler for Echo {
+    type Route = Route;
     type Method = Method;
-    type Ended = Bytes;
-    type Held = ();
+    type Outcome = Bytes;
 
-    fn talker(&self, path: &str) -> Option<StreamHandler> {
-        let open_streams = Arc::clone(&self.open_streams);
-        (path == TALK.path())
-            .then(|| StreamHandler::new(|stream| echo(stream, InFlight::new(open_streams))))
+    fn admit(&self, path: &str, _: &HeaderMap) -> Result<(Route, Admission<Self>), Status> {
+        let route = match path {
+            "/test.Echo/Echo" => Route::Method(Method::Echo),
+            "/test.Echo/Hold" => Route::Method(Method::Hold),
+            "/test.Echo/Talk" => Route::Talk,
+            "/grpc.health.v1.Health/Check" | "/grpc.health.v1.Health/Watch" => Route::Tonic,
+            _ => return Err(Status::unimplemented("unknown method")),
+        };
+        Ok((route, Admission::Usual))
     }
 
-    fn method(&self, path: &str) -> Option<Method> {
-        match path {
-            "/test.Echo/Echo" => Some(Method::Echo),
-            "/test.Echo/Hold" => Some(Method::Hold),
-            _ => None,
-        }
+    fn dispatch(&self, route: Route, _: &mut Parts) -> Dispatch<Method> {
+        Dispatch::from(match route {
+            Route::Method(method) => {
+                Target::Method { method, is_read: matches!(method, Method::Echo) }
+            }
+            Route::Talk => {
+                let guard = InFlight::new(Arc::clone(&self.open_streams));
+                Target::Stream(StreamHandler::new(|stream| echo(stream, guard)))
+            }
+            Route::Tonic => Target::Tonic,
+        })
     }
 
-    fn take_up(
+    fn overloaded(&self, _: Route) -> Result<Bytes, Status> {
+        Err(Overloaded.into())
+    }
+
+    fn start(
         &self,
         method: Method,
         message: Bytes,
+        _: &mut Permit,
         responder: Responder<Bytes>,
     ) -> Result<(), Status> {
         let Text { bytes } = Text::decode(message).expect("a valid message");
@@ -92,14 +119,10 @@ impl Handler for Echo {
         Ok(())
     }
 
-    fn answer(&self, _: Method, outcome: Option<Bytes>, out: &mut BytesMut) -> Result<(), Status> {
+    fn respond(&self, _: Method, outcome: Option<Bytes>, out: &mut BytesMut) -> Result<(), Status> {
         let bytes = outcome.ok_or_else(|| Status::aborted("the responder was dropped"))?;
         raft_rpc::put(&Text { bytes }, out);
         Ok(())
-    }
-
-    fn is_read(&self, method: Method) -> bool {
-        matches!(method, Method::Echo)
     }
 }
 
@@ -145,7 +168,7 @@ pub(crate) struct Rig {
     sockets: mpsc::Sender<DuplexStream>,
     handler: Echo,
     health: HealthReporter,
-    stop: watch::Sender<bool>,
+    stop: CancellationToken,
     server: tokio::sync::Mutex<JoinSet<()>>,
 }
 
@@ -175,7 +198,7 @@ impl Rig {
 
     pub(crate) fn start_with(keepalive: KeepAlive) -> Self {
         let (sockets, accepted) = mpsc::channel(4);
-        let (stop, mut stopped) = watch::channel(false);
+        let stop = CancellationToken::new();
         let handler = Echo::default();
         let (health, service) = tonic_health::server::health_reporter();
         let options = server::Options {
@@ -186,17 +209,19 @@ impl Rig {
             pending_resets_max: 100,
             frame_bytes_max: 64 << 10,
             message_bytes_max: 4 << 20,
-            unfinished_bytes_max: 20 << 20,
+            unsent_bytes_max: 20 << 20,
             keepalive,
         };
-        let handlers = handler.clone();
-        let ends = (move |_: &DuplexStream| handlers.clone(), Routes::new(service).prepare());
+        let shared = Server {
+            routes: Routes::new(service).prepare(),
+            stop: stop.clone(),
+            ..Server::new(options, RequestBudget::for_uploads(20 << 20))
+        };
+        let accepted = ReceiverStream::new(accepted).map(io::Result::Ok);
+        let echo = handler.clone();
+        let connect = move |_: &DuplexStream| (echo.clone(), Callbacks::default());
         let mut server = JoinSet::new();
-        server.spawn(async move {
-            let accepted = ReceiverStream::new(accepted).map(io::Result::Ok);
-            let stopped = async { drop(stopped.wait_for(|stop| *stop).await) };
-            server::serve(accepted, ends, options, stopped).await;
-        });
+        server.spawn(server::serve(shared, accepted, connect));
         Self { sockets, handler, health, stop, server: tokio::sync::Mutex::new(server) }
     }
 
@@ -238,7 +263,7 @@ impl Rig {
     }
 
     pub(crate) fn stop(&self) {
-        self.stop.send_replace(true);
+        self.stop.cancel();
     }
 
     /// Stops the server and all connections immediately.

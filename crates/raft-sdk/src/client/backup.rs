@@ -4,15 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
-use raft_api::reason::Reason;
+use raft_api::pb::{self, Reason};
 use tokio::time::{Instant, timeout, timeout_at};
 use tonic::Streaming;
 
 use super::{Client, ReadFrom};
 use crate::attempt::{AttemptError, parse_header};
-use crate::cause::NodeFault;
 use crate::connect::MESSAGE_BYTES_MAX;
 use crate::link::Link;
 use crate::retry::{RequestError, RetryState};
@@ -186,17 +184,15 @@ impl BackupStream {
         Ok(None)
     }
 
-    async fn chunk(&mut self) -> Result<pb::BackupResponse, NodeFault> {
+    async fn chunk(&mut self) -> Result<pb::BackupResponse, Fault> {
         let deadline = *self.chunk_deadline.get_or_insert_with(|| Instant::now() + CHUNK_TIMEOUT);
         let received = timeout_at(deadline, self.chunks.message()).await;
         self.chunk_deadline = None;
         match received {
             Ok(Ok(Some(chunk))) => Ok(chunk),
-            Ok(Ok(None)) => {
-                Err(Fault::new(FaultKind::ConnectionLost, "the backup is incomplete").into())
-            }
+            Ok(Ok(None)) => Err(Fault::new(FaultKind::ConnectionLost, "the backup is incomplete")),
             Ok(Err(status)) => Err(self.link.fault(&status)),
-            Err(_elapsed) => Err(Fault::new(FaultKind::TimedOut, "").into()),
+            Err(_elapsed) => Err(Fault::new(FaultKind::TimedOut, "")),
         }
     }
 }

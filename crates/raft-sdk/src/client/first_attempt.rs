@@ -94,8 +94,7 @@ impl Client {
         let started_at = retry.started_at;
         let leader = self.fast_path_leader(started_at).ok_or(None)?;
         let connection = leader.link.fast_path_connection(request.bytes(&leader.link), leader.node);
-        let connection =
-            connection.filter(|connection| connection.identity.has_query_stream).ok_or(None)?;
+        let connection = connection.ok_or(None)?;
 
         let message = pb::QueryRequest { data: query.clone(), ..pb::QueryRequest::default() };
         let deadline =
@@ -162,5 +161,5 @@ async fn finish_read(
         consistency: Consistency::Linearizable,
         flight: None,
     };
-    request.send(&link, None).await
+    request.send_boxed(link, None).await
 }

@@ -21,7 +21,8 @@ use crate::late::{OverdueAttempts, PendingResponse};
 use crate::link::Link;
 use crate::retry::{RequestError, RetryState};
 use crate::single_flight::SingleFlight;
-use crate::{Attempt, ClientError, FailedKind, Fault, FaultKind, Step};
+use crate::trace::Step;
+use crate::{Attempt, ClientError, FailedKind, Fault, FaultKind};
 
 /// How long the leader may be silent before the client searches for a new one.
 pub(super) const LEADER_SEARCH_DELAY: Duration = Duration::from_millis(250);
@@ -278,7 +279,7 @@ impl Client {
             Ok(reply) => (None, reply.receipt.term, reply.receipt.leader),
             Err(error) => {
                 let leader = error.hint.as_ref().map_or(0, |hint| hint.node);
-                (Some(&*error.fault), error.term, leader)
+                (Some(&error.fault), error.term, leader)
             }
         };
         observer.notify(&Attempt {

@@ -1,5 +1,4 @@
-//! Cluster bootstrap, and the stop notices that coordinate rolling restarts. Internal to this
-//! workspace.
+//! Calls to a single node: bootstrap, digests, and the stop notices of rolling restarts.
 
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
@@ -8,39 +7,42 @@ use tonic::{Response, Status};
 
 use super::Client;
 use crate::Fault;
-use crate::attempt::fault_from_status;
+use crate::status::fault_of;
 
+#[doc(hidden)]
 impl Client {
-    /// Asks the node at this address to become the only member of a new cluster. Internal.
-    #[doc(hidden)]
+    /// Asks the node at this address to bootstrap a cluster.
     pub async fn found(&self, addr: &str, request: pb::FoundRequest) -> Result<(), Fault> {
         self.call_node(addr, async |mut node| node.found(request.clone()).await).await.map(drop)
     }
 
     /// If a member's host name is unreachable, falls back to the IP address from which that member
-    /// connected to another node. Only suitable for a client on the nodes' network. Internal.
-    #[doc(hidden)]
+    /// connected to another node. Only suitable for a client on the nodes' network.
     pub fn use_detours(&self) {
         self.shared.directory.use_detours();
     }
 
-    /// Announces that the node at this address will stop, or withdraws the announcement. Internal.
-    #[doc(hidden)]
+    /// Announces that the node at this address will stop, or withdraws the announcement.
     pub async fn set_stop_notice(&self, addr: &str, is_announced: bool) -> Result<(), Fault> {
         let request = pb::SetStopNoticeRequest { is_announced };
         self.call_node(addr, async |mut node| node.set_stop_notice(request).await).await.map(drop)
     }
 
-    /// Whether the node at this address has been marked as about to stop. Internal.
-    #[doc(hidden)]
+    /// Whether the node at this address has been marked as about to stop.
     pub async fn has_stop_notice(&self, addr: &str) -> Result<bool, Fault> {
         let request = pb::GetStopNoticeRequest {};
         let response = self.call_node(addr, async |mut node| node.get_stop_notice(request).await);
         Ok(response.await?.is_announced)
     }
 
+    /// The state machine digest of the node at this address. `None` if the call fails.
+    pub async fn digest(&self, addr: &str) -> Option<pb::GetDigestResponse> {
+        let request = pb::GetDigestRequest {};
+        self.call_node(addr, async |mut node| node.get_digest(request).await).await.ok()
+    }
+
     /// Calls the node at this address, regardless of its cluster. Logs in if required.
-    pub(super) async fn call_node<T>(
+    async fn call_node<T>(
         &self,
         addr: &str,
         call: impl AsyncFn(ClusterRpcClient<Channel>) -> Result<Response<T>, Status>,
@@ -49,7 +51,7 @@ impl Client {
         let attempt = async || {
             let connection = link.any_connection().await?;
             let response = call(ClusterRpcClient::new((*connection.channel).clone())).await;
-            response.map(Response::into_inner).map_err(|status| fault_from_status(&status))
+            response.map(Response::into_inner).map_err(|status| fault_of(&status))
         };
         let request = async {
             let logins = link.logins();
@@ -58,6 +60,6 @@ impl Client {
                 response => response,
             }
         };
-        Ok(link.with_idle_timeout(self.shared.options.attempt_timeout, request).await?)
+        link.with_idle_timeout(self.shared.options.attempt_timeout, request).await
     }
 }

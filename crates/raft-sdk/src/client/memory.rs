@@ -8,7 +8,6 @@ use crate::Fault;
 
 /// A node's memory usage in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct NodeMemory {
     /// The memory used by the process.
     pub process: u64,
@@ -26,15 +25,16 @@ pub struct NodeMemory {
     pub budget: u64,
     /// The total size of all keys and values.
     pub data: u64,
-    /// The limit on `state`. Older versions limit `data` instead.
+    /// The limit on `state`.
     pub quota: u64,
     /// Whether the last snapshot ran out of disk space. Until space is freed, the Raft log grows in
     /// memory and on disk.
     pub snapshot_needs_space: bool,
 }
 
+#[doc(hidden)]
 impl Client {
-    /// The memory usage of the node at this address. Older versions do not report it.
+    /// The memory usage of the node at this address.
     ///
     /// # Cancel safety
     ///
@@ -45,7 +45,7 @@ impl Client {
             let connection = link.any_connection().await?;
             let mut cluster = ClusterRpcClient::new((*connection.channel).clone());
             let response = cluster.get_memory(pb::GetMemoryRequest {}).await;
-            let response = response.map_err(|status| Fault::from(link.fault(&status)))?;
+            let response = response.map_err(|status| link.fault(&status))?;
             let history = response.metadata().get(raft_api::status_warnings::HISTORY_BYTES);
             let history = history.and_then(|value| value.to_str().ok()?.parse().ok()).unwrap_or(0);
             Ok(NodeMemory { history, ..response.into_inner().into() })

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use futures_util::future::{join, join_all};
 use raft_api::pb;
 use tokio::time::Instant;
 
-use super::{Client, DISCOVERY_TIMEOUT_MIN, LeaderInfo, NodeStatus};
+use super::{Client, DISCOVERY_TIMEOUT_MIN, NodeStatus};
 use crate::attempt::{knock, query_node};
-use crate::cause::NodeFault;
 use crate::connect::Api;
 use crate::identity::NodeIdentity;
 use crate::link::Link;
@@ -16,18 +16,8 @@ use crate::options::capped;
 use crate::retry::RetryState;
 use crate::{ClientError, FailedKind, Fault};
 
+#[doc(hidden)]
 impl Client {
-    /// Finds the leader.
-    ///
-    /// # Cancel safety
-    ///
-    /// This method is cancel safe: it changes nothing in the cluster.
-    pub async fn get_leader(&self) -> Result<LeaderInfo, ClientError> {
-        let mut retry =
-            RetryState::new(&self.shared.options, self.shared.options.operation_timeout);
-        Ok(self.route(&mut retry).await?.info())
-    }
-
     /// Reads the members and their addresses, even without a leader. If several nodes respond
     /// promptly, the highest term wins. A removed node's response is used only if no other node
     /// responds, including the members that it last knew.
@@ -104,23 +94,15 @@ impl Client {
         fetch_status(&self.shared.directory.link(addr), timeout, request).await
     }
 
-    /// Whether the client rejected the certificate of the last node at this address. Internal.
-    #[doc(hidden)]
+    /// Whether the client rejected the certificate of the last node at this address.
     pub fn distrusts(&self, addr: &str) -> bool {
         self.shared.directory.link(addr).is_untrusted()
-    }
-
-    /// Declares whether subsequent requests from this client and its clones target the key-value
-    /// store. If so, they are not sent to a node that reports a different state machine. Internal.
-    #[doc(hidden)]
-    pub fn set_needs_store(&self, needs_store: bool) {
-        self.shared.directory.set_needs_store(needs_store);
     }
 
     /// The error for a rejected request to the key-value store, if the cluster has another state
     /// machine.
     pub(crate) fn missing_store_error(&self) -> Option<ClientError> {
-        let fault = NodeFault::state_machine_mismatch(self.shared.directory.other_machine()?);
+        let fault = Fault::state_machine_mismatch(self.shared.directory.other_machine()?);
         Some(ClientError::rejection(FailedKind::Rejected, fault))
     }
 
@@ -147,21 +129,14 @@ impl Client {
     ///
     /// This method is cancel safe: it changes nothing in the cluster.
     pub async fn knock(&self, addr: &str) -> Result<Duration, Fault> {
-        Ok(knock(&self.shared.directory.link(addr), self.shared.options.attempt_timeout).await?)
+        knock(&self.shared.directory.link(addr), self.shared.options.attempt_timeout).await
     }
 
     /// Sends the cheapest request to the leader or its relay. `None` if the client knows neither.
-    /// Internal.
-    #[doc(hidden)]
     pub async fn ping_leader(&self) -> Option<Result<(), Fault>> {
         let leader = self.shared.directory.route()?;
         let call = async |mut api: Api| api.get_leader(pb::GetLeaderRequest {}).await;
-        Some(
-            query_node(&leader.link, self.shared.options.attempt_timeout, call)
-                .await
-                .map(drop)
-                .map_err(Fault::from),
-        )
+        Some(query_node(&leader.link, self.shared.options.attempt_timeout, call).await.map(drop))
     }
 
     /// The status of all known nodes, in discovery order. Once the leader is found, the list
@@ -204,9 +179,15 @@ impl Client {
     }
 }
 
-async fn fetch_status(link: &Link, timeout: Duration, request: pb::StatusRequest) -> NodeStatus {
-    let started_at = Instant::now();
-    let call = async |mut api: Api| api.status(request).await;
-    let status = query_node(link, timeout, call).await.map_err(Fault::from);
-    NodeStatus { addr: link.addr().to_string(), status, round_trip: started_at.elapsed() }
+fn fetch_status(
+    link: &Link,
+    timeout: Duration,
+    request: pb::StatusRequest,
+) -> BoxFuture<'_, NodeStatus> {
+    Box::pin(async move {
+        let started_at = Instant::now();
+        let call = async |mut api: Api| api.status(request).await;
+        let status = query_node(link, timeout, call).await;
+        NodeStatus { addr: link.addr().to_string(), status, round_trip: started_at.elapsed() }
+    })
 }

@@ -9,6 +9,7 @@ use crate::Fault;
 
 /// The node, term and index at which an operation was served.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Receipt {
     /// The term of the responding node.
     pub term: u64,
@@ -30,6 +31,7 @@ pub struct Receipt {
 
 /// A write that has been applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Applied {
     /// The state machine's result.
     pub result: Bytes,
@@ -39,6 +41,7 @@ pub struct Applied {
 
 /// The result of a read.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Found<T> {
     /// The value that was read.
     pub value: T,
@@ -48,6 +51,7 @@ pub struct Found<T> {
 
 /// The required consistency of a read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum Consistency {
     /// The read sees every write that was acknowledged before the read began.
     #[default]
@@ -59,6 +63,7 @@ pub enum Consistency {
 /// The nodes that may serve a read. Any node can serve linearizable reads, using ReadIndex to learn
 /// from the leader how far it must have applied the log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum ReadFrom {
     /// The leader.
     #[default]
@@ -71,6 +76,7 @@ pub enum ReadFrom {
 
 /// The leader.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct LeaderInfo {
     /// The leader's ID.
     pub node: u64,
@@ -78,6 +84,13 @@ pub struct LeaderInfo {
     pub addr: String,
     /// The leader's term.
     pub term: u64,
+}
+
+impl LeaderInfo {
+    /// The leader with this ID, client address and term.
+    pub fn new(node: u64, addr: String, term: u64) -> Self {
+        Self { node, addr, term }
+    }
 }
 
 /// The status of a node.
@@ -89,4 +102,25 @@ pub struct NodeStatus {
     pub status: Result<pb::StatusResponse, Fault>,
     /// How long the node took to respond.
     pub round_trip: Duration,
+}
+
+impl Consistency {
+    /// The name in lower case.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Linearizable => "linearizable",
+            Self::Stale => "stale",
+        }
+    }
+}
+
+impl ReadFrom {
+    /// The name in lower case.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Leader => "leader",
+            Self::Followers => "followers",
+            Self::Any => "any",
+        }
+    }
 }

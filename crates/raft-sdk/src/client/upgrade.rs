@@ -5,20 +5,21 @@ use std::time::Duration;
 use super::Client;
 use crate::attempt::LeaderRequest;
 use crate::retry::{RequestError, RetryState};
-use crate::{ClientError, Failed, FailedKind, FaultKind, Reasons, Unknown};
+use crate::{ClientError, FailedKind, FaultKind};
 
 /// A cluster's format version and state machine version, before and after an upgrade.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Upgraded {
     /// The current format version of the Raft log and snapshots.
-    pub level: u32,
-    /// The format version before the request. Equals `level` if the cluster was already upgraded.
-    pub level_before: u32,
-    /// The current state machine version. 0 if the leader does not report it.
-    pub rules: u32,
+    pub format_version: u32,
+    /// The format version before the request. Equals `format_version` if the cluster was already
+    /// upgraded.
+    pub format_version_before: u32,
+    /// The current state machine version.
+    pub machine_version: u32,
     /// The state machine version before the request.
-    pub rules_before: u32,
+    pub machine_version_before: u32,
 }
 
 /// Why a cluster was not upgraded.
@@ -30,12 +31,6 @@ pub enum UpgradeError {
     Refused {
         /// The leader's message, which lists those members.
         message: String,
-    },
-    /// The leader is too old to support this request.
-    #[error("the leader at {addr} is running an older version")]
-    OldLeader {
-        /// The leader's client address.
-        addr: String,
     },
     /// No leader was found, or the request timed out.
     #[error(transparent)]
@@ -60,21 +55,11 @@ impl Client {
     }
 }
 
-/// Determines whether the leader rejected the upgrade, does not support it, or was unreachable.
+/// Determines whether the leader rejected the upgrade, or was unreachable.
 fn classify(error: ClientError) -> UpgradeError {
-    let (ClientError::Failed(Failed { reasons, .. })
-    | ClientError::Unknown(Unknown { reasons, .. })) = &error;
-    let find = |reasons: &Reasons, kind| {
-        let found = reasons.iter().find(|(_, fault)| fault.kind == kind);
-        found.map(|(addr, fault)| (addr.to_owned(), fault.detail.clone()))
-    };
-    if let Some((_, message)) = find(reasons, FaultKind::Invalid) {
-        return UpgradeError::Refused { message };
+    let rejection = error.reasons().iter().find(|(_, fault)| fault.kind == FaultKind::Invalid);
+    match rejection {
+        Some((_, fault)) => UpgradeError::Refused { message: fault.detail.clone() },
+        None => error.into(),
     }
-    let is_rejected =
-        matches!(&error, ClientError::Failed(Failed { kind: FailedKind::Rejected, .. }));
-    if is_rejected && let Some((addr, _)) = find(reasons, FaultKind::OtherService) {
-        return UpgradeError::OldLeader { addr };
-    }
-    error.into()
 }

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use raft_api::pb;
 use tokio::time::{Instant, timeout_at};
@@ -15,14 +16,13 @@ use tokio::time::{Instant, timeout_at};
 use super::route::Suspect;
 use super::{Directory, Leader, STRAGGLER_TIMEOUT};
 use crate::attempt::{query_untraced, query_with_identity, traced};
-use crate::cause::NodeFault;
 use crate::connect::Api;
 use crate::identity::{ClusterChoice, NodeIdentity, Responders, foreign_cluster_fault};
 use crate::link::Link;
 use crate::{Fault, FaultKind, Reasons};
 
 /// A node's response and identity.
-type NodeResponse<T> = (Arc<Link>, Result<(T, Arc<NodeIdentity>), NodeFault>);
+type NodeResponse<T> = (Arc<Link>, Result<(T, Arc<NodeIdentity>), Fault>);
 
 /// A leader, and the identity of the node that reported it.
 type LeaderCandidate = (Leader, Arc<NodeIdentity>);
@@ -45,7 +45,15 @@ struct Search<'a> {
 impl Directory {
     /// Asks all known nodes for the leader. Waits until `deadline`, but not for a node that is
     /// silent for `timeout`.
-    pub(super) async fn discover_leader(
+    pub(super) fn discover_leader(
+        &self,
+        timeout: Duration,
+        deadline: Instant,
+    ) -> BoxFuture<'_, Result<Leader, Reasons>> {
+        Box::pin(self.search_for_leader(timeout, deadline))
+    }
+
+    async fn search_for_leader(
         &self,
         timeout: Duration,
         deadline: Instant,
@@ -133,7 +141,15 @@ impl Directory {
     /// Reads the members from any node and stores their addresses. The client uses the response
     /// with the latest term. After the first response, it waits only briefly for the other nodes.
     /// The timeouts are those of [`Directory::discover_leader`].
-    pub(crate) async fn configuration(
+    pub(crate) fn configuration(
+        &self,
+        timeout: Duration,
+        deadline: Instant,
+    ) -> BoxFuture<'_, Result<pb::GetConfigurationResponse, Reasons>> {
+        Box::pin(self.search_for_configuration(timeout, deadline))
+    }
+
+    async fn search_for_configuration(
         &self,
         timeout: Duration,
         deadline: Instant,
@@ -246,12 +262,12 @@ impl Directory {
         response: T,
         identity: Arc<NodeIdentity>,
         cluster: impl Fn(&T) -> &str,
-    ) -> Result<(T, Arc<NodeIdentity>), NodeFault> {
+    ) -> Result<(T, Arc<NodeIdentity>), Fault> {
         let found = cluster(&response);
         if let Some(expected_name) =
             self.expected_name().filter(|expected_name| !found.is_empty() && expected_name != found)
         {
-            return Err(NodeFault::cluster_name_mismatch(found, &expected_name));
+            return Err(Fault::cluster_name_mismatch(found, &expected_name));
         }
         // The client may have chosen its cluster after it connected to this node.
         if self.binding.chosen.is_known() {
@@ -298,7 +314,7 @@ impl Search<'_> {
             *suspect.addr == *response.leader_addr && response.term <= suspect.term
         });
         if !is_leader_itself && has_failed {
-            self.reasons.add(link.addr(), NodeFault::failed_leader(response.leader_id, ""));
+            self.reasons.add(link.addr(), Fault::failed_leader(response.leader_id, ""));
             self.relays.push((Leader::via_relay(link, response), identity));
             return;
         }
@@ -371,7 +387,7 @@ impl Search<'_> {
         }
         for link in self.directory.links() {
             let timed_out = Fault::new(FaultKind::TimedOut, "");
-            self.reasons.by_addr.entry(Arc::clone(link.addr())).or_insert(timed_out.into());
+            self.reasons.by_addr.entry(Arc::clone(link.addr())).or_insert(timed_out);
         }
         if choice == ClusterChoice::Ambiguous {
             return Err(self.reasons);
@@ -424,7 +440,7 @@ impl Search<'_> {
 async fn send_get_leader(
     link: Arc<Link>,
     timeout: Duration,
-) -> Result<(pb::GetLeaderResponse, Arc<NodeIdentity>), NodeFault> {
+) -> Result<(pb::GetLeaderResponse, Arc<NodeIdentity>), Fault> {
     let call = async |mut api: Api| api.get_leader(pb::GetLeaderRequest {}).await;
     query_untraced(&link, timeout, call).await
 }

@@ -7,7 +7,7 @@ use super::NodeIdentity;
 use super::chosen::ChosenCluster;
 use super::store_check::StoreCheck;
 use crate::ClientCertificate;
-use crate::cause::NodeFault;
+use crate::Fault;
 use crate::login::Authenticator;
 
 /// The cluster that the client is bound to, shared by all of its connections.
@@ -52,17 +52,17 @@ impl ClusterBinding {
     }
 
     /// Checks a node's cluster name against the configured one.
-    fn check_name(&self, found: &str) -> Result<(), NodeFault> {
+    fn check_name(&self, found: &str) -> Result<(), Fault> {
         match &self.name {
             Some(expected) if !found.is_empty() && expected != found => {
-                Err(NodeFault::cluster_name_mismatch(found, expected))
+                Err(Fault::cluster_name_mismatch(found, expected))
             }
             _ => Ok(()),
         }
     }
 
     /// Rejects a node known to be outside the client's cluster.
-    pub(crate) fn check(&self, node: &NodeIdentity) -> Result<(), NodeFault> {
+    pub(crate) fn check(&self, node: &NodeIdentity) -> Result<(), Fault> {
         self.check_name(&node.cluster)?;
         self.chosen.check(node)
     }

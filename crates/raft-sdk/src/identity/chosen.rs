@@ -5,7 +5,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use super::{NodeIdentity, foreign_cluster_fault};
-use crate::cause::NodeFault;
 use crate::{Fault, FaultCause, FaultKind};
 
 /// The random ID or the members by which the client recognises its cluster.
@@ -51,7 +50,7 @@ impl ChosenCluster {
     }
 
     /// Rejects a node from another cluster. Accepts every node until a cluster is chosen.
-    pub(super) fn check(&self, node: &NodeIdentity) -> Result<(), NodeFault> {
+    pub(super) fn check(&self, node: &NodeIdentity) -> Result<(), Fault> {
         let chosen_id = self.cluster_id();
         let knows_id = chosen_id != 0;
         let is_ours = if knows_id {
@@ -73,10 +72,10 @@ impl ChosenCluster {
                 "n{} does not know the ID of this cluster: its data directory may be new",
                 node.node
             );
-            Err(Fault::new(FaultKind::OtherCluster, detail).into())
+            Err(Fault::new(FaultKind::OtherCluster, detail))
         } else {
             let cause = node.has_cluster_id().then_some(FaultCause::OtherId);
-            Err(NodeFault { fault: foreign_cluster_fault(node), cause })
+            Err(Fault { cause, ..foreign_cluster_fault(node) })
         }
     }
 }

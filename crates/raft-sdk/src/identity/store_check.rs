@@ -4,7 +4,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::NodeIdentity;
-use crate::cause::NodeFault;
+use crate::Fault;
 
 /// The state machines that may understand key-value requests: the store itself, and an unnamed one,
 /// which may wrap it.
@@ -32,13 +32,13 @@ impl StoreCheck {
     }
 
     /// Whether the node's state machine may understand the client's requests.
-    pub(crate) fn check(&self, node: &NodeIdentity) -> Result<(), NodeFault> {
+    pub(crate) fn check(&self, node: &NodeIdentity) -> Result<(), Fault> {
         let Some(name) = node.state_machine.as_deref().filter(|name| !STORES.contains(name)) else {
             return Ok(());
         };
         self.other_machine.get_or_init(|| name.to_owned());
         if self.needs_store.load(Ordering::Relaxed) {
-            return Err(NodeFault::state_machine_mismatch(name));
+            return Err(Fault::state_machine_mismatch(name));
         }
         Ok(())
     }

@@ -15,7 +15,7 @@ pub enum StoreError {
     /// The write may have been applied, or may still take effect.
     #[error(transparent)]
     Unknown(Unknown),
-    /// The cluster is running older binaries, or still uses an older state machine version.
+    /// The cluster still uses state machine version 1.
     #[error(
         "the cluster does not support revisions, transactions, watches or leases yet: upgrade all \
          its nodes, then run `raft-client upgrade`"

@@ -3,13 +3,14 @@
 
 use std::error::Error as _;
 
+use futures_util::future::BoxFuture;
 use raft_api::etcd::{
     LeaseGrantRequest, LeaseGrantResponse, LeaseKeepAliveRequest, LeaseKeepAliveResponse,
     LeaseLeasesRequest, LeaseLeasesResponse, LeaseRevokeRequest, LeaseRevokeResponse,
     LeaseTimeToLiveRequest, LeaseTimeToLiveResponse, RangeRequest, RangeResponse, TxnRequest,
     TxnResponse, WatchCreateRequest,
 };
-use raft_api::reason::Reason;
+use raft_api::pb::Reason;
 use raft_kv::request::StoreError as Refusal;
 use raft_rpc::client::Channel;
 use tokio::time::Instant;
@@ -20,7 +21,6 @@ use super::range_stream::RangeStream;
 use super::watch_stream::WatchStream;
 use super::{StoreError, undecodable_response};
 use crate::attempt::{AttemptError, LeaderRequest};
-use crate::cause::NodeFault;
 use crate::connect::MESSAGE_BYTES_MAX;
 use crate::link::{Link, Sharing};
 use crate::retry::{RequestError, RetryState};
@@ -76,64 +76,74 @@ impl EtcdRequest {
 
     /// Makes one attempt. The outer error is a gRPC status with no etcd-specific meaning, which the
     /// caller handles as for any other RPC.
-    pub(crate) async fn send(
-        &self,
-        link: &Link,
-        channel: &Channel,
-    ) -> Result<Result<EtcdReply, AttemptError>, Status> {
-        let sent_at = Instant::now();
-        let response = match self {
-            Self::Range(range) => {
-                unary(channel, "/etcdserverpb.KV/Range", range).await.map(EtcdReply::Range)
-            }
-            Self::RangeStream(range) => {
-                // Like a watch, the stream must not block other calls while nobody reads it.
-                let link = link.for_watch(Sharing::Dedicated);
-                match link.connection(0).await {
-                    Ok(connection) => RangeStream::open(link, &connection.channel, range.clone())
-                        .await
-                        .map(|stream| EtcdReply::RangeStream(Box::new(stream))),
-                    Err(fault) => return Ok(Err(fault.into())),
+    pub(crate) fn send<'a>(
+        &'a self,
+        link: &'a Link,
+        channel: &'a Channel,
+    ) -> BoxFuture<'a, Result<Result<EtcdReply, AttemptError>, Status>> {
+        Box::pin(async move {
+            let sent_at = Instant::now();
+            let response = match self {
+                Self::Range(range) => {
+                    unary(channel, "/etcdserverpb.KV/Range", range).await.map(EtcdReply::Range)
                 }
-            }
-            Self::Txn(txn) => unary(channel, "/etcdserverpb.KV/Txn", txn).await.map(EtcdReply::Txn),
-            Self::Watch(create, sharing) => {
-                let link = link.for_watch(*sharing);
-                match link.connection(0).await {
-                    Ok(connection) => WatchStream::open(link, &connection.channel, create.clone())
-                        .await
-                        .map(|stream| EtcdReply::Watch(Box::new(stream))),
-                    Err(fault) => return Ok(Err(fault.into())),
+                Self::RangeStream(range) => {
+                    // Like a watch, the stream must not block other calls while nobody reads it.
+                    let link = link.for_watch(Sharing::Dedicated);
+                    match link.connection(0).await {
+                        Ok(connection) => {
+                            RangeStream::open(link, &connection.channel, range.clone())
+                                .await
+                                .map(|stream| EtcdReply::RangeStream(Box::new(stream)))
+                        }
+                        Err(fault) => return Ok(Err(fault.into())),
+                    }
                 }
-            }
-            Self::Grant(grant) => unary(channel, "/etcdserverpb.Lease/LeaseGrant", grant)
+                Self::Txn(txn) => {
+                    unary(channel, "/etcdserverpb.KV/Txn", txn).await.map(EtcdReply::Txn)
+                }
+                Self::Watch(create, sharing) => {
+                    let link = link.for_watch(*sharing);
+                    match link.connection(0).await {
+                        Ok(connection) => {
+                            WatchStream::open(link, &connection.channel, create.clone())
+                                .await
+                                .map(|stream| EtcdReply::Watch(Box::new(stream)))
+                        }
+                        Err(fault) => return Ok(Err(fault.into())),
+                    }
+                }
+                Self::Grant(grant) => unary(channel, "/etcdserverpb.Lease/LeaseGrant", grant)
+                    .await
+                    .map(|LeaseGrantResponse { ttl, .. }| EtcdReply::Lease { ttl, sent_at }),
+                // `LeaseKeepAlive` is a streaming RPC, but on the wire a stream with one request is
+                // identical to a unary call.
+                &Self::Renew(id) => unary(
+                    channel,
+                    "/etcdserverpb.Lease/LeaseKeepAlive",
+                    &LeaseKeepAliveRequest { id },
+                )
                 .await
-                .map(|LeaseGrantResponse { ttl, .. }| EtcdReply::Lease { ttl, sent_at }),
-            // `LeaseKeepAlive` is a streaming RPC, but on the wire a stream with one request is
-            // identical to a unary call.
-            &Self::Renew(id) => {
-                unary(channel, "/etcdserverpb.Lease/LeaseKeepAlive", &LeaseKeepAliveRequest { id })
-                    .await
-                    .map(|LeaseKeepAliveResponse { ttl, .. }| EtcdReply::Lease { ttl, sent_at })
-            }
-            &Self::Revoke(id) => {
-                unary(channel, "/etcdserverpb.Lease/LeaseRevoke", &LeaseRevokeRequest { id })
-                    .await
-                    .map(|LeaseRevokeResponse { .. }| EtcdReply::Revoked)
-            }
-            &Self::TimeToLive(id) => {
-                let request = LeaseTimeToLiveRequest { id, keys: true };
-                unary(channel, "/etcdserverpb.Lease/LeaseTimeToLive", &request)
-                    .await
-                    .map(EtcdReply::TimeToLive)
-            }
-            Self::Leases => {
-                unary(channel, "/etcdserverpb.Lease/LeaseLeases", &LeaseLeasesRequest {})
-                    .await
-                    .map(EtcdReply::Leases)
-            }
-        };
-        response.map(Ok).or_else(|status| classify(self, status))
+                .map(|LeaseKeepAliveResponse { ttl, .. }| EtcdReply::Lease { ttl, sent_at }),
+                &Self::Revoke(id) => {
+                    unary(channel, "/etcdserverpb.Lease/LeaseRevoke", &LeaseRevokeRequest { id })
+                        .await
+                        .map(|LeaseRevokeResponse { .. }| EtcdReply::Revoked)
+                }
+                &Self::TimeToLive(id) => {
+                    let request = LeaseTimeToLiveRequest { id, keys: true };
+                    unary(channel, "/etcdserverpb.Lease/LeaseTimeToLive", &request)
+                        .await
+                        .map(EtcdReply::TimeToLive)
+                }
+                Self::Leases => {
+                    unary(channel, "/etcdserverpb.Lease/LeaseLeases", &LeaseLeasesRequest {})
+                        .await
+                        .map(EtcdReply::Leases)
+                }
+            };
+            response.map(Ok).or_else(|status| classify(self, status))
+        })
     }
 }
 
@@ -151,9 +161,8 @@ fn classify(
     status: Status,
 ) -> Result<Result<EtcdReply, AttemptError>, Status> {
     let rejected = |refusal| Ok(Ok(EtcdReply::Rejected(refusal)));
-    let failed = |kind, reason| {
-        Ok(Err(NodeFault::with_reason(Fault::new(kind, status.message()), reason).into()))
-    };
+    let failed =
+        |kind, reason| Ok(Err(Fault::new(kind, status.message()).with_reason(reason).into()));
     // The reason for a rejected watcher has a further prefix.
     let (_, message) = status.message().split_once("etcdserver: ").unwrap_or_default();
     match (status.code(), message) {
@@ -236,7 +245,7 @@ mod tests {
     use super::*;
     use crate::FaultCause;
 
-    fn fault(request: &EtcdRequest, status: Status) -> NodeFault {
+    fn fault(request: &EtcdRequest, status: Status) -> Fault {
         let Ok(Err(error)) = classify(request, status) else { panic!("expected a fault") };
         error.fault
     }

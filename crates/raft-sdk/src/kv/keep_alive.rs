@@ -69,6 +69,7 @@ impl State {
 }
 
 impl KeepAlive {
+    #[inline]
     pub(crate) fn start(client: &Client, lease: Lease) -> Self {
         Self::spawn(lease, |state| renew(client.without_deadline(), state))
     }

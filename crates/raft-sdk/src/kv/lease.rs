@@ -10,8 +10,8 @@ use raft_kv::messages::LeaseGrantRequest;
 use raft_kv::request::{StoreError as Refusal, TTL_MAX};
 use tokio::time::Instant;
 
+use super::StoreError;
 use super::etcd::{EtcdReply, EtcdRequest};
-use super::{KeepAlive, StoreError};
 use crate::Client;
 
 /// The wire value for a key without a lease.
@@ -86,18 +86,16 @@ impl Lease {
     }
 
     /// The deadline for a renewal, at 80% of the TTL. After it, the lease is considered lost. See
-    /// [`KeepAlive`].
+    /// [`KeepAlive`](super::KeepAlive).
     pub(super) fn loss_deadline(&self) -> Instant {
         self.sent_at + self.ttl / 5 * 4
     }
 }
 
-// Applications use these calls through `Kv`.
-#[doc(hidden)]
 impl Client {
     /// Creates a lease. The client rounds the TTL up to whole seconds, and the cluster raises it to
     /// at least 1.5 election timeouts.
-    pub async fn grant_lease(&self, ttl: Duration) -> Result<Lease, StoreError> {
+    pub(super) async fn grant_lease(&self, ttl: Duration) -> Result<Lease, StoreError> {
         let ttl = i64::try_from(ttl.as_nanos().div_ceil(1_000_000_000)).unwrap_or(i64::MAX);
         if ttl > TTL_MAX {
             return Err(StoreError::from_refusal(Refusal::TtlTooLong));
@@ -112,12 +110,12 @@ impl Client {
     }
 
     /// Renews a lease, resetting its TTL.
-    pub async fn renew_lease(&self, id: LeaseId) -> Result<Lease, StoreError> {
+    pub(super) async fn renew_lease(&self, id: LeaseId) -> Result<Lease, StoreError> {
         Lease::from_reply(id, self.call(&EtcdRequest::Renew(id.0.get())).await?)
     }
 
     /// Revokes a lease and deletes its keys.
-    pub async fn revoke_lease(&self, id: LeaseId) -> Result<(), StoreError> {
+    pub(super) async fn revoke_lease(&self, id: LeaseId) -> Result<(), StoreError> {
         let mut retry = self.new_retry_state();
         match self.call_with(&EtcdRequest::Revoke(id.0.get()), &mut retry).await? {
             EtcdReply::Revoked => Ok(()),
@@ -128,7 +126,7 @@ impl Client {
     }
 
     /// Reads a lease's remaining TTL and attached keys.
-    pub async fn lease_status(&self, id: LeaseId) -> Result<LeaseStatus, StoreError> {
+    pub(super) async fn lease_status(&self, id: LeaseId) -> Result<LeaseStatus, StoreError> {
         match self.call(&EtcdRequest::TimeToLive(id.0.get())).await? {
             EtcdReply::TimeToLive(response) if response.ttl < 0 => Err(StoreError::LeaseNotFound),
             EtcdReply::TimeToLive(response) => Ok(LeaseStatus {
@@ -141,7 +139,7 @@ impl Client {
     }
 
     /// Lists all leases.
-    pub async fn leases(&self) -> Result<Vec<LeaseId>, StoreError> {
+    pub(super) async fn leases(&self) -> Result<Vec<LeaseId>, StoreError> {
         match self.call(&EtcdRequest::Leases).await? {
             EtcdReply::Leases(response) => Ok(response
                 .leases
@@ -150,11 +148,6 @@ impl Client {
                 .collect()),
             other => Err(other.into_error()),
         }
-    }
-
-    /// Renews a lease now, and then in the background until the returned handle is dropped.
-    pub async fn keep_alive(&self, id: LeaseId) -> Result<KeepAlive, StoreError> {
-        Ok(KeepAlive::start(self, self.renew_lease(id).await?))
     }
 }
 

@@ -69,6 +69,7 @@ struct OwnedLease {
 }
 
 impl Drop for OwnedLease {
+    #[inline]
     fn drop(&mut self) {
         if !self.is_revoked {
             let client = self.client.clone();
@@ -164,31 +165,10 @@ where
     }
 }
 
-// Applications use these calls through `Kv`.
-#[doc(hidden)]
 impl Client {
-    /// Acquires the lock, waiting indefinitely. Waiters are served in FIFO order. If a holder dies,
-    /// the lock is released after about `ttl`.
-    ///
-    /// The prefix `name` plus a slash is reserved for the lock's keys.
-    pub async fn lock(&self, name: impl Into<Bytes>, ttl: Duration) -> Result<Lock, StoreError> {
-        Box::pin(self.acquire(name.into(), None, ttl)).await
-    }
-
-    /// Waits until this client wins an election. An election is a [lock](Client::lock) whose holder
-    /// publishes a value, such as its address.
-    pub async fn campaign(
-        &self,
-        name: impl Into<Bytes>,
-        value: impl Into<Bytes>,
-        ttl: Duration,
-    ) -> Result<Lock, StoreError> {
-        Box::pin(self.acquire(name.into(), Some(value.into()), ttl)).await
-    }
-
     /// The election winner's key and value, if there is a candidate.
-    pub async fn elected(&self, name: impl Into<Bytes>) -> Result<Option<KeyValue>, StoreError> {
-        match self.call(&EtcdRequest::Range(locks::holder(&name.into()))).await? {
+    pub(super) async fn elected(&self, name: &[u8]) -> Result<Option<KeyValue>, StoreError> {
+        match self.call(&EtcdRequest::Range(locks::holder(name))).await? {
             EtcdReply::Range(response) => {
                 check_holder(&response)?;
                 Ok(response.kvs.into_iter().next().map(KeyValue::from_wire))
@@ -197,7 +177,8 @@ impl Client {
         }
     }
 
-    async fn acquire(
+    /// Waits indefinitely for the lock. A candidate in an election has a `value`.
+    pub(super) async fn acquire(
         &self,
         name: Bytes,
         value: Option<Bytes>,
@@ -306,7 +287,7 @@ impl Client {
 
     /// Returns `true` once the key is deleted, or `false` if the watch stream ends first.
     async fn watch_deletion(&self, key: &Bytes, revision: i64) -> Result<bool, StoreError> {
-        let listing = self.read(Read::new(Keys::one(key)).keys_only()).await?;
+        let listing = self.list(Read::new(Keys::one(key)).keys_only()).await?;
         if listing.pairs.first().is_none_or(|pair| pair.create_revision > revision) {
             return Ok(true);
         }

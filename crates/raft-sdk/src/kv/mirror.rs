@@ -98,8 +98,8 @@ fn apply(values: &mut Values, events: impl Iterator<Item = Event>) {
 }
 
 async fn list_and_watch(client: &Client, keys: &Keys) -> Result<(Values, Watch), StoreError> {
-    let listing = client.read(keys.clone()).await?;
-    let watch = client.watch_after(keys.clone(), listing.revision).await?.retry_on_outage();
+    let listing = client.list(keys.clone().into()).await?;
+    let watch = client.watch_after(keys.clone(), listing.revision).await?;
     let values = listing.pairs.into_iter().map(|pair| (pair.key, pair.value)).collect();
     Ok((values, watch))
 }

@@ -114,6 +114,10 @@ struct Cursor {
 }
 
 impl Pages {
+    pub(super) fn new(client: &Client, read: Read) -> Self {
+        Self { cursor: Cursor::new(client, read), stream: None, reading: Background::new() }
+    }
+
     pub(crate) fn stale(mut self) -> Self {
         self.cursor.rest = self.cursor.rest.map(Read::stale);
         self
@@ -252,28 +256,15 @@ fn keys_per_page(sample: &[messages::KeyValue]) -> u64 {
     (keys as u64).clamp(1, PAGE_KEYS_MAX)
 }
 
-// Applications use these calls through `Kv`.
-#[doc(hidden)]
 impl Client {
     /// Reads any number of keys with their revisions, from a consistent snapshot.
-    pub async fn read(&self, read: impl Into<Read>) -> Result<Listing, StoreError> {
-        let mut cursor = Cursor::new(self, read.into());
+    pub(crate) async fn list(&self, read: Read) -> Result<Listing, StoreError> {
+        let mut cursor = Cursor::new(self, read);
         let mut stream = None;
         let mut all = cursor.next(&mut stream).await?.unwrap_or_default();
         while let Some(page) = cursor.next(&mut stream).await? {
             all.pairs.extend(page.pairs);
         }
         Ok(all)
-    }
-
-    /// Like [`Client::read`], but returns pages of up to a few MiB. The timeout applies to each
-    /// page.
-    pub fn read_pages(&self, read: impl Into<Read>) -> Pages {
-        Pages { cursor: Cursor::new(self, read.into()), stream: None, reading: Background::new() }
-    }
-
-    /// Counts keys.
-    pub async fn count(&self, keys: Keys) -> Result<u64, StoreError> {
-        Ok(self.read(Read::new(keys).limit(0)).await?.count)
     }
 }

@@ -41,7 +41,7 @@ type PageRead = BoxFuture<'static, (Result<Option<Listing>, StoreError>, Pages)>
 
 impl Scan {
     pub(super) fn new(client: &Client, keys: Keys) -> Self {
-        let pages = Some(client.read_pages(keys));
+        let pages = Some(Pages::new(client, keys.into()));
         Self { timeout: None, page: vec::IntoIter::default(), pages, reading: None, revision: None }
     }
 
@@ -89,6 +89,7 @@ impl Scan {
     }
 
     /// Reads the next page. Returns whether there was one.
+    #[inline]
     fn poll_page(&mut self, context: &mut Context<'_>) -> Poll<Result<bool, StoreError>> {
         if let Some(pages) = self.pages.take() {
             let mut pages = pages.with_deadline_after(self.timeout);
@@ -110,6 +111,7 @@ impl Scan {
 impl Stream for Scan {
     type Item = Result<KeyValue, StoreError>;
 
+    #[inline]
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         loop {
             if let Some(pair) = self.page.next() {

@@ -8,6 +8,7 @@ use raft_kv::messages::{
 };
 use raft_kv::request::{OPERATIONS_MAX, Request, Response};
 
+use super::commands::explain;
 use super::lease::NO_LEASE;
 use super::{KeyValue, Keys, LeaseId, StoreError, copy, header_revision, undecodable_result};
 use crate::{Applied, Client, ClientError, FailedKind, Found};
@@ -217,17 +218,32 @@ impl TxnResult {
     }
 }
 
-// Applications use these calls through `Kv`.
-#[doc(hidden)]
-impl Client {
-    /// Runs a transaction. Retries are deduplicated, so it is never applied twice.
-    pub async fn txn(&self, txn: Txn) -> Result<Found<TxnResult>, StoreError> {
-        let Found { value, receipt } = self.run_txn(txn.0).await?;
-        let value = TxnResult::from_response(value);
-        let value = value.ok_or_else(|| undecodable_result(&"unexpected response type"))?;
-        Ok(Found { value, receipt })
-    }
+/// Runs a transaction. Retries are deduplicated, so it is never applied twice.
+///
+/// # Cancel safety
+///
+/// If the future is dropped, the write may still take effect.
+pub async fn transact(client: &Client, txn: Txn) -> Result<Found<TxnResult>, StoreError> {
+    let Found { value, receipt } = client.run_txn(txn.0).await?;
+    let value = TxnResult::from_response(value);
+    let value = value.ok_or_else(|| undecodable_result(&"unexpected response type"))?;
+    Ok(Found { value, receipt })
+}
 
+/// Deletes keys atomically. Returns how many were deleted.
+///
+/// # Cancel safety
+///
+/// If the future is dropped, the write may still take effect.
+pub async fn delete_keys(client: &Client, keys: Keys) -> Result<Found<u64>, StoreError> {
+    let Found { value, receipt } = transact(client, Txn::new().then(Op::delete(keys))).await?;
+    match value.results[..] {
+        [OpResult::Deleted(value)] => Ok(Found { value, receipt }),
+        _ => Err(undecodable_result(&"unexpected response type").into()),
+    }
+}
+
+impl Client {
     pub(super) async fn run_txn(&self, txn: TxnRequest) -> Result<Found<TxnResponse>, StoreError> {
         let request = Request::Txn(txn);
         request.check(OPERATIONS_MAX).map_err(StoreError::from_refusal)?;
@@ -235,8 +251,8 @@ impl Client {
         // The decoder limits the total number of operations.
         Request::decode(&command).map_err(StoreError::from_refusal)?;
         let Applied { result, receipt } =
-            self.propose(command).await.map_err(|error| match self.with_cause(error) {
-                // The request passed validation, so the leader must be too old to support it.
+            self.propose(command).await.map_err(|error| match explain(self, error) {
+                // The request is valid, so the state machine version must lack transactions.
                 ClientError::Failed(failed) if failed.kind == FailedKind::Invalid => {
                     StoreError::NotUpgraded
                 }
@@ -246,26 +262,6 @@ impl Client {
             Some(Ok(Response::Txn(value))) => Ok(Found { value, receipt }),
             Some(Err(refusal)) => Err(StoreError::from_refusal(refusal)),
             Some(Ok(_)) | None => Err(undecodable_result(&"unexpected response type").into()),
-        }
-    }
-
-    /// Sets a key and attaches it to a lease. Returns the revision of the write.
-    pub async fn put_with_lease(
-        &self,
-        key: impl AsRef<[u8]>,
-        value: impl AsRef<[u8]>,
-        lease: LeaseId,
-    ) -> Result<Found<i64>, StoreError> {
-        let done = self.txn(Txn::new().then(Op::put_with_lease(key, value, lease))).await?;
-        Ok(Found { value: done.value.revision, receipt: done.receipt })
-    }
-
-    /// Deletes keys atomically. Returns how many were deleted.
-    pub async fn delete_keys(&self, keys: Keys) -> Result<Found<u64>, StoreError> {
-        let Found { value, receipt } = self.txn(Txn::new().then(Op::delete(keys))).await?;
-        match value.results[..] {
-            [OpResult::Deleted(value)] => Ok(Found { value, receipt }),
-            _ => Err(undecodable_result(&"unexpected response type").into()),
         }
     }
 }

@@ -11,9 +11,8 @@ use bytes::Bytes;
 use tokio::time::{Instant, sleep};
 
 pub(crate) use self::queue::UpdateQueues;
-use super::{
-    CasOutcome, Condition, Keys, Op, OpResult, Relation, StoreError, Txn, undecodable_result,
-};
+use super::commands::{self, CasOutcome};
+use super::{Condition, Keys, Op, OpResult, Relation, StoreError, Txn, undecodable_result};
 use crate::{
     Client, Consistency, Failed, FailedKind, Fault, FaultCause, FaultKind, Reasons, Unknown, random,
 };
@@ -69,7 +68,8 @@ impl Update {
         let mut fastest_round = Duration::MAX;
         loop {
             let started_at = Instant::now();
-            let mut old = self.client.get(self.key.clone(), Consistency::Linearizable).await?.value;
+            let read = commands::get(&self.client, self.key.clone(), Consistency::Linearizable);
+            let mut old = read.await?.value;
             for _ in 0..ATTEMPTS_PER_ROUND {
                 let new = change(old.as_deref());
                 if new == old {
@@ -102,7 +102,7 @@ impl Update {
                 outcome => return outcome,
             }
         }
-        Ok(self.client.cas(self.key.clone(), old, new).await?.value)
+        Ok(commands::cas(&self.client, self.key.clone(), old, new).await?.value)
     }
 
     async fn swap_in_txn(&self, old: &[u8], new: &[u8]) -> Result<CasOutcome, StoreError> {
@@ -110,7 +110,7 @@ impl Update {
             .when(Condition::value(&self.key, Relation::Equal, old))
             .then(Op::put_keeping_lease(&self.key, new))
             .otherwise(Op::get(Keys::one(&self.key)));
-        match &self.client.txn(txn).await?.value.results[..] {
+        match &commands::transact(&self.client, txn).await?.value.results[..] {
             [OpResult::Put] => Ok(CasOutcome::Swapped),
             [OpResult::Read(pairs)] => {
                 Ok(CasOutcome::Mismatch(pairs.first().map(|pair| pair.value.clone())))
@@ -137,8 +137,8 @@ impl Update {
 }
 
 /// Whether the cluster rejected a transaction, but may accept the equivalent compare-and-swap.
-/// State machine version 1 has no transactions or leases, and an old server reports an unknown
-/// command as invalid or denied. A transaction is also slightly larger, as it repeats the key.
+/// State machine version 1 has no transactions or leases. A transaction is also slightly larger, as
+/// it repeats the key.
 fn may_accept_cas(error: &StoreError) -> bool {
     match error {
         StoreError::Failed(failed) => {

@@ -105,12 +105,6 @@ impl Watch {
         self.receive().now_or_never()?.ok()?
     }
 
-    pub(crate) fn retry_on_outage(mut self) -> Self {
-        self.position.client = self.position.client.without_deadline();
-        self.position.retries_on_outage = true;
-        self
-    }
-
     /// Waits for events on the current stream. Returns `None` if the stream must be reopened.
     async fn receive(&mut self) -> Result<Option<Vec<Event>>, StoreError> {
         let Some(stream) = &mut self.stream else { return Ok(None) };
@@ -149,6 +143,12 @@ impl Watch {
     }
 }
 
+/// Makes a watch return a [transient](StoreError::is_transient) error if no node serves it within
+/// the operation timeout. The next call resumes where it left off.
+pub fn report_outages(watch: &mut Watch) {
+    watch.position.retries_on_outage = false;
+}
+
 impl Position {
     async fn open(&self) -> Result<Box<WatchStream>, StoreError> {
         let Keys { key, range_end } = self.keys.clone();
@@ -168,31 +168,18 @@ impl Position {
     }
 }
 
-// Applications use these calls through `Kv`.
-#[doc(hidden)]
 impl Client {
-    /// Watches for changes after this call. If no node serves the watch within the operation
-    /// timeout, it returns a [transient](StoreError::is_transient) error, and the next call resumes
-    /// where it left off.
-    pub async fn watch(&self, keys: Keys) -> Result<Watch, StoreError> {
-        let revision = self.current_revision(&keys).await?;
-        self.watch_after(keys, revision).await
-    }
-
-    /// Watches for changes starting at this revision, which may be in the past.
-    pub async fn watch_from(&self, keys: Keys, revision: i64) -> Result<Watch, StoreError> {
-        self.current_revision(&keys).await?;
-        self.watch_after(keys, revision.max(1) - 1).await
-    }
-
-    pub(crate) async fn watch_after(&self, keys: Keys, revision: i64) -> Result<Watch, StoreError> {
-        let position = Position { client: self.clone(), keys, revision, retries_on_outage: false };
+    /// Watches for the changes after this revision. The deadline applies only to this call.
+    pub(super) async fn watch_after(&self, keys: Keys, revision: i64) -> Result<Watch, StoreError> {
+        let mut position =
+            Position { client: self.clone(), keys, revision, retries_on_outage: true };
         let stream = Some(position.open().await?);
+        position.client = self.without_deadline();
         Ok(Watch { position, stream, reopening: Background::new() })
     }
 
     /// Reads the store's revision, using only the permissions needed to watch `keys`.
-    async fn current_revision(&self, keys: &Keys) -> Result<i64, StoreError> {
-        Ok(self.read(Read::new(Keys::one(keys.key.clone())).limit(0)).await?.revision)
+    pub(super) async fn current_revision(&self, keys: &Keys) -> Result<i64, StoreError> {
+        Ok(self.list(Read::new(Keys::one(keys.key.clone())).limit(0)).await?.revision)
     }
 }

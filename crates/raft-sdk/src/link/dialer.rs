@@ -6,18 +6,16 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
-use raft_api::status_warnings::{DETOURS, EXPIRING_FILE, HAS_QUERY_STREAM, STATE_MACHINE};
+use raft_api::status_warnings::{DETOURS, EXPIRING_FILE, STATE_MACHINE};
 use raft_rpc::client::Channel;
 use tokio::time::Instant;
-use tonic::{Code, Response, Status};
+use tonic::{Response, Status};
 
-use super::api;
-use crate::attempt::fault_from_status;
-use crate::cause::NodeFault;
 use crate::connect::{Greeting, KEEPALIVE, MESSAGE_BYTES_MAX, channel_in_steps};
 use crate::identity::{ClusterBinding, NodeIdentity};
-use crate::trace::Span;
-use crate::{FaultCause, FaultKind, Options, Tracer};
+use crate::status::fault_of;
+use crate::trace::{Span, Tracer};
+use crate::{Fault, FaultCause, FaultKind, Options};
 
 /// The state needed to open connections, shared between a link and its background connect tasks.
 #[derive(Debug)]
@@ -57,7 +55,7 @@ impl Dialer {
     }
 
     /// Connects and asks for the node's identity.
-    pub(super) async fn connect(&self) -> Result<(Channel, NodeIdentity), NodeFault> {
+    pub(super) async fn connect(&self) -> Result<(Channel, NodeIdentity), Fault> {
         let mut result = self.channel(&self.addr).await;
         if result.as_ref().is_err_and(|fault| fault.kind == FaultKind::Unreachable)
             && let Some(detour) = self.binding.detour(&self.addr)
@@ -72,7 +70,7 @@ impl Dialer {
         Ok((channel, identity))
     }
 
-    async fn channel(&self, addr: &str) -> Result<Channel, NodeFault> {
+    async fn channel(&self, addr: &str) -> Result<Channel, Fault> {
         let certificate = self.binding.certificate();
         let on_step = || self.record_step();
         channel_in_steps(
@@ -81,7 +79,7 @@ impl Dialer {
             &self.greeting,
             certificate,
             KEEPALIVE,
-            on_step,
+            &on_step,
         )
         .await
     }
@@ -95,31 +93,21 @@ impl Dialer {
     }
 
     /// See [`Link::fault`](super::Link::fault).
-    pub(super) fn fault(&self, status: &Status) -> NodeFault {
-        let fault = fault_from_status(status);
+    pub(super) fn fault(&self, status: &Status) -> Fault {
+        let fault = fault_of(status);
         if fault.kind.is_answer() { fault } else { self.greeting.fault().unwrap_or(fault) }
     }
 
-    /// Fetches the node's identity. Older versions only report the members.
-    pub(super) async fn identify(&self, channel: &Channel) -> Result<NodeIdentity, NodeFault> {
+    /// Fetches the node's identity. Another gRPC service fails with [`FaultKind::OtherService`].
+    pub(super) async fn identify(&self, channel: &Channel) -> Result<NodeIdentity, Fault> {
         let span = Span::start(self.tracer.as_ref(), &self.addr, "identity");
         let mut cluster =
             ClusterRpcClient::new(channel.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX);
         let sent_at = SystemTime::now();
-        let mut response = cluster
-            .get_identity(pb::GetIdentityRequest {})
-            .await
-            .map(|response| self.parse_identity(response, sent_at));
-        if response.as_ref().is_err_and(|status| status.code() == Code::Unimplemented) {
-            let request = pb::GetConfigurationRequest {};
-            response = match api(channel).get_configuration(request).await {
-                Ok(response) => Ok(NodeIdentity::from(response.into_inner())),
-                // This is another service. The next request will report that.
-                Err(status) if status.code() == Code::Unimplemented => Ok(NodeIdentity::default()),
-                Err(status) => Err(status),
-            };
-        }
-        let response = response.map_err(|status| self.fault(&status));
+        let response = match cluster.get_identity(pb::GetIdentityRequest {}).await {
+            Ok(response) => Ok(self.parse_identity(response, sent_at)),
+            Err(status) => Err(self.fault(&status)),
+        };
         span.end(response.as_ref(), NodeIdentity::summary);
         response
     }
@@ -140,13 +128,12 @@ impl Dialer {
         let detours = metadata.get_all(DETOURS).iter();
         self.binding
             .record_detours(detours.filter_map(|value| value.to_str().ok()?.split_once('=')));
-        let has_query_stream = metadata.contains_key(HAS_QUERY_STREAM);
 
         let response = response.into_inner();
         let clock_ahead_ms = clock_ahead(response.clock_ms, sent_at);
         let identity = NodeIdentity::from(response);
         let own = identity.advertised_addr().map(|own| (own, &*self.addr));
         self.binding.record_detours(own.into_iter());
-        NodeIdentity { clock_ahead_ms, expiring_file, state_machine, has_query_stream, ..identity }
+        NodeIdentity { clock_ahead_ms, expiring_file, state_machine, ..identity }
     }
 }

@@ -16,10 +16,9 @@ use tokio::time::Instant;
 use super::plan::{self, PlanError};
 use super::{Configuration, Difference, Member, MemberRole, differences, member_to_wire};
 use crate::attempt::LeaderRequest;
-use crate::cause::NodeFault;
 use crate::link::Link;
 use crate::retry::RetryState;
-use crate::{Client, ClientError, FailedKind, Reasons};
+use crate::{Client, ClientError, FailedKind, Fault, Reasons};
 
 /// Time reserved after the last attempt to read the resulting configuration. That takes a leader
 /// search and a read, so several round trips.
@@ -35,6 +34,7 @@ pub struct MembershipChange {
 
 /// The leader's safety checks before new voters count towards the quorum.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum Safeguards {
     /// New voters must have caught up, and a majority of the new voters must be alive.
     #[default]
@@ -45,6 +45,7 @@ pub enum Safeguards {
 
 /// A completed change.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Changed {
     /// The committed configuration, as the leader reported it afterwards.
     pub configuration: Configuration,
@@ -56,10 +57,11 @@ pub struct Changed {
 
 /// Why the leader rejected a membership change.
 ///
-/// This is the client-side subset of the wire error codes in [`pb::Refusal`]: the membership errors
+/// This is the client-side subset of the wire error codes in `Refusal`: the membership errors
 /// that the client does not retry. It is unrelated to the `Reason` subcode, which refines other
 /// error codes and is exposed as [`FaultCause`](crate::FaultCause).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum Refused {
     /// The target is not a valid configuration.
     Senseless,
@@ -73,6 +75,7 @@ pub enum Refused {
 
 /// A change that was not made or not completed.
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub enum ChangeError {
     /// The leader rejected the change.
     #[error("{message}")]
@@ -99,7 +102,7 @@ pub enum ChangeError {
         /// The last response or error from each node.
         obstacles: Reasons,
     },
-    /// No leader was found, or the leader does not support the request.
+    /// No leader was found, or the client may not change the membership.
     #[error(transparent)]
     Client(#[from] ClientError),
 }
@@ -136,6 +139,7 @@ impl MembershipChange {
     }
 
     /// The effect of the change on each member.
+    #[doc(hidden)]
     pub fn differences(&self) -> Vec<Difference> {
         differences(&self.base.members, &self.target)
     }
@@ -354,7 +358,7 @@ impl RunningChange<'_> {
         Ok(false)
     }
 
-    fn record_fault(&mut self, link: &Link, fault: &NodeFault) {
+    fn record_fault(&mut self, link: &Link, fault: &Fault) {
         self.client.tally().fault(fault.kind);
         self.retry.reasons.add(link.addr(), fault.clone());
     }

@@ -8,6 +8,7 @@ use super::{Configuration, Member, MemberRole};
 
 /// An edit of one member. A configuration change may contain only one edit for each member.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum Edit {
     /// Adds a member with this role, or gives this role to an existing member.
     Add(Member),
@@ -21,6 +22,7 @@ pub enum Edit {
 
 /// Why edits are invalid.
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub enum PlanError {
     /// The ID is 0, but IDs start at 1.
     #[error("0 is not a valid node ID")]

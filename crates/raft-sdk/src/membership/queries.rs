@@ -7,15 +7,17 @@ use futures_util::future::join_all;
 use raft_api::pb;
 use tokio::time::Instant;
 
-use super::{Configuration, Member};
+use super::{Configuration, Member, configuration_of};
 use crate::attempt::query_node;
 use crate::connect::Api;
+use crate::internal::health::exclusion;
 use crate::retry::RetryState;
-use crate::{Client, ClientError, Failed, FailedKind, Fault, FaultKind, Reasons, Unknown};
+use crate::{Client, ClientError, FailedKind, Fault, FaultKind, Reasons};
 
 /// Members that have not applied all entries in time.
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]
 #[error("not all members have applied the log up to index {goal}{reasons}")]
+#[non_exhaustive]
 pub struct Lagging {
     /// The target index. 0 if no leader reported its commit index.
     pub goal: u64,
@@ -67,9 +69,9 @@ impl Client {
             let timeout = retry.attempt_deadline().saturating_duration_since(Instant::now());
             let fault = match directory.fetch_members(&leader, timeout).await {
                 Ok(response) if response.leader_id == response.node_id => {
-                    return Ok(response.into());
+                    return Ok(configuration_of(response));
                 }
-                Ok(_) => Fault::new(FaultKind::NotLeader, "").into(),
+                Ok(_) => Fault::new(FaultKind::NotLeader, ""),
                 Err(fault) => fault,
             };
             let kind = fault.kind;
@@ -83,8 +85,8 @@ impl Client {
         }
     }
 
-    /// Waits until all these members have applied the entries that are committed now. Returns the
-    /// last index.
+    /// Waits until all these members have applied the entries that are committed now, and none
+    /// of them is in doubt or in dispute. Returns the last index.
     ///
     /// # Cancel safety
     ///
@@ -96,11 +98,8 @@ impl Client {
         timeout: Duration,
     ) -> Result<u64, Lagging> {
         let mut retry = RetryState::new(self.options(), timeout);
-        let goal = self.commit_index(&mut retry).await.map_err(|error| {
-            let (ClientError::Failed(Failed { reasons, .. })
-            | ClientError::Unknown(Unknown { reasons, .. })) = error;
-            Lagging { goal: 0, reasons }
-        })?;
+        let goal = self.commit_index(&mut retry).await;
+        let goal = goal.map_err(|error| Lagging { goal: 0, reasons: error.reasons().clone() })?;
         let mut pending: BTreeMap<u64, &Member> =
             members.iter().map(|member| (member.id, member)).collect();
         loop {
@@ -133,7 +132,7 @@ impl Client {
             let call = async |mut api: Api| api.status(pb::StatusRequest::default()).await;
             let fault = match query_node(&leader.link, timeout, call).await {
                 Ok(status) if status.role() == pb::Role::Leader => return Ok(status.commit_index),
-                Ok(_) => Fault::new(FaultKind::NotLeader, "").into(),
+                Ok(_) => Fault::new(FaultKind::NotLeader, ""),
                 Err(fault) => fault,
             };
             retry.record_reason(leader.link.addr(), fault);
@@ -143,7 +142,7 @@ impl Client {
     }
 
     /// Asks a member for its progress. Returns a fault if it has not applied the entries up to
-    /// `goal`.
+    /// `goal`, or does not count towards a quorum.
     async fn lag(&self, member: &Member, goal: u64, timeout: Duration) -> Option<Fault> {
         if member.client.is_empty() {
             return Some(Fault::new(FaultKind::Unreachable, "its address is unknown"));
@@ -154,7 +153,9 @@ impl Client {
                 let detail = format!("n{} responds there, not n{}", status.node_id, member.id);
                 Some(Fault::new(FaultKind::Behind, detail))
             }
-            Ok(Ok(status)) if goal <= status.applied_index => None,
+            Ok(Ok(status)) if goal <= status.applied_index => {
+                exclusion(&status).map(|problem| Fault::new(FaultKind::Behind, problem.to_string()))
+            }
             Ok(Ok(status)) => {
                 let detail = format!("at index {} of {goal}", status.applied_index);
                 Some(Fault::new(FaultKind::Behind, detail))

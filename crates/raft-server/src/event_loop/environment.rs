@@ -1,6 +1,9 @@
 //! Answers the driver's queries about the rest of the process.
 
+use bytes::Bytes;
+use prost::Message as _;
 use raft_api::contact::keep_details;
+use raft_api::pb::MemberRecord;
 use raft_core::{Membership, NodeId, Token};
 use raft_replica::driver::Environment;
 use raft_replica::{Replica, StateMachine};
@@ -50,5 +53,14 @@ impl<S: StateMachine> Environment<S> for Outputs<S> {
 
     fn complete_contacts(&self, target: &mut Membership, current: &Membership) {
         keep_details(target, current);
+    }
+
+    fn wants_vote(&self, contact: &Bytes) -> bool {
+        MemberRecord::decode(contact.clone()).is_ok_and(|record| record.wants_vote)
+    }
+
+    fn with_wants_vote(&self, contact: &Bytes, wants_vote: bool) -> Bytes {
+        let record = MemberRecord::decode(contact.clone()).unwrap_or_default();
+        MemberRecord { wants_vote, ..record }.encode_to_vec().into()
     }
 }

@@ -29,6 +29,8 @@ pub(crate) struct Counters {
     pub(crate) snapshots_installed: AtomicU64,
     /// Corrupt files that this node has found and started to repair.
     pub(crate) storage_repairs: AtomicU64,
+    /// Members with a replaced data directory that this node has readmitted as leader.
+    pub(crate) readmissions: AtomicU64,
     pub(crate) failed_logins: FailedLogins,
 }
 
@@ -47,14 +49,12 @@ pub(super) struct Reporter {
     logged_incarnation_conflict: Option<(NodeId, Term)>,
     /// Peers already logged as having a new incarnation.
     logged_replaced_peers: BTreeSet<NodeId>,
-    /// Whether the first election's wait for other initial members was already logged.
-    is_waiting_logged: bool,
+    /// Whether the state was disputed after the last turn.
+    is_disputed: bool,
     /// The unreachable voters last logged since the leader was lost.
     unreachable_voters: Vec<NodeId>,
     /// Rate-limits election log lines. A partitioned node starts several elections a second.
     campaigns: LogThrottle<(Term, &'static str)>,
-    /// The commands to rejoin the cluster if this node's data directory is lost.
-    rejoin_commands: String,
 }
 
 impl Counters {
@@ -66,7 +66,7 @@ impl Counters {
 }
 
 impl Reporter {
-    pub(super) fn new(me: NodeId, counters: Arc<Counters>, rejoin_commands: String) -> Self {
+    pub(super) fn new(me: NodeId, counters: Arc<Counters>) -> Self {
         Self {
             me,
             logged_wrong_incarnations: BTreeSet::new(),
@@ -75,10 +75,9 @@ impl Reporter {
             logged_lost_entries: None,
             logged_incarnation_conflict: None,
             logged_replaced_peers: BTreeSet::new(),
-            is_waiting_logged: false,
+            is_disputed: false,
             unreachable_voters: Vec::new(),
             campaigns: LogThrottle::default(),
-            rejoin_commands,
         }
     }
 
@@ -107,16 +106,38 @@ impl Reporter {
         view
     }
 
-    /// Logs, once, which initial members the first election is waiting for.
-    pub(super) fn log_pending_initial_members(&mut self, pending: &[NodeId], role: RoleName) {
-        if role == RoleName::PreCandidate && !pending.is_empty() && !self.is_waiting_logged {
-            self.is_waiting_logged = true;
-            let peers = pending.iter().map(NodeId::to_string).collect::<Vec<_>>().join(",");
-            tracing::info!(
-                node = %self.me, %peers,
-                "not bootstrapping a new cluster until these peers confirm that they have no \
-                 data, or are unreachable for 5 s"
-            );
+    /// Logs that this node, which is in doubt, cannot reach these voters.
+    pub(super) fn log_awaited_voters(&mut self, unreachable: Vec<NodeId>, is_bootstrapping: bool) {
+        if !unreachable.is_empty() && unreachable != self.unreachable_voters {
+            let peers = unreachable.iter().map(NodeId::to_string).collect::<Vec<_>>().join(", ");
+            let reason = if is_bootstrapping {
+                "this node has no data, and a new cluster needs all its nodes. If the missing ones \
+                 have no data either, `raft-client set-config --file FILE --bootstrap` starts \
+                 without them"
+            } else {
+                "this node may have lost state, so an election needs all voters, or a majority \
+                 without this node"
+            };
+            tracing::info!(node = %self.me, "waiting for {peers}: {reason}");
+        }
+        self.unreachable_voters = unreachable;
+    }
+
+    /// Logs and counts a readmission, and logs the start and the end of a dispute.
+    pub(super) fn log_recovery(&mut self, readmitted: Option<NodeId>, is_disputed: bool) {
+        let node = self.me;
+        if let Some(peer) = readmitted {
+            self.counters.readmissions.fetch_add(1, Ordering::Relaxed);
+            tracing::warn!(%node, %peer, "readmitted a member that has lost its data, as a learner");
+        }
+        match (std::mem::replace(&mut self.is_disputed, is_disputed), is_disputed) {
+            (false, true) => tracing::warn!(
+                %node,
+                "another voter has a different state: not serving until a majority agrees with \
+                 this node"
+            ),
+            (true, false) => tracing::info!(%node, "a majority has the same state as this node"),
+            _ => (),
         }
     }
 
@@ -217,28 +238,7 @@ impl Reporter {
                     self.unreachable_voters.clear();
                 }
             }
-            Event::Campaigning { cause, term } => {
-                let counters = &self.counters;
-                let (reason, counter) = match cause {
-                    ElectionCause::Timeout => {
-                        ("no heartbeat from a leader", &counters.campaigns_timeout)
-                    }
-                    ElectionCause::LeaderLost => {
-                        ("the leader's process has exited", &counters.campaigns_leader_lost)
-                    }
-                    ElectionCause::Transfer => {
-                        ("leadership transfer", &counters.campaigns_transfer)
-                    }
-                    ElectionCause::Doubt => {
-                        tracing::debug!(%node, %term, "checking whether this node is still removed");
-                        return;
-                    }
-                };
-                counter.fetch_add(1, Ordering::Relaxed);
-                if self.campaigns.allows((term, reason)) {
-                    tracing::info!(%node, %term, why = reason, "starting election");
-                }
-            }
+            Event::Campaigning { cause, term } => self.on_campaign(cause, term),
             Event::LeaderLost { leader, term } => {
                 tracing::warn!(
                     %node, %leader, %term,
@@ -270,11 +270,12 @@ impl Reporter {
             Event::Dropped { from, reason } => self.on_dropped(from, view.term, reason),
             Event::PeerLostEntries { peer, acknowledged } => self.on_peer_loss(peer, acknowledged),
             Event::Stranger { by, known } => self.on_incarnation_mismatch(by, known),
+            Event::Cleared { by } => {
+                tracing::info!(%node, leader = %by, "this node now counts towards a majority");
+            }
             Event::SnapshotStarted { .. } | Event::SnapshotInstalled { .. } => {
                 self.on_snapshot(&event);
             }
-            // Other events are logged with their own description.
-            event => tracing::info!(%node, "{event}"),
         }
     }
 
@@ -305,8 +306,7 @@ impl Reporter {
             tracing::warn!(
                 %node, %from,
                 "ignoring a peer whose data directory has changed: it may have lost votes and log \
-                 entries. Restore its old directory. If that is lost, start the node with an empty directory and \
-                 --join, and run `raft-client set-config --file FILE --reconcile`"
+                 entries. If the new directory is empty, the leader readmits the node"
             );
         } else if reason == DropReason::Forgotten && self.logged_lost_entries != Some((from, term))
         {
@@ -314,8 +314,8 @@ impl Reporter {
             tracing::warn!(
                 %node, leader = %from, %term,
                 "this node has lost log entries that it had acknowledged: its disk lost writes, or \
-                 its data directory is new or a stale copy. The leader sends them again, unless \
-                 the directory is new. Until then, the node does not count towards a quorum"
+                 its data directory is new or a stale copy. It does not count towards a majority \
+                 until the leader has caught it up"
             );
         } else if let DropReason::OtherDisk { of } = reason
             && self.logged_incarnation_conflict != Some((from, term))
@@ -325,8 +325,7 @@ impl Reporter {
                 %node, leader = %from, %term, %of,
                 "ignoring this leader, because it expects a different data directory for {of} \
                  than this node does: {of} may have lost votes and log entries. Stop {of}, remove \
-                 it (`raft-client set-config --remove {}`), and re-add it with an empty directory \
-                 and --join",
+                 it (`raft-client set-config --remove {}`), and re-add it with an empty directory",
                 of.0
             );
         } else {
@@ -334,22 +333,41 @@ impl Reporter {
         }
     }
 
+    fn on_campaign(&mut self, cause: ElectionCause, term: Term) {
+        let node = self.me;
+        let counters = &self.counters;
+        let (reason, counter) = match cause {
+            ElectionCause::Timeout => ("no heartbeat from a leader", &counters.campaigns_timeout),
+            ElectionCause::LeaderLost => {
+                ("the leader's process has exited", &counters.campaigns_leader_lost)
+            }
+            ElectionCause::Transfer => ("leadership transfer", &counters.campaigns_transfer),
+            ElectionCause::RemovalCheck => {
+                tracing::debug!(%node, %term, "checking whether this node is still removed");
+                return;
+            }
+        };
+        counter.fetch_add(1, Ordering::Relaxed);
+        if self.campaigns.allows((term, reason)) {
+            tracing::info!(%node, %term, why = reason, "starting election");
+        }
+    }
+
     fn on_peer_loss(&self, peer: NodeId, acknowledged: Index) {
         tracing::warn!(
             node = %self.me, %peer, %acknowledged,
             "disk fault: a follower has lost log entries that it had acknowledged. Sending them \
-             again. Check that its disk honours fsync"
+             again. Unless it was restored from a copy, check that its disk honours fsync"
         );
     }
 
     fn on_incarnation_mismatch(&mut self, by: NodeId, known: Incarnation) {
         if self.logged_wrong_incarnations.insert((by, known)) {
-            tracing::error!(
+            tracing::warn!(
                 node = %self.me, %by, %known,
-                "a peer expects a different data directory for this node (incarnation {known}), \
-                 and is ignoring this one, which may be missing votes and log entries. Restore \
-                 the old directory. If it is lost, re-add the node as a new member: {}",
-                self.rejoin_commands
+                "a peer expects a different data directory for this node (incarnation {known}). If \
+                 this directory is empty, a leader readmits the node as a new member. That needs a \
+                 quorum of the other nodes. Without one, restore the old directory"
             );
         }
     }

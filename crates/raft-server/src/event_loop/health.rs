@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use raft_core::{Body, DropReason, Event, Index, Instant, Message, NodeId};
-use raft_replica::{Consistency, Reachability, StateMachine, Status};
+use raft_replica::{Consistency, StateMachine, Status};
 use tokio::sync::oneshot;
 
 use super::EventLoop;
 use super::inspections::StoreGauges;
 use super::requests::send_reply;
 use crate::handle::{NodeView, Operation, QueuedRequest, ReplyChannel, ReplyMessage};
-use crate::transport::PeerLink;
+use crate::transport::{PeerLink, Reachability};
 
 /// A health check's request to the event loop.
 pub(crate) enum HealthQuery {

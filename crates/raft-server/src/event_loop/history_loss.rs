@@ -41,7 +41,7 @@ impl HistoryLoss {
 mod tests {
     use raft_kv::messages::CompactionRequest;
     use raft_kv::request::Request;
-    use raft_kv::{Command, RULES_MAX};
+    use raft_kv::{Command, MACHINE_VERSION_MAX};
 
     use super::*;
 
@@ -61,7 +61,7 @@ mod tests {
     fn only_a_limit_counts_as_loss_and_is_named() {
         let mut loss = HistoryLoss::new(4 * MIB, MIB);
         let mut store = Store::new();
-        store.use_rules(RULES_MAX);
+        store.use_version(MACHINE_VERSION_MAX);
         for _ in 0..8 {
             let compaction = CompactionRequest { revision: store.revision(), physical: false };
             store.apply_bytes(&Request::Compact(compaction).encode());
@@ -72,7 +72,7 @@ mod tests {
         assert_eq!(write(&mut store, &mut loss, 2 * MIB), Some("storage.memory"));
 
         let mut image = Vec::new();
-        store.image().write_to(&mut image).unwrap();
+        store.image(raft_kv::WINDOW_BYTES).write_to(&mut image).unwrap();
         let restarted = Store::restore(&mut &image[..]).unwrap();
         let after_restart = |saved| HistoryLoss::new(4 * MIB, saved).check(&restarted, 4 * MIB);
         assert_eq!([MIB, 4 * MIB].map(after_restart), [Some("storage.history_saved"), None]);

@@ -4,7 +4,7 @@ use std::future::poll_fn;
 use std::path::Path;
 use std::pin::pin;
 
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 use raft_core::{Config, Incarnation, Membership};
 use raft_replica::{Consistency, Disk, KvStore, Opened, Options, RealDisk, Wal};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -39,8 +39,9 @@ fn with_log(dir: &Path, bootstrap: Membership) -> (EventLoop<KvStore>, Wal) {
         snapshot_entries: 1000,
         snapshot_bytes: 1 << 20,
         session_ttl_ms: 1000,
-        check_entries: 1000,
-        distrust: std::collections::BTreeSet::new(),
+        check_interval: Duration::from_secs(30),
+        is_copy: false,
+        memory_budget: u64::MAX,
         record: None,
     };
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
@@ -75,7 +76,7 @@ fn with_log(dir: &Path, bootstrap: Membership) -> (EventLoop<KvStore>, Wal) {
         outputs,
         clock,
         Arc::default(),
-        String::new(),
+        PathBuf::new(),
         CancellationToken::new(),
     );
     (node, wal)

@@ -7,7 +7,7 @@ use raft_api::pb;
 use raft_core::{
     AppendReply, Body, ElectionCause, Event, Index, Instant, Message, Node, NodeId, RoleName, Term,
 };
-use raft_replica::{EntryInspection, is_bootstrap_probe};
+use raft_replica::EntryInspection;
 
 use crate::process::clock::monotonic_us;
 
@@ -135,18 +135,13 @@ impl TraceRecorder {
 
     /// Records why the vote request just processed was rejected.
     pub(super) fn record_decision(&mut self, node: &Node, request: &Message) {
-        if !is_bootstrap_probe(request)
-            && let Some(reason) = node.reason_to_refuse(request)
-        {
+        if let Some(reason) = node.reason_to_refuse(request) {
             self.rejections.insert(request.from, reason);
         }
     }
 
     /// Describes a message, if the observer wants it.
     fn trace(&mut self, message: &Message) -> Option<pb::TraceMessage> {
-        if is_bootstrap_probe(message) {
-            return None;
-        }
         let should_record = match message.body {
             Body::Append(_) | Body::AppendReply(_) => self.count_append(message) <= FIRST_APPENDS,
             Body::Heartbeat(_) | Body::HeartbeatReply(_) => false,
@@ -156,14 +151,15 @@ impl TraceRecorder {
             return None;
         }
         let (kind, term, index) = describe(message)?;
-        let mut traced = pb::TraceMessage::default();
-        traced.mono_us = self.next_us();
-        traced.kind = kind.into();
-        traced.from = message.from.0;
-        traced.to = message.to.0;
-        traced.term = term.0;
-        traced.index = index;
-        Some(traced)
+        Some(pb::TraceMessage {
+            mono_us: self.next_us(),
+            kind: kind.into(),
+            from: message.from.0,
+            to: message.to.0,
+            term: term.0,
+            index,
+            ..pb::TraceMessage::default()
+        })
     }
 
     /// Returns the 1-based number of this append or response within its term and link.
@@ -202,16 +198,14 @@ impl TraceRecorder {
         });
         let remaining = node.next_deadline().since(now);
         let has_timer = node.role() != RoleName::Leader && remaining < TIMER_MAX;
-        let trace = pb::GetTraceResponse {
+        let trace = pb::ElectionTrace {
             steps: self.steps.iter().cloned().collect(),
             entries: entries.collect(),
             commit_index: node.commit_index().0,
             election_in_ms: if has_timer { remaining.as_millis().try_into().ok() } else { None },
         };
-        let mut response = pb::GetMessageTraceResponse::default();
-        response.trace = Some(trace);
-        response.messages = self.messages.iter().cloned().collect();
-        response
+        let messages = self.messages.iter().cloned().collect();
+        pb::GetMessageTraceResponse { trace: Some(trace), messages }
     }
 }
 

@@ -1,6 +1,6 @@
 //! A request to the event loop, and its result.
 
-use raft_api::reason::Reason;
+use raft_api::pb::Reason;
 use raft_replica::driver::{Operation, Rejection};
 use raft_replica::{Outcome, Refused};
 use raft_rpc::server::Responder;

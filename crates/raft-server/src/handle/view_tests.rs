@@ -21,7 +21,7 @@ fn log(length: u64) -> Vec<Entry> {
         let mut members = Membership::of_voters([LEADER]);
         if index == 2 {
             members.learners.insert(ME);
-            members.seats.insert(ME, Member { since: id(2), ..Member::default() });
+            members.records.insert(ME, Member { since: id(2), ..Member::default() });
         }
         Entry { id: id(index), payload: Payload::Config(Box::new(members)) }
     };
@@ -39,6 +39,7 @@ fn receive(node: &mut Node, body: Body) {
         incarnation: Incarnation(10),
         to: ME,
         term: Term(1),
+        doubt: None,
         body,
     };
     node.step(Instant(0), Input::Message(message));
@@ -59,8 +60,13 @@ fn standing(node: &Node) -> &'static str {
 fn a_node_is_joining_from_its_first_entries_until_a_removal_notice() {
     let mut node = start(Restored::default());
     assert_eq!(standing(&node), "waiting");
-    let append =
-        Append { prev: LogId::ZERO, entries: log(1).into(), commit: Index(1), met: [].into() };
+    let append = Append {
+        prev: LogId::ZERO,
+        entries: log(1).into(),
+        commit: Index(1),
+        met: [].into(),
+        clearance: None,
+    };
     receive(&mut node, Body::Append(append));
     assert_eq!(node.commit_index(), Index(1));
     assert_eq!(standing(&node), "joining");

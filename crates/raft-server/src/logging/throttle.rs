@@ -1,6 +1,5 @@
 //! Rate-limits log lines that peers or clients could trigger at will.
 
-use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
@@ -8,7 +7,8 @@ use parking_lot::Mutex;
 /// Allows one log line per key per minute.
 #[derive(Debug)]
 pub(crate) struct LogThrottle<K> {
-    logged_at: Mutex<BTreeMap<K, Instant>>,
+    /// Every call scans all keys for expiry, so a map would gain nothing.
+    logged_at: Mutex<Vec<(K, Instant)>>,
 }
 
 /// How long to suppress lines with the same key.
@@ -17,7 +17,7 @@ const INTERVAL: Duration = Duration::from_mins(1);
 /// The maximum number of tracked keys. Once it is reached, lines with new keys are suppressed.
 const KEYS_MAX: usize = 256;
 
-impl<K: Ord> LogThrottle<K> {
+impl<K: PartialEq> LogThrottle<K> {
     /// Whether the line may be written now.
     pub(crate) fn allows(&self, key: K) -> bool {
         self.allows_at(key, Instant::now())
@@ -25,11 +25,11 @@ impl<K: Ord> LogThrottle<K> {
 
     fn allows_at(&self, key: K, now: Instant) -> bool {
         let mut logged_at = self.logged_at.lock();
-        logged_at.retain(|_, at| now.saturating_duration_since(*at) < INTERVAL);
-        if logged_at.contains_key(&key) || logged_at.len() >= KEYS_MAX {
+        logged_at.retain(|(_, at)| now.saturating_duration_since(*at) < INTERVAL);
+        if logged_at.iter().any(|(logged, _)| *logged == key) || logged_at.len() >= KEYS_MAX {
             return false;
         }
-        logged_at.insert(key, now);
+        logged_at.push((key, now));
         true
     }
 }

@@ -8,7 +8,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use raft_api::cluster::{ClusterSpec, NodeConfig};
+use raft_admin::memory::allowance::{LimitPolicy, ResolvedLimits};
+use raft_admin::memory::available::SystemMemory;
+use raft_config::{ClusterSpec, NodeConfig};
 use raft_console::units::ByteSize;
 use raft_core::NodeId;
 use raft_replica::MemoryUse;
@@ -17,8 +19,6 @@ use raft_rpc::Limit;
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
-use super::allowance::{LimitPolicy, ResolvedLimits, nodes_on_host};
-use super::available::SystemMemory;
 use super::gauge::MemoryGauge;
 
 /// How often the memory limit is polled.
@@ -75,14 +75,9 @@ impl MemoryBudget {
     /// Returns the node's budget, from the cluster file or from the memory that the process may
     /// use.
     pub(crate) fn from_config(config: &ClusterSpec, node: &NodeConfig) -> Self {
-        let rule = LimitPolicy {
-            settings: config.memory_limits,
-            nodes_on_host: nodes_on_host(config, node),
-        };
-        let allowance = rule.apply(SystemMemory::read_or_host_total());
-        allowance.warn_about_quota(node.id);
+        let rule = LimitPolicy::new(config, node);
         let budget = Self { rule, ..Self::default() };
-        budget.set_allowance(allowance);
+        budget.set_allowance(rule.resolve(node.id));
         budget
     }
 
@@ -277,11 +272,11 @@ mod tests {
     #[test]
     fn settings_stay_when_the_limit_changes() {
         let mut budget = MemoryBudget::default();
-        budget.rule.settings.quota = Some(90 * MIB);
+        budget.rule.quota = Some(90 * MIB);
         assert_eq!(resize(&budget, 1024), [512, 90]);
         assert_eq!(resize(&budget, 192), [96, 72], "capped by memory, as at startup");
         assert_eq!(resize(&budget, 2048), [1024, 90]);
-        budget.rule.settings.memory = Some(200 * MIB);
+        budget.rule.memory = Some(200 * MIB);
         for limit in [512, 4096] {
             assert_eq!(resize(&budget, limit), [200, 90]);
             assert_eq!(get(&budget.process_max), limit * MIB);

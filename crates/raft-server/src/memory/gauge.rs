@@ -11,9 +11,9 @@ use raft_replica::driver::{Gauge, MemoryAction, MemoryReport};
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
-use super::available::allocated;
 use super::release::{release, release_current_thread};
 use super::scavenger::Scavenger;
+use super::usage::allocated;
 use crate::logging::throttle::LogThrottle;
 use crate::process::clock::Clock;
 

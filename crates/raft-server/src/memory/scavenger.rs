@@ -12,8 +12,8 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_util::task::TaskTracker;
 use tokio_util::task::task_tracker::TaskTrackerToken;
 
-use super::available::allocated;
 use super::purge;
+use super::usage::allocated;
 
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
 

@@ -21,7 +21,7 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Response, StatusCode, Uri};
 use hyper_util::rt::{TokioIo, TokioTimer};
-use raft_core::NodeId;
+use raft_core::{Index, NodeId};
 use serde_json::json;
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot};
@@ -32,6 +32,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use self::status_page::status_page;
 use super::metrics::{HostStats, Instruments};
 use crate::event_loop::{HealthQuery, NodeHealth, STALL_THRESHOLD};
+use crate::service::management::Management;
 use crate::service::pages::{PageQueries, PageQuery};
 use crate::transport::connection_limit::{ConnectionLimit, ConnectionSlot};
 use crate::transport::ports::OpenPort;
@@ -97,6 +98,7 @@ struct HealthService {
 
 const STARTING: &str = "the node is starting";
 const NO_LEADER: &str = "no leader is known";
+const EXCLUDED: &str = "the node may have lost data and does not count towards a quorum";
 const STOPPING: &str = "the node is shutting down";
 
 /// A response's status code, content type and body.
@@ -321,8 +323,15 @@ impl HealthService {
             if !health.is_member {
                 return Err("the node is not a member of the cluster".to_owned());
             }
+            // An empty node cannot tell a new cluster from a lost data directory.
+            if health.status.last == Index(0) && health.status.leader.is_none() {
+                return Err(NO_LEADER.to_owned());
+            }
             if health.is_excluded_from_majority {
-                return Err("the node has lost data and does not count towards a quorum".to_owned());
+                return Err(EXCLUDED.to_owned());
+            }
+            if health.status.is_disputed {
+                return Err("the node's state differs from another member's".to_owned());
             }
             if STALL_THRESHOLD <= health.disk_wait {
                 return Err("the disk has stalled".to_owned());
@@ -359,14 +368,16 @@ impl HealthService {
         let deadline = Instant::now() + REPORT_TIMEOUT;
         let (instruments, health) = self.report(deadline).await?;
         let disk = &self.host.disk;
-        let disk = disk.size(&instruments.context.node.data_dir, deadline).await;
-        let text = instruments.metrics(&health, &self.host, disk);
+        let disk = disk.size(&instruments.context.node.data_dir, deadline);
+        let management = Management { context: instruments.context.clone() };
+        let (disk, diagnostics) = tokio::join!(disk, management.diagnostics(&health));
+        let text = instruments.metrics(&health, &diagnostics, &self.host, disk);
         Ok((StatusCode::OK, METRICS, text))
     }
 
     async fn status(&self) -> Result<HttpResponse, String> {
         let (instruments, health) = self.report(Instant::now() + REPORT_TIMEOUT).await?;
-        let text = format!("{}\n", status_page(instruments, &health));
+        let text = format!("{}\n", status_page(instruments, &health).await);
         Ok((StatusCode::OK, JSON, text))
     }
 

@@ -9,22 +9,23 @@
 mod etcd;
 mod file_system;
 mod process;
-mod text;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use raft_admin::metrics::{Labels, MetricsText};
+use raft_api::pb::Diagnostics;
 use raft_core::NodeId;
 use raft_etcd::Backend;
 use raft_replica::PeerStatus;
 
 pub(crate) use self::file_system::{DiskSize, FileSystem};
-use self::text::{Labels, MetricsText};
 use crate::event_loop::NodeHealth;
 use crate::latency::{BUCKET_BOUNDS, BucketCounts};
 use crate::program;
 use crate::service::ServiceContext;
+use crate::service::management::readmitting;
 use crate::transport::PeerLink;
 use crate::transport::connection_limit::ConnectionLimit;
 use crate::transport::inbound::InboundCounters;
@@ -54,10 +55,17 @@ impl HostStats {
 
 impl Instruments {
     /// Returns all metrics as text.
-    pub(crate) fn metrics(&self, health: &NodeHealth, host: &HostStats, disk: DiskSize) -> String {
+    pub(crate) fn metrics(
+        &self,
+        health: &NodeHealth,
+        diagnostics: &Diagnostics,
+        host: &HostStats,
+        disk: DiskSize,
+    ) -> String {
         let mut text = MetricsText::default();
         self.write_identity(&mut text);
         self.write_consensus(&mut text, health);
+        write_recovery(&mut text, health, diagnostics);
         self.write_requests(&mut text, health);
         self.write_log(&mut text, health);
         self.write_peers(&mut text, health);
@@ -74,7 +82,7 @@ impl Instruments {
     fn write_identity(&self, text: &mut MetricsText) {
         let node = &self.context.node;
         let build = Labels::new("version", program::version());
-        let build = build.and("level", node.identity.active_versions().level);
+        let build = build.and("level", node.identity.active_versions().format_version);
         let help = "The binary version and the cluster's format version. Always 1.";
         text.gauges("raft_build_info", help, [(build, 1)]);
         let identity = Labels::new("cluster", &node.config.name).and("node", node.id.0);
@@ -114,7 +122,7 @@ impl Instruments {
             ("raft_snapshot_index", "The last index covered by the snapshot.", status.snapshot),
             (
                 "raft_checked_index",
-                "The last index at which the node's state matched the leader's.",
+                "The last index at which the node's state passed a divergence check.",
                 status.checked,
             ),
         ] {
@@ -137,7 +145,7 @@ impl Instruments {
         text.write_header(name, "histogram", "Write latency, by stage.");
         for (stage, times) in self.context.node.stages.buckets() {
             let stage = Labels::new("stage", stage.replace(' ', "_"));
-            text.histogram(name, &stage, stage_buckets(&times), times.sum);
+            text.histogram(name, &stage, &mut stage_buckets(&times), times.sum);
         }
     }
 
@@ -316,6 +324,28 @@ impl Instruments {
                 .map(|(owner, at)| (Labels::new("of", owner), at)),
         );
     }
+}
+
+/// Writes the metrics on lost or disputed state, and on recovering from it.
+fn write_recovery(text: &mut MetricsText, health: &NodeHealth, diagnostics: &Diagnostics) {
+    let status = &health.status;
+    let help = "1 if the node may have lost state, and does not count towards a quorum.";
+    text.gauge("raft_in_doubt", help, u8::from(status.is_in_doubt));
+    let help = "1 if the node's state differs from another member's, and no quorum has decided.";
+    text.gauge("raft_disputed", help, u8::from(status.is_disputed));
+    let peers = status.membership.members().into_iter().filter(|&id| id != status.id);
+    let is_awaited = |id: NodeId| u8::from(diagnostics.waiting_for.contains(&id.0));
+    text.gauges(
+        "raft_peer_awaited",
+        "1 if there is no leader, and the node is not connected to this voter.",
+        peers.map(|id| (Labels::new("peer", id.0), is_awaited(id))),
+    );
+    let help = "Former voters that are catching up as learners after losing their data.";
+    text.gauge("raft_readmitting", help, readmitting(&status.membership).len());
+    let help = "Members that the node has readmitted as leader.";
+    text.counter("raft_readmissions_total", help, diagnostics.readmissions);
+    let help = "Generations of set-aside files in the data directory.";
+    text.gauge("raft_set_aside", help, diagnostics.set_aside);
 }
 
 /// This node's view of another member.

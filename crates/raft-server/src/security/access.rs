@@ -1,24 +1,21 @@
-//! Access control lists from the cluster file, and the permission that each method requires.
+//! Access control lists from the cluster file, and the permissions that a method can require.
 //!
 //! A node looks up the client once per connection, and closes the connection if its entry changes.
 //!
-//! [`requirement_for`] is the method allowlist of the client port. For a client listed in the
-//! file, the node checks messages before they reach the log. For an RBAC user, the store checks
-//! them, using the same [`Rights`].
+//! For a client listed in the file, the node checks messages before they reach the log. For an RBAC
+//! user, the store checks them, using the same [`Rights`].
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use prost::Message;
-use raft_api::cluster::{AccessRules, ClientRights};
-use raft_api::pb;
-use raft_api::reason::Reason;
-use raft_api::status_warnings::DENIED;
+use raft_api::pb::{self, Reason};
+use raft_config::{AccessRules, ClientRights};
 use raft_kv::auth::{Decision, Identity, Rights};
 use raft_kv::request::{Request, StoreError};
 use raft_kv::{Command, Query};
-use raft_rpc::server::MessageCheck;
+use raft_rpc::MessageCheck;
 use serde_json::json;
 use tonic::Status;
 
@@ -51,6 +48,7 @@ pub(crate) struct KeyAccess {
 }
 
 /// The permission that a method requires.
+#[derive(Clone, Copy, Debug)]
 pub(crate) enum Requirement {
     /// No user is required: the method handles login, or reveals no more than the monitoring
     /// endpoints.
@@ -80,136 +78,8 @@ impl Requirement {
     }
 }
 
-/// gRPC's standard methods, which reveal nothing about the data.
-const PUBLIC_METHODS: [&str; 4] = [
-    "/grpc.health.v1.Health/Check",
-    "/grpc.health.v1.Health/Watch",
-    "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
-    "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo",
-];
-
-/// The packages of etcd's services.
-const ETCD_PACKAGES: [&str; 3] = ["/etcdserverpb.", "/v3lockpb.", "/v3electionpb."];
-
 /// The denial text for an undecodable message, command or query.
 const UNDECODABLE: &str = "may not send a request that this node cannot decode";
-
-/// Returns `None` for an unknown method. No client can call it, even if a service implements it, so
-/// a new method is never exposed by accident.
-pub(crate) fn requirement_for(path: &str) -> Option<Requirement> {
-    if let Some(method) = path.strip_prefix("/raft.v1.") {
-        native_requirement_for(method)
-    } else if is_etcd(path) {
-        etcd_requirement_for(path)
-    } else {
-        PUBLIC_METHODS.contains(&path).then_some(Requirement::Nothing)
-    }
-}
-
-fn native_requirement_for(method: &str) -> Option<Requirement> {
-    Some(match method {
-        "ClusterRpc/GetIdentity"
-        | "ClusterRpc/GetMemory"
-        | "ManagementRpc/GetConfiguration"
-        | "ManagementRpc/GetLeader"
-        | "ManagementRpc/Status" => Requirement::Nothing,
-        "ClusterRpc/GetDigest" | "ClusterRpc/GetTrace" | "ClusterRpc/GetMessageTrace" => {
-            Requirement::Client
-        }
-        // A session takes space in the state of every node.
-        "Kv/OpenSession" | "ManagementRpc/OpenSession" => Requirement::SomeWrite,
-        "Kv/Put" => Requirement::Writes(|keys, message| {
-            let pb::PutRequest { key, value, .. } = decode(message)?;
-            keys.rights.decide_command(&Command::Put { key, value })
-        }),
-        "Kv/Delete" => Requirement::Writes(|keys, message| {
-            keys.rights
-                .decide_command(&Command::Delete { key: decode::<pb::DeleteRequest>(message)?.key })
-        }),
-        "Kv/Cas" => Requirement::Writes(|keys, message| {
-            let pb::CasRequest { key, expected, value, .. } = decode(message)?;
-            keys.rights.decide_command(&Command::Cas { key, expected, value })
-        }),
-        "Kv/Get" => Requirement::Reads(|keys, message| {
-            keys.rights.decide_query(&Query::Get { key: decode::<pb::GetRequest>(message)?.key })
-        }),
-        "Kv/Range" => Requirement::Reads(|keys, message| {
-            let pb::RangeRequest { start, end, limit, .. } = decode(message)?;
-            keys.rights.decide_query(&Query::Range { start, end, limit })
-        }),
-        "ManagementRpc/Propose" | "ManagementRpc/ProposeStream" => {
-            Requirement::Writes(|keys, message| {
-                keys.command(&decode::<pb::ProposeRequest>(message)?.data)
-            })
-        }
-        "ManagementRpc/Query" | "Reads/QueryStream" => Requirement::Reads(|keys, message| {
-            keys.query(&decode::<pb::QueryRequest>(message)?.data)
-        }),
-        "ClusterRpc/Backup"
-        | "ClusterRpc/Found"
-        | "ClusterRpc/GetStopNotice"
-        | "ClusterRpc/SetStopNotice"
-        | "ClusterRpc/Upgrade"
-        | "ManagementRpc/SetConfiguration"
-        | "ManagementRpc/TransferLeadership" => Requirement::FullAccess,
-        _ => return None,
-    })
-}
-
-/// Whether this is an etcd method, whose clients match on etcd's error strings.
-pub(crate) fn is_etcd(path: &str) -> bool {
-    ETCD_PACKAGES.iter().any(|package| path.starts_with(package))
-}
-
-/// Whether the method exists only if the state machine is the built-in key-value store.
-pub(crate) fn needs_store(path: &str) -> bool {
-    is_etcd(path) || path.starts_with("/raft.v1.Kv/")
-}
-
-fn etcd_requirement_for(path: &str) -> Option<Requirement> {
-    Some(match path.strip_prefix('/')?.split_once('/')? {
-        ("etcdserverpb.KV", "Put" | "DeleteRange")
-        | ("etcdserverpb.Lease", "LeaseGrant" | "LeaseKeepAlive" | "LeaseRevoke")
-        | ("v3lockpb.Lock", "Lock" | "Unlock")
-        | ("v3electionpb.Election", "Campaign" | "Proclaim" | "Resign") => Requirement::SomeWrite,
-        ("etcdserverpb.KV", "Txn") => Requirement::Transaction,
-        ("etcdserverpb.KV", "Range" | "RangeStream")
-        | ("etcdserverpb.Lease", "LeaseTimeToLive")
-        | ("v3electionpb.Election", "Leader" | "Observe")
-        | ("etcdserverpb.Auth", "UserGet" | "RoleGet")
-        | ("etcdserverpb.Cluster", "MemberList")
-        | ("etcdserverpb.Maintenance", "Alarm" | "Status") => Requirement::Client,
-        ("etcdserverpb.Watch", "Watch") => Requirement::WatcherKeys,
-        ("etcdserverpb.Auth", "AuthStatus" | "Authenticate") => Requirement::Nothing,
-        ("etcdserverpb.KV", "Compact")
-        | ("etcdserverpb.Lease", "LeaseLeases")
-        | (
-            "etcdserverpb.Cluster",
-            "MemberAdd" | "MemberPromote" | "MemberRemove" | "MemberUpdate",
-        )
-        | (
-            "etcdserverpb.Maintenance",
-            "Defragment" | "Hash" | "HashKV" | "MoveLeader" | "Snapshot",
-        )
-        | (
-            "etcdserverpb.Auth",
-            "AuthEnable"
-            | "AuthDisable"
-            | "UserAdd"
-            | "UserChangePassword"
-            | "UserDelete"
-            | "UserGrantRole"
-            | "UserList"
-            | "UserRevokeRole"
-            | "RoleAdd"
-            | "RoleDelete"
-            | "RoleGrantPermission"
-            | "RoleList"
-            | "RoleRevokePermission",
-        ) => Requirement::FullAccess,
-        _ => return None,
-    })
-}
 
 fn decode<M: Message + Default>(message: &Bytes) -> Result<M, &'static str> {
     M::decode(message.clone()).or(Err(UNDECODABLE))
@@ -263,7 +133,7 @@ impl Access {
             (Self::Unlisted(client), _) => {
                 let message =
                     format!("{client} is not listed in the `access` section of the cluster file");
-                denied(Reason::Denied, format!("{DENIED}: {message}"))
+                denied(Reason::Denied, format!("access denied: {message}"))
             }
             (Self::Keys(keys), Requirement::SomeWrite) if !is_etcd => {
                 keys.denied("may not write any key")
@@ -274,10 +144,9 @@ impl Access {
     }
 
     /// The per-message check for a call that the gate has admitted.
-    pub(crate) fn message_check(&self, path: &str) -> Option<MessageCheck> {
+    pub(crate) fn message_check(&self, requirement: &Requirement) -> Option<MessageCheck> {
         let Self::Keys(keys) = self else { return None };
-        let (Requirement::Reads(decide) | Requirement::Writes(decide)) = requirement_for(path)?
-        else {
+        let (Requirement::Reads(decide) | Requirement::Writes(decide)) = *requirement else {
             return None;
         };
         let keys = Arc::clone(keys);
@@ -306,6 +175,39 @@ fn denied(reason: Reason, message: String) -> Status {
 }
 
 impl KeyAccess {
+    pub(crate) fn put(&self, message: &Bytes) -> Decision {
+        let pb::PutRequest { key, value, .. } = decode(message)?;
+        self.rights.decide_command(&Command::Put { key, value })
+    }
+
+    pub(crate) fn delete(&self, message: &Bytes) -> Decision {
+        let pb::DeleteRequest { key, .. } = decode(message)?;
+        self.rights.decide_command(&Command::Delete { key })
+    }
+
+    pub(crate) fn cas(&self, message: &Bytes) -> Decision {
+        let pb::CasRequest { key, expected, value, .. } = decode(message)?;
+        self.rights.decide_command(&Command::Cas { key, expected, value })
+    }
+
+    pub(crate) fn get(&self, message: &Bytes) -> Decision {
+        let pb::GetRequest { key, .. } = decode(message)?;
+        self.rights.decide_query(&Query::Get { key })
+    }
+
+    pub(crate) fn range(&self, message: &Bytes) -> Decision {
+        let pb::RangeRequest { start, end, limit, .. } = decode(message)?;
+        self.rights.decide_query(&Query::Range { start, end, limit })
+    }
+
+    pub(crate) fn propose(&self, message: &Bytes) -> Decision {
+        self.command(&decode::<pb::ProposeRequest>(message)?.data)
+    }
+
+    pub(crate) fn read(&self, message: &Bytes) -> Decision {
+        self.query(&decode::<pb::QueryRequest>(message)?.data)
+    }
+
     /// Authorizes an encoded command. Commands for custom state machines have no keys.
     fn command(&self, command: &Bytes) -> Decision {
         if !self.has_keys {
@@ -330,7 +232,7 @@ impl KeyAccess {
     }
 
     fn denied(&self, detail: &str) -> Status {
-        denied(Reason::Denied, format!("{DENIED}: {} {detail}", self.client))
+        denied(Reason::Denied, format!("access denied: {} {detail}", self.client))
     }
 }
 
@@ -421,25 +323,6 @@ mod tests {
         }
     }
 
-    #[test]
-    fn etcd_methods_need_permissions() {
-        let web = Access::Keys(web().into());
-        let reader = Access::Keys(client(&[""], &[]).into());
-        for (access, method, is_allowed) in [
-            (&reader, "KV/Range", true),
-            (&reader, "KV/RangeStream", true),
-            (&reader, "Maintenance/Status", true),
-            (&reader, "Lease/LeaseGrant", false),
-            (&web, "Lease/LeaseGrant", true),
-            (&web, "Lease/LeaseLeases", false),
-            (&web, "KV/Compact", false),
-            (&web, "Maintenance/HashKV", false),
-        ] {
-            let requirement = requirement_for(&format!("/etcdserverpb.{method}")).unwrap();
-            assert_eq!(file_allows(access, &requirement), is_allowed, "{access:?} {method}");
-        }
-    }
-
     /// A leader running a newer version might be able to decode such a command.
     #[test]
     fn undecodable_request_is_denied() {
@@ -487,26 +370,6 @@ mod tests {
         assert_ne!(checksum(&["a", "b"], &[]), checksum(&["a"], &["b"]));
         assert_eq!(access_checksum(None), raft_api::status_warnings::UNRESTRICTED_CHECKSUM);
         assert_ne!(access_checksum(None), access_checksum(Some(&AccessRules::new())));
-    }
-
-    #[test]
-    fn methods_need_permissions() {
-        let admin = "ManagementRpc/SetConfiguration";
-        let status = "ManagementRpc/Status";
-        let web = Access::Keys(web().into());
-        let reader = Access::Keys(client(&[""], &[]).into());
-        for (access, method, is_allowed) in [
-            (&Access::Full, admin, true),
-            (&web, admin, false),
-            (&web, "ManagementRpc/OpenSession", true),
-            (&reader, "ManagementRpc/OpenSession", false),
-            (&reader, "Kv/OpenSession", false),
-            (&reader, status, true),
-            (&Access::None(Reason::Denied, "unknown client".into()), status, false),
-        ] {
-            let requirement = requirement_for(&format!("/raft.v1.{method}")).unwrap();
-            assert_eq!(file_allows(access, &requirement), is_allowed, "{access:?} {method}");
-        }
     }
 
     /// Commands for custom state machines have no keys.

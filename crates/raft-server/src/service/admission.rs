@@ -20,7 +20,8 @@ use tonic::codegen::http::{HeaderMap, HeaderValue};
 
 use super::calls::Calls;
 use super::rbac::RbacError;
-use crate::security::access::{Access, Requirement, is_etcd, needs_store, requirement_for};
+use super::route_table::{self, Api, Route};
+use crate::security::access::{Access, Requirement};
 use crate::security::gate::{AuthFreshness, Decision, GateError, Missing, Users, decide};
 
 /// The empty auth state used for custom state machines.
@@ -28,37 +29,43 @@ static NO_USERS: LazyLock<Auth> = LazyLock::new(Auth::default);
 
 /// The admission state of a call.
 struct Call {
-    requirement: Requirement,
-    is_etcd: bool,
+    route: &'static Route,
     token: TokenState,
     has_caught_up: bool,
     lacks_leader: bool,
 }
 
 impl Calls {
-    pub(super) fn admission(&self, path: &str, headers: &HeaderMap) -> Admission<Self> {
+    /// Looks up a method that this node serves.
+    pub(super) fn route(&self, path: &str) -> Result<&'static Route, Status> {
+        match route_table::lookup(path) {
+            Some(route) if route.api == Api::General || self.connection.etcd.is_some() => Ok(route),
+            _ => Err(self.unknown_method_error(path)),
+        }
+    }
+
+    pub(super) fn admission(
+        &self,
+        route: &'static Route,
+        headers: &HeaderMap,
+    ) -> Result<Admission<Self>, Status> {
         let etcd = self.connection.etcd.as_ref();
-        let requirement = requirement_for(path).filter(|_| etcd.is_some() || !needs_store(path));
-        let Some(requirement) = requirement else {
-            return Admission::Refused(self.unknown_method_error(path));
-        };
         let token = token_of(headers);
         let call = Call {
-            requirement,
-            is_etcd: is_etcd(path),
+            route,
             token: etcd.map_or(TokenState::Absent, |etcd| state_of(etcd, token)),
             has_caught_up: false,
             lacks_leader: false,
         };
-        match self.decide(&call) {
+        Ok(match self.decide(&call) {
             Decision::Admit(identity) if identity == self.identity => Admission::Usual,
             Decision::Admit(identity) => Admission::With(self.with_identity(identity, &call)),
-            Decision::Deny(denial) => Admission::Refused(self.status_of(denial, &call)),
+            Decision::Deny(denial) => return Err(self.status_of(denial, &call)),
             Decision::CatchUp(_) => {
                 let etcd = etcd.expect("without users, the gate decides immediately").clone();
                 // The call's message is read later, under the call's own permit.
                 let Ok(permit) = self.connection.context.node.requests.admit(0) else {
-                    return Admission::Refused(etcd.overloaded(path));
+                    return Err(etcd.overloaded(route.path));
                 };
                 let lacks_leader = etcd.lacks_leader(headers);
                 let received_at = Instant::now();
@@ -80,14 +87,14 @@ impl Calls {
                     Ok(Self { admission_delay: received_at.elapsed(), ..admitted })
                 }))
             }
-        }
+        })
     }
 
     /// Clients detect features by `UNIMPLEMENTED`. As in etcd, it therefore depends on neither
     /// tokens nor permissions. Only a rejected certificate takes precedence.
     fn unknown_method_error(&self, path: &str) -> Status {
         if let access @ Access::None(..) = &self.connection.access {
-            return access.denial_status(&Requirement::Nothing, is_etcd(path));
+            return access.denial_status(&Requirement::Nothing, false);
         }
         raft_etcd::unsupported(path).unwrap_or_else(|| Status::unimplemented("unknown method"))
     }
@@ -95,7 +102,7 @@ impl Calls {
     /// A write only waits for as long as it may still be sent to a leader.
     fn admission_deadline(&self, call: &Call, headers: &HeaderMap) -> Instant {
         let deadline = Instant::now() + time_limit(headers);
-        if !matches!(call.requirement, Requirement::SomeWrite | Requirement::Writes(_)) {
+        if !matches!(call.route.requirement, Requirement::SomeWrite | Requirement::Writes(_)) {
             return deadline;
         }
         let election_timeout = self.connection.context.election_timeout();
@@ -159,7 +166,7 @@ impl Calls {
             root,
             trusts_certificates: self.connection.context.node.config.auth.trusts_certificates,
         };
-        decide(&self.connection.access, &call.token, &users, &call.requirement)
+        decide(&self.connection.access, &call.token, &users, &call.route.requirement)
     }
 
     fn with_identity(&self, identity: Identity, call: &Call) -> Self {
@@ -169,11 +176,12 @@ impl Calls {
     }
 
     fn status_of(&self, denial: GateError, call: &Call) -> Status {
+        let is_etcd = call.route.api == Api::Etcd;
         match denial {
             GateError::ClusterFile => {
-                self.connection.access.denial_status(&call.requirement, call.is_etcd)
+                self.connection.access.denial_status(&call.route.requirement, is_etcd)
             }
-            GateError::Rbac(error) if call.is_etcd => raft_etcd::status_of(error),
+            GateError::Rbac(error) if is_etcd => raft_etcd::status_of(error),
             GateError::Rbac(error) => RbacError(error).into(),
         }
     }

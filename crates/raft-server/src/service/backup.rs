@@ -10,11 +10,11 @@ use futures_util::stream;
 use raft_api::pb;
 use raft_kv::auth::Identity;
 use raft_replica::{Backup, BackupFile, Refused, StorageError};
+use raft_rpc::Pace;
 use tokio::sync::{Semaphore, mpsc};
 use tokio::task::{JoinSet, spawn_blocking};
 use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
-use tokio_util::task::TaskTracker;
 use tonic::Status;
 use tonic::codegen::BoxStream;
 
@@ -44,8 +44,6 @@ const SEND_TIMEOUT: Duration = Duration::from_mins(1);
 #[derive(Debug)]
 pub(crate) struct BackupSender {
     slot: Arc<Semaphore>,
-    /// Signals to the snapshot thread that a client is waiting.
-    waiting: TaskTracker,
     /// Cancels the transfer on shutdown.
     stop: CancellationToken,
 }
@@ -61,8 +59,8 @@ enum TransferError {
 }
 
 impl BackupSender {
-    pub(crate) fn new(waiting: TaskTracker, stop: CancellationToken) -> Self {
-        Self { slot: Arc::new(Semaphore::new(1)), waiting, stop }
+    pub(crate) fn new(stop: CancellationToken) -> Self {
+        Self { slot: Arc::new(Semaphore::new(1)), stop }
     }
 
     /// Starts a backup and returns the responses for the client.
@@ -124,7 +122,7 @@ async fn send_file(
     let first = pb::BackupResponse { header, size: file.bytes(), ..Default::default() };
     send(chunks, first).await?;
     loop {
-        let (read, returned) = read(file).await;
+        let (read, returned) = read(file, Arc::clone(&context.node.snapshot_worker.pace)).await;
         file = returned;
         check()?;
         let data = read.map_err(|error| read_error(context, &error))?;
@@ -136,9 +134,8 @@ async fn send_file(
     }
 }
 
-/// Waits until the snapshot is written.
+/// Waits until the snapshot is readable.
 async fn prepare(context: &ServiceContext, chunks: &Chunks) -> Result<BackupFile, TransferError> {
-    let _waiting = context.node.backups.waiting.token();
     let backup = Backup::default();
     let started_at = Instant::now();
     let rejected = |error| TransferError::Rejected(error_header(context, error));
@@ -177,8 +174,17 @@ fn read_error(context: &ServiceContext, error: &StorageError) -> TransferError {
 }
 
 /// Reads the next chunk on a blocking thread, because the disk can be slow.
-async fn read(mut file: BackupFile) -> (Result<bytes::Bytes, StorageError>, BackupFile) {
-    let reading = spawn_blocking(move || (file.read(CHUNK_BYTES), file));
+async fn read(
+    mut file: BackupFile,
+    pace: Arc<Pace>,
+) -> (Result<bytes::Bytes, StorageError>, BackupFile) {
+    let reading = spawn_blocking(move || {
+        file.wait_for(CHUNK_BYTES);
+        let started_at = std::time::Instant::now();
+        let read = file.read(CHUNK_BYTES);
+        pace.end_step(started_at);
+        (read, file)
+    });
     reading.await.expect("a panic aborts the process")
 }
 

@@ -1,43 +1,44 @@
-//! The fast path for the most frequent client calls. It bypasses tonic's server, and produces the
-//! same responses at half the cost.
+//! Serves a client connection according to the [route table](super::route_table). The fast path
+//! for the most frequent calls bypasses tonic's server, and produces the same responses at half the
+//! cost.
 
-use std::fmt::Display;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
-use futures_util::future::{BoxFuture, OptionFuture};
+use futures_util::FutureExt as _;
+use futures_util::future::OptionFuture;
 use prost::Message as _;
-use raft_api::pb;
+use raft_api::pb::{self, ForwardedRequest};
 use raft_etcd::{Backend, Client, TokenHash};
 use raft_kv::auth::Identity;
 use raft_replica::{Owner, Refused, RequestKind};
-use raft_rpc::StreamHandler;
-use raft_rpc::server::{
-    Admission, ConnectionThread, Handler, HttpHandler, MessageCheck, Responder, UnaryHandler,
-    UnaryRoute,
-};
+use raft_rpc::server::{Admission, Callbacks, Dispatch, Handler, HttpHandler, Responder, Target};
+use raft_rpc::{Permit, StreamHandler};
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
-use tonic::codegen::http::{Extensions, HeaderMap, Version};
+use tonic::codegen::http::request::Parts;
+use tonic::codegen::http::{Extensions, HeaderMap};
 
 use super::forwarding::Forwarder;
-use super::owners::{self, ForwardedRequest, INTERNAL_OWNER};
+use super::owners;
 use super::pages::{self, PageQueries};
 use super::rbac::denial_status;
 use super::readiness::Readiness;
 use super::request_stream::{Read, RequestStream, StreamedRequest};
+use super::route_table::{Budget, Limit, Route, ServedBy};
 use super::{ServiceContext, consistency};
 use crate::handle::{Operation, OperationKind, ReplyMessage, RequestError, Write};
+use crate::memory::budget::MemoryBudget;
 use crate::security::access::Access;
 use crate::transport::security::Remote;
+use crate::transport::socket::Socket;
 
 /// Under memory pressure, a response that stays unread for this long is dropped.
 const UNREAD_RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Serves the calls that only involve the replica. A call with a token uses a clone with the
-/// token's identity.
+/// Serves a connection's calls. A call with a token uses a clone with the token's identity.
 #[derive(Clone, Debug)]
 pub(crate) struct Calls {
     pub(super) connection: Arc<ClientConnection>,
@@ -64,9 +65,6 @@ pub(crate) struct ClientConnection {
     pub(crate) etcd: Option<Backend>,
     pub(crate) pages: PageQueries,
     pub(crate) readiness: Readiness,
-    /// The HTTP version, if negotiated through ALPN.
-    pub(crate) http_version: Option<Version>,
-    pub(crate) thread: Option<ConnectionThread>,
 }
 
 /// A `raft.v1.ManagementRpc` method.
@@ -74,127 +72,48 @@ pub(crate) struct ClientConnection {
 pub(crate) enum Method {
     Propose,
     Query,
-    /// `OpenSession` from another node. Tonic would drop the request's `client` field.
-    ForwardedOpenSession,
+    OpenSession,
 }
 
 impl Handler for Calls {
+    type Route = &'static Route;
     type Method = Method;
-    type Ended = ReplyMessage;
-    type Held = ();
+    type Outcome = ReplyMessage;
 
-    fn talker(&self, path: &str) -> Option<StreamHandler> {
-        match path {
-            "/raft.v1.ManagementRpc/ProposeStream" => Some(self.stream_handler::<Write>()),
-            pb::QUERY_STREAM => Some(self.stream_handler::<Read>()),
-            _ => None,
-        }
+    fn admit(
+        &self,
+        path: &str,
+        headers: &HeaderMap,
+    ) -> Result<(Self::Route, Admission<Self>), Status> {
+        let route = self.route(path)?;
+        Ok((route, self.admission(route, headers)?))
     }
 
-    fn admit(&self, path: &str, headers: &HeaderMap) -> Admission<Self> {
-        self.admission(path, headers)
-    }
-
-    fn unary_handler(&self, path: &str, headers: &HeaderMap) -> Option<UnaryHandler> {
-        self.connection.etcd.as_ref()?.kv_handler(
-            path,
-            headers,
-            &self.identity,
-            self.connection.remote.address,
-            self.admission_delay,
-        )
-    }
-
-    fn unary_route(&self, path: &str) -> Option<UnaryRoute> {
-        self.connection.unary_route(path)
-    }
-
-    fn overloaded(&self, path: &str) -> Result<Bytes, Status> {
-        self.connection.overloaded(path)
-    }
-
-    fn on_close(&self, reason: &dyn Display) {
-        self.connection.context.node.log_closed_connection(&self.connection.remote, reason);
-    }
-
-    fn http_handler(&self) -> Option<HttpHandler> {
-        let shared = Arc::new((self.connection.etcd.clone()?, self.clone()));
-        Some(HttpHandler::new(self.connection.http_version, move |request| {
-            let shared = Arc::clone(&shared);
-            async move {
-                let (etcd, calls) = &*shared;
-                pages::respond(calls, etcd, request).await
-            }
-        }))
-    }
-
-    fn message_check(&self, path: &str) -> Option<MessageCheck> {
+    fn dispatch(&self, route: Self::Route, head: &mut Parts) -> Dispatch<Method> {
+        let bytes_max = match route.limit {
+            Limit::Port => None,
+            Limit::Etcd => Some(self.connection.backend().message_bytes_max()),
+            Limit::Short => Some(Backend::SHORT_MESSAGE_BYTES_MAX),
+        };
         // This check is for the clients in the cluster file. For users, the store checks the keys.
-        if !self.identity.is_listed() {
-            return None;
-        }
-        self.connection.access.message_check(path)
+        let check = if self.identity.is_listed() {
+            self.connection.access.message_check(&route.requirement)
+        } else {
+            None
+        };
+        let is_exempt = matches!(route.budget, Budget::Exempt);
+        Dispatch { target: self.target(route, head), bytes_max, is_exempt, check }
     }
 
-    fn readiness(&self) -> Option<BoxFuture<'static, ()>> {
-        // The clients of a custom state machine look for the leader instead of balancing.
-        self.connection.etcd.as_ref()?;
-        self.connection.readiness.wait()
+    fn overloaded(&self, route: Self::Route) -> Result<Bytes, Status> {
+        self.connection.overloaded(route)
     }
 
-    fn revocation(&self) -> Option<BoxFuture<'static, ()>> {
-        // Permissions in the cluster file only apply to clients with a certificate.
-        self.connection.remote.certificate.as_ref()?;
-        let connection = Arc::clone(&self.connection);
-        Some(Box::pin(async move {
-            connection.context.access_changed(&connection.remote, &connection.access).await;
-        }))
-    }
-
-    fn eviction(&self) -> Option<BoxFuture<'static, ()>> {
-        let budget = Arc::clone(&self.connection.context.node.budget);
-        Some(Box::pin(async move { budget.gauge.eviction().await }))
-    }
-
-    fn answer_eviction(&self) -> Option<BoxFuture<'static, ()>> {
-        let budget = Arc::clone(&self.connection.context.node.budget);
-        Some(Box::pin(async move {
-            sleep(UNREAD_RESPONSE_TIMEOUT).await;
-            while budget.gauge.free() > 0 {
-                sleep(UNREAD_RESPONSE_TIMEOUT / 4).await;
-            }
-        }))
-    }
-
-    fn thread(&self) -> Option<ConnectionThread> {
-        self.connection.thread.clone()
-    }
-
-    fn describe(&self, call: &mut Extensions) {
-        call.insert(self.owner());
-        call.insert(Arc::clone(&self.connection.forwarder));
-        call.insert(self.client());
-    }
-
-    fn leaves_to_routes(&self, headers: &HeaderMap) -> bool {
-        raft_rpc::header(headers, pb::FORWARD).is_some()
-    }
-
-    fn method(&self, path: &str) -> Option<Method> {
-        match path {
-            "/raft.v1.ManagementRpc/Propose" => Some(Method::Propose),
-            "/raft.v1.ManagementRpc/Query" => Some(Method::Query),
-            "/raft.v1.ManagementRpc/OpenSession" if self.owner() == INTERNAL_OWNER => {
-                Some(Method::ForwardedOpenSession)
-            }
-            _ => None,
-        }
-    }
-
-    fn take_up(
+    fn start(
         &self,
         method: Method,
         message: Bytes,
+        _permit: &mut Permit,
         responder: Responder<ReplyMessage>,
     ) -> Result<(), Status> {
         submit(
@@ -207,7 +126,7 @@ impl Handler for Calls {
         )
     }
 
-    fn answer(
+    fn respond(
         &self,
         method: Method,
         reply: Option<ReplyMessage>,
@@ -219,13 +138,14 @@ impl Handler for Calls {
         }
         encode_response(context, method, reply, out)
     }
-
-    fn is_read(&self, method: Method) -> bool {
-        matches!(method, Method::Query)
-    }
 }
 
 impl ClientConnection {
+    /// The backend for an admitted call to an etcd method.
+    pub(super) fn backend(&self) -> &Backend {
+        self.etcd.as_ref().expect("without the store, no etcd method is admitted")
+    }
+
     /// The client's identity while authentication is disabled.
     fn identity(&self) -> Identity {
         self.access.identity(self.context.node.config.auth.trusts_certificates)
@@ -241,6 +161,73 @@ impl Calls {
             token: None,
             admission_delay: Duration::ZERO,
         }
+    }
+
+    /// The hooks of this handler's connection.
+    pub(super) fn callbacks(&self, socket: &Socket) -> Callbacks {
+        let ClientConnection { context, remote, etcd, readiness, .. } = &*self.connection;
+        // Permissions in the cluster file only apply to clients with a certificate.
+        let revocation = remote.certificate.is_some().then(|| {
+            let connection = Arc::clone(&self.connection);
+            async move {
+                connection.context.access_changed(&connection.remote, &connection.access).await;
+            }
+            .boxed()
+        });
+        let http = etcd.is_some().then(|| {
+            let calls = self.clone();
+            HttpHandler::new(socket.http_version(), move |request| {
+                pages::respond(calls.clone(), request)
+            })
+        });
+        let budget = Arc::clone(&context.node.budget);
+        let response_budget = Arc::clone(&budget);
+        Callbacks {
+            // The clients of a custom state machine look for the leader instead of balancing.
+            readiness: etcd.as_ref().and_then(|_| readiness.wait()),
+            revocation,
+            eviction: Some(Box::pin(async move { budget.gauge.eviction().await })),
+            response_eviction: Some(Box::new(move || {
+                response_eviction(Arc::clone(&response_budget)).boxed()
+            })),
+            on_close: Some(context.node.close_logger(remote)),
+            http,
+            thread: socket.thread(),
+        }
+    }
+
+    fn target(&self, route: &Route, head: &mut Parts) -> Target<Method> {
+        match route.served_by {
+            ServedBy::FastPath(method)
+                if raft_rpc::header(&head.headers, pb::FORWARD).is_none() =>
+            {
+                Target::Method { method, is_read: matches!(method, Method::Query) }
+            }
+            ServedBy::WriteStream => Target::Stream(self.stream_handler::<Write>()),
+            ServedBy::ReadStream => Target::Stream(self.stream_handler::<Read>()),
+            ServedBy::EtcdKv(method) => Target::Unary(self.connection.backend().kv_handler(
+                method,
+                &head.headers,
+                &self.identity,
+                self.connection.remote.address,
+                self.admission_delay,
+            )),
+            ServedBy::FastPath(_) | ServedBy::Tonic => {
+                self.describe(&mut head.extensions);
+                Target::Tonic
+            }
+            ServedBy::TonicStream => {
+                self.describe(&mut head.extensions);
+                Target::TonicStream
+            }
+        }
+    }
+
+    /// Tells a tonic service about the client.
+    fn describe(&self, call: &mut Extensions) {
+        call.insert(self.owner());
+        call.insert(Arc::clone(&self.connection.forwarder));
+        call.insert(self.client());
     }
 
     /// Serves a request stream until the node stops or the client's identity becomes invalid.
@@ -281,6 +268,14 @@ impl Calls {
     }
 }
 
+/// Resolves when an unread response must be dropped.
+async fn response_eviction(budget: Arc<MemoryBudget>) {
+    sleep(UNREAD_RESPONSE_TIMEOUT).await;
+    while budget.gauge.free() > 0 {
+        sleep(UNREAD_RESPONSE_TIMEOUT / 4).await;
+    }
+}
+
 /// Submits a call from `sender` to the event loop. Calls on the peer port have no `identity`.
 pub(super) fn submit(
     context: &ServiceContext,
@@ -296,12 +291,16 @@ pub(super) fn submit(
                 ForwardedRequest::decode(message).map_err(|error| decode_error(&error))?;
             Write::from_message(request, context, sender, identity).map(Operation::from)
         }
-        Method::ForwardedOpenSession => {
+        Method::OpenSession => {
             let request =
                 ForwardedRequest::decode(message).map_err(|error| decode_error(&error))?;
-            let client = request.owner(sender);
-            Ok(Write { client, kind: RequestKind::OpenSession, delay_max: request.delay_max() }
-                .into())
+            let client = owners::from_request(&request, sender);
+            Ok(Write {
+                client,
+                kind: RequestKind::OpenSession,
+                delay_max: owners::delay_max(&request),
+            }
+            .into())
         }
         Method::Query => {
             let request =
@@ -341,7 +340,7 @@ pub(super) fn encode_response(
                 context.node.stages.reply.record(applied.elapsed());
             }
         }
-        Method::ForwardedOpenSession => raft_rpc::put(&context.open_session_response(result)?, out),
+        Method::OpenSession => raft_rpc::put(&context.open_session_response(result)?, out),
         Method::Query => raft_rpc::put(&context.query_response(result)?, out),
     }
     Ok(())

@@ -12,7 +12,7 @@ use tonic::{Request, Response, Status};
 use super::management::Management;
 use super::rbac::identity_of;
 use super::{lifecycle, unexpected_outcome};
-use crate::memory::available;
+use crate::memory::usage;
 use crate::process::clock::wall_ms;
 
 impl Management {
@@ -22,7 +22,7 @@ impl Management {
         let [state_bytes, log_bytes, snapshot_bytes] = budget.usage();
         let request_bytes = self.context.node.requests.held();
         pb::GetMemoryResponse {
-            process_bytes: available::resident(),
+            process_bytes: usage::resident(),
             state_bytes,
             log_bytes,
             snapshot_bytes,
@@ -53,10 +53,10 @@ impl ClusterRpc for Management {
             node_id: node.id.0,
             incarnation: node.incarnation.0,
             process: node.identity.process,
-            level: active.level,
-            level_max: supported.level,
-            rules: active.rules,
-            rules_max: supported.rules,
+            level: active.format_version,
+            level_max: supported.format_version,
+            rules: active.machine_version,
+            rules_max: supported.machine_version,
             members: self.members(&status.membership),
             clock_ms: wall_ms(),
             runs_on_copy: node.identity.is_copy(),
@@ -109,15 +109,6 @@ impl ClusterRpc for Management {
         }))
     }
 
-    async fn get_trace(
-        &self,
-        _request: Request<pb::GetTraceRequest>,
-    ) -> Result<Response<pb::GetTraceResponse>, Status> {
-        let request = Request::new(pb::GetMessageTraceRequest::default());
-        let response = self.get_message_trace(request).await?;
-        Ok(response.map(|message| message.trace.unwrap_or_default()))
-    }
-
     async fn get_message_trace(
         &self,
         request: Request<pb::GetMessageTraceRequest>,
@@ -141,7 +132,8 @@ impl ClusterRpc for Management {
         request: Request<pb::FoundRequest>,
     ) -> Result<Response<pb::FoundResponse>, Status> {
         let status = self.replica_status().await?;
-        lifecycle::request_bootstrap(&self.context.node, &status, request.get_ref())
+        lifecycle::request_bootstrap(&self.context, &status, request.get_ref())
+            .await
             .map_err(Status::failed_precondition)?;
         Ok(Response::new(pb::FoundResponse {}))
     }
@@ -181,10 +173,10 @@ impl ClusterRpc for Management {
         let after = identity.active_versions();
         Ok(Response::new(pb::UpgradeResponse {
             header: Some(header),
-            level: after.level,
-            level_before: before.level,
-            rules: after.rules,
-            rules_before: before.rules,
+            level: after.format_version,
+            level_before: before.format_version,
+            rules: after.machine_version,
+            rules_before: before.machine_version,
         }))
     }
 }

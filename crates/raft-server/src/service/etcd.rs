@@ -11,19 +11,17 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_api::pb;
+use raft_api::pb::{self, ChangedMembers, LeaderAnswer, LeaderQuery, MemberChange, MemberError};
 use raft_core::{NodeId, Term, TransferRefusal};
 use raft_etcd::{
-    Backend, ChangedMembers, Freshness, Inspection, LeaderAnswer, LeaderQuery, MemberChange,
-    MemberError, Node, NodeError, NodeStatus, QuotaUse, Settings, SigningKey, SlowRequest, View,
-    WriteDeadline,
+    Backend, Freshness, Inspection, Node, NodeError, NodeStatus, QuotaUse, Settings, SigningKey,
+    SlowRequest, View, WriteDeadline,
 };
 use raft_kv::auth::Auth;
 use raft_replica::{Consistency, Outcome, Refused, RequestKind};
 use raft_rpc::client::Broken;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
-use tonic::Code;
 use tonic::codegen::http::uri::PathAndQuery;
 
 use super::forwarding::{ForwardError, Forwarder, ServedRequest};
@@ -109,6 +107,7 @@ fn settings(context: &ServiceContext, token_key: SigningKey) -> Settings {
         login_bytes_max: context.node.requests.max().map(|bytes| bytes / 2),
         stream_bytes_max: budget.buffer_limit().map(|bytes| bytes / 2),
         response_bytes_max: budget.buffer_limit().map(|bytes| RESPONSE_BYTES_MAX.min(2 * bytes)),
+        pace: Arc::clone(&context.node.snapshot_worker.pace),
         bcrypt_cost: config.auth.bcrypt_cost,
         token_key: token_key.into(),
         token_ttl: config.auth.token_ttl,
@@ -178,11 +177,10 @@ impl Node for EtcdNode {
                     response = self.query_leader(leader, query) => response,
                     true = replaced => continue,
                 };
-                match response {
-                    Ok(response) => return Ok(Some(response)),
-                    Err(Code::Unimplemented) => return Ok(None),
-                    Err(_) => sleep(RETRY_DELAY).await,
+                if response.is_some() {
+                    return Ok(response);
                 }
+                sleep(RETRY_DELAY).await;
             }
         };
         timeout_at(deadline, attempts).await.unwrap_or_else(|_elapsed| Err(self.timeout_error()))
@@ -425,19 +423,19 @@ impl EtcdNode {
         view.wait_for(|view| *view != before).await.map(drop).or(Err(NodeError::Stopped))
     }
 
-    async fn query_leader(&self, leader: NodeId, query: LeaderQuery) -> Result<LeaderAnswer, Code> {
+    /// Makes one attempt, and returns `None` if it fails.
+    async fn query_leader(&self, leader: NodeId, query: LeaderQuery) -> Option<LeaderAnswer> {
         let Forwarder { leader: channel, message_bytes_max, .. } = &*self.forwarder;
-        let connection = channel.get(&self.context, leader, *message_bytes_max).await;
-        let connection = connection.or(Err(Code::Unavailable))?;
+        let connection = channel.get(&self.context, leader, *message_bytes_max).await.ok()?;
         let path = PathAndQuery::from_static(peer::ASK_LEADER);
         let status = match connection.channel.unary(path, &query, peer::QUERY_BYTES_MAX).await {
-            Ok(response) => return Ok(response),
+            Ok(response) => return Some(response),
             Err(status) => status,
         };
         if status.source().is_some_and(<dyn Error>::is::<Broken>) {
             channel.discard(&connection);
         }
-        Err(status.code())
+        None
     }
 
     fn timeout_error(&self) -> NodeError {

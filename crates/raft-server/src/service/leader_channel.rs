@@ -1,7 +1,6 @@
 //! The connection over which a node forwards requests to the leader.
 //!
-//! It uses the leader's peer port, which every member can reach. A cluster that may still contain
-//! older versions uses the client port.
+//! It uses the leader's peer port, which every member can reach.
 
 mod monitor;
 
@@ -11,51 +10,19 @@ use std::time::Duration;
 use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, Shared, select_ok};
 use parking_lot::Mutex;
-use raft_api::pb;
+use raft_api::pb::{self, ForwardedRequest};
 use raft_core::NodeId;
 use raft_rpc::client::Channel;
 use raft_rpc::{CallStream, dial};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 use tonic::codegen::http::uri::PathAndQuery;
-use tonic::{Code, Status};
 
 pub(crate) use self::monitor::ForwardingLink;
 pub(super) use self::monitor::monitor_forwarding;
-use super::owners::ForwardedRequest;
 use super::{ServiceContext, peer};
 use crate::handle::SMALL_REQUEST_BYTES_MAX;
 use crate::transport::greeting;
-
-/// The forwarding methods on one of the leader's ports.
-#[derive(Debug)]
-pub(super) struct ForwardPaths {
-    pub(super) propose: PathAndQuery,
-    /// The method for streamed writes. Not used on the client port, where older versions could not
-    /// attribute the writes to their clients.
-    stream: Option<PathAndQuery>,
-    pub(super) open_session: PathAndQuery,
-    get_identity: PathAndQuery,
-}
-
-static PEER_PORT_PATHS: ForwardPaths = ForwardPaths {
-    propose: PathAndQuery::from_static(peer::PROPOSE),
-    stream: Some(PathAndQuery::from_static(peer::PROPOSE_STREAM)),
-    open_session: PathAndQuery::from_static(peer::OPEN_SESSION),
-    get_identity: PathAndQuery::from_static(peer::GET_IDENTITY),
-};
-
-static CLIENT_PORT_PATHS: ForwardPaths = ForwardPaths {
-    propose: PathAndQuery::from_static("/raft.v1.ManagementRpc/Propose"),
-    stream: None,
-    open_session: PathAndQuery::from_static("/raft.v1.ManagementRpc/OpenSession"),
-    get_identity: PathAndQuery::from_static("/raft.v1.ClusterRpc/GetIdentity"),
-};
-
-/// Since this format version, all members accept forwarded writes on the peer port.
-const PEER_PORT_LEVEL: u32 = 4;
-
-const GET_LEADER: PathAndQuery = PathAndQuery::from_static("/raft.v1.ManagementRpc/GetLeader");
 
 /// The minimum timeout for connecting to the leader, and again for verifying its identity.
 const CONNECT_TIMEOUT_MIN: Duration = Duration::from_secs(1);
@@ -73,45 +40,7 @@ const IDENTITY_BYTES_MAX: usize = 1 << 20;
 /// Holds at most one connection: to the current leader, or to the last known leader.
 #[derive(Debug, Default)]
 pub(super) struct LeaderChannel {
-    current: Mutex<Option<(Target, ConnectFuture)>>,
-}
-
-/// A node, and the port at which it accepts forwarded requests.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Target {
-    PeerPort(NodeId),
-    ClientPort(NodeId),
-}
-
-impl Target {
-    fn new(context: &ServiceContext, leader: NodeId) -> Self {
-        let is_old = context.node.identity.active_versions().level < PEER_PORT_LEVEL;
-        // After an upgrade, the client port may require a password.
-        if is_old && !context.node.security.separates_ports() {
-            Self::ClientPort(leader)
-        } else {
-            Self::PeerPort(leader)
-        }
-    }
-
-    fn leader(self) -> NodeId {
-        let (Self::PeerPort(leader) | Self::ClientPort(leader)) = self;
-        leader
-    }
-
-    fn paths(self) -> &'static ForwardPaths {
-        match self {
-            Self::PeerPort(_) => &PEER_PORT_PATHS,
-            Self::ClientPort(_) => &CLIENT_PORT_PATHS,
-        }
-    }
-
-    fn addresses(self, context: &ServiceContext) -> Vec<String> {
-        match self {
-            Self::PeerPort(leader) => context.node.address_book.peer_addresses(leader),
-            Self::ClientPort(leader) => vec![context.client_address(Some(leader))],
-        }
-    }
+    current: Mutex<Option<(NodeId, ConnectFuture)>>,
 }
 
 /// A connection attempt and its cached result. All requests share this future and any of them can
@@ -121,11 +50,10 @@ type ConnectFuture = Shared<BoxFuture<'static, Result<Arc<LeaderConnection>, Str
 /// A connection to a node whose identity has been checked.
 #[derive(Debug)]
 pub(super) struct LeaderConnection {
-    pub(super) paths: &'static ForwardPaths,
     pub(super) channel: Channel,
     /// Separate streams for small and medium writes, so that a delayed medium write does not cause
     /// head-of-line blocking for small ones.
-    writes: Option<[CallStream<ForwardedRequest>; 2]>,
+    writes: [CallStream<ForwardedRequest>; 2],
 }
 
 impl LeaderConnection {
@@ -134,7 +62,7 @@ impl LeaderConnection {
         if bytes > MEDIUM_WRITE_BYTES_MAX {
             return None;
         }
-        let [small, medium] = self.writes.as_ref()?;
+        let [small, medium] = &self.writes;
         Some(if bytes <= SMALL_REQUEST_BYTES_MAX { small } else { medium })
     }
 }
@@ -147,17 +75,16 @@ impl LeaderChannel {
         leader: NodeId,
         message_bytes_max: usize,
     ) -> Result<Arc<LeaderConnection>, String> {
-        let target = Target::new(context, leader);
         let connecting = {
             let mut current = self.current.lock();
-            let usable = current.as_ref().filter(|(connected, _)| *connected == target);
+            let usable = current.as_ref().filter(|(connected, _)| *connected == leader);
             match usable.map(|(_, connecting)| (connecting, connecting.peek())) {
                 Some((_, Some(Ok(open)))) => return Ok(Arc::clone(open)),
                 Some((connecting, None)) => connecting.clone(),
                 Some((_, Some(Err(_)))) | None => {
                     let connecting =
-                        open(context.clone(), target, message_bytes_max).boxed().shared();
-                    *current = Some((target, connecting.clone()));
+                        open(context.clone(), leader, message_bytes_max).boxed().shared();
+                    *current = Some((leader, connecting.clone()));
                     connecting
                 }
             }
@@ -165,9 +92,9 @@ impl LeaderChannel {
         connecting.await
     }
 
-    fn is_connected_to(&self, target: Target) -> bool {
+    fn is_connected_to(&self, leader: NodeId) -> bool {
         self.current.lock().as_ref().is_some_and(|(connected, connecting)| {
-            *connected == target
+            *connected == leader
                 && matches!(connecting.peek(), Some(Ok(open)) if !open.channel.is_closed())
         })
     }
@@ -184,17 +111,17 @@ impl LeaderChannel {
 
 async fn open(
     context: ServiceContext,
-    target: Target,
+    leader: NodeId,
     message_bytes_max: usize,
 ) -> Result<Arc<LeaderConnection>, String> {
-    let channel = Box::pin(connect_any(&context, target)).await.map_err(|reason| {
+    let channel = Box::pin(connect_any(&context, leader)).await.map_err(|reason| {
         context.node.forwarding.request_failed.notify_one();
-        format!("{} at {}: {reason}", target.leader(), target.addresses(&context).join(", "))
+        let addresses = context.node.address_book.peer_addresses(leader);
+        format!("{leader} at {}: {reason}", addresses.join(", "))
     })?;
-    let paths = target.paths();
-    let stream = |path| CallStream::new(channel.clone(), path, message_bytes_max);
-    let writes = paths.stream.clone().map(|path| [path.clone(), path].map(stream));
-    Ok(Arc::new(LeaderConnection { paths, channel, writes }))
+    let path = PathAndQuery::from_static(peer::PROPOSE_STREAM);
+    let stream = || CallStream::new(channel.clone(), path.clone(), message_bytes_max);
+    Ok(Arc::new(LeaderConnection { writes: [stream(), stream()], channel }))
 }
 
 /// Opens a separate connection to the leader's peer port.
@@ -202,13 +129,12 @@ pub(super) async fn connect_to_peer_port(
     context: &ServiceContext,
     leader: NodeId,
 ) -> Option<Channel> {
-    Box::pin(connect_any(context, Target::PeerPort(leader))).await.ok()
+    Box::pin(connect_any(context, leader)).await.ok()
 }
 
 /// Connects to the leader at one of its addresses, even if its DNS record is stale.
-async fn connect_any(context: &ServiceContext, target: Target) -> Result<Channel, String> {
-    let leader = target.leader();
-    let addresses = target.addresses(context);
+async fn connect_any(context: &ServiceContext, leader: NodeId) -> Result<Channel, String> {
+    let addresses = context.node.address_book.peer_addresses(leader);
     context.node.forwarding.resolver.retain(&addresses);
     let known = addresses.iter().filter(|address| !address.is_empty());
     let fallbacks = known
@@ -222,7 +148,7 @@ async fn connect_any(context: &ServiceContext, target: Target) -> Result<Channel
                 if rank > 0 {
                     sleep(FALLBACK_DELAY).await;
                 }
-                connect(context, target, &address).await
+                connect(context, leader, &address).await
             })
         })
         .collect();
@@ -234,7 +160,7 @@ async fn connect_any(context: &ServiceContext, target: Target) -> Result<Channel
 
 async fn connect(
     context: &ServiceContext,
-    target: Target,
+    leader: NodeId,
     address: &str,
 ) -> Result<Channel, String> {
     let limit = CONNECT_TIMEOUT_MIN.max(2 * context.election_timeout());
@@ -243,18 +169,17 @@ async fn connect(
     let stream = dial::connect(&resolved, limit).await.map_err(|error| error.to_string())?;
     let remote = stream.peer_addr().map_err(|error| error.to_string())?;
 
-    let channel = timeout(limit, handshake(context, target, stream, address)).await;
+    let channel = timeout(limit, handshake(context, leader, stream, address)).await;
     let channel = channel.unwrap_or_else(|_elapsed| Err("timed out".to_owned()));
     channel.map_err(|reason| format!("handshake with {remote}: {reason}"))
 }
 
 async fn handshake(
     context: &ServiceContext,
-    target: Target,
+    leader: NodeId,
     stream: TcpStream,
     address: &str,
 ) -> Result<Channel, String> {
-    let leader = target.leader();
     let tls_verify_address =
         context.node.address_book.watch().borrow().tls_verify_address(leader, address);
     let securing =
@@ -264,7 +189,7 @@ async fn handshake(
     // abandoned writes when the network recovers.
     socket.reset_on_close().map_err(|error| error.to_string())?;
     let channel = greeting::channel(socket, address).await.map_err(|error| error.to_string())?;
-    verify_identity(context, leader, &channel, target.paths()).await?;
+    verify_identity(context, leader, &channel).await?;
     Ok(channel)
 }
 
@@ -274,25 +199,11 @@ async fn verify_identity(
     context: &ServiceContext,
     leader: NodeId,
     channel: &Channel,
-    paths: &ForwardPaths,
 ) -> Result<(), String> {
-    let request = pb::GetIdentityRequest {};
-    let response = channel.unary(paths.get_identity.clone(), &request, IDENTITY_BYTES_MAX).await;
-    let (node_id, cluster, cluster_id) = match response {
-        Ok(pb::GetIdentityResponse { node_id, cluster, cluster_id, .. }) => {
-            (node_id, cluster, cluster_id)
-        }
-        // The leader is running an older version without this method. The cluster ID stays 0
-        // (unknown).
-        Err(status) if status.code() == Code::Unimplemented => {
-            let request = pb::GetLeaderRequest {};
-            let response: Result<pb::GetLeaderResponse, Status> =
-                channel.unary(GET_LEADER, &request, IDENTITY_BYTES_MAX).await;
-            let response = response.map_err(|status| status.message().to_owned())?;
-            (response.node_id, response.cluster, 0)
-        }
-        Err(status) => return Err(status.message().to_owned()),
-    };
+    let path = PathAndQuery::from_static(peer::GET_IDENTITY);
+    let response = channel.unary(path, &pb::GetIdentityRequest {}, IDENTITY_BYTES_MAX).await;
+    let pb::GetIdentityResponse { node_id, cluster, cluster_id, .. } =
+        response.map_err(|status| status.message().to_owned())?;
     if context.node.identity.is_other_cluster(cluster_id) || cluster != context.node.config.name {
         return Err("the address belongs to a node of another cluster".to_owned());
     }

@@ -6,11 +6,12 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use raft_api::pb;
-use raft_core::Term;
+use raft_core::{Index, Membership, NodeId, Term};
+use raft_sdk::internal::health::names;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::NodeInfo;
+use super::{NodeInfo, ServiceContext};
 
 /// The TTL of a stop notice, with which a client announces that it is about to stop this node.
 const NOTICE_TTL: Duration = Duration::from_secs(30);
@@ -45,33 +46,67 @@ impl Lifecycle {
     }
 }
 
-/// Stops the node so that it restarts as the only member of a new cluster, or returns why it
-/// cannot.
+/// Bootstraps a cluster at a client's request, or returns why this node cannot.
 ///
-/// Only one node per cluster file may bootstrap, and only with the data directory that the client
-/// saw before it verified that all other nodes are empty. Concurrent clients therefore cannot cause
-/// a split brain.
-pub(super) fn request_bootstrap(
-    node: &NodeInfo,
+/// The request applies only to the data directory that the client saw before it verified that the
+/// other nodes are empty.
+pub(super) async fn request_bootstrap(
+    context: &ServiceContext,
     status: &raft_replica::Status,
     request: &pb::FoundRequest,
 ) -> Result<(), String> {
+    let node = &context.node;
     let id = node.id;
-    let listed: BTreeSet<u64> = node.config.nodes.iter().map(|node| node.id.0).collect();
-    if listed != request.empty_nodes.iter().copied().collect() {
-        return Err(format!("the cluster file of {id} lists different nodes"));
-    }
-    if listed.first() != Some(&id.0) {
-        return Err(format!("{id} does not have the lowest ID in its cluster file"));
-    }
     if request.incarnation != node.incarnation.0 {
         return Err(format!("{id} now has a different data directory"));
     }
-    if status.term != Term(0) || !status.membership.is_empty() {
+    let is_joiner = status.membership.is_empty();
+    // An initial member's term also grows in failed elections.
+    if status.last != Index(0) || (is_joiner && status.term != Term(0)) {
         return Err(format!("{id} already belongs to a cluster"));
+    }
+
+    let empty_nodes = request.empty_nodes.iter().copied().map(NodeId).collect();
+    if is_joiner {
+        return restart_as_only_member(node, &empty_nodes);
+    }
+    let absent = absent_voters(id, &status.membership, &empty_nodes)?;
+    let without = names(absent.iter().map(|id| id.0));
+    tracing::warn!(node = %id, "bootstrapping the cluster without {without} at a client's request");
+    context.handle.excuse(absent).await.ok_or_else(|| format!("{id} is shutting down"))
+}
+
+/// Stops a node that is waiting to join, so that it restarts as the only member of a new cluster.
+/// Only one node per cluster file may do so. Concurrent clients therefore cannot cause a split
+/// brain.
+fn restart_as_only_member(node: &NodeInfo, empty_nodes: &BTreeSet<NodeId>) -> Result<(), String> {
+    let id = node.id;
+    let listed: BTreeSet<NodeId> = node.config.nodes.iter().map(|node| node.id).collect();
+    if listed != *empty_nodes {
+        return Err(format!("the cluster file of {id} lists different nodes"));
+    }
+    if listed.first() != Some(&id) {
+        return Err(format!("{id} does not have the lowest ID in its cluster file"));
     }
     tracing::info!(node = %id, "restarting to bootstrap a cluster at a client's request");
     node.lifecycle.should_bootstrap.store(true, Ordering::Relaxed);
     node.lifecycle.stop.cancel();
     Ok(())
+}
+
+/// The initial voters that the first election need not wait for. The rest are a majority, and any
+/// two majorities overlap, so concurrent clients cannot cause a split brain.
+fn absent_voters(
+    id: NodeId,
+    membership: &Membership,
+    empty_nodes: &BTreeSet<NodeId>,
+) -> Result<BTreeSet<NodeId>, String> {
+    let voters = &membership.voters;
+    if !empty_nodes.contains(&id) || !empty_nodes.is_subset(voters) {
+        return Err(format!("the cluster file of {id} lists different nodes"));
+    }
+    if 2 * empty_nodes.len() <= voters.len() {
+        return Err(format!("{id} needs a majority of its {} voters to bootstrap", voters.len()));
+    }
+    Ok(voters - empty_nodes)
 }

@@ -1,14 +1,14 @@
 //! `raft.v1.ManagementRpc`, which works with any state machine.
 
-use raft_api::pb;
 use raft_api::pb::management_rpc_server::ManagementRpc;
+use raft_api::pb::{self, Diagnostics};
 use std::sync::atomic::Ordering;
 
 use raft_api::contact::{NodeAddresses, members_from_wire, members_to_wire, roles_from_wire};
-use raft_api::diagnostics::Diagnostics;
 use raft_core::{Index, Membership, MembershipChange, NodeId, RoleName, Token};
 use raft_replica::{Outcome, Refused, RequestKind};
 use tokio::sync::oneshot;
+use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::rbac::{Payload, identity_of};
@@ -130,17 +130,15 @@ impl ManagementRpc for Management {
         let Some(forwarder) = relay::requested_forwarder(&request) else {
             return Err(Status::internal("the write bypassed the fast path"));
         };
-        Ok(relay::propose(&forwarder, request).await?.into())
+        Ok(relay::propose(&forwarder, request).await?.into_forwarded())
     }
-
-    type ProposeStreamStream = futures_util::stream::Empty<Result<pb::ProposeResponse, Status>>;
 
     /// raft-rpc serves plain gRPC streams. Only requests that need tonic's server, for example
     /// because they are compressed, arrive here.
     async fn propose_stream(
         &self,
         _request: Request<Streaming<pb::ProposeRequest>>,
-    ) -> Reply<Self::ProposeStreamStream> {
+    ) -> Reply<BoxStream<pb::ProposeResponse>> {
         Err(Status::unimplemented("compressed messages are not supported"))
     }
 
@@ -159,29 +157,38 @@ impl ManagementRpc for Management {
         let mut response =
             Response::new(pb::StatusResponse { stages, ..self.status_response(&status) });
         if Diagnostics::is_requested(request.metadata()) {
-            // A client would take a missing report for that of an older version.
-            let diagnostics = self.diagnostics().await.ok_or_else(|| self.shutdown_error())?;
-            diagnostics.attach(response.metadata_mut());
+            let health = self.health().await.ok_or_else(|| self.shutdown_error())?;
+            self.diagnostics(&health).await.attach(response.metadata_mut());
         }
         Ok(response)
     }
 }
 
 impl Management {
-    /// Collects this node's problems. `None` if the node is stopping.
-    async fn diagnostics(&self) -> Option<Diagnostics> {
-        let node = &self.context.node;
+    /// Queries the event loop. `None` if the node is stopping.
+    async fn health(&self) -> Option<NodeHealth> {
         let (reply, health) = oneshot::channel();
-        node.health_queries.send(HealthQuery::State(reply)).await.ok()?;
-        let NodeHealth { links, disk_wait, is_repairing, status, .. } = health.await.ok()?;
-        let links = links.into_iter().filter(|link| status.membership.contains(link.peer));
-        Some(Diagnostics {
-            links: links.filter_map(|link| link.error).chain(node.forwarding.error()).collect(),
-            is_disk_stalled: STALL_THRESHOLD <= disk_wait,
+        self.context.node.health_queries.send(HealthQuery::State(reply)).await.ok()?;
+        health.await.ok()
+    }
+
+    /// Collects this node's problems and past recoveries.
+    pub(crate) async fn diagnostics(&self, health: &NodeHealth) -> Diagnostics {
+        let node = &self.context.node;
+        let links = health.links.iter().filter(|link| health.status.membership.contains(link.peer));
+        let links = links.filter_map(|link| link.error.clone()).chain(node.forwarding.error());
+        let links = links.collect();
+        let set_aside = node.set_aside.count(&node.data_dir).await;
+        Diagnostics {
+            links,
+            is_disk_stalled: STALL_THRESHOLD <= health.disk_wait,
             is_joining: self.context.handle.view().is_joining,
             storage_repairs: node.counters.storage_repairs.load(Ordering::Relaxed),
-            is_repairing,
-        })
+            is_repairing: health.is_repairing,
+            waiting_for: awaited_voters(health),
+            readmissions: node.counters.readmissions.load(Ordering::Relaxed),
+            set_aside: u64::try_from(set_aside).unwrap_or(u64::MAX),
+        }
     }
 
     pub(super) async fn replica_status(&self) -> Result<raft_replica::Status, Status> {
@@ -218,6 +225,7 @@ impl Management {
             next_index: peer.next.0,
             state: peer.state.to_owned(),
             heard_ms: peer.heard_ms,
+            is_in_doubt: peer.is_in_doubt,
         };
         pb::StatusResponse {
             node_id: node.id.0,
@@ -254,8 +262,34 @@ impl Management {
             snapshot_bytes_received: node.counters.snapshot_bytes_received.load(Ordering::Relaxed),
             disk_space: disk_space(node.stats.space()).into(),
             stages: Vec::new(),
+            is_in_doubt: status.is_in_doubt,
+            is_disputed: status.is_disputed,
+            readmitting: readmitting(&status.membership),
         }
     }
+}
+
+/// The voters that an election may be waiting for. Empty if there is a leader.
+fn awaited_voters(health: &NodeHealth) -> Vec<u64> {
+    let status = &health.status;
+    if status.leader.is_some() {
+        return Vec::new();
+    }
+    let is_connected = |id| health.links.iter().any(|link| link.peer == id && link.is_connected);
+    let is_awaited =
+        |&id: &NodeId| id != status.id && status.membership.is_voter(id) && !is_connected(id);
+    status.membership.members().into_iter().filter(is_awaited).map(|id| id.0).collect()
+}
+
+/// The learners that the leader is readmitting as voters.
+pub(crate) fn readmitting(membership: &Membership) -> Vec<u64> {
+    let is_readmitting = |&id: &NodeId| {
+        let record = pb::MemberRecord::of(membership, id);
+        // A member that the etcd API has added also wants a vote, but has no name until it starts.
+        let is_new = record.name.is_empty() && !record.peer_urls.is_empty();
+        record.wants_vote && !is_new && !membership.is_voter(id)
+    };
+    membership.members().into_iter().filter(is_readmitting).map(|id| id.0).collect()
 }
 
 fn disk_space(space: Space) -> pb::DiskSpace {
@@ -284,7 +318,7 @@ fn requested_change(
     let target = members_from_wire(members).map_err(invalid)?;
     let from =
         if expected.is_empty() { None } else { Some(roles_from_wire(expected).map_err(invalid)?) };
-    Ok(MembershipChange { token: Token::default(), target, from, force })
+    Ok(MembershipChange { token: Token::default(), target, from, force, replaced: None })
 }
 
 /// The error for an invalid request.

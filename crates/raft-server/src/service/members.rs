@@ -12,11 +12,11 @@ use std::future::poll_fn;
 use std::time::Duration;
 
 use prost::Message as _;
-use raft_api::contact::MemberRecord;
 use raft_api::etcd::Member;
-use raft_core::{Index, Membership, MembershipChange, MembershipRefusal, NodeId, RoleName, Token};
-use raft_etcd::{ChangedMembers, MemberChange, MemberError, WriteDeadline};
-use raft_replica::{Consistency, PeerStatus, Refused, Status};
+use raft_api::pb::{ChangeResponse, ChangedMembers, MemberChange, MemberError, MemberRecord};
+use raft_core::{Index, Membership, MembershipChange, MembershipRefusal, NodeId, RoleName};
+use raft_etcd::WriteDeadline;
+use raft_replica::{PeerStatus, Refused, Status};
 use raft_rpc::BidiStream;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tonic::codegen::http::uri::PathAndQuery;
@@ -24,8 +24,8 @@ use tonic::codegen::http::uri::PathAndQuery;
 pub(crate) use self::discovery::{describe, fetch_members};
 pub(super) use self::discovery::{fetch_from, serve_list};
 pub(crate) use self::plan::published;
-use super::{ServiceContext, Services, leader_channel, peer};
-use crate::handle::{OperationKind, RequestError, SharedInspection};
+use super::{ServiceContext, leader_channel, peer};
+use crate::handle::RequestError;
 
 /// The timeout for a background change, after which the node retries.
 pub(crate) const CHANGE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -35,16 +35,6 @@ const RETRY_DELAY: Duration = Duration::from_millis(10);
 
 /// The maximum size of a member list response.
 const RESPONSE_BYTES_MAX: usize = 1 << 20;
-
-/// The leader's response to a change.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(super) struct ChangeResponse {
-    #[prost(message, optional, tag = "1")]
-    changed: Option<ChangedMembers>,
-    /// The reason, if `changed` is missing.
-    #[prost(enumeration = "MemberError", tag = "2")]
-    error: i32,
-}
 
 /// Lists the members of a configuration. As in etcd, a member has no name until it has started.
 pub(super) fn list(context: &ServiceContext, membership: &Membership) -> Vec<Member> {
@@ -169,9 +159,8 @@ async fn change_as_leader(
     let changed = ChangedMembers { id: id.0, members: list(context, &target) };
     // The request contains only the member records that change. The other members then keep their
     // records, which may have changed in the meantime.
-    target.seats.retain(|&id, seat| seat.contact != current.contact(id));
-    let request =
-        MembershipChange { token: Token::default(), target, from: Some(current), force: false };
+    target.records.retain(|&id, member| member.contact != current.contact(id));
+    let request = MembershipChange { target, from: Some(current), ..MembershipChange::default() };
     context
         .handle
         .change_membership(request)
@@ -184,12 +173,7 @@ async fn change_as_leader(
 /// completed before this call.
 pub(super) async fn committed_status(context: &ServiceContext) -> Option<Status> {
     let handle = &context.handle;
-    // Only the key-value store supports inspections. With other state machines, the only change is
-    // a node publishing its addresses, which it retries until they are in the log.
-    if context.node.services == Services::WithKv {
-        let noop = SharedInspection::new(Box::new(|_store| ()));
-        handle.inspect(noop, Consistency::Linearizable, OperationKind::Internal).await.ok()?;
-    }
+    handle.catch_up().await.ok()?;
     let status = handle.status().await?;
     let is_committed = handle.view().members_as_of <= status.commit;
     (is_committed && !status.membership.is_joint()).then_some(status)

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_api::certificate_names::{client_and_cluster, of_any_node};
-use raft_api::pb;
+use raft_api::pb::{self, ForwardedRequest};
 use raft_kv::auth::Identity;
 use raft_replica::Owner;
 
@@ -20,47 +20,31 @@ pub(super) const INTERNAL_OWNER: Owner = Owner::named(Bytes::from_static(b".node
 /// The owner name prefix for token-authenticated users.
 const USER_PREFIX: &[u8] = b".user.";
 
-/// A forwarded `ProposeRequest`, or an `OpenSessionRequest` if it has neither data nor a session.
-/// Two extra fields, which older versions ignore, specify the client and how long the leader may
-/// delay the request.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(super) struct ForwardedRequest {
-    #[prost(bytes = "bytes", tag = "1")]
-    pub(super) data: Bytes,
-    #[prost(message, optional, tag = "2")]
-    pub(super) session: Option<pb::Session>,
-    #[prost(bytes = "bytes", optional, tag = "101")]
-    client: Option<Bytes>,
-    #[prost(uint32, optional, tag = "102")]
-    delay_max_ms: Option<u32>,
+/// Builds a forwarded write, or a request to open a session if it has neither data nor a session.
+pub(super) fn forwarded(
+    client: &Owner,
+    data: Bytes,
+    session: Option<pb::Session>,
+    delay_max: Duration,
+) -> ForwardedRequest {
+    let delay_max_ms = Some(delay_max.as_millis().try_into().unwrap_or(u32::MAX));
+    ForwardedRequest { data, session, client: Some(client.name().clone()), delay_max_ms }
 }
 
-impl ForwardedRequest {
-    pub(super) fn new(
-        client: &Owner,
-        data: Bytes,
-        session: Option<pb::Session>,
-        delay_max: Duration,
-    ) -> Self {
-        let delay_max_ms = Some(delay_max.as_millis().try_into().unwrap_or(u32::MAX));
-        Self { data, session, client: Some(client.name().clone()), delay_max_ms }
-    }
+/// How long the leader may delay the write.
+pub(super) fn delay_max(request: &ForwardedRequest) -> Duration {
+    request.delay_max_ms.map_or(DELAY_MAX_DEFAULT, |ms| Duration::from_millis(ms.into()))
+}
 
-    /// How long the leader may delay the write.
-    pub(super) fn delay_max(&self) -> Duration {
-        self.delay_max_ms.map_or(DELAY_MAX_DEFAULT, |ms| Duration::from_millis(ms.into()))
-    }
-
-    /// The owner of this request when received from `sender`.
-    pub(super) fn owner(&self, sender: &Owner) -> Owner {
-        match &self.client {
-            Some(name) if *sender == INTERNAL_OWNER => Owner::named(name.clone()),
-            // Without TLS, other nodes are anonymous.
-            Some(name) if *sender == Owner::ANONYMOUS && name.starts_with(USER_PREFIX) => {
-                Owner::named(name.clone())
-            }
-            Some(_) | None => sender.clone(),
+/// The owner of a request from `sender`.
+pub(super) fn from_request(request: &ForwardedRequest, sender: &Owner) -> Owner {
+    match &request.client {
+        Some(name) if *sender == INTERNAL_OWNER => Owner::named(name.clone()),
+        // Without TLS, other nodes are anonymous.
+        Some(name) if *sender == Owner::ANONYMOUS && name.starts_with(USER_PREFIX) => {
+            Owner::named(name.clone())
         }
+        Some(_) | None => sender.clone(),
     }
 }
 
@@ -105,7 +89,7 @@ const UNKNOWN_OWNER: Owner = Owner::named(Bytes::from_static(b".unknown"));
 #[cfg(test)]
 mod tests {
     use prost::Message as _;
-    use raft_api::reason::Reason;
+    use raft_api::pb::Reason;
 
     use super::*;
 
@@ -113,37 +97,23 @@ mod tests {
     fn only_a_node_can_name_another_client() {
         let [admin, web] = ["admin", "web"].map(|name| Owner::named(name.into()));
         let received = |client: &Owner| {
-            let bytes =
-                ForwardedRequest::new(client, Bytes::new(), None, Duration::ZERO).encode_to_vec();
+            let bytes = forwarded(client, Bytes::new(), None, Duration::ZERO).encode_to_vec();
             ForwardedRequest::decode(&*bytes).unwrap()
         };
-        assert_eq!(received(&admin).owner(&INTERNAL_OWNER), admin);
-        assert_eq!(received(&Owner::ANONYMOUS).owner(&INTERNAL_OWNER), Owner::ANONYMOUS);
+        assert_eq!(from_request(&received(&admin), &INTERNAL_OWNER), admin);
+        assert_eq!(from_request(&received(&Owner::ANONYMOUS), &INTERNAL_OWNER), Owner::ANONYMOUS);
         for claimed in [&admin, &INTERNAL_OWNER, &Owner::ANONYMOUS] {
-            assert_eq!(received(claimed).owner(&web), web);
+            assert_eq!(from_request(&received(claimed), &web), web);
         }
-        assert_eq!(ForwardedRequest::default().owner(&INTERNAL_OWNER), INTERNAL_OWNER);
-    }
-
-    #[test]
-    fn older_versions_read_a_forwarded_request() {
-        let session = Some(pb::Session { id: 1, sequence: 2, first_outstanding: 2 });
-        let bytes =
-            ForwardedRequest::new(&INTERNAL_OWNER, "data".into(), session, Duration::from_secs(30))
-                .encode_to_vec();
-        let expected = pb::ProposeRequest { data: "data".into(), session };
-        assert_eq!(pb::ProposeRequest::decode(&*bytes), Ok(expected));
-        pb::OpenSessionRequest::decode(&*bytes).unwrap();
+        assert_eq!(from_request(&ForwardedRequest::default(), &INTERNAL_OWNER), INTERNAL_OWNER);
     }
 
     #[test]
     fn only_a_sender_that_sets_delay_max_waits_longer_than_an_attempt() {
-        let received = |bytes: Vec<u8>| ForwardedRequest::decode(&*bytes).unwrap().delay_max();
+        let received = |bytes: Vec<u8>| delay_max(&ForwardedRequest::decode(&*bytes).unwrap());
         let minute = Duration::from_mins(1);
         assert_eq!(
-            received(
-                ForwardedRequest::new(&INTERNAL_OWNER, Bytes::new(), None, minute).encode_to_vec()
-            ),
+            received(forwarded(&INTERNAL_OWNER, Bytes::new(), None, minute).encode_to_vec()),
             minute
         );
         let attempt = raft_sdk::Options::new(["n1:7101"]).attempt_timeout;

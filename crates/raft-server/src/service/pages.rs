@@ -27,15 +27,16 @@ pub(crate) struct PageQuery {
 /// The queue to the thread that renders the pages.
 pub(crate) type PageQueries = mpsc::Sender<PageQuery>;
 
-pub(super) async fn respond(calls: &Calls, etcd: &Backend, request: HttpRequest) -> Response<Body> {
+pub(super) async fn respond(calls: Calls, request: HttpRequest) -> Response<Body> {
     if Backend::serves_json(&request.head) {
-        return etcd.serve_json(calls, request).await;
+        return calls.connection.backend().serve_json(&calls, request).await;
     }
-    page(calls, request).await.unwrap_or_else(|status| json_error(&status))
+    page(&calls, request).await.unwrap_or_else(|status| json_error(&status))
 }
 
 async fn page(calls: &Calls, request: HttpRequest) -> Result<Response<Body>, Status> {
-    calls.admit(HEALTH_CHECK, &HeaderMap::new()).handler().await?;
+    let (_route, admission) = calls.admit(HEALTH_CHECK, &HeaderMap::new())?;
+    admission.handler().await?;
     let HttpRequest { head, budget, .. } = request;
     let busy = || Status::resource_exhausted("too many concurrent monitoring requests");
     let (reply, page) = oneshot::channel();

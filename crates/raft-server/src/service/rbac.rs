@@ -5,8 +5,7 @@
 //! results through [`ServiceContext::check_denial`]. [`ServiceContext::run_as`] does both.
 
 use bytes::Bytes;
-use raft_api::reason::Reason;
-use raft_api::status_warnings::DENIED;
+use raft_api::pb::Reason;
 use raft_etcd::{Client, count_denial};
 use raft_kv::auth::Identity;
 use raft_kv::request::StoreError;
@@ -139,9 +138,9 @@ impl RbacError {
         count_denial();
         match self.0 {
             StoreError::PermissionDenied => {
-                (Reason::Denied, format!("{DENIED}: insufficient permissions"))
+                (Reason::Denied, "access denied: insufficient permissions".to_owned())
             }
-            error => (Reason::Credentials, format!("{DENIED}: {error}")),
+            error => (Reason::Credentials, format!("access denied: {error}")),
         }
     }
 }

@@ -7,7 +7,6 @@
 use std::sync::Arc;
 
 use raft_api::pb;
-use raft_api::reason::ProposeAnswer;
 use raft_etcd::{WriteDeadline, until_of};
 use tonic::Request;
 
@@ -41,7 +40,7 @@ pub(super) async fn open_session(
 pub(super) async fn propose(
     forwarder: &Arc<Forwarder>,
     request: Request<pb::ProposeRequest>,
-) -> Result<ProposeAnswer, RbacError> {
+) -> Result<pb::ProposeResponse, RbacError> {
     let identity = identity_of(&request);
     let client = owners::from_call(&request);
     let deadline = WriteDeadline::from_request(&request, forwarder.context.election_timeout());
@@ -49,11 +48,11 @@ pub(super) async fn propose(
     let write = |command| forwarder.write(command, session, client, deadline);
     Ok(match forwarder.context.run_as(&identity, Payload::Command(data), write).await? {
         Ok(ServedRequest { index, result, duplicate, .. }) => {
-            ProposeAnswer::done(forwarder.context.header(index), result, duplicate)
+            pb::ProposeResponse::done(forwarder.context.header(index), result, duplicate)
         }
         Err(failure) => {
             let (header, reason) = failure.into_header();
-            ProposeAnswer::refused(header, reason)
+            pb::ProposeResponse::refused(header, reason)
         }
     })
 }

@@ -15,7 +15,7 @@ use std::task::{Context, Poll};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use prost::Message as _;
-use raft_api::reason::{ProposeAnswer, Reason};
+use raft_api::pb::{self, Reason};
 use raft_core::Index;
 use raft_etcd::{Backend, TokenHash};
 use raft_kv::auth::Identity;
@@ -201,7 +201,7 @@ impl<R: StreamedRequest> RequestStream<R> {
     /// Sends a success response. These differ in only a few fields, so the `last` one is reused.
     fn put_result(
         &mut self,
-        last: &mut Option<ProposeAnswer>,
+        last: &mut Option<pb::ProposeResponse>,
         index: Index,
         result: Bytes,
         duplicate: bool,
@@ -209,11 +209,11 @@ impl<R: StreamedRequest> RequestStream<R> {
         if result.len() > UNSENT_BYTES_MAX {
             self.large_result = Some(result.clone());
         }
-        let new = || ProposeAnswer::done(self.context.header(index), Bytes::new(), false);
+        let new = || pb::ProposeResponse::done(self.context.header(index), Bytes::new(), false);
         let reply = last.get_or_insert_with(new);
-        reply.response.index = index.0;
-        reply.response.result = result;
-        reply.response.duplicate = duplicate;
+        reply.index = index.0;
+        reply.result = result;
+        reply.duplicate = duplicate;
         self.stream.put(reply);
     }
 

@@ -5,25 +5,24 @@ use std::sync::Arc;
 
 use futures_util::{Stream, StreamExt as _, stream};
 use parking_lot::Mutex;
+use raft_admin::services::{REFLECTION, add_etcd, add_reflection};
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_server::{self, ClusterRpcServer};
 use raft_api::pb::kv_server::{self, KvServer};
 use raft_api::pb::management_rpc_server::{self, ManagementRpcServer};
 use raft_etcd::{Backend, SigningKey};
-use raft_rpc::{CALL_BYTES, KeepAlive};
+use raft_rpc::server::{Callbacks, Options, Server, serve};
+use raft_rpc::{CALL_BYTES, KeepAlive, RequestBudget};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 use tonic::codec::CompressionEncoding;
 use tonic::service::Routes;
 use tonic_health::pb::health_server::{self, HealthServer};
-use tonic_reflection::pb::v1::server_reflection_server::SERVICE_NAME as REFLECTION;
-use tonic_reflection::pb::v1alpha::server_reflection_server::SERVICE_NAME as REFLECTION_ALPHA;
 
 use crate::service::calls::{Calls, ClientConnection};
 use crate::service::forwarding::Forwarder;
 use crate::service::health::GrpcHealthService;
 use crate::service::kv::KvService;
-use crate::service::lazy::LazyService;
 use crate::service::leader_channel::monitor_forwarding;
 use crate::service::management::Management;
 use crate::service::pages::PageQueries;
@@ -42,9 +41,6 @@ const CLIENT_MESSAGE_MIN: usize = 16 << 20;
 
 /// The maximum memory budget per port for unread responses, and for peers' partial messages.
 const UNFINISHED_BYTES_MAX: usize = 256 << 20;
-
-/// The size limit for a reflection request, which contains a name.
-const REFLECTION_MESSAGE_MAX: usize = 16 << 10;
 
 /// The flow-control window for client connections on a low-memory node.
 const WINDOW_MIN: u32 = 1 << 20;
@@ -109,8 +105,10 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
     let generation = Generation::new(stop.clone());
     let renewals = generation
         .renewals(stream::select(context.node.security.changes(), readiness.withdrawals()));
-    let calls = move |socket: &Socket| {
-        Calls::new(ClientConnection {
+    let server =
+        Server { routes, requests, options: Arc::new(options), stop, renewals: renewals.boxed() };
+    let connect = move |socket: &Socket| {
+        let calls = Calls::new(ClientConnection {
             access: context.access_of(socket.remote()),
             client: context.owner_of(socket.remote()),
             remote: socket.remote().clone(),
@@ -120,20 +118,11 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
             etcd: etcd.clone(),
             pages: pages.clone(),
             readiness: readiness.clone(),
-            http_version: socket.http_version(),
-            thread: socket.thread(),
-        })
+        });
+        let callbacks = calls.callbacks(socket);
+        (calls, callbacks)
     };
-    raft_rpc::server::serve_with_changing_options(
-        incoming,
-        calls,
-        routes,
-        requests,
-        options,
-        stop.cancelled(),
-        renewals,
-    )
-    .await;
+    serve(server, incoming, connect).await;
     tasks.shutdown().await;
 }
 
@@ -143,12 +132,12 @@ fn client_options(
     message_max: usize,
     command_max: usize,
     keepalive: KeepAlive,
-) -> raft_rpc::server::Options {
+) -> Options {
     let unfinished_bytes_max = memory.min(UNFINISHED_BYTES_MAX);
     // A connection can fill its window with requests that the node has not read yet.
     let window = u32::try_from(unfinished_bytes_max / 8).unwrap_or(u32::MAX).max(WINDOW_MIN);
     let unfinished_bytes_max = unfinished_bytes_max.max(2 * command_max);
-    raft_rpc::server::Options {
+    Options {
         stream_window: window / 2,
         connection_window: window,
         streams_max: CLIENT_STREAMS_MAX,
@@ -157,25 +146,21 @@ fn client_options(
         frame_bytes_max: H2_FRAME_BYTES_MAX,
         // An upload that can never fit is too large, not a sign of overload.
         message_bytes_max: message_max.min(unfinished_bytes_max.saturating_sub(2 * CALL_BYTES)),
-        unfinished_bytes_max,
+        unsent_bytes_max: unfinished_bytes_max,
         keepalive,
     }
 }
 
 /// Builds the routes for the tonic services and spawns their background tasks.
 fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
-    const COMPILED: &str = "the descriptors are compiled into this binary";
     let ClientServices { forwarder, etcd, readiness, stop } = services;
     let context = &forwarder.context;
     let message_max = message_max(context);
     /// Enables compression and sets the message size limit for a service.
     macro_rules! limited {
         ($service:expr) => {
-            limited!($service, message_max)
-        };
-        ($service:expr, $request_max:expr) => {
             $service
-                .max_decoding_message_size($request_max)
+                .max_decoding_message_size(message_max)
                 .max_encoding_message_size(message_max)
                 .accept_compressed(CompressionEncoding::Gzip)
                 .send_compressed(CompressionEncoding::Gzip)
@@ -196,6 +181,7 @@ fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
         names.push(kv_server::SERVICE_NAME);
         routes.add_service(limited!(KvServer::new(KvService(Arc::clone(forwarder)))));
         names.extend(raft_etcd::add_services(etcd, &mut routes, tasks));
+        names.extend(add_etcd(etcd, &mut routes));
         tasks.spawn(readiness.clone().run(context.clone()));
         tasks.spawn(etcd::warn_of_open_peers(context.clone()));
         descriptors.push(raft_api::etcd::FILE_DESCRIPTOR_SET);
@@ -204,7 +190,7 @@ fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
         readiness.caught_up.cancel();
     }
 
-    names.extend([REFLECTION, REFLECTION_ALPHA]);
+    names.extend(REFLECTION);
     let health = GrpcHealthService {
         services: names.clone(),
         view: context.handle.watch(),
@@ -212,29 +198,7 @@ fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
         stop: stop.clone(),
     };
     routes.add_service(limited!(HealthServer::new(health)));
-
-    // Decoding the descriptors is expensive, and most nodes never get a reflection request.
-    let reflection = || {
-        let reflection = tonic_reflection::server::Builder::configure()
-            .register_encoded_file_descriptor_set(tonic_reflection::pb::v1::FILE_DESCRIPTOR_SET)
-            .register_encoded_file_descriptor_set(
-                tonic_reflection::pb::v1alpha::FILE_DESCRIPTOR_SET,
-            )
-            .include_reflection_service(false);
-        let reflection = descriptors.iter().fold(reflection, |reflection, descriptors| {
-            reflection.register_encoded_file_descriptor_set(descriptors)
-        });
-        names.iter().fold(reflection, |reflection, name| reflection.with_service_name(*name))
-    };
-    let v1 = reflection();
-    routes.add_service(LazyService::new(move || {
-        limited!(v1.build_v1().expect(COMPILED), REFLECTION_MESSAGE_MAX)
-    }));
-    // Many tools only support the reflection service's older name.
-    let alpha = reflection();
-    routes.add_service(LazyService::new(move || {
-        limited!(alpha.build_v1alpha().expect(COMPILED), REFLECTION_MESSAGE_MAX)
-    }));
+    add_reflection(&mut routes, &names, &descriptors);
     routes.routes().prepare()
 }
 
@@ -248,7 +212,8 @@ pub(crate) async fn serve_peers(
 ) {
     let inflight = u32::try_from(inflight_bytes_max(&context.node.budget)).unwrap_or(u32::MAX);
     let stream_window = inflight.max(STREAM_WINDOW);
-    let options = raft_rpc::server::Options {
+    let unfinished_bytes_max = UNFINISHED_BYTES_MAX.max(8 * frame_bytes_max);
+    let options = Options {
         stream_window,
         connection_window: stream_window + STREAM_WINDOW,
         streams_max: CLIENT_STREAMS_MAX,
@@ -257,23 +222,26 @@ pub(crate) async fn serve_peers(
         pending_resets_max: CLIENT_PENDING_RESETS_MAX,
         frame_bytes_max: H2_FRAME_BYTES_MAX,
         message_bytes_max: frame_bytes_max,
-        unfinished_bytes_max: UNFINISHED_BYTES_MAX.max(8 * frame_bytes_max),
+        unsent_bytes_max: unfinished_bytes_max,
         keepalive: KEEPALIVE,
     };
     let incoming = accepted(port, PortRole::Peers, inbound.security());
     let generation = Generation::new(CancellationToken::new());
     let renewals = generation.renewals(inbound.security().changes());
-    let service = |socket: &Socket| PeerService {
-        context: context.clone(),
-        inbound: inbound.clone(),
-        etcd: etcd.clone(),
-        remote: socket.remote().clone(),
-        stop: generation.token(),
+    let requests = RequestBudget::for_uploads(unfinished_bytes_max);
+    let server = Server { renewals: renewals.boxed(), ..Server::new(options, requests) };
+    let connect = |socket: &Socket| {
+        let service = PeerService {
+            context: context.clone(),
+            inbound: inbound.clone(),
+            etcd: etcd.clone(),
+            remote: socket.remote().clone(),
+            stop: generation.token(),
+        };
+        let on_close = Some(context.node.close_logger(socket.remote()));
+        (service, Callbacks { on_close, ..Callbacks::default() })
     };
-    let handlers = (service, Routes::default());
-    let never_stop = std::future::pending();
-    raft_rpc::server::serve_with_renewals(incoming, handlers, options, (never_stop, renewals))
-        .await;
+    serve(server, incoming, connect).await;
 }
 
 /// Closes all streams when certificates, client permissions or readiness change. Unary calls

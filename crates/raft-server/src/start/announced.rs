@@ -8,11 +8,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use raft_api::cluster::NodeConfig;
-use raft_api::contact::MemberRecord;
+use raft_admin::flags::{Flags, keep_etcd_out};
+use raft_api::pb::{ChangeKind, ClusterMembers, MemberChange, MemberError, MemberRecord};
+use raft_config::NodeConfig;
 use raft_core::RoleName;
-use raft_etcd::flags::{Flags, keep_etcd_out};
-use raft_etcd::{ChangeKind, ClusterMembers, MemberChange, MemberError};
 use tokio::task::{JoinSet, spawn_blocking};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -75,9 +74,8 @@ async fn publish(context: ServiceContext, own_record: MemberRecord, announces: b
         let recorded = MemberRecord::of(&status.membership, id);
         // The etcd API adds a member with peer URLs, but without a name.
         let was_added_without_name = recorded.name.is_empty() && !recorded.peer_urls.is_empty();
-        let must_publish = recorded.wants_vote || was_added_without_name;
-        if (announces || must_publish)
-            && members::published(&status.membership, id, &change.record) != recorded
+        if (announces || was_added_without_name)
+            && members::published(&status.membership, id, change.record()) != recorded
         {
             let deadline = Instant::now() + members::CHANGE_TIMEOUT;
             let changed = members::change(&context, &change, deadline.into()).await;

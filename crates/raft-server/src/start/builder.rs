@@ -1,12 +1,12 @@
 //! The builder for embedding a node in an application.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
-use raft_api::cluster::{AccessRules, ClusterSpec, TlsFiles, TlsMode};
+use raft_admin::flags::Flags;
+use raft_config::{AccessRules, ClusterSpec, TlsFiles, TlsMode};
 use raft_core::NodeId;
-use raft_etcd::flags::Flags;
 use raft_replica::{CommandSink, StateMachine};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -27,7 +27,6 @@ pub struct ServerBuilder {
     pub(crate) record: Option<PathBuf>,
     /// Set only in a test cluster.
     pub(crate) command_sink: Option<Arc<dyn CommandSink>>,
-    pub(crate) distrust: BTreeSet<NodeId>,
     pub(crate) dial: BTreeMap<NodeId, String>,
     pub(crate) debug_faults: Option<PathBuf>,
     /// etcd's flags, if the cluster file was written from them.
@@ -54,7 +53,6 @@ impl ServerBuilder {
             join_address: None,
             record: None,
             command_sink: None,
-            distrust: BTreeSet::new(),
             dial: BTreeMap::new(),
             debug_faults: None,
             etcd_flags: None,
@@ -81,13 +79,13 @@ impl ServerBuilder {
 
     /// Limits the memory for the state, the log and the snapshots, as `storage.memory` does.
     pub fn memory(mut self, bytes: u64) -> Self {
-        self.config.memory_limits.memory = Some(bytes);
+        self.config.storage.memory = Some(bytes);
         self
     }
 
     /// Limits the size of the state, as `storage.quota` does.
     pub fn quota(mut self, bytes: u64) -> Self {
-        self.config.memory_limits.quota = Some(bytes);
+        self.config.storage.quota = Some(bytes);
         self
     }
 
@@ -100,12 +98,6 @@ impl ServerBuilder {
     /// Records all node inputs to this directory, for `raft-server replay`.
     pub fn record(self, dir: impl Into<PathBuf>) -> Self {
         Self { record: Some(dir.into()), ..self }
-    }
-
-    /// Ignores state hash checks from node `id`, whose state is known to be wrong.
-    pub fn distrust(mut self, id: NodeId) -> Self {
-        self.distrust.insert(id);
-        self
     }
 
     /// Dials this peer at host:port, and ignores its other addresses.

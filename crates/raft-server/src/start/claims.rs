@@ -11,8 +11,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use raft_api::NodeAddresses;
+use raft_api::pb::ClusterMembers;
 use raft_core::{Membership, NodeId};
-use raft_etcd::ClusterMembers;
 use raft_replica::{Identity, ReadOnlyDisk};
 use tokio::task::spawn_blocking;
 use tokio::time::{sleep, timeout};
@@ -102,9 +102,9 @@ fn has_grown_from(
         other.members.iter().partition(|member| member.is_initial);
     let has_same_initial_members = initial_members
         .iter()
-        .any(|member| member.record.peer == own_address)
-        && initial_members.iter().all(|member| member.record.peer == address(NodeId(member.id)));
-    other.members.iter().any(|member| member.record.peer == own_address)
+        .any(|member| member.record().peer == own_address)
+        && initial_members.iter().all(|member| member.record().peer == address(NodeId(member.id)));
+    other.members.iter().any(|member| member.record().peer == own_address)
         && !added.is_empty()
         && (has_flags || has_same_initial_members)
 }
@@ -127,7 +127,7 @@ fn reason(address: &str) -> String {
 fn hint(data_dir: &Path) -> String {
     let dir = data_dir.display();
     format!(
-        "move {dir} away, and replace this node in that cluster like one that has lost its disk. If that \
+        "move {dir} away and start the node again: that cluster then readmits it. If that \
          cluster is obsolete, stop its nodes and delete {dir}/{FILE}"
     )
 }

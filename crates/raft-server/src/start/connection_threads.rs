@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use raft_api::cluster::NodeConfig;
+use raft_admin::memory::allowance::nodes_on_host;
+use raft_config::NodeConfig;
 use raft_rpc::server::ConnectionThreads;
 
 use super::ServerBuilder;
 use crate::error::ServerError;
-use crate::memory::allowance::nodes_on_host;
 use crate::memory::budget::MemoryBudget;
 
 /// The cap on the default thread count. A request needs three to five times as many instructions

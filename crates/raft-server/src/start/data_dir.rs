@@ -1,24 +1,17 @@
-//! Opens the data directory at startup and logs what was found.
+//! Opens the data directory at startup.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::Duration;
 
-use raft_api::cluster::{ClusterSpec, NodeConfig};
-use raft_core::{Incarnation, Membership, NodeId};
-use raft_replica::disk::UNFINISHED_RECOVERY;
-use raft_replica::{
-    Cut, Disk, OpenError, OpenReport, Opened, ReadOnlyDisk, RecordSink, Replica, StateMachine,
-    StorageError, inspect,
-};
+use raft_admin::start::segment_bytes;
+use raft_config::NodeConfig;
+use raft_core::{Incarnation, Membership};
+use raft_replica::{Disk, OpenError, Opened, RecordSink, Replica, StateMachine};
 
-use super::{ServerBuilder, origin, rejoin_commands};
-use crate::error::ServerError;
-use crate::event_loop::STALL_THRESHOLD;
+use super::ServerBuilder;
 use crate::identity::{ClusterIdentity, active_versions};
 use crate::memory::budget::MemoryBudget;
 use crate::process::clock::{Clock, coarse_time};
-use crate::process::private_files;
 use crate::service::Services;
 use crate::transport::inflight_bytes_max;
 
@@ -28,20 +21,20 @@ const FAILOVER_STAGGER: f64 = 0.4;
 /// The TTL of an idle session, measured by the leaders' clocks.
 const SESSION_TTL_MS: u64 = 60 * 60 * 1000;
 
-/// The number of entries between state hash checks. Each check costs a 33-byte entry. Under load,
-/// this amounts to at least one check a second.
-const CHECK_ENTRIES: u64 = 4096;
+/// The interval between divergence checks in an idle cluster. etcd's flags can only shorten it.
+const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Opens the data directory, or creates it, and restores the replica from it.
 pub(super) fn open<S: StateMachine + Default>(
     options: &ServerBuilder,
     node: &NodeConfig,
     disk: &Arc<dyn Disk>,
+    is_copy: bool,
     record: Option<RecordSink>,
     clock: Clock,
     budget: &MemoryBudget,
 ) -> Result<Opened<S>, OpenError> {
-    let ServerBuilder { config, joins, distrust, command_sink, .. } = options;
+    let ServerBuilder { config, joins, command_sink, etcd_flags, .. } = options;
     let cluster = config.cluster_id();
     let fresh_incarnation = Incarnation(rand::random());
     let raft = &config.raft;
@@ -59,6 +52,7 @@ pub(super) fn open<S: StateMachine + Default>(
         uncommitted_bytes_max: defaults.uncommitted_bytes_max.min(2 * budget.buffer_bytes_max()),
         ..defaults
     };
+    let requested_interval = etcd_flags.as_ref().and_then(|flags| flags.corrupt_check_interval());
     let options = raft_replica::Options {
         cluster,
         cluster_name: config.name.clone(),
@@ -66,17 +60,20 @@ pub(super) fn open<S: StateMachine + Default>(
         bootstrap: if *joins { Membership::default() } else { config.membership() },
         fresh_incarnation,
         core,
-        segment_bytes: crate::config::segment_bytes(config),
+        segment_bytes: segment_bytes(config),
         snapshot_entries: raft.snapshot_entries,
         snapshot_bytes: raft.snapshot_bytes,
+        memory_budget: budget.bytes(),
         session_ttl_ms: SESSION_TTL_MS,
-        check_entries: CHECK_ENTRIES,
-        distrust: distrust.clone(),
+        check_interval: requested_interval.unwrap_or(CHECK_INTERVAL).min(CHECK_INTERVAL),
+        is_copy,
         record,
     };
     let mut opened = raft_replica::open(disk, &node.data_dir, options, S::default, clock.now())?;
     opened.replica.free_state_before_loading(S::default);
-    opened.replica.set_history_limits(config.history.bytes_max, config.history.saved_bytes_max);
+    opened
+        .replica
+        .set_history_limits(config.storage.history_bytes, config.storage.history_saved_bytes);
     if let Some(sink) = command_sink {
         opened.replica.set_command_sink(Arc::clone(sink));
     }
@@ -87,110 +84,14 @@ pub(super) fn open<S: StateMachine + Default>(
     Ok(opened)
 }
 
-/// Calls `open`, and logs a warning if it is taking a long time.
-pub(super) fn warn_if_slow<T>(id: NodeId, open: impl FnOnce() -> T) -> T {
-    let (is_open, opening) = mpsc::channel::<()>();
-    let report = move || {
-        if opening.recv_timeout(STALL_THRESHOLD) == Err(RecvTimeoutError::Timeout) {
-            let seconds = STALL_THRESHOLD.as_secs();
-            tracing::warn!(node = %id, "still opening the data directory after {seconds} s: it is large, or its disk has \
-                 stalled");
-        }
-    };
-    // An error is ignored, because the node can start without the warning.
-    drop(std::thread::Builder::new().spawn(report));
-    let opened = open();
-    drop(is_open);
-    opened
-}
-
-/// Converts a data directory error. If the directory may be permanently unusable, adds instructions
-/// for rejoining without it.
-pub(super) fn open_error(error: OpenError, config: &ClusterSpec, node: &NodeConfig) -> ServerError {
-    match error {
-        OpenError::Storage(StorageError::NotOurs { ref found, .. })
-            if found == UNFINISHED_RECOVERY =>
-        {
-            error.into()
-        }
-        OpenError::Inconsistent { .. }
-        | OpenError::Storage(
-            StorageError::Damaged(_) | StorageError::NotOurs { .. } | StorageError::Foreign { .. },
-        ) => {
-            let is_sole_member = is_only_member(config, node);
-            let rejoin_commands =
-                if is_sole_member { String::new() } else { rejoin_commands(config, node) };
-            ServerError::Lost { error, rejoin_commands }
-        }
-        error => error.into(),
-    }
-}
-
-/// Whether this node is the only member of its cluster, according to the cluster file and the
-/// readable part of the node's data directory.
-fn is_only_member(config: &ClusterSpec, node: &NodeConfig) -> bool {
-    let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
-    let is_only = |membership: &Membership| membership.members() == BTreeSet::from([node.id]);
-    config.nodes.iter().all(|other| other.id == node.id)
-        && inspect(&disk, &node.data_dir).is_ok_and(|inspection| {
-            inspection.membership().is_none_or(is_only)
-                && inspection.snapshots.iter().all(|snapshot| is_only(&snapshot.meta.membership))
-        })
-}
-
 /// The identity of a process that has just read its data directory.
 pub(super) fn identify<S: StateMachine>(replica: &Replica<S>) -> ClusterIdentity {
     let mut identity = ClusterIdentity::for_new_process();
     identity.machine = S::NAME;
-    identity.set_rules_max(replica.machine().version());
+    identity.set_machine_version_max(replica.machine().version());
     identity.update(replica.cluster_id(), active_versions(replica));
     if !identity.has_cluster_id() {
         identity.set_logged_id(replica.cluster_id_in_log());
     }
     identity
-}
-
-/// Logs a warning if the data directory is a copy: the original node is not running, but may have
-/// run since the copy was made, or may start later. Then makes the files private and writes
-/// `ORIGIN`.
-pub(super) fn check_and_record_origin(node: &NodeConfig, identity: &ClusterIdentity) {
-    let id = node.id;
-    let data_dir = node.data_dir.display();
-    if let Some(original) = origin::copied_from(&node.data_dir) {
-        identity.mark_as_copy();
-        tracing::warn!(
-            node = %id, %data_dir, %original,
-            "the data directory is a copy. If the original has been used since, or will be used \
-             again, stop this node and create a new cluster from the copy with `{} recover`",
-            crate::program::name()
-        );
-    }
-    // Copy detection may rely on ctime, which chmod updates. Modes must therefore change after
-    // `ORIGIN` is read and before it is written.
-    if let Err((path, error)) = private_files::restrict(&node.data_dir) {
-        tracing::warn!(node = %id, path = %path.display(), %error, "could not restrict file permissions");
-    }
-    if let Err(error) = origin::record(&node.data_dir) {
-        tracing::debug!(node = %id, %data_dir, %error, "could not write the ORIGIN file");
-    }
-}
-
-/// Logs any data truncated from the WAL tail.
-pub(super) fn log_wal_truncation(node: NodeId, report: &OpenReport) {
-    let Some(Cut { path, offset, torn }) = &report.log.cut else { return };
-    let file = path.display();
-    let last_index = report.last;
-    if *torn {
-        tracing::warn!(
-            %node, %file, offset, %last_index,
-            "truncated a torn write at the end of the WAL. This is normal after a crash during a \
-             write"
-        );
-    } else {
-        tracing::info!(
-            %node, %file, offset, %last_index,
-            "cleared data past the end of the WAL. This is usually stale data in a recycled \
-             segment, but corrupt writes can look the same"
-        );
-    }
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::thread;
 
-use raft_api::cluster::NodeConfig;
+use raft_config::NodeConfig;
 use raft_replica::disk::DirLock;
 use raft_replica::driver::WAL_JOBS_MAX;
 use raft_replica::{SnapshotJob, SnapshotStore, StateMachine, Wal};
@@ -26,8 +26,6 @@ pub(super) struct DiskThreads<S: StateMachine> {
     pub(super) completions: mpsc::Receiver<Completion<S>>,
     pub(super) stats: Arc<writer::Stats>,
     pub(super) snapshot_worker: Arc<snapshots::Worker>,
-    /// Counts the backups waiting for the snapshot thread.
-    pub(super) backups: TaskTracker,
     /// Yields the data directory lock once the WAL writer has exited. A writer on a stalled disk
     /// can outlive its node, and no other node may open the directory until then.
     pub(super) returned_lock: oneshot::Receiver<Box<dyn DirLock>>,
@@ -70,8 +68,10 @@ impl<S: StateMachine> DiskThreads<S> {
         let (lock_sender, returned_lock) = oneshot::channel();
 
         let data_dir = node.data_dir.clone();
-        // Otherwise the next start would take the directory for a copy, which is only a warning.
-        let record_origin = move || drop(origin::record(&data_dir));
+        // The fault-injecting disk has its own view of the directory.
+        let has_origin = options.debug_faults.is_none();
+        // After an error, the next start may take the directory for a copy, which is safe.
+        let record_origin = move || drop(has_origin.then(|| origin::record(&data_dir)));
         let writer = Writer::new(
             wal,
             Arc::clone(&queues.log),
@@ -79,11 +79,16 @@ impl<S: StateMachine> DiskThreads<S> {
             Arc::clone(&preparations),
             Arc::clone(&stats),
             Arc::clone(write_latency),
-            Box::new(record_origin),
+            Box::new(record_origin.clone()),
         );
+        let stopped_dir = node.data_dir.clone();
         let to_prepare = Arc::clone(&preparations);
         spawn("log", tracker, move || {
             writer.run();
+            // Somebody may have restored a backup while the node was running.
+            if !origin::is_copy(&stopped_dir) {
+                record_origin();
+            }
             preparations.close();
             drop(lock_sender.send(lock));
         })?;
@@ -91,20 +96,18 @@ impl<S: StateMachine> DiskThreads<S> {
         let log_jobs = Arc::clone(&queues.log);
         spawn("segments", tracker, move || writer::prepare_segments(&to_prepare, &log_jobs))?;
 
-        let interval = options.config.scrub_interval;
+        let interval = options.config.storage.scrub_interval;
         let stop = Arc::clone(&queues.scrub);
         let log_jobs = Arc::clone(&queues.log);
         spawn("scrub", tracker, move || scrub::run(interval, &stop, &log_jobs))?;
 
         let jobs = Arc::clone(&queues.snapshots);
-        let backups = TaskTracker::new();
-        let waiting = backups.clone();
         let snapshot_worker = Arc::new(snapshots::Worker::default());
         let worker = Arc::clone(&snapshot_worker);
         spawn("snapshots", tracker, move || {
-            snapshots::run(store, &jobs, &completions_sender, waiting, &worker);
+            snapshots::run(store, &jobs, &completions_sender, &worker);
         })?;
-        Ok(Self { queues, completions, stats, snapshot_worker, backups, returned_lock })
+        Ok(Self { queues, completions, stats, snapshot_worker, returned_lock })
     }
 }
 

@@ -4,14 +4,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use raft_api::ClusterSpec;
+use raft_admin::flags::{FirstStart, Flags};
+use raft_api::pb::ClusterMembers;
+use raft_config::{ClusterSpec, NodeConfig};
 use raft_console::exit::Failure;
-use raft_core::{Incarnation, NodeId};
-use raft_etcd::ClusterMembers;
-use raft_etcd::flags::{FirstStart, Flags};
+use raft_core::Incarnation;
 use tokio::time::{Instant, sleep, timeout_at};
 
-use super::preflight;
+use super::checks;
 use crate::error::ServerError;
 use crate::identity::ClusterIdentity;
 use crate::service::members;
@@ -23,7 +23,7 @@ use crate::transport::security::Security;
 /// How long a process waits for a member with a leader, if its flags say that the cluster exists.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
 
-const RETRY_DELAY: Duration = Duration::from_millis(200);
+pub(super) const RETRY_DELAY: Duration = Duration::from_millis(200);
 
 /// Determines how a process with an empty directory becomes a member. If the flags specify a new
 /// cluster, it queries its peers only once, because other initial members may start later. If no
@@ -32,12 +32,14 @@ pub(crate) fn first_start(flags: &Flags) -> Result<FirstStart, Failure> {
     let (draft, id) = flags.draft()?;
     let others = draft.nodes.iter().filter(|node| node.id != id);
     let addresses: Vec<_> = others.map(|node| node.peer.clone()).collect();
-    let security = preflight::security(&draft, id)?;
+    let security = checks::security(&draft, id)?;
     let should_wait = flags.expects_cluster()?;
     if flags.is_restored() {
         tracing::info!(
             "waiting for the restored member whose name sorts first: it bootstraps the cluster"
         );
+    } else if should_wait {
+        tracing::info!("this member has no data: looking for a cluster with a leader");
     }
     let response = block_on(async {
         // No other machine dials the default address on localhost, so a single member with that
@@ -46,7 +48,7 @@ pub(crate) fn first_start(flags: &Flags) -> Result<FirstStart, Failure> {
             && let [only_node] = draft.nodes.as_slice()
             && !only_node.peer.starts_with("localhost:")
         {
-            return query_callers(&draft, id, security).await;
+            return query_callers(&draft, only_node, security).await;
         }
         let deadline = Instant::now() + JOIN_TIMEOUT;
         loop {
@@ -70,7 +72,7 @@ pub(crate) fn query_members(
     config: &ClusterSpec,
     addresses: &[String],
 ) -> Result<Option<ClusterMembers>, ServerError> {
-    let security = preflight::security(config, config.nodes[0].id)?;
+    let security = checks::security(config, config.nodes[0].id)?;
     Ok(block_on(members::fetch_members(config, &security, addresses))?.ok())
 }
 
@@ -85,16 +87,16 @@ fn block_on<T>(future: impl Future<Output = T>) -> Result<T, ServerError> {
 
 /// Listens long enough for every running peer to dial. Returns the members of a caller whose
 /// cluster has the same name as `draft`. The inner error says why no caller has provided them.
-async fn query_callers(
+pub(super) async fn query_callers(
     draft: &ClusterSpec,
-    id: NodeId,
+    node: &NodeConfig,
     security: Security,
 ) -> Result<Result<ClusterMembers, String>, ServerError> {
-    let only_node = &draft.nodes[0];
-    let addresses = draft.listen_lists(only_node).peer;
+    let id = node.id;
+    let addresses = draft.listen_lists(node).peer;
     let port = Port::bind("peers", &addresses, &[], id).await?.listen()?;
     let identity = Arc::new(ClusterIdentity::for_new_process());
-    identity.set_rules_max(raft_kv::RULES_MAX);
+    identity.set_machine_version_max(raft_kv::MACHINE_VERSION_MAX);
     let mut claimant = identity.claimant.subscribe();
     let me = LocalNode::new(draft, id, Incarnation(rand::random()), identity, security);
 

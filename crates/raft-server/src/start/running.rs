@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
-use raft_api::cluster::NodeConfig;
+use raft_config::NodeConfig;
 use raft_core::NodeId;
 use raft_etcd::Backend;
 use raft_replica::disk::DirLock;
@@ -18,9 +18,9 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
+use super::ServerBuilder;
 use super::disk_threads::{DiskThreads, Queues};
-use super::preflight::token_key;
-use super::{ServerBuilder, rejoin_commands};
+use super::preflight::{is_on_loopback, token_key};
 use crate::error::ServerError;
 use crate::event_loop::{Counters, EventLoop, HistoryLoss, Inbox, Outputs, Requests};
 use crate::handle::{Handle, NodeView};
@@ -35,6 +35,7 @@ use crate::service::lifecycle::Lifecycle;
 use crate::service::overload::request_budget;
 use crate::service::pages::PageQueries;
 use crate::service::routes::{self, ClientServices};
+use crate::service::set_aside::SetAsideCounter;
 use crate::service::{ForwardingLink, NodeInfo, ServiceContext, Services};
 use crate::transport::accept::LimitedPort;
 use crate::transport::address_book::SharedAddressBook;
@@ -132,7 +133,7 @@ impl Running {
             health_queries: health_queries.receiver,
         };
         let counters = Arc::new(Counters::default());
-        let rejoin = rejoin_commands(config, &node);
+        let data_dir = node.data_dir.clone();
 
         // The services.
         let info = NodeInfo {
@@ -152,9 +153,10 @@ impl Running {
             budget,
             services: Services::for_state_machine::<S>(),
             security,
-            backups: BackupSender::new(disk.backups, stop_serving.clone()),
+            backups: BackupSender::new(stop_serving.clone()),
             lifecycle,
             forwarding: ForwardingLink::default(),
+            set_aside: SetAsideCounter::default(),
             health_queries: health_queries.sender,
         };
         let outputs = outputs(&info, &peers, &disk.queues);
@@ -162,7 +164,8 @@ impl Running {
         let services = ClientServices::start(&context, token_key(config)?, stop_serving.clone())
             .map_err(ServerError::Thread)?;
         let event_loop =
-            EventLoop::new(replica, inbox, outputs, clock, counters, rejoin, stop_serving)
+            EventLoop::new(replica, inbox, outputs, clock, counters, data_dir, stop_serving)
+                .with_majority_bootstrap(is_on_loopback(config))
                 .with_history_warning(history_loss(options));
         Ok(Self {
             services,
@@ -365,5 +368,5 @@ pub(crate) fn panic_message(payload: &dyn Any) -> &str {
 /// Without a retention or etcd's flags, the size limit is the normal way to bound the history.
 fn history_loss(ServerBuilder { config, etcd_flags, .. }: &ServerBuilder) -> Option<HistoryLoss> {
     (config.etcd.retention.is_some() || etcd_flags.is_some())
-        .then(|| HistoryLoss::new(config.history.bytes_max, config.history.saved_bytes_max))
+        .then(|| HistoryLoss::new(config.storage.history_bytes, config.storage.history_saved_bytes))
 }

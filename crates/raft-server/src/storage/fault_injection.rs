@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use chaos_files::disk::{Control, Ledger};
 use parking_lot::{Condvar, Mutex, MutexGuard};
-use raft_api::cluster::NodeConfig;
+use raft_config::NodeConfig;
 use raft_core::NodeId;
 use raft_replica::Disk;
 use raft_replica::disk::{FaultInjector, SyncFate, Unsynced, VolatileDisk};

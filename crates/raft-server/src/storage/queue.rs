@@ -65,6 +65,12 @@ impl<T> Queue<T> {
         Some(std::mem::take(&mut state.items))
     }
 
+    /// Removes the first item that matches, without waiting.
+    pub(crate) fn take_first(&self, matches: impl Fn(&T) -> bool) -> Option<T> {
+        let items = &mut self.state.lock().items;
+        items.remove(items.iter().position(matches)?)
+    }
+
     /// Waits for this time, or until the queue is closed.
     pub(crate) fn pause(&self, duration: Duration) {
         self.pause_unless(duration, |_| false);

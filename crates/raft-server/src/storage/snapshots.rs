@@ -1,16 +1,20 @@
 //! The snapshot I/O thread, with adaptive throttling.
 //!
 //! Writes, backups and peers may wait for its jobs, so it runs at normal priority: a lowered
-//! priority could not be raised again. While nobody is waiting, it pauses between steps to leave
-//! CPU and disk to other threads.
+//! priority could not be raised again. While clients are active, it pauses between steps to leave
+//! CPU and disk to them.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use raft_replica::{SnapshotDone, SnapshotJob, SnapshotStore, StateMachine, StorageError};
+use raft_core::LogId;
+use raft_replica::{
+    Clients, JobQueue, Preloader, SnapshotDone, SnapshotJob, SnapshotStore, StateMachine,
+    StorageError,
+};
+use raft_rpc::Pace;
 use tokio::sync::{mpsc, oneshot};
-use tokio_util::task::TaskTracker;
 
 use super::queue::Queue;
 use crate::process::fatal;
@@ -22,18 +26,9 @@ pub(crate) const JOBS_MAX: usize = 1024;
 /// The backoff after a job runs out of disk space, or a transfer fails.
 const FAILURE_BACKOFF: Duration = Duration::from_millis(250);
 
-/// After each step of a long job, the thread pauses for this multiple of the step's duration, so
-/// that other threads can use the disk and the CPU. If other threads are busy, the steps take
-/// longer, and so do the pauses.
-const PAUSE_FACTOR: u32 = 3;
-
-/// The longest pause. Without this limit, a disk that hangs for a moment would delay a snapshot by
-/// minutes.
-const PAUSE_MAX: Duration = Duration::from_millis(100);
-
-/// The minimum pause while deleting an old snapshot. Each step returns instantly, but some disks
-/// discard the freed blocks immediately, which blocks other I/O.
-const REMOVAL_PAUSE: Duration = Duration::from_millis(20);
+/// The minimum duration that counts for a step that deletes part of a snapshot. It returns
+/// instantly, but some disks discard the freed blocks immediately, which blocks other I/O.
+const REMOVAL_STEP_MIN: Duration = Duration::from_millis(7);
 
 /// The minimum number of bytes that a step adds to a snapshot.
 const STEP_BYTES: u64 = 1 << 20;
@@ -41,6 +36,8 @@ const STEP_BYTES: u64 = 1 << 20;
 /// The state that the snapshot thread shares with the event loop.
 #[derive(Debug, Default)]
 pub(crate) struct Worker {
+    /// Other bulk work shares it.
+    pub(crate) pace: Arc<Pace>,
     /// Incremented at the start and end of each step: a short job, or a slice of a long one.
     steps: AtomicU64,
     is_building: AtomicBool,
@@ -87,31 +84,50 @@ impl Worker {
     }
 }
 
-/// Runs jobs in order until the queue is closed. `backups` counts the backups waiting for a
-/// snapshot.
+/// The thread's channels from and to the event loop.
+struct Channels<'a, S: StateMachine> {
+    jobs: &'a Queue<SnapshotJob<S>>,
+    completions: &'a mpsc::Sender<Completion<S>>,
+}
+
+impl<S: StateMachine> JobQueue<S> for Channels<'_, S> {
+    fn report(&mut self, done: SnapshotDone<S>) {
+        // The event loop no longer receives completions when the process is about to exit.
+        drop(self.completions.blocking_send(Completion::Snapshot(Box::new(done))));
+    }
+
+    fn take(&mut self, matches: &dyn Fn(&SnapshotJob<S>) -> bool) -> Option<SnapshotJob<S>> {
+        self.jobs.take_first(matches)
+    }
+}
+
+/// Runs jobs in order until the queue is closed.
 pub(crate) fn run<S: StateMachine>(
     mut store: SnapshotStore,
     jobs: &Arc<Queue<SnapshotJob<S>>>,
     completions: &mpsc::Sender<Completion<S>>,
-    backups: TaskTracker,
     worker: &Arc<Worker>,
 ) {
-    store.set_pace(throttle(Arc::clone(jobs), backups, Arc::clone(worker)));
     let mut resumptions = Resumptions::default();
+    let mut channels = Channels { jobs, completions };
+    let mut preloader = Preloader::default();
     while let Some(batch) = jobs.take_all() {
         for job in batch {
-            worker.set_building(job.is_build());
+            worker.set_building(job.builds().is_some());
             let resumed_before = store.resumed_bytes();
             let received = job.received_bytes();
             let started_at = Instant::now();
+            store.set_pace(throttle(Arc::clone(jobs), Arc::clone(worker), job.builds()));
             // Keep the state image alive until the result is sent, so that freeing it does not
             // delay the result.
             let mut image = None;
-            let done = if job.is_load() {
+            let done = if let Some(done) = preloader.intercept(&mut store, &job) {
+                Ok(done)
+            } else if job.is_load() {
                 load(&mut store, job, completions)
             } else {
                 worker.begin_step();
-                let done = store.run_and_keep(job, &mut image);
+                let done = store.run_ahead_of(&mut channels, job, &mut image);
                 worker.end_step();
                 done
             };
@@ -140,11 +156,9 @@ pub(crate) fn run<S: StateMachine>(
                     if !was_full && let Some(error) = done.full() {
                         tracing::warn!(%error, "the disk is full: could not store a snapshot");
                     }
-                    drop(completions.blocking_send(Completion::Snapshot(Box::new(done))));
+                    channels.report(done);
                 }
-                // An error is ignored: the event loop no longer receives completions when the
-                // process is about to exit.
-                Ok(done) => drop(completions.blocking_send(Completion::Snapshot(Box::new(done)))),
+                Ok(done) => channels.report(done),
                 // The node has stopped, and an embedding application may have removed the
                 // directory.
                 Err(_) if jobs.is_closed() => return,
@@ -196,25 +210,26 @@ impl Resumptions {
     }
 }
 
-/// Returns a throttle that pauses after each step of a long job, unless a client or peer is
-/// waiting, or the driver finds the job urgent.
+/// Returns a throttle for a job that starts now, and may be `building` a snapshot. It keeps the
+/// pace, unless a peer is waiting behind the job, or the driver finds it urgent.
 fn throttle<S: StateMachine>(
     jobs: Arc<Queue<SnapshotJob<S>>>,
-    backups: TaskTracker,
     worker: Arc<Worker>,
-) -> impl FnMut() + Send + 'static {
-    let mut since: Option<Instant> = None;
+    building: Option<LogId>,
+) -> impl FnMut() -> Clients + Send + 'static {
+    let mut step_started_at = Instant::now();
     move || {
         worker.end_step();
-        let step_duration = since.map_or(Duration::ZERO, |since| since.elapsed());
         worker.written.fetch_add(STEP_BYTES, Ordering::Relaxed);
-        if !worker.is_urgent.load(Ordering::Relaxed) && backups.is_empty() {
-            let min = if worker.bytes_written().is_some() { Duration::ZERO } else { REMOVAL_PAUSE };
-            let pause = step_duration.saturating_mul(PAUSE_FACTOR).clamp(min, PAUSE_MAX);
-            jobs.pause_unless(pause, SnapshotJob::is_for_a_peer);
+        let now = Instant::now();
+        if !worker.is_urgent.load(Ordering::Relaxed) {
+            let min = if building.is_some() { Duration::ZERO } else { REMOVAL_STEP_MIN };
+            let pause = worker.pace.pause_after((now - step_started_at).max(min), now);
+            jobs.pause_unless(pause, |job| job.is_for_a_peer(building));
         }
-        since = Some(Instant::now());
+        step_started_at = Instant::now();
         worker.begin_step();
+        if worker.pace.has_clients(now) { Clients::Active } else { Clients::Idle }
     }
 }
 

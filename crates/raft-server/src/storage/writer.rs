@@ -17,11 +17,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
 use std::time::Duration;
 
-use raft_core::{Entry, Index, Persist};
+use raft_core::{Entry, Persist};
 pub(crate) use raft_replica::driver::Space;
 use raft_replica::{
-    Corruption, DiskError, Durable, PrepareJob, Prepared, ScrubJob, StateMachine, TRAILER_DELAY,
-    Wal,
+    Corruption, DiskError, Durable, PrepareJob, Prepared, RETRY_INTERVAL, ScrubJob, StateMachine,
+    TRAILER_DELAY, Wal,
 };
 use tokio::sync::{mpsc, oneshot};
 
@@ -76,11 +76,10 @@ pub(crate) struct Writer<S: StateMachine> {
     entries_arrived_at: Vec<StdInstant>,
     /// When the last write finished.
     written_at: StdInstant,
-    /// When the work that failed on a full disk was last retried.
+    /// When the WAL's failed work was last retried.
     retried_at: StdInstant,
-    /// The last states that were reported to the event loop.
+    /// The last state that was reported to the event loop.
     space: Space,
-    corrupt_entries: Option<Index>,
 }
 
 /// A batch is closed once it reaches this size. If one batch held all pending large values, all
@@ -95,9 +94,6 @@ const SLOW_WRITE_THRESHOLD: Duration = Duration::from_millis(20);
 /// once, and without pauses their removal would slow down other threads' disk accesses.
 const REMOVAL_PAUSE: Duration = Duration::from_millis(50);
 
-/// How often to check for free space when the disk is full.
-const POLL_INTERVAL: Duration = Duration::from_millis(250);
-
 impl<S: StateMachine> Writer<S> {
     pub(crate) fn new(
         wal: Wal,
@@ -109,7 +105,6 @@ impl<S: StateMachine> Writer<S> {
         on_identity_replaced: Box<dyn Fn() + Send>,
     ) -> Self {
         Self {
-            corrupt_entries: wal.corrupt_entries(),
             wal,
             jobs,
             completions,
@@ -133,14 +128,14 @@ impl<S: StateMachine> Writer<S> {
                 self.wal.write_trailer().unwrap_or_else(|error| fail(&error));
             }
             if self.time_until_retry().is_some_and(|time| time.is_zero()) {
-                self.retry();
+                self.retried_at = StdInstant::now();
+                self.wal.try_again();
             }
             let persists = self.collect_persists(jobs);
             if !self.persist(persists) {
                 break;
             }
-            self.wal.leave_corrupt_segment().unwrap_or_else(|error| fail(&error));
-            self.report_corrupt_entries();
+            self.repair(Vec::new());
             self.prepare();
             self.report_space(if self.wal.is_short_of_space() {
                 Space::Short
@@ -166,22 +161,7 @@ impl<S: StateMachine> Writer<S> {
 
     /// Space may become free at any time, whether or not jobs keep arriving.
     fn time_until_retry(&self) -> Option<Duration> {
-        let has_failed = self.wal.is_full() || self.wal.is_identity_corrupt();
-        has_failed.then(|| POLL_INTERVAL.saturating_sub(self.retried_at.elapsed()))
-    }
-
-    fn retry(&mut self) {
-        self.retried_at = StdInstant::now();
-        self.wal.try_again();
-        // The first error has been logged.
-        drop(self.replace_corrupt_identity());
-    }
-
-    fn replace_corrupt_identity(&mut self) -> Result<(), DiskError> {
-        if self.wal.replace_corrupt_identity()? {
-            (self.on_identity_replaced)();
-        }
-        Ok(())
+        self.wal.needs_retry().then(|| RETRY_INTERVAL.saturating_sub(self.retried_at.elapsed()))
     }
 
     /// Returns the data that must be written, and handles all other jobs.
@@ -197,7 +177,7 @@ impl<S: StateMachine> Writer<S> {
                 }
                 Job::Prepared(prepared) => self.wal.prepared(prepared),
                 Job::Scrub(scrubber) => drop(scrubber.send(self.wal.scrub())),
-                Job::Corrupt(corruption) => self.on_corruption(corruption),
+                Job::Corrupt(corruption) => self.repair(vec![corruption]),
             }
         }
         persists
@@ -214,7 +194,7 @@ impl<S: StateMachine> Writer<S> {
                 }
                 self.report_space(Space::Out);
                 self.wal.write_trailer().unwrap_or_else(|error| fail(&error));
-                let Some(more) = self.jobs.take_all_timeout(POLL_INTERVAL) else { return false };
+                let Some(more) = self.jobs.take_all_timeout(RETRY_INTERVAL) else { return false };
                 persists.extend(self.collect_persists(more));
                 continue;
             }
@@ -263,21 +243,17 @@ impl<S: StateMachine> Writer<S> {
         }
     }
 
-    fn on_corruption(&mut self, corruption: Corruption) {
-        if let Some(corruption) = self.wal.on_corruption(corruption) {
-            if let Err(error) = self.replace_corrupt_identity() {
-                tracing::warn!(%error, "could not replace IDENTITY; retrying");
-            }
-            self.report_corrupt_entries();
-            drop(self.completions.blocking_send(Completion::Corrupt(Box::new(corruption))));
+    /// Advances the repairs, and forwards their report to the event loop.
+    fn repair(&mut self, findings: Vec<Corruption>) {
+        let Some(report) = self.wal.repair(findings).unwrap_or_else(|error| fail(&error)) else {
+            return;
+        };
+        match &report.identity {
+            Some(Ok(())) => (self.on_identity_replaced)(),
+            Some(Err(error)) => tracing::warn!(%error, "could not replace IDENTITY; retrying"),
+            None => (),
         }
-    }
-
-    fn report_corrupt_entries(&mut self) {
-        let last = self.wal.corrupt_entries();
-        if std::mem::replace(&mut self.corrupt_entries, last) != last {
-            drop(self.completions.blocking_send(Completion::CorruptEntries(last)));
-        }
+        drop(self.completions.blocking_send(Completion::Repair(Box::new(report))));
     }
 
     fn report_space(&mut self, space: Space) {

@@ -9,7 +9,7 @@ use std::time::Duration;
 use std::{fs, io, thread};
 
 use parking_lot::Mutex;
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 use raft_core::{Index, NodeId, RoleName};
 use raft_replica::{KvStore, StateMachine, Status};
 use raft_sdk::{Client, Kv, Options, Typed, TypedClient};
@@ -125,7 +125,7 @@ impl<S: StateMachine + Default> Cluster<S> {
     /// # Cancel safety
     ///
     /// This method is cancel safe. If it does not complete, the node keeps running.
-    #[expect(clippy::unused_async, reason = "a later version may wait without blocking")]
+    #[expect(clippy::unused_async, reason = "tests await it like the other operations")]
     pub async fn kill(&self, id: u64) {
         let node = self.nodes.running.lock().remove(&id);
         assert_clean_exit(id, node.unwrap_or_else(|| panic!("node {id} is not running")).kill());

@@ -141,7 +141,7 @@ fn run<S: StateMachine + Default>(
     let mut steps: Vec<Step> = Vec::new();
     let mut unwritten = None;
     for (index, command) in commands.iter().enumerate() {
-        let valid = machine.validate_by_rules(command, version).map_err(|reason| reason.0);
+        let valid = machine.validate_at_version(command, version).map_err(|reason| reason.0);
         let time_ms = 1000 * index as u64;
         let reply = valid.map(|()| machine.apply_at_version(command, version, time_ms));
         let snapshot_distance = 1 + index / DENSE_SNAPSHOT_COMMANDS;

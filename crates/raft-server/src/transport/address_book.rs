@@ -18,7 +18,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use raft_api::NodeAddresses;
-use raft_api::cluster::{ClusterSpec, NodeConfig};
+use raft_config::{ClusterSpec, NodeConfig};
 use raft_core::{Incarnation, Membership, NodeId, Place};
 use tokio::sync::{Mutex, watch};
 use tokio::task::spawn_blocking;

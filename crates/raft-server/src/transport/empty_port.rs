@@ -1,16 +1,18 @@
 //! The peer port of a process that has no data directory yet. It only records who dials it.
 
 use std::convert::Infallible;
-use std::future::pending;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use prost::Message as _;
 use raft_api::pb;
-use raft_rpc::server::{Handler, Options, Responder, serve};
-use raft_rpc::{BidiStream, StreamHandler};
+use raft_rpc::server::{
+    Admission, Callbacks, Dispatch, Handler, Options, Responder, Server, Target, serve,
+};
+use raft_rpc::{BidiStream, Overloaded, Permit, RequestBudget, StreamHandler};
 use tonic::Status;
-use tonic::service::Routes;
+use tonic::codegen::http::HeaderMap;
+use tonic::codegen::http::request::Parts;
 
 use super::accept::{LimitedPort, accepted};
 use super::greeting::{GREETING_BYTES_MAX, STREAM};
@@ -33,7 +35,7 @@ const OPTIONS: Options = Options {
     pending_resets_max: 4,
     frame_bytes_max: H2_FRAME_BYTES_MAX,
     message_bytes_max: GREETING_BYTES_MAX,
-    unfinished_bytes_max: CONNECTIONS_MAX * GREETING_BYTES_MAX,
+    unsent_bytes_max: CONNECTIONS_MAX * GREETING_BYTES_MAX,
     keepalive: KEEPALIVE,
 };
 
@@ -42,8 +44,11 @@ const OPTIONS: Options = Options {
 pub(crate) async fn listen(me: &LocalNode, port: OpenPort) {
     let port = LimitedPort::new(port, CONNECTIONS_MAX);
     let incoming = accepted(port, PortRole::Peers, &me.security);
-    let handler = |socket: &Socket| Connection { me: me.clone(), remote: socket.remote().clone() };
-    serve(incoming, (handler, Routes::default()), OPTIONS, pending()).await;
+    let connect = |socket: &Socket| {
+        (Connection { me: me.clone(), remote: socket.remote().clone() }, Callbacks::default())
+    };
+    let requests = RequestBudget::for_uploads(CONNECTIONS_MAX * GREETING_BYTES_MAX);
+    serve(Server::new(OPTIONS, requests), incoming, connect).await;
 }
 
 struct Connection {
@@ -52,28 +57,36 @@ struct Connection {
 }
 
 impl Handler for Connection {
+    type Route = ();
     type Method = Infallible;
-    type Ended = ();
-    type Held = ();
+    type Outcome = ();
 
-    fn permit(&self, _path: &str) -> Result<(), Status> {
-        self.me.security.check_node(&self.remote).map_err(Status::permission_denied)
+    fn admit(&self, path: &str, _: &HeaderMap) -> Result<((), Admission<Self>), Status> {
+        let deny = |reason| pb::Reason::PeerPort.attach(Status::permission_denied(reason));
+        self.me.security.check_node(&self.remote).map_err(deny)?;
+        if STREAM == path { Ok(((), Admission::Usual)) } else { Err(Status::unimplemented("")) }
     }
 
-    fn talker(&self, path: &str) -> Option<StreamHandler> {
+    fn dispatch(&self, (): (), _: &mut Parts) -> Dispatch<Infallible> {
         let me = self.me.clone();
-        (STREAM == path).then(|| StreamHandler::new(|stream| record_caller(me, stream)))
+        Target::Stream(StreamHandler::new(|stream| record_caller(me, stream))).into()
     }
 
-    fn method(&self, _path: &str) -> Option<Infallible> {
-        None
+    fn overloaded(&self, (): ()) -> Result<Bytes, Status> {
+        Err(Overloaded.into())
     }
 
-    fn take_up(&self, method: Infallible, _: Bytes, _: Responder<()>) -> Result<(), Status> {
+    fn start(
+        &self,
+        method: Infallible,
+        _: Bytes,
+        _: &mut Permit,
+        _: Responder<()>,
+    ) -> Result<(), Status> {
         match method {}
     }
 
-    fn answer(&self, method: Infallible, _: Option<()>, _: &mut BytesMut) -> Result<(), Status> {
+    fn respond(&self, method: Infallible, _: Option<()>, _: &mut BytesMut) -> Result<(), Status> {
         match method {}
     }
 }

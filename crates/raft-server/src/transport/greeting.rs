@@ -19,13 +19,47 @@ use tonic::Status;
 use tonic::codegen::http::uri::{Authority, PathAndQuery};
 
 use super::socket::Socket;
-use super::with_sender::WithSender;
 use super::{CONNECTION_WINDOW, H2_FRAME_BYTES_MAX, KEEPALIVE, LocalNode, STREAM_WINDOW};
+use crate::identity::Versions;
 
 /// The maximum size of a hello message.
 pub(super) const GREETING_BYTES_MAX: usize = 64 << 10;
 
 pub(super) const STREAM: PathAndQuery = PathAndQuery::from_static("/raft.v1.PeerRpc/Stream");
+
+/// What a remote process has announced about itself.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct PeerProcess {
+    pub(super) speaker: Speaker,
+    /// The newest versions that it supports.
+    pub(super) versions: Versions,
+    /// Its cluster's random ID, or 0 if it does not know that yet.
+    pub(super) cluster_id: u64,
+}
+
+impl From<&pb::PeerFrame> for PeerProcess {
+    fn from(frame: &pb::PeerFrame) -> Self {
+        let speaker = Speaker {
+            node: NodeId(frame.from),
+            incarnation: Incarnation(frame.incarnation),
+            process: ProcessId(frame.process),
+        };
+        let versions = Versions { format_version: frame.level, machine_version: frame.rules };
+        Self { speaker, versions, cluster_id: frame.cluster_id }
+    }
+}
+
+impl From<&pb::PeerNotice> for PeerProcess {
+    fn from(notice: &pb::PeerNotice) -> Self {
+        let speaker = Speaker {
+            node: NodeId(notice.node_id),
+            incarnation: Incarnation(notice.incarnation),
+            process: ProcessId(notice.process),
+        };
+        let versions = Versions { format_version: notice.level, machine_version: notice.rules };
+        Self { speaker, versions, cluster_id: notice.cluster_id }
+    }
+}
 
 /// The process that responded to a probe.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,35 +104,24 @@ pub(crate) async fn probe(me: &LocalNode, address: &str) -> Option<ProbeResponse
         let socket = me.security.secure(stream, address, None).await.ok()?;
         let remote = socket.peer_addr().ok()?;
         let mut stream = open(socket, address, GREETING_BYTES_MAX).await.ok()?;
-        let WithSender { message, process, .. } = next_notice(&mut stream).await?.ok()?;
-        let speaker = speaker(&message, &process);
-        Some(ProbeResponse { cluster: ClusterId(message.cluster), speaker, address: remote })
+        let greeting = next_notice(&mut stream).await?.ok()?;
+        let speaker = PeerProcess::from(&greeting).speaker;
+        Some(ProbeResponse { cluster: ClusterId(greeting.cluster), speaker, address: remote })
     };
     timeout(me.probe_timeout(), response).await.ok().flatten()
 }
 
-/// Returns the process that sent this notice.
-pub(super) fn speaker(notice: &pb::PeerNotice, process: &pb::PeerProcess) -> Speaker {
-    Speaker {
-        node: NodeId(notice.node_id),
-        incarnation: Incarnation(notice.incarnation),
-        process: ProcessId(process.process),
-    }
-}
-
 /// Returns the next notice from the peer.
-pub(super) async fn next_notice(
-    stream: &mut BidiStream,
-) -> Option<Result<WithSender<pb::PeerNotice>, Status>> {
+pub(super) async fn next_notice(stream: &mut BidiStream) -> Option<Result<pb::PeerNotice, Status>> {
     poll_fn(|context| poll_notice(stream, context)).await
 }
 
 pub(super) fn poll_notice(
     stream: &mut BidiStream,
     context: &mut Context<'_>,
-) -> Poll<Option<Result<WithSender<pb::PeerNotice>, Status>>> {
+) -> Poll<Option<Result<pb::PeerNotice, Status>>> {
     let message = ready!(stream.poll_message(context));
     Poll::Ready(message.map(|message| {
-        WithSender::decode(message?).map_err(|error| Status::internal(error.to_string()))
+        pb::PeerNotice::decode(message?).map_err(|error| Status::internal(error.to_string()))
     }))
 }

@@ -8,11 +8,10 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::FutureExt as _;
 use prost::Message as _;
-use raft_api::convert::from_frame;
-use raft_api::pb;
-use raft_api::reason::Reason;
+use raft_api::convert::{extensions_of, from_frame};
+use raft_api::pb::{self, Reason};
 use raft_core::pack::BytesArena;
-use raft_core::{Extension, Incarnation, Message, NodeId, Place, ProcessId, Speaker, Verdict};
+use raft_core::{Extension, Message, NodeId, Place, Speaker, Verdict};
 use raft_rpc::BidiStream;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
@@ -20,13 +19,10 @@ use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
 use super::address_book::{ObservedAddress, SharedAddressBook};
-use super::extensions::from_legacy;
 use super::fence::{FencedStream, PeerFence};
-use super::greeting::{ProbeResponse, probe};
+use super::greeting::{PeerProcess, ProbeResponse, probe};
 use super::security::{PeerProof, Remote, Security};
-use super::with_sender::WithSender;
 use super::{LocalNode, Peers};
-use crate::identity::Versions;
 use crate::logging::throttle::LogThrottle;
 use crate::program;
 
@@ -64,7 +60,7 @@ pub(crate) struct Inbound {
 /// The sender of a stream.
 struct Caller {
     fence_guard: FencedStream,
-    process: pb::PeerProcess,
+    process: PeerProcess,
 }
 
 /// Why a peer's stream was rejected. Sent to the peer in the final notice.
@@ -148,46 +144,35 @@ impl Inbound {
         &self,
         stream: &mut BidiStream,
         remote: &Remote,
-    ) -> Option<WithSender<pb::PeerNotice>> {
+    ) -> Option<pb::PeerNotice> {
         let mut caller = None;
         let mut arena = BytesArena::default();
         // A stream that never sends a frame would hold a slot that other peers need.
         let mut next = timeout(FIRST_FRAME_TIMEOUT, stream.message()).await.ok().flatten();
         while let Some(message) = next {
             let decoded = message.and_then(|message| {
-                WithSender::decode(message).map_err(|error| Status::internal(error.to_string()))
+                pb::PeerFrame::decode(message).map_err(|error| Status::internal(error.to_string()))
             });
-            let WithSender {
-                message: frame,
-                process,
-                machine,
-                has_watchers,
-                reads_extensions,
-                extensions,
-            } = match decoded {
-                Ok(received) => received,
+            let frame = match decoded {
+                Ok(frame) => frame,
                 Err(status) => {
                     self.on_stream_error(&status);
                     return None;
                 }
             };
-            let describes_sender = is_announced(&process);
-            if let Err(rejection) = self.admit(&frame, process, &machine, &mut caller, remote).await
-            {
+            if let Err(rejection) = self.admit(&frame, &mut caller, remote).await {
                 self.counters.refused.fetch_add(1, Ordering::Relaxed);
                 self.log_rejection(&frame, remote.ip(), &rejection.reason);
                 return Some(self.rejection_notice(rejection));
             }
             let from = NodeId(frame.from);
-            if describes_sender {
-                self.me.identity.set_peer_flags(from, has_watchers, reads_extensions);
+            if is_announcement(&frame) {
+                self.me.identity.set_peer_has_watchers(from, frame.has_watchers);
             }
-            let mut extensions: Vec<_> =
-                extensions.iter().filter_map(|extension| extension.in_frame(&frame)).collect();
+            let extensions = extensions_of(&frame);
             match from_frame(frame, &mut arena) {
                 Ok(messages) if messages.is_empty() && extensions.is_empty() => (),
                 Ok(messages) => {
-                    extensions.extend(messages.iter().filter_map(from_legacy));
                     // If the channel is closed, the node is stopping.
                     self.event_loop.send(PeerInput::Messages(messages, extensions)).await.ok()?;
                 }
@@ -236,8 +221,6 @@ impl Inbound {
     async fn admit(
         &self,
         frame: &pb::PeerFrame,
-        sender: pb::PeerProcess,
-        machine: &str,
         caller: &mut Option<Caller>,
         remote: &Remote,
     ) -> Result<(), PeerStreamError> {
@@ -252,33 +235,35 @@ impl Inbound {
         }
         self.check_frame_header(frame)?;
 
+        let sender = PeerProcess::from(frame);
         let Some(Caller { fence_guard, process }) = caller else {
             // This is the first frame of the stream.
-            self.check_certificate(frame, &sender, remote).await?;
+            self.check_certificate(frame, sender.speaker, remote).await?;
             self.me.check_caller(from, &sender)?;
-            self.me.check_state_machine(from, machine)?;
-            let fence_guard = self.begin(frame, &sender).await?;
+            self.me.check_state_machine(from, &frame.machine)?;
+            let fence_guard = self.begin(frame, sender.speaker).await?;
             if let Some(contact) = &frame.contact {
                 self.address_book.record_announced(from, &contact.clone().into());
             }
             if let Some(ip) = remote.ip() {
-                let Speaker { incarnation, process, .. } = speaker(frame, &sender);
+                let Speaker { incarnation, process, .. } = sender.speaker;
                 let observed = ObservedAddress { ip: ip.to_canonical(), incarnation, process };
                 self.address_book.record_observed_address(from, observed);
             }
-            self.me.identity.set_peer_versions(from, Versions::announced(&sender));
+            self.me.identity.set_peer_versions(from, sender.versions);
             self.peers.wake_dialer(from);
             *caller = Some(Caller { fence_guard, process: sender });
             return Ok(());
         };
 
-        if is_announced(&sender) {
+        if is_announcement(frame) {
             *process = sender;
         }
         // Either side may have learned the cluster ID or format version since the stream was
         // opened.
         self.me.check_caller(from, process)?;
-        if fence_guard.accepts(speaker(frame, process)) {
+        // Every frame names its node and its incarnation.
+        if fence_guard.accepts(Speaker { process: process.speaker.process, ..sender.speaker }) {
             return Ok(());
         }
         let address = self.address_book.peer_addresses(from).into_iter().next().unwrap_or_default();
@@ -289,11 +274,10 @@ impl Inbound {
     async fn check_certificate(
         &self,
         frame: &pb::PeerFrame,
-        process: &pb::PeerProcess,
+        speaker: Speaker,
         remote: &Remote,
     ) -> Result<(), String> {
         let security = &self.me.security;
-        let speaker = speaker(frame, process);
         let announced = frame.contact.as_ref().map_or("", |contact| contact.peer.as_str());
         let from = speaker.node;
         if security.check_peer(remote, from, announced, &self.address_book)? == PeerProof::Complete
@@ -314,10 +298,9 @@ impl Inbound {
     async fn begin(
         &self,
         frame: &pb::PeerFrame,
-        process: &pb::PeerProcess,
+        speaker: Speaker,
     ) -> Result<FencedStream, PeerStreamError> {
         let from = NodeId(frame.from);
-        let speaker = speaker(frame, process);
         let announced = frame.contact.as_ref().map_or("", |contact| contact.peer.as_str());
         let mut location = self.address_book.classify_address(from, announced);
         if let Some(fence_guard) = self.fence.begin(speaker, location) {
@@ -381,7 +364,9 @@ impl Inbound {
     /// Counts a stream that ended because of an invalid frame. Other errors mean that the
     /// connection broke.
     fn on_stream_error(&self, status: &Status) {
-        if status.code() == tonic::Code::Internal || status.code() == tonic::Code::OutOfRange {
+        if status.code() == tonic::Code::Internal
+            || status.metadata().contains_key(raft_rpc::TOO_LARGE)
+        {
             self.counters.unreadable.fetch_add(1, Ordering::Relaxed);
         }
         tracing::debug!(node = %self.me.id, why = status.message(), "lost a connection from a peer");
@@ -406,25 +391,17 @@ impl Inbound {
     /// The hello message that starts a stream. If this process may be using a cloned data
     /// directory, the message includes this node's configured address, which stops the caller from
     /// accepting it at a fallback address.
-    fn greeting(&self) -> WithSender<pb::PeerNotice> {
+    fn greeting(&self) -> pb::PeerNotice {
         let in_use_at = if self.me.may_be_copy() {
             self.address_book.peer_addresses(self.me.id).into_iter().next().unwrap_or_default()
         } else {
             String::new()
         };
-        let mut greeting = self.me.greeting();
-        greeting.process.in_use_at = in_use_at;
-        greeting
+        pb::PeerNotice { in_use_at, ..self.me.greeting() }
     }
 
-    fn rejection_notice(
-        &self,
-        PeerStreamError { reason, in_use_at }: PeerStreamError,
-    ) -> WithSender<pb::PeerNotice> {
-        let mut notice = self.me.greeting();
-        notice.message.refusal = reason;
-        notice.process.in_use_at = in_use_at;
-        notice
+    fn rejection_notice(&self, error: PeerStreamError) -> pb::PeerNotice {
+        pb::PeerNotice { refusal: error.reason, in_use_at: error.in_use_at, ..self.me.greeting() }
     }
 }
 
@@ -435,18 +412,9 @@ impl From<String> for PeerStreamError {
 }
 
 /// Whether a frame describes its sender's process. A peer does so in its first frame and after a
-/// change. In other frames, and from older versions, the process ID is 0.
-fn is_announced(sender: &pb::PeerProcess) -> bool {
-    sender.process != 0
-}
-
-/// Returns the process that sent a frame.
-fn speaker(frame: &pb::PeerFrame, process: &pb::PeerProcess) -> Speaker {
-    Speaker {
-        node: NodeId(frame.from),
-        incarnation: Incarnation(frame.incarnation),
-        process: ProcessId(process.process),
-    }
+/// change.
+fn is_announcement(frame: &pb::PeerFrame) -> bool {
+    frame.process != 0
 }
 
 fn in_use_error(node: NodeId, address: String) -> PeerStreamError {

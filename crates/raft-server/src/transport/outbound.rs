@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raft_api::NodeAddresses;
-use raft_api::diagnostics::{LinkError, LinkState};
+use raft_api::pb::{LinkError, LinkState};
 use raft_core::NodeId;
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, watch};
@@ -24,12 +24,10 @@ use self::stream::{AnnouncedState, OutboundStream};
 use super::address_book::{AddressBook, SharedAddressBook};
 use super::exit_probe::detect_exit;
 use super::fence::PeerFence;
-use super::greeting::speaker;
+use super::greeting::PeerProcess;
 use super::outbox::Outbox;
 use super::resolver::Resolver;
-use super::with_sender::WithSender;
 use super::{LocalNode, Peers};
-use crate::identity::Versions;
 
 /// Keeps a stream open to every node in the address book.
 pub(crate) struct DialerManager {
@@ -289,8 +287,9 @@ impl Dialer {
         self.outbox.clear_refused();
         let address = self.address.clone();
         let (mut stream, process, fence_guard) = match self.handshake(&address).await {
-            Ok((stream, WithSender { message, process, .. })) => {
-                (stream, process.clone(), self.fence.register_dialled(speaker(&message, &process)))
+            Ok((stream, greeting)) => {
+                let process = PeerProcess::from(&greeting);
+                (stream, process, self.fence.register_dialled(process.speaker))
             }
             Err(broken) => match self.try_fallback_address().await {
                 Some(accepted) => accepted,
@@ -300,7 +299,7 @@ impl Dialer {
         // The DNS results will be stale by the time this stream ends.
         self.resolver = Resolver::default();
         let batches = self.outbox.begin();
-        self.me.identity.set_peer_versions(self.peer, Versions::announced(&process));
+        self.me.identity.set_peer_versions(self.peer, process.versions);
         self.outbox.open();
         stream.put(&self.first_frame());
         let outbound = OutboundStream {

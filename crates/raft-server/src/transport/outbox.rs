@@ -3,20 +3,31 @@
 use std::collections::VecDeque;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll, Waker};
 use std::time::Instant;
 
 use futures_util::Stream;
 use parking_lot::Mutex;
-use raft_api::diagnostics::{LinkError, LinkState};
+use raft_api::pb::{LinkError, LinkState};
 use raft_core::{Body, Extension, Message, Term};
-use raft_replica::Reachability;
 use tokio::sync::Notify;
 
 use super::flapping::FlapDetector;
 use super::socket::Traffic;
 use crate::latency::LatencyBuckets;
+
+/// The result of the last attempt to connect to a peer.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Reachability {
+    /// The peer's process has accepted the connection, which is still open.
+    Connected,
+    /// The connection was refused, because no process is listening.
+    Refused,
+    /// The attempt is still in progress, or failed for another reason.
+    #[default]
+    Unknown,
+}
 
 /// A bounded, non-blocking send queue for one peer. If it is full or the peer is disconnected,
 /// messages are dropped and counted. Raft retransmits the important ones.
@@ -30,8 +41,6 @@ pub(crate) struct Outbox {
     wake_dialer: Notify,
     /// Notified when a message is dropped because there is no connection to the peer.
     missed: Notify,
-    /// Whether a slow DNS lookup has so far kept the dialer from trying an address.
-    is_resolving: AtomicBool,
     /// Why the last stream or connection attempt failed.
     last_error: Mutex<Option<LinkError>>,
     flaps: Mutex<FlapDetector>,
@@ -212,19 +221,7 @@ impl Outbox {
     /// The result of the last connection attempt.
     pub(crate) fn reachability(&self) -> Reachability {
         let state = self.state.lock();
-        if state.open {
-            Reachability::Connected
-        } else if self.is_resolving.load(Ordering::Relaxed) {
-            // The peer may be running, so the bootstrap guard must keep waiting for it.
-            Reachability::Silent
-        } else {
-            state.port
-        }
-    }
-
-    /// Records whether the dialer is waiting for a slow DNS lookup.
-    pub(super) fn set_resolving(&self, is_resolving: bool) {
-        self.is_resolving.store(is_resolving, Ordering::Relaxed);
+        if state.open { Reachability::Connected } else { state.port }
     }
 
     /// Records why a stream or a connection attempt failed.
@@ -343,7 +340,14 @@ mod tests {
             incarnation: Incarnation(1),
             to: NodeId(2),
             term: Term(1),
-            body: Body::Heartbeat(Heartbeat { round, commit: Index(0), met: BTreeMap::new() }),
+            doubt: None,
+            body: Body::Heartbeat(Heartbeat {
+                round,
+                commit: Index(0),
+                met: BTreeMap::new(),
+                clearance: None,
+                commit_term: None,
+            }),
         }
     }
 
@@ -429,19 +433,5 @@ mod tests {
         (0..10_000).for_each(|_| outbox.push_extension(extension));
         let batch = Batch { messages: Vec::new(), extensions: vec![extension; EXTENSIONS_MAX] };
         assert_eq!(batches.next().now_or_never(), Some(Some(batch)));
-    }
-
-    /// Otherwise, empty nodes could bootstrap a second cluster while the peer has the data.
-    #[test]
-    fn a_peer_is_not_absent_during_a_slow_lookup() {
-        let outbox = Outbox::default();
-        for other_address in [Reachability::Unknown, Reachability::Refused] {
-            outbox.set_resolving(true);
-            outbox.set_reachability(other_address);
-            outbox.close();
-            assert_eq!(outbox.reachability(), Reachability::Silent);
-            outbox.set_resolving(false);
-            assert_eq!(outbox.reachability(), other_address);
-        }
     }
 }

@@ -61,11 +61,6 @@ impl Resolver {
         name.last_result.clone().unwrap_or_else(pending)
     }
 
-    /// Whether an address could not be tried yet, because its first lookup is still in flight.
-    pub(super) fn is_waiting(&self) -> bool {
-        self.names.lock().values().any(|name| name.last_result.is_none())
-    }
-
     /// Forgets all other addresses.
     pub(crate) fn retain(&self, addresses: &[String]) {
         self.names.lock().retain(|address, _| addresses.contains(address));
@@ -99,27 +94,5 @@ mod tests {
         sleep(LOOKUP_TIME).await;
         let addresses = resolver.resolve("known:1").await.unwrap();
         assert_eq!(resolver.resolve("known:1").await, Ok(addresses), "during the next lookup");
-    }
-
-    /// The bootstrap guard must wait for a peer that was not dialled yet, but not indefinitely for
-    /// one whose name does not exist.
-    #[tokio::test(start_paused = true)]
-    async fn the_resolver_waits_until_every_name_has_a_result() {
-        let resolver = Resolver::new(|address| look_up_slowly(address).boxed());
-        let names = ["known:1", "unknown:1"];
-        for name in names {
-            resolver.resolve(name).await.unwrap_err();
-        }
-        sleep(LOOKUP_TIME).await;
-        for name in names {
-            assert!(resolver.is_waiting());
-            drop(resolver.resolve(name).await);
-        }
-        resolver.resolve("unknown:1").await.unwrap_err();
-        assert!(!resolver.is_waiting());
-
-        resolver.resolve("replaced:1").await.unwrap_err();
-        resolver.retain(&names.map(str::to_owned));
-        assert!(!resolver.is_waiting());
     }
 }

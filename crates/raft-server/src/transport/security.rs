@@ -10,9 +10,8 @@ use std::sync::atomic::Ordering;
 
 use futures_util::stream::{self, Stream, StreamExt};
 use raft_api::certificate_names::{client_and_cluster, of_any_node, of_node};
-use raft_api::cluster::ClusterSpec;
-use raft_api::reason::Reason;
-use raft_api::status_warnings::PEER_PORT;
+use raft_api::pb::Reason;
+use raft_config::ClusterSpec;
 use raft_core::NodeId;
 use raft_rpc::tls::TlsError;
 use raft_rpc::tls::hosts::host_of;
@@ -104,12 +103,6 @@ impl Security {
         }
     }
 
-    /// Whether TLS is configured per port, in which case a node has no certificate for dialling the
-    /// client port.
-    pub(crate) fn separates_ports(&self) -> bool {
-        self.tls().is_some_and(|tls| matches!(tls.naming, Naming::Hosts(_)))
-    }
-
     /// Reloads the files periodically until the node stops.
     pub(crate) async fn watch_files(self) {
         if let Some(tls) = self.0 {
@@ -169,7 +162,9 @@ impl Security {
             }
             Naming::Hosts(_) => certificate.describe(),
         };
-        Err(format!("{PEER_PORT}, and the certificate is for {names}"))
+        Err(format!(
+            "this port is for the nodes of the cluster, and the certificate is for {names}"
+        ))
     }
 
     /// Checks that a peer connection comes from node `from`, which announced this address. Without

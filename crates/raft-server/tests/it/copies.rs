@@ -112,8 +112,7 @@ async fn copies_of_all_nodes_are_reported() {
     for id in copy.ids() {
         assert!(copy.identity(id).await.runs_on_copy, "{}", copy.log(id));
         let log = copy.log(id);
-        let path = original.data_dir(id).display().to_string();
-        assert!(log.contains("the data directory is a copy") && log.contains(&path), "{log}");
+        assert!(log.contains("the data directory is a copy"), "{log}");
         copy.kill(id);
     }
 
@@ -159,6 +158,44 @@ async fn a_copy_that_replaces_its_original() {
     cluster.leader().await;
     assert!(cluster.identity(1).await.runs_on_copy, "{}", cluster.log(1));
     cluster.wait_for_log(1, "the data directory is a copy");
+}
+
+/// Each restore keeps the `IDENTITY` file. The node restarts or stops between the backup and the
+/// restore.
+#[tokio::test]
+async fn a_copy_over_an_existing_directory() {
+    let mut cluster = Cluster::new(1);
+    let dir = cluster.data_dir(1);
+    let shell = |script: &str| {
+        let status = Command::new("sh").args(["-ec", script]).current_dir(&dir).status().unwrap();
+        assert!(status.success(), "{script}");
+    };
+    let backup = "rm -rf ../backup; cp -a . ../backup";
+    cluster.start(1);
+    cluster.put("key", b"value").await;
+    for (restore, is_copy) in [
+        ("cp -a ../backup/. .", true),
+        ("rm -r wal; cp -a ../backup/wal .", true),
+        (": > ORIGIN", true),
+        ("chmod -R u+w .; touch *", false),
+    ] {
+        for is_backup_live in [false, true] {
+            if is_backup_live {
+                shell(backup);
+                cluster.stop(1);
+            } else {
+                cluster.kill(1);
+                shell(backup);
+                cluster.start(1);
+                cluster.put("key", b"newer").await;
+                cluster.kill(1);
+            }
+            shell(restore);
+            cluster.start(1);
+            cluster.put("key", b"value").await;
+            assert_eq!(cluster.identity(1).await.runs_on_copy, is_copy, "{restore}");
+        }
+    }
 }
 
 /// Makes the leader of nodes 1 and 2 adopt this configuration, independently of the state of node

@@ -152,8 +152,6 @@ async fn status_and_hints_use_the_binary_name() {
     let dir = cluster.dir.path();
     fs::rename(cluster.data_dir(1), dir.join("raft-server data")).unwrap();
     fs::write(dir.join("raft-server new.yaml"), cluster.yaml("new", "")).unwrap();
-    let inspected = output(dir, &["inspect", "raft-server data"]);
-    assert!(inspected.contains("with `counter recover`"), "{inspected}");
     let rejected = output(dir, &["recover", ".", "-f", "raft-server new.yaml"]);
     assert!(rejected.contains("hint: `counter inspect DATA_DIR`"), "{rejected}");
     let recover =

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use raft_api::ClusterSpec;
+use raft_config::ClusterSpec;
 use test_support::{installed, root, text};
 
 /// systemd only warns about unknown settings.

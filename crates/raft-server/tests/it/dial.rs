@@ -5,8 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use assert_cmd::Command;
-use raft_api::diagnostics::LinkState;
-use raft_api::pb;
+use raft_api::pb::{self, LinkState};
 use raft_sdk::{Client, Options};
 use test_support::{Cluster, server, until};
 use tokio::net::{TcpListener, TcpStream};

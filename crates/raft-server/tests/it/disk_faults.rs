@@ -229,7 +229,8 @@ async fn assert_converged(cluster: &Cluster) {
 async fn a_disk_error_is_fatal_and_acknowledges_nothing() {
     for (call, when, expected) in [
         ("fdatasync", 60, "could not sync"),
-        ("pwrite64", 60, "could not append to"),
+        // The write is an append, or on a slow machine the trailer that follows an idle period.
+        ("pwrite64", 60, "could not write to the WAL"),
         ("fdatasync", 61, "could not sync"),
     ] {
         let mut cluster = Cluster::new(3);

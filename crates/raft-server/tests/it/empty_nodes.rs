@@ -1,7 +1,6 @@
 //! A node with an empty data directory never acts as if it had the data of the cluster.
 
 use std::process::Command;
-use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use test_support::{Cluster, connect, server, until};
@@ -12,7 +11,7 @@ use tonic_health::pb::health_client::HealthClient;
 use crate::http::get;
 use crate::scrape::Scrape;
 
-const IGNORED: &str = "the node has lost data and does not count towards a quorum";
+const IGNORED: &str = "the node may have lost data and does not count towards a quorum";
 
 async fn await_log(cluster: &Cluster, id: u64, text: &str) {
     until(text, async || cluster.log(id).contains(text)).await;
@@ -45,7 +44,7 @@ async fn a_lone_node_logs_that_it_needs_a_quorum() {
     cluster.wait_for_log(1, "`raft-server --id 2`");
 }
 
-/// The node with the data is paused for longer than the others wait for a node that is down.
+/// Even on loopback, only a node that refuses connections is excused from the first election.
 #[tokio::test]
 async fn two_empty_nodes_wait_for_a_frozen_third() {
     let mut cluster = with_data().await;
@@ -59,9 +58,8 @@ async fn two_empty_nodes_wait_for_a_frozen_third() {
         cluster.start(id);
     }
     for &id in &lost {
-        await_log(&cluster, id, "not bootstrapping a new cluster").await;
+        await_log(&cluster, id, &format!("n{survivor}: this node has no data")).await;
     }
-    tokio::time::sleep(Duration::from_secs(8)).await;
     cluster.signal(survivor, Signal::SIGCONT);
     for &id in &lost {
         await_log(&cluster, id, "a peer expects a different data directory").await;
@@ -69,12 +67,27 @@ async fn two_empty_nodes_wait_for_a_frozen_third() {
     }
 }
 
+/// A node starts without its disk, and is readmitted. The former directory is then no longer the
+/// member's. It has data, so the leader leaves it alone.
 #[tokio::test]
-async fn a_node_that_lost_its_disk_is_not_ready() {
+async fn a_replaced_directory_is_not_ready() {
     let mut cluster = with_data().await;
     let leader = cluster.leader().await;
     let lost = cluster.ids().find(|&id| id != leader).unwrap();
+    let dir = cluster.data_dir(lost);
+    let former = cluster.path("former");
+    cluster.kill(lost);
+    std::fs::rename(&dir, &former).unwrap();
+    cluster.start(lost);
+    until("readiness", async || {
+        get(&cluster, lost, "/readyz").is_some_and(|(code, _)| code == 200)
+    })
+    .await;
+    assert_eq!(cluster.status(lost).await.keys, 1);
+    cluster.wait_for_log(leader, "readmitted a member");
+
     lose_disk(&mut cluster, lost);
+    std::fs::rename(&former, &dir).unwrap();
     for _restart in 0..2 {
         cluster.start(lost);
         until("the node to hear a leader", async || {

@@ -214,7 +214,7 @@ async fn restarted_node_shows_no_older_state_than_before() {
     let status = maintenance.status(StatusRequest {}).await.unwrap().into_inner();
     assert_eq!((status.leader, status.header.unwrap().revision), (0, 0));
     let own = raft_sdk::Client::new(raft_sdk::Options::new([cluster.client_address(left)]));
-    let stale = own.read(raft_sdk::Read::new(raft_sdk::Keys::prefix("key")).stale()).await;
+    let stale = own.kv().read(raft_sdk::Read::new(raft_sdk::Keys::prefix("key")).stale()).await;
     assert_eq!(stale.unwrap().count, 1);
 
     let (found, ()) = tokio::join!(range(&kv, serializable("key")), async { cluster.start(other) });
@@ -416,7 +416,7 @@ async fn graceful_shutdown_completes_pending_calls() {
 
 #[tokio::test]
 async fn old_cluster_suggests_an_upgrade() {
-    let mut cluster = crate::upgrade::bootstrapped_at_level_1();
+    let mut cluster = crate::upgrade::bootstrapped_at_format_1();
     cluster.start_all();
     for id in cluster.ids() {
         let mut kv = kv(&cluster, id).await;

@@ -149,7 +149,7 @@ async fn watcher_survives_a_compaction_while_its_node_is_paused() {
 /// This is how etcd's manual frees space. The deletion's response has the values too.
 #[tokio::test]
 async fn compaction_at_a_deletion_frees_the_values_and_keeps_the_revision_watchable() {
-    let mut cluster = Cluster::with(1, "  history_saved: 64MiB\n");
+    let mut cluster = Cluster::new(1);
     cluster.start(1);
     cluster.leader().await;
     let channel = connect(&cluster.client_address(1)).await;

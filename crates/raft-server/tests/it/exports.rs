@@ -1,21 +1,17 @@
-//! `raft_server` re-exports every type in its public API.
+//! An application configures, runs and recovers a node through `raft_server`'s public API.
 
 use std::fs;
 use std::time::Duration;
 
+use raft_core::{Index, LogId, Term};
+use raft_replica::{Damage, ForceNewClusterError, ForcedNewCluster, LockError, StorageError};
 use raft_server::client::{Client, Options};
 use raft_server::config::{
     AccessRules, ClientRights, ClusterId, ClusterSpec, ConfigError, DurationRange, EtcdConfig,
-    HistoryLimits, MemoryLimits, NodeAddresses, NodeConfig, RaftConfig, Retention, RunnerConfig,
-    StorageConfig, TlsFiles, TlsMode,
+    NodeAddresses, NodeConfig, RaftConfig, Retention, RunnerConfig, StorageConfig, TlsFiles,
+    TlsMode,
 };
-use raft_server::data::{
-    Damage, DiskError, ForceNewClusterError, ForcedNewCluster, Index, LockError, LogId, Member,
-    MemberId, Membership, OpenError, RestoreError, StorageError, Term,
-};
-use raft_server::{
-    Bytes, CancellationToken, KvStore, NodeId, RecoveryError, ServerBuilder, ServerError,
-};
+use raft_server::{CancellationToken, KvStore, NodeId, RecoveryError, ServerBuilder, ServerError};
 use test_support::{Cluster, until};
 
 const ID: NodeId = NodeId(1);
@@ -41,7 +37,7 @@ async fn an_application_embeds_and_recovers_a_node() {
     let application = async {
         until("a leader", async || cluster.status(1).await.leader_id == 1).await;
         let client = Client::new(Options::new([cluster.client_address(1)]));
-        client.put(Bytes::from("key"), Bytes::from("value")).await.unwrap();
+        client.kv().put("key", "value").await.unwrap();
         let in_use = raft_server::recover::<KvStore>(&cluster.data_dir(1), &spec(&cluster, "new"));
         let Err(ServerError::Recovery(RecoveryError::Lock(LockError::Held { .. }))) = in_use else {
             panic!("{in_use:?}");
@@ -59,7 +55,7 @@ async fn an_application_embeds_and_recovers_a_node() {
     assert_eq!(membership.voters, [ID].into());
 
     fs::write(cluster.data_dir(1).join("IDENTITY"), "damaged").unwrap();
-    let Err(ServerError::Recovery(RecoveryError::Refound(ForceNewClusterError::Storage(
+    let Err(ServerError::Recovery(RecoveryError::NewCluster(ForceNewClusterError::Storage(
         StorageError::Damaged(damage),
     )))) = recover("newer")
     else {
@@ -94,28 +90,19 @@ async fn a_node_runs_with_any_duration() {
     }
 }
 
-/// The remaining types. This function only has to compile.
-const _: fn(ClusterSpec, ServerError, Membership) = |spec, error, membership| {
+/// `config` exports the type of every setting. This function only has to compile.
+const _: fn(ClusterSpec, ServerError) = |spec, error| {
     let _: ClusterId = spec.cluster_id();
     let _: &NodeAddresses = &spec.nodes[0].contact();
     let _: &RaftConfig = &spec.raft;
     let _: &StorageConfig = &spec.storage;
     let _: &RunnerConfig = &spec.runner;
-    let _: MemoryLimits = spec.memory_limits;
-    let _: HistoryLimits = spec.history;
     let _: &EtcdConfig = &spec.etcd;
     let _: Option<Retention> = spec.etcd.retention;
     let _: Option<&ClientRights> =
         spec.access.as_ref().and_then(|rules: &AccessRules| rules.get("web"));
     let _: bool = spec.tls == TlsMode::On(TlsFiles::new("certs", "test"));
-    let _: Option<MemberId> = membership.member_id(ID);
-    let _: &Member = &membership.seats[&ID];
-    match error {
-        ServerError::Newcomer { error, .. } => drop::<ConfigError>(*error),
-        ServerError::Open(OpenError::Lock(LockError::Disk(error))) => drop::<DiskError>(error),
-        ServerError::Open(OpenError::Inconsistent { error, .. }) => {
-            let _: &RestoreError = &error;
-        }
-        _ => (),
+    if let ServerError::Newcomer { error, .. } = error {
+        drop::<ConfigError>(*error);
     }
 };

@@ -59,7 +59,7 @@ impl Typed for Faulty {
 async fn node() {
     let Some(path) = std::env::var_os("FAULTY_NODE_CONFIG") else { return };
     let id = NodeId(std::env::var("FAULTY_NODE_ID").unwrap().parse().unwrap());
-    raft_server::abort_on_panic();
+    raft_admin::process::fatal::abort_on_panic();
     raft_server::logging::init(None, LogFormat::Text).unwrap();
     let server = ServerBuilder::new(ClusterSpec::load(path.as_ref()).unwrap(), id);
     Box::pin(server.run::<Faulty>(CancellationToken::new())).await.unwrap();

@@ -2,7 +2,7 @@
 
 use nix::sys::signal::Signal;
 use raft_api::pb;
-use raft_sdk::health::{Problem, replication_problems};
+use raft_sdk::internal::health::{Problem, replication_problems};
 use raft_sdk::{Client, Options};
 use serde_json::json;
 use test_support::{Cluster, TIME_LIMIT, until};

@@ -1,9 +1,9 @@
 //! Invalid and unknown senders on the peer port.
 
-use raft_api::cluster::ClusterSpec;
 use raft_api::pb;
 use raft_api::pb::kv_client::KvClient;
-use raft_replica::LEVEL_MAX;
+use raft_config::ClusterSpec;
+use raft_replica::FORMAT_VERSION_MAX;
 use test_support::{Cluster, Permit, TIME_LIMIT, connect};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
@@ -15,30 +15,10 @@ use tonic::transport::Channel;
 use tonic::{IntoStreamingRequest as _, Streaming};
 use tonic_prost::ProstCodec;
 
-/// A frame that also announces the sender's format and state machine versions, like the first frame
-/// of a stream.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct Frame {
-    #[prost(fixed64, tag = "1")]
-    pub(crate) cluster: u64,
-    #[prost(uint64, tag = "2")]
-    pub(crate) from: u64,
-    #[prost(uint64, tag = "3")]
-    pub(crate) to: u64,
-    #[prost(fixed64, tag = "4")]
-    pub(crate) incarnation: u64,
-    #[prost(message, repeated, tag = "5")]
-    pub(crate) messages: Vec<pb::PeerMessage>,
-    #[prost(uint32, tag = "102")]
-    pub(crate) level: u32,
-    #[prost(uint32, tag = "105")]
-    pub(crate) rules: u32,
-}
-
 /// Opens a stream to a node like a peer.
 pub(crate) async fn stream(
     channel: Channel,
-    frames: impl Stream<Item = Frame> + Send + 'static,
+    frames: impl Stream<Item = pb::PeerFrame> + Send + 'static,
 ) -> Streaming<pb::PeerNotice> {
     let mut client = Grpc::new(channel);
     client.ready().await.unwrap();
@@ -51,7 +31,7 @@ pub(crate) async fn stream(
 pub(crate) async fn send_frames(
     cluster: &Cluster,
     to: u64,
-    frames: Vec<Frame>,
+    frames: Vec<pb::PeerFrame>,
 ) -> (pb::PeerNotice, Option<pb::PeerNotice>) {
     let channel = connect(&cluster.peer_address(to)).await;
     let mut notices = stream(channel, tokio_stream::iter(frames)).await;
@@ -60,16 +40,16 @@ pub(crate) async fn send_frames(
     (greeting, last)
 }
 
-pub(crate) fn frame(cluster: &Cluster) -> Frame {
+pub(crate) fn frame(cluster: &Cluster) -> pb::PeerFrame {
     let config = ClusterSpec::load(&cluster.config()).unwrap();
-    Frame {
+    pb::PeerFrame {
         cluster: config.cluster_id().0,
         from: 2,
         to: 1,
         incarnation: 7,
-        messages: Vec::new(),
-        level: LEVEL_MAX,
-        rules: raft_kv::RULES_MAX,
+        level: FORMAT_VERSION_MAX,
+        rules: raft_kv::MACHINE_VERSION_MAX,
+        ..pb::PeerFrame::default()
     }
 }
 
@@ -100,10 +80,10 @@ async fn foreign_frames_are_rejected() {
     cluster.start(1);
     let good = frame(&cluster);
     let cases = [
-        (Frame { cluster: 1, ..good.clone() }, "n1 belongs to another cluster"),
-        (Frame { to: 3, ..good.clone() }, "this is n1, not n3"),
-        (Frame { from: 0, ..good.clone() }, "n1 has no peer n0"),
-        (Frame { from: 1, ..good.clone() }, "n1 has no peer n1"),
+        (pb::PeerFrame { cluster: 1, ..good.clone() }, "n1 belongs to another cluster"),
+        (pb::PeerFrame { to: 3, ..good.clone() }, "this is n1, not n3"),
+        (pb::PeerFrame { from: 0, ..good.clone() }, "n1 has no peer n0"),
+        (pb::PeerFrame { from: 1, ..good.clone() }, "n1 has no peer n1"),
     ];
     for (frame, refusal) in cases {
         let (greeting, last) = send_frames(&cluster, 1, vec![frame]).await;
@@ -119,7 +99,7 @@ async fn foreign_frames_are_rejected() {
 async fn peer_rejection_logs_are_rate_limited() {
     let mut cluster = Cluster::new(3);
     cluster.start(1);
-    let stranger = Frame { cluster: 1, ..frame(&cluster) };
+    let stranger = pb::PeerFrame { cluster: 1, ..frame(&cluster) };
     for _ in 0..20 {
         let (_, last) = send_frames(&cluster, 1, vec![stranger.clone()]).await;
         assert_eq!(last.unwrap().refusal, "n1 belongs to another cluster");
@@ -198,7 +178,7 @@ async fn invalid_frames_do_not_stop_the_cluster() {
     let incarnation = cluster.status(2).await.incarnation;
     let term = cluster.status(1).await.term;
     // While the real node is running, no other process is accepted as this member.
-    let impostor = Frame { incarnation, ..frame(&cluster) };
+    let impostor = pb::PeerFrame { incarnation, ..frame(&cluster) };
     let (_, last) = send_frames(&cluster, 1, vec![impostor]).await;
     let refusal = last.unwrap().refusal;
     let address = cluster.peer_address(2);
@@ -207,14 +187,15 @@ async fn invalid_frames_do_not_stop_the_cluster() {
         "{refusal}"
     );
     cluster.kill(2);
-    let good = Frame { incarnation, ..frame(&cluster) };
-    let message = |body| pb::PeerMessage { term, body: Some(body) };
-    let nothing = pb::PeerMessage { term, body: None };
+    let good = pb::PeerFrame { incarnation, ..frame(&cluster) };
+    let message = |body| pb::PeerMessage { term, doubt: None, body: Some(body) };
+    let nothing = pb::PeerMessage { term, doubt: None, body: None };
     let garbled = message(pb::peer_message::Body::Append(pb::Append {
         prev: Some(pb::LogId { term: 9, index: u64::MAX }),
         entries: vec![1; 100].into(),
         commit: u64::MAX,
         met: vec![pb::Acquaintance { id: 3, incarnation: 9, since: Some(pb::LogId::default()) }],
+        clearance: None,
     }));
     let ahead =
         message(pb::peer_message::Body::AppendMatched(pb::AppendMatched { index: u64::MAX }));
@@ -227,7 +208,7 @@ async fn invalid_frames_do_not_stop_the_cluster() {
     }));
     let mut frames = Vec::new();
     for message in [nothing, garbled, ahead, chunk] {
-        frames.push(Frame { messages: vec![message], ..good.clone() });
+        frames.push(pb::PeerFrame { messages: vec![message], ..good.clone() });
     }
     let (_, last) = send_frames(&cluster, 1, frames).await;
     assert_eq!(last, None, "only the sender may close the stream");

@@ -19,7 +19,7 @@ fn text(dir: &Path) -> (i32, String) {
 
 /// Returns the output of `inspect -o json`.
 pub(crate) fn json(dir: &Path) -> serde_json::Value {
-    serde_json::from_slice(&inspect(dir, &["-o", "json"]).stdout).unwrap()
+    serde_json::from_slice(&inspect(dir, &["--json"]).stdout).unwrap()
 }
 
 /// Returns all files below a directory with their content.
@@ -45,7 +45,7 @@ async fn output_that_cannot_be_written_is_an_error() {
     cluster.start(1);
     cluster.put("key", b"value").await;
     cluster.kill(1);
-    for more in [&[][..], &["--entries"], &["-o", "json"]] {
+    for more in [&[][..], &["--entries"], &["--json"]] {
         let run = |stdout: Stdio| {
             let mut command = Command::new(env!("CARGO_BIN_EXE_raft-server"));
             command.arg("inspect").arg(cluster.data_dir(1)).args(more).stdout(stdout);
@@ -99,14 +99,12 @@ async fn inspect_shows_a_data_dir() {
         assert!(shown.lines().any(|shown| shown.starts_with(line)), "no {line:?} in\n{shown}");
     }
     let verdict = shown.lines().last().unwrap();
-    for part in ["can start from it if it is the original", "from it with `raft-server recover`"] {
-        assert!(verdict.contains(part), "the directory may be a copy: {verdict}");
-    }
+    assert_eq!(verdict, "intact: a node can start from it");
     let report = json(&dir);
     assert_eq!((&report["log"]["last"]["index"], &report["in_use"]), (&last.into(), &false.into()));
     assert_eq!(report["members"]["voters"], serde_json::json!([1]));
     assert!(
-        report["rules"] == 4 && shown.contains("\nversion     state machine version 4\n"),
+        report["rules"] == 5 && shown.contains("\nversion     state machine version 5\n"),
         "{shown}"
     );
     assert_eq!(report["identity"]["cluster_id"], *id);
@@ -201,6 +199,45 @@ async fn inspect_reports_data_after_corruption_as_unknown() {
     assert!(error.starts_with(&format!("error: {} cannot be used: ", dir.display())), "{error}");
 }
 
+/// The log starts after a corrupt snapshot, but the WAL still has the earlier entries.
+#[tokio::test]
+async fn a_snapshot_that_can_be_rebuilt_is_no_obstacle() {
+    let mut cluster = Cluster::with(1, "raft: {snapshot: {entries: 20, trailing: 10}}\n");
+    let dir = cluster.data_dir(1);
+    cluster.start(1);
+    for number in 10..80 {
+        cluster.put(&format!("key {number}"), b"value").await;
+    }
+    cluster.kill(1);
+    let intact = json(&dir);
+    for snapshot in intact["snapshots"].as_array().unwrap() {
+        std::fs::write(snapshot["file"].as_str().unwrap(), "corrupt").unwrap();
+    }
+
+    let before = all_files(&dir);
+    let (code, shown) = text(&dir);
+    assert!(code == 1 && shown.contains("rebuilds the snapshot from the WAL"), "{shown}");
+    let report = json(&dir);
+    assert_eq!((&report["can_start"], &report["whole"]), (&true.into(), &false.into()));
+    assert_eq!(report["rebuilds_from"]["index"], 0);
+    for field in ["identity", "rules", "members", "log"] {
+        assert_eq!(report[field], intact[field]);
+    }
+    let mut export = Command::new(env!("CARGO_BIN_EXE_raft-server"));
+    let output = export.arg("export").arg(&dir).arg(cluster.path("export.db")).output().unwrap();
+    assert!(String::from_utf8_lossy(&output.stdout).contains(" 70 keys "), "{output:?}");
+    assert!(all_files(&dir) == before, "an offline command modified the files");
+
+    cluster.start(1);
+    for key in ["key 10", "key 79"] {
+        assert_eq!(cluster.get(key).await.unwrap(), b"value");
+    }
+    cluster.kill(1);
+    let report = json(&dir);
+    assert!(report["can_start"] == true && report["rebuilds_from"].is_null(), "{report:#}");
+    assert_eq!(std::fs::read(report["set_aside"][0].as_str().unwrap()).unwrap(), b"corrupt");
+}
+
 #[test]
 fn inspect_rejects_other_directories() {
     let dir = tempfile::tempdir().unwrap();
@@ -210,7 +247,7 @@ fn inspect_rejects_other_directories() {
         String::from_utf8(stderr).unwrap()
     };
     let nothing = "contains no node data\nhint: ";
-    for more in [&[][..], &["-o", "json"], &["--entries", "-o", "json"]] {
+    for more in [&[][..], &["--json"], &["--entries", "--json"]] {
         let error = rejected(more);
         assert!(error.starts_with("error: ") && error.contains(nothing), "{error}");
     }
@@ -244,7 +281,7 @@ async fn the_log_is_shown_entry_by_entry() {
     cluster.kill(leader);
     let mut logs = Vec::new();
     for id in cluster.ids() {
-        let output = inspect(&cluster.data_dir(id), &["--entries", "-o", "json"]);
+        let output = inspect(&cluster.data_dir(id), &["--entries", "--json"]);
         assert_eq!(output.status.code(), Some(0));
         let text = String::from_utf8(output.stdout).unwrap();
         let mut lines = text.lines().map(|line| serde_json::from_str(line).unwrap());

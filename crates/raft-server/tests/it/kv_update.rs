@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use futures_util::future::try_join_all;
+use raft_sdk::internal::commands;
 use raft_server::client::{
     Bytes, Call, Client, FailedKind, Keys, Kv, LeaseId, Options, StoreError,
 };
@@ -53,9 +54,9 @@ async fn update_keeps_the_lease_before_the_upgrade_and_cas_and_append_after_it()
         assert_eq!(lease_of(&kv, "n").await, Some(lease), "{name}");
 
         let upgraded = kv.client().upgrade(LONG).await.unwrap();
-        assert!(upgraded.rules_before < upgraded.rules, "{upgraded:?}");
+        assert!(upgraded.machine_version_before < upgraded.machine_version, "{upgraded:?}");
         kv.append("n", "0").await.unwrap();
-        kv.client().cas("n".into(), Some("20".into()), Some("30".into())).await.unwrap();
+        commands::cas(kv.client(), "n".into(), Some("20".into()), Some("30".into())).await.unwrap();
         assert_eq!(increment(&kv).await, Ok(Some("31".into())));
         kv.revoke(lease).await.unwrap();
         assert_eq!(kv.get("n").await, Ok(None), "{name}");
@@ -96,7 +97,7 @@ async fn concurrent_updates_take_a_linear_number_of_entries() {
     let _permit = Permit::load();
     let cluster = Cluster::started(1);
     let kv = connect(&cluster);
-    let reset = async || kv.client().delete("n".into()).await.unwrap().receipt.index;
+    let reset = async || commands::delete(kv.client(), "n".into()).await.unwrap().receipt.index;
     for (clients, entries_max) in [(1, CALLS + 10), (10, 6 * CALLS)] {
         let clients: Vec<Kv> = (0..clients).map(|_| connect(&cluster)).collect();
         let before = reset().await;

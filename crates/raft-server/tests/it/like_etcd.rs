@@ -9,6 +9,8 @@ mod installers;
 mod json;
 mod lost_data;
 mod members;
+mod moves;
+mod readmission;
 mod rehearsal;
 mod requests;
 mod runbooks;

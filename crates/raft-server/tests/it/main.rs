@@ -52,13 +52,12 @@ mod probe;
 mod recording;
 mod recover;
 mod rejoin;
-#[path = "generated/released.rs"]
-mod released;
 mod request_budget;
 mod requests;
 mod rolling_update;
 mod scrape;
 mod scrub;
+mod set_aside;
 mod single;
 mod slow_disk;
 mod slow_requests;

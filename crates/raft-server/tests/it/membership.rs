@@ -439,6 +439,19 @@ async fn empty_node_that_bootstrapped_alone_stops_for_its_former_peer() {
     assert_eq!(cluster.ended(1).await.code(), Some(1), "{}", cluster.log(1));
 }
 
+#[tokio::test]
+async fn new_cluster_says_why_it_waits_for_a_joining_node() {
+    let mut cluster = Cluster::new(2);
+    cluster.start_joining(2);
+    cluster.start(1);
+    until("the reason", async || cluster.log(1).contains("one does not vote for a new cluster"))
+        .await;
+    cluster.kill(2);
+    std::fs::remove_dir_all(cluster.data_dir(2)).unwrap();
+    cluster.start(2);
+    cluster.put("key", b"value").await;
+}
+
 /// The members keep entries in memory only while one of them lacks these entries, even across a
 /// leader change. Only a new member then needs a snapshot.
 #[tokio::test]

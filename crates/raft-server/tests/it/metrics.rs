@@ -153,6 +153,8 @@ async fn gauges_show_the_state() {
         assert_eq!(value("raft_applied_index"), status.applied_index);
         assert_eq!(value("raft_disk_short"), 0);
         assert_eq!(value("raft_storage_repairs_total"), 0);
+        assert_eq!((value("raft_in_doubt"), value("raft_disputed")), (0, 0));
+        assert_eq!(scrape.count("raft_peer_awaited", &down_labels), 0, "there is a leader");
         let size = value("raft_disk_size_bytes");
         assert!(size > 0 && value("raft_disk_free_bytes") <= size);
         assert!(value("raft_leader_changes_total") >= 1);

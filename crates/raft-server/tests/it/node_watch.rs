@@ -21,6 +21,21 @@ async fn work_as_leader(mut node: NodeWatch, mut work: impl AsyncFnMut()) {
     }
 }
 
+#[expect(dead_code, reason = "this example of the manual only has to compile")]
+async fn work_on_the_leader<Bank: raft_server::Typed>(
+    cluster: ClusterSpec,
+    id: NodeId,
+    stop: CancellationToken,
+    send_pending_statements: impl AsyncFn(&raft_sdk::TypedClient<Bank>),
+) -> Result<(), raft_server::ServerError> {
+    // Unlike `connect`, `Client::new` does not wait for a leader, which may need this node.
+    let bank = Client::new(Options::new(["127.0.0.1:7101"])).typed::<Bank>();
+    let builder = ServerBuilder::new(cluster, id);
+    let worker = work_as_leader(builder.watch(), async || send_pending_statements(&bank).await);
+    let (result, ()) = tokio::join!(builder.run::<Bank>(stop), worker);
+    result
+}
+
 fn builder(cluster: &Cluster, id: u64) -> ServerBuilder {
     ServerBuilder::new(ClusterSpec::load(&cluster.config()).unwrap(), NodeId(id))
 }

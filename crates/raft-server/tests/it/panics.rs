@@ -1,16 +1,13 @@
-//! An application that embeds a node learns of a state machine panic, even through the deprecated
-//! API.
+//! An application that embeds a node learns of a state machine panic.
 
-#![expect(deprecated, reason = "the subject of the test")]
-
-use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
 
 use bytes::Bytes;
+use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
-use raft_api::{ClusterConfig, pb};
 use raft_core::NodeId;
-use raft_server::{Invalid, KvImage, KvStore, Options, StateMachine};
+use raft_server::config::ClusterSpec;
+use raft_server::{Invalid, KvImage, KvStore, ServerBuilder, StateMachine};
 use test_support::{Cluster, connect, until};
 use tokio_util::sync::CancellationToken;
 
@@ -49,16 +46,8 @@ impl StateMachine for Fragile {
 }
 
 async fn run(cluster: &Cluster) -> String {
-    let options = Options {
-        config: ClusterConfig::load(&cluster.config()).unwrap(),
-        id: NodeId(1),
-        join: None,
-        record: None,
-        distrust: BTreeSet::new(),
-        dial: BTreeMap::new(),
-        debug_faults: None,
-    };
-    let ended = Box::pin(raft_server::run::<Fragile>(options, CancellationToken::new())).await;
+    let server = ServerBuilder::new(ClusterSpec::load(&cluster.config()).unwrap(), NodeId(1));
+    let ended = server.run::<Fragile>(CancellationToken::new()).await;
     ended.unwrap_err().to_string()
 }
 

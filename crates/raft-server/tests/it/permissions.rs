@@ -10,10 +10,10 @@ use std::process::Command as Process;
 use bytes::Bytes;
 use futures_util::stream::{self, Stream, StreamExt as _};
 use prost::Message;
-use raft_api::cluster::{AccessRules, ClientRights, TlsFiles};
+use raft_api::pb::Reason;
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
-use raft_api::reason::{ProposeAnswer, Reason};
-use raft_api::{ClusterSpec, NodeId, etcd, pb};
+use raft_api::{NodeId, etcd, pb};
+use raft_config::{AccessRules, ClientRights, ClusterSpec, TlsFiles};
 use raft_kv::request::{Request as StoreRequest, Revoke};
 use raft_kv::{Command, Query};
 use raft_rpc::tls::{Credentials, TlsStream};
@@ -189,7 +189,7 @@ async fn every_route_checks_the_keys() {
         let writes = Request::new(stream::iter(writes));
         let responses = exchange(web.clone(), "ManagementRpc/ProposeStream", writes).await.unwrap();
         let outcomes =
-            responses.iter().map(|reply: &ProposeAnswer| (reply.response.success, reply.reason()));
+            responses.iter().map(|reply: &pb::ProposeResponse| (reply.success, reply.reason()));
         let done = (true, Reason::Other);
         let rejected = (false, Reason::Denied);
         assert_eq!(outcomes.collect::<Vec<_>>(), [done, rejected, rejected, done]);
@@ -197,7 +197,7 @@ async fn every_route_checks_the_keys() {
         let reads = Request::new(stream::iter(["web/a", "secret", "web/b"].map(query)));
         let responses = exchange(web, pb::QUERY_STREAM, reads).await.unwrap();
         let outcomes =
-            responses.iter().map(|reply: &ProposeAnswer| (reply.response.success, reply.reason()));
+            responses.iter().map(|reply: &pb::ProposeResponse| (reply.success, reply.reason()));
         assert_eq!(outcomes.collect::<Vec<_>>(), [done, rejected, done]);
     }
     let mut request = Request::new(stream::iter([query("secret")]));
@@ -244,7 +244,7 @@ async fn requests_with_revisions_check_the_keys_on_every_route() {
     }
     let compact = etcd::CompactionRequest { revision: 2, physical: false };
     let writes = Request::new(stream::iter([proposal(StoreRequest::Compact(compact))]));
-    let responses: Vec<ProposeAnswer> =
+    let responses: Vec<pb::ProposeResponse> =
         exchange(web.clone(), "ManagementRpc/ProposeStream", writes).await.unwrap();
     assert_eq!(responses[0].reason(), Reason::Denied);
     assert_eq!(call(&web, "/etcdserverpb.KV/Compact", compact).await, denied);
@@ -288,9 +288,9 @@ async fn renewing_and_attaching_need_all_keys_of_the_lease_on_every_route() {
         }
         let writes: Vec<_> = requests.into_iter().chain([other]).map(proposal).collect();
         let writes = Request::new(stream::iter(writes));
-        let responses: Vec<ProposeAnswer> =
+        let responses: Vec<pb::ProposeResponse> =
             exchange(web.clone(), "ManagementRpc/ProposeStream", writes).await.unwrap();
-        let done: Vec<_> = responses.iter().map(|reply| reply.response.success).collect();
+        let done: Vec<_> = responses.iter().map(|reply| reply.success).collect();
         assert_eq!(done, [allowed, allowed, allowed, true]);
         let revoke = proposal(StoreRequest::Revoke(Revoke::new(id)));
         assert_eq!(call(&web, "ManagementRpc/Propose", revoke).await, expected);

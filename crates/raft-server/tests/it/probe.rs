@@ -24,7 +24,7 @@ fn is_empty(dir: &Path) -> bool {
 #[test]
 fn probe_reports_and_removes_its_files() {
     let dir = tempfile::tempdir().unwrap();
-    let output = probe(dir.path(), &["-n", "25", "--size", "3k", "-o", "json"]);
+    let output = probe(dir.path(), &["-n", "25", "--size", "3k", "--json"]);
     assert!(output.status.success() && output.stderr.is_empty(), "{output:?}");
     let report: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!((&report["block_bytes"], &report["count"]), (&3072.into(), &25.into()));

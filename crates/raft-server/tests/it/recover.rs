@@ -101,6 +101,7 @@ async fn recover_makes_a_cluster_from_a_survivor() {
 
     // The new cluster does not accept a node of the old cluster, and is not disturbed by it.
     cluster.start_from(2, &config);
+    until("n2 to start", async || cluster.data_dir(2).join("IDENTITY").exists()).await;
     cluster.start_from(survivor, &new);
     until("the survivor to lead", async || cluster.leader_by(survivor).await == survivor).await;
     let now = cluster.status(survivor).await;

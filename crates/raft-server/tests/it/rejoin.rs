@@ -1,15 +1,12 @@
-//! Members that lost their disk rejoin with the commands in their logs.
+//! Members that lost their disk, or part of their log, rejoin by themselves.
 
 use std::process::Command;
 
-use raft_api::pb;
-use raft_api::pb::MemberRole::{self, Voter};
 use test_support::{Cluster, until};
 
-/// A node restarts with an empty data directory, unaware that it lost data. It then logs the
-/// command that removes and re-adds it.
+/// A node restarts with an empty data directory, unaware that it lost data.
 #[tokio::test]
-async fn lost_disk_rejoins_with_the_logged_commands() {
+async fn a_node_that_lost_its_disk_is_readmitted() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("key", b"value").await;
@@ -19,17 +16,14 @@ async fn lost_disk_rejoins_with_the_logged_commands() {
     cluster.kill(3);
     std::fs::remove_dir_all(cluster.data_dir(3)).unwrap();
     cluster.start(3);
-    let marker = "re-add the node as a new member: ";
-    until("the rejoin hint", async || cluster.log(3).contains(marker)).await;
-    let command =
-        format!("`raft-client set-config --file {} --reconcile`", cluster.config().display());
-    cluster.wait_for_log(3, &command);
+    until("the readmission", async || {
+        let status = cluster.status(3).await;
+        status.keys == 1 && !status.is_in_doubt && status.readmitting.is_empty()
+    })
+    .await;
 
-    // These two changes are what `--reconcile` does. The node keeps running meanwhile.
-    set_members(&cluster, &[(1, Voter), (2, Voter)]).await;
-    set_members(&cluster, &[(1, Voter), (2, Voter), (3, Voter)]).await;
-
-    // The node counts towards a quorum again.
+    // Once the promotion is committed, the node counts towards a quorum again.
+    cluster.put("key", b"value").await;
     let leader = cluster.leader().await;
     let other = (1..=2).find(|&id| id != leader).unwrap();
     cluster.kill(other);
@@ -76,59 +70,4 @@ async fn a_node_on_an_older_copy_of_its_disk_catches_up() {
         .await;
     assert_eq!(cluster.log(victim).matches(message).count(), 1, "{}", cluster.log(victim));
     assert_eq!(cluster.log(leader).matches("disk fault").count(), 1, "{}", cluster.log(leader));
-}
-
-/// For a corrupt data directory, the hint contains the same commands, after the advice to restore
-/// the file.
-#[tokio::test]
-async fn corrupt_disk_gets_rejoin_commands() {
-    let mut cluster = Cluster::new(3);
-    cluster.start_all();
-    cluster.put("key", b"value").await;
-    let hint = hint_for_a_missing_log(&mut cluster).await;
-    let dir = cluster.data_dir(1);
-    let config = cluster.config();
-    for command in [
-        format!("move {} aside unless it is empty, and start the node with --join", dir.display()),
-        format!("`raft-client set-config --file {} --reconcile`", config.display()),
-    ] {
-        assert!(hint.contains(&command), "{hint}");
-    }
-}
-
-/// No other node has a sole member's data, so there is no cluster to rejoin.
-#[tokio::test]
-async fn a_corrupt_disk_of_a_single_member_needs_a_backup() {
-    let mut cluster = Cluster::new(1);
-    cluster.start(1);
-    cluster.put("key", b"value").await;
-    let hint = hint_for_a_missing_log(&mut cluster).await;
-    assert!(hint.contains("from a backup with `raft-server restore`"), "{hint}");
-    assert!(!hint.contains("set-config") && !hint.contains("quorum"), "{hint}");
-}
-
-/// Removes the WAL of node 1. Returns the hint from its failed restart.
-async fn hint_for_a_missing_log(cluster: &mut Cluster) -> String {
-    cluster.kill(1);
-    std::fs::remove_file(cluster.data_dir(1).join("wal/0000000000000001.log")).unwrap();
-    cluster.start(1);
-    assert_eq!(cluster.ended(1).await.code(), Some(2));
-    let log = cluster.log(1);
-    log.lines().find(|line| line.starts_with("hint: restore the file")).unwrap().to_owned()
-}
-
-/// Makes the leader adopt this configuration.
-async fn set_members(cluster: &Cluster, members: &[(u64, MemberRole)]) {
-    let members: Vec<_> = members.iter().map(|&(id, role)| cluster.member(id, role)).collect();
-    until("the configuration", async || {
-        let mut done = false;
-        for id in [1, 2] {
-            let members = members.clone();
-            let request = pb::SetConfigurationRequest { members, expected: vec![], force: false };
-            let response = cluster.management(id).await.set_configuration(request).await;
-            done |= response.is_ok_and(|response| response.into_inner().header.unwrap().success);
-        }
-        done
-    })
-    .await;
 }

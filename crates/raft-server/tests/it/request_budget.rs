@@ -10,6 +10,7 @@ use h2::{Reason, SendStream};
 use nix::sys::signal::Signal;
 use prost::Message as _;
 use raft_api::{etcd, pb};
+use serde_json::json;
 use test_support::{Cluster, TIME_LIMIT, until};
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
@@ -18,6 +19,7 @@ use tokio::time::timeout;
 use tonic::codegen::http::Request;
 use tonic::{Code, Status};
 
+use crate::etcd_json::HttpClient;
 use crate::users::routes::methods;
 
 /// Requests may use 12 MiB, and small ones another 4 MiB.
@@ -44,7 +46,11 @@ struct Call {
 
 impl Connection {
     async fn to(cluster: &Cluster, id: u64) -> Self {
-        let socket = TcpStream::connect(cluster.client_address(id)).await.unwrap();
+        Self::at(cluster.client_address(id)).await
+    }
+
+    async fn at(address: String) -> Self {
+        let socket = TcpStream::connect(address).await.unwrap();
         socket.set_nodelay(true).unwrap();
         let (requests, connection) = h2::client::handshake(socket).await.unwrap();
         Self { requests, _task: JoinSet::from_iter([connection]) }
@@ -153,6 +159,20 @@ async fn every_route_limits_oversized_stalled_and_cancelled_requests() {
     await_held(&cluster, "the deadlines", |held| held == 0).await;
 }
 
+#[tokio::test]
+async fn a_short_limit_applies_to_grpc_and_json() {
+    let cluster = started(1).await;
+    let connection = Connection::to(&cluster, 1).await;
+    let name = "a".repeat(17 << 10);
+    let login = etcd::AuthenticateRequest { name: name.clone(), password: String::new() };
+    let error = connection.call("/etcdserverpb.Auth/Authenticate", &login).await.end().await;
+    assert_eq!(error.unwrap_err().code(), Code::ResourceExhausted);
+
+    let mut http = HttpClient::http1(&cluster).await;
+    let (_, response) = http.call("auth/authenticate", &json!({"name": name})).await;
+    assert_eq!(response["code"], i32::from(Code::ResourceExhausted), "{response}");
+}
+
 /// Without a quorum, writes keep their permits. Each API then reports the overload in its own way,
 /// and small requests and operators are still served.
 #[tokio::test]
@@ -181,7 +201,12 @@ async fn all_apis_share_one_budget() {
     assert_eq!(error.code(), Code::ResourceExhausted);
     assert!(error.metadata().get_bin("raft-header-bin").is_some());
     let propose = pb::ProposeRequest { data: vec![0; 5000].into(), session: None };
-    for path in ["/raft.v1.ManagementRpc/Propose", "/raft.v1.ManagementRpc/ProposeStream"] {
+    let peer = Connection::at(cluster.peer_address(1)).await;
+    for (connection, path) in [
+        (&connection, "/raft.v1.ManagementRpc/Propose"),
+        (&connection, "/raft.v1.ManagementRpc/ProposeStream"),
+        (&peer, "/raft.v1.Forward/Propose"),
+    ] {
         let response = connection.call(path, &propose).await.end().await.unwrap();
         let response = pb::ProposeResponse::decode(&response[5..]).unwrap();
         assert_eq!(response.refusal(), pb::Refusal::Overloaded, "{path}");

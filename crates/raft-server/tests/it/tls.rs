@@ -5,9 +5,10 @@ use std::process::Command;
 
 use hyper_util::rt::TokioIo;
 use nix::sys::signal::Signal;
-use raft_api::cluster::{ClusterSpec, TlsMode};
+use raft_api::pb;
 use raft_api::pb::StatusRequest;
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
+use raft_config::{ClusterSpec, TlsMode};
 use raft_rpc::tls::{Credentials, TlsError, TlsStream};
 use rcgen::{CertificateParams, Issuer, KeyPair};
 use test_support::{Cluster, until, within};
@@ -16,7 +17,7 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::net::{TcpListener, TcpStream};
 use tonic::transport::{Channel, Endpoint};
 
-use crate::hostile::{Frame, frame, stream};
+use crate::hostile::{frame, stream};
 use crate::http::get;
 use crate::scrape::Scrape;
 
@@ -82,7 +83,7 @@ async fn a_node_cannot_impersonate_another() {
     let channel = channel(dial(&cluster, &node_2_of(&cluster, &cluster)).await.unwrap()).await;
     let refusal = async |senders: &[u64]| {
         let frames: Vec<_> =
-            senders.iter().map(|&from| Frame { from, ..frame(&cluster) }).collect();
+            senders.iter().map(|&from| pb::PeerFrame { from, ..frame(&cluster) }).collect();
         let mut notices = stream(channel.clone(), tokio_stream::iter(frames)).await;
         notices.message().await.unwrap().unwrap();
         notices.message().await.unwrap().map(|notice| notice.refusal)

@@ -1,18 +1,18 @@
 //! The steps of an election, as the nodes report them.
 
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
-use raft_api::pb::{GetMessageTraceRequest, GetTraceRequest, GetTraceResponse, TraceMessage};
+use raft_api::pb::{ElectionTrace, GetMessageTraceRequest, TraceMessage};
 use test_support::{Cluster, connect, until};
 
-async fn trace(cluster: &Cluster, id: u64) -> GetTraceResponse {
+async fn trace(cluster: &Cluster, id: u64) -> ElectionTrace {
     let mut client = ClusterRpcClient::new(connect(&cluster.client_address(id)).await);
-    client.get_trace(GetTraceRequest {}).await.unwrap().into_inner()
+    let response = client.get_message_trace(GetMessageTraceRequest::default()).await;
+    response.unwrap().into_inner().trace.unwrap()
 }
 
 async fn messages(cluster: &Cluster, id: u64, all: bool) -> Vec<TraceMessage> {
     let mut client = ClusterRpcClient::new(connect(&cluster.client_address(id)).await);
-    let mut request = GetMessageTraceRequest::default();
-    request.all = all;
+    let request = GetMessageTraceRequest { all };
     client.get_message_trace(request).await.unwrap().into_inner().messages
 }
 

@@ -2,19 +2,19 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use raft_api::cluster::ClusterSpec;
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
+use raft_config::ClusterSpec;
 use raft_core::{Incarnation, NodeId};
 use raft_kv::messages::LeaseGrantRequest;
 use raft_kv::request::{Request, StoreError};
-use raft_replica::{Identity, LEVEL_MAX, RealDisk};
+use raft_replica::{FORMAT_VERSION_MAX, Identity, RealDisk};
 use test_support::{Cluster, connect, until};
 
-use crate::hostile::{Frame, frame, send_frames};
+use crate::hostile::{frame, send_frames};
 
 /// Creates three nodes with new data directories at format version 1.
-pub(crate) fn bootstrapped_at_level_1() -> Cluster {
+pub(crate) fn bootstrapped_at_format_1() -> Cluster {
     let cluster = Cluster::new(3);
     let config = ClusterSpec::load(&cluster.config()).unwrap();
     for id in cluster.ids() {
@@ -31,12 +31,12 @@ pub(crate) fn bootstrapped_at_level_1() -> Cluster {
 }
 
 /// Waits until every node reports this format version, and returns the cluster ID.
-async fn reaches(cluster: &Cluster, level: u32) -> u64 {
+async fn reaches(cluster: &Cluster, format_version: u32) -> u64 {
     let mut ids = Vec::new();
     for id in cluster.ids() {
         until("a node to use the format version", async || {
             let identity = cluster.identity(id).await;
-            identity.level == level && (identity.cluster_id != 0) == (level > 1)
+            identity.level == format_version && (identity.cluster_id != 0) == (format_version > 1)
         })
         .await;
         ids.push(cluster.identity(id).await.cluster_id);
@@ -94,14 +94,14 @@ async fn a_new_cluster_has_a_unique_id() {
     let mut two = Cluster::new(1);
     one.start_all();
     two.start_all();
-    let id = reaches(&one, LEVEL_MAX).await;
-    let other = reaches(&two, LEVEL_MAX).await;
+    let id = reaches(&one, FORMAT_VERSION_MAX).await;
+    let other = reaches(&two, FORMAT_VERSION_MAX).await;
     assert_ne!(id, other, "they have the same name");
     for id in one.ids() {
         one.kill(id);
     }
     one.start_all();
-    assert_eq!(reaches(&one, LEVEL_MAX).await, id);
+    assert_eq!(reaches(&one, FORMAT_VERSION_MAX).await, id);
 }
 
 /// Requests waiting for the first leader reach it before it has applied the entry that sets the
@@ -120,14 +120,14 @@ async fn a_new_cluster_never_asks_for_an_upgrade() {
         .await;
     };
     tokio::join!(ask(1), ask(2), ask(3));
-    assert_eq!(cluster.identity(cluster.leader().await).await.rules, raft_kv::RULES_MAX);
+    assert_eq!(cluster.identity(cluster.leader().await).await.rules, raft_kv::MACHINE_VERSION_MAX);
 }
 
 /// A cluster created by an older version is upgraded on request, while clients are writing. It
 /// keeps its data and sessions, and gets a random ID that survives a restart.
 #[tokio::test]
 async fn an_old_cluster_is_upgraded_under_load() {
-    let mut cluster = bootstrapped_at_level_1();
+    let mut cluster = bootstrapped_at_format_1();
     cluster.start_all();
     assert_eq!(reaches(&cluster, 1).await, 0);
     let old_session = open_session(&cluster).await;
@@ -153,8 +153,8 @@ async fn an_old_cluster_is_upgraded_under_load() {
         assert_eq!((header.refusal(), header.leader_id), (pb::Refusal::NotLeader, leader));
         let response = request_upgrade(&cluster, leader).await;
         assert!(response.header.as_ref().unwrap().success, "{response:?}");
-        assert_eq!((response.level_before, response.level), (1, LEVEL_MAX));
-        assert_eq!((response.rules_before, response.rules), (1, raft_kv::RULES_MAX));
+        assert_eq!((response.level_before, response.level), (1, FORMAT_VERSION_MAX));
+        assert_eq!((response.rules_before, response.rules), (1, raft_kv::MACHINE_VERSION_MAX));
         assert!(grant_at(&cluster, leader).await.success);
         let before = written.load(Ordering::Relaxed);
         until("more writes", async || before + 20 <= written.load(Ordering::Relaxed)).await;
@@ -163,16 +163,19 @@ async fn an_old_cluster_is_upgraded_under_load() {
         () = load => unreachable!("the workload never stops"),
         () = upgrade => (),
     }
-    let cluster_id = reaches(&cluster, LEVEL_MAX).await;
+    let cluster_id = reaches(&cluster, FORMAT_VERSION_MAX).await;
     let second_upgrade = request_upgrade(&cluster, cluster.leader().await).await;
     assert!(second_upgrade.header.unwrap().success, "upgrading is idempotent");
-    assert_eq!((second_upgrade.level_before, second_upgrade.level), (LEVEL_MAX, LEVEL_MAX));
+    assert_eq!(
+        (second_upgrade.level_before, second_upgrade.level),
+        (FORMAT_VERSION_MAX, FORMAT_VERSION_MAX)
+    );
 
     for id in cluster.ids() {
         cluster.kill(id);
     }
     cluster.start_all();
-    assert_eq!(reaches(&cluster, LEVEL_MAX).await, cluster_id);
+    assert_eq!(reaches(&cluster, FORMAT_VERSION_MAX).await, cluster_id);
     assert!(append_once(&cluster, old_session).await, "sessions outlive an upgrade");
     let new_session = open_session(&cluster).await;
     assert!(u64::from(u32::MAX) < new_session, "{new_session} can be guessed");
@@ -186,15 +189,15 @@ async fn an_old_cluster_is_upgraded_under_load() {
 /// Afterwards, an older node is rejected with a message that says what to do.
 #[tokio::test]
 async fn an_older_node_is_reported_and_then_rejected() {
-    let mut cluster = bootstrapped_at_level_1();
+    let mut cluster = bootstrapped_at_format_1();
     cluster.start(1);
     cluster.start(2);
     let silent = "n3 has not been heard from, so it may be running an older version";
     assert_eq!(upgrade_rejection(&cluster).await, silent);
 
     let incarnation = incarnation_of(3).0;
-    let first_frame = Frame { from: 3, incarnation, level: 0, ..frame(&cluster) };
-    let as_older_version = |to| vec![Frame { to, ..first_frame.clone() }];
+    let first_frame = pb::PeerFrame { from: 3, incarnation, level: 1, ..frame(&cluster) };
+    let as_older_version = |to| vec![pb::PeerFrame { to, ..first_frame.clone() }];
     for id in [1, 2] {
         assert_eq!(send_frames(&cluster, id, as_older_version(id)).await.1, None, "it is a member");
     }
@@ -206,7 +209,7 @@ async fn an_older_node_is_reported_and_then_rejected() {
         request_upgrade(&cluster, leader).await.header.unwrap().success
     })
     .await;
-    reaches(&cluster, LEVEL_MAX).await;
+    reaches(&cluster, FORMAT_VERSION_MAX).await;
     cluster.kill(3);
     let (_, last) = send_frames(&cluster, 1, as_older_version(1)).await;
     let refusal =
@@ -222,7 +225,7 @@ async fn an_older_node_is_reported_and_then_rejected() {
 async fn a_node_without_a_leader_reports_its_cluster_id() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
-    let id = reaches(&cluster, LEVEL_MAX).await;
+    let id = reaches(&cluster, FORMAT_VERSION_MAX).await;
     for node in cluster.ids() {
         cluster.kill(node);
     }

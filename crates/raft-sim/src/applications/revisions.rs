@@ -79,7 +79,7 @@ impl Revisions {
         loads: u64,
         store: &Store,
     ) -> Result<(), Violation> {
-        let revision = if store.rules() > 1 { store.revision() } else { 0 };
+        let revision = if store.version() > 1 { store.revision() } else { 0 };
         let current =
             CheckedStore { origin: (life, loads), revision, oldest: store.oldest_revision() };
         let before =

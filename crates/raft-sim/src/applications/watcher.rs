@@ -138,7 +138,7 @@ impl Watcher {
         let host = &hosts[&self.rng.pick(&env.scenario.ids())];
         let Some(services) = Services::for_host(node_services, env, host) else { return };
         // A server does not open watch streams before the upgrade to state machine version 2.
-        let is_upgraded = host.store().is_some_and(|store| store.rules() > 1);
+        let is_upgraded = host.store().is_some_and(|store| store.version() > 1);
         if !is_upgraded {
             return;
         }

@@ -1,6 +1,6 @@
 //! State transitions, packed into an integer so that the explorer can store one for every state.
 
-use raft_core::NodeId;
+use raft_core::{Index, NodeId};
 
 use super::machine::NodeEvent;
 use super::packet::Packet;
@@ -11,7 +11,8 @@ pub(super) struct Action {
     pub(super) kind: ActionKind,
     /// The node's zero-based index.
     pub(super) at: u8,
-    /// The message or request number, or the ID of another node; otherwise 0.
+    /// The message or request number, the ID of another node, or the last index that a revert
+    /// keeps; otherwise 0.
     pub(super) operand: u32,
     /// Whether the node's disk loses all writes from this step until the crash.
     pub(super) loses_writes: bool,
@@ -33,9 +34,10 @@ pub(super) enum ActionKind {
     Delegate,
     Transfer,
     Demote,
+    Revert,
 }
 
-const KINDS: [ActionKind; 13] = [
+const KINDS: [ActionKind; 14] = [
     ActionKind::Deliver,
     ActionKind::Timeout,
     ActionKind::Lapse,
@@ -49,6 +51,7 @@ const KINDS: [ActionKind; 13] = [
     ActionKind::Delegate,
     ActionKind::Transfer,
     ActionKind::Demote,
+    ActionKind::Revert,
 ];
 
 const NODE_BITS: u32 = 3;
@@ -97,6 +100,7 @@ impl Action {
             ActionKind::Sync => NodeEvent::Sync,
             ActionKind::Persisted => NodeEvent::Persisted,
             ActionKind::Crash => NodeEvent::Crash,
+            ActionKind::Revert => NodeEvent::Revert(Index(self.operand.into())),
             ActionKind::Propose => NodeEvent::Propose(number()),
             ActionKind::Read => NodeEvent::Read(number()),
             ActionKind::Delegate => NodeEvent::Delegate(NodeId(self.operand.into())),

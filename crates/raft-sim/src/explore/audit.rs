@@ -14,6 +14,9 @@ use super::tables::{Number, Tables};
 
 /// Tests all assumptions and returns how many were tested.
 pub(super) fn audit(search: &mut Search) -> Result<u64, Violation> {
+    if search.bounds.reverts > 0 {
+        return Ok(0); // No message is assumed to be dead.
+    }
     let tables = &mut search.tables;
     let machines = 0..Number::try_from(tables.machine_count()).expect("the state count fits");
     let mut tested = 0;

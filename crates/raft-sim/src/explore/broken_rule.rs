@@ -19,6 +19,8 @@ pub enum BrokenRule {
     OldCommits,
     /// A node forgets its leader on every vote request, which defeats leader stickiness.
     LostLeaders,
+    /// A node restarts from an older disk without being in doubt.
+    UndetectedReverts,
 }
 
 impl BrokenRule {

@@ -19,11 +19,12 @@ pub(super) struct RemainingSteps {
     delegations: u8,
     transfers: u8,
     demotions: u8,
+    reverts: u8,
 }
 
 impl RemainingSteps {
     pub(super) fn new(scope: &Scope) -> Self {
-        let Scope { bounds, delegations, transfers, demotions, .. } = *scope;
+        let Scope { bounds, delegations, transfers, demotions, reverts, .. } = *scope;
         let Bounds { timeouts, hints, entries, crashes, heartbeats, reads, .. } = bounds;
         Self {
             timeouts,
@@ -35,6 +36,7 @@ impl RemainingSteps {
             delegations,
             transfers,
             demotions,
+            reverts,
         }
     }
 
@@ -45,8 +47,8 @@ impl RemainingSteps {
 
     /// The other budgets, which are part of a state's identity.
     pub(super) fn exact(self) -> u64 {
-        let Self { entries, reads, delegations, transfers, demotions, .. } = self;
-        u64::from_le_bytes([entries, reads, delegations, transfers, demotions, 0, 0, 0])
+        let Self { entries, reads, delegations, transfers, demotions, reverts, .. } = self;
+        u64::from_le_bytes([entries, reads, delegations, transfers, demotions, reverts, 0, 0])
     }
 
     /// Appends the actions that are enabled on the node at this index, except for deliveries.
@@ -72,6 +74,9 @@ impl RemainingSteps {
         push_if(view.is_writing, ActionKind::Sync, 0);
         push_if(view.is_synced, ActionKind::Persisted, 0);
         push_if(self.crashes > 0 || view.is_doomed, ActionKind::Crash, 0);
+        for kept in (0..).take(view.durable.len() + 1) {
+            push_if(self.reverts > 0 && !view.is_doomed, ActionKind::Revert, kept);
+        }
         push_if(is_leader && self.entries > 0, ActionKind::Propose, self.entries.into());
         // Read numbers and proposal numbers do not overlap.
         let read_number = u32::from(scope.entries) + u32::from(self.reads);
@@ -100,6 +105,7 @@ impl RemainingSteps {
             ActionKind::Delegate => self.delegations -= 1,
             ActionKind::Transfer => self.transfers -= 1,
             ActionKind::Demote => self.demotions -= 1,
+            ActionKind::Revert => self.reverts -= 1,
             ActionKind::Deliver | ActionKind::Lapse | ActionKind::Sync | ActionKind::Persisted => {}
         }
         if action.loses_writes {

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{
-    Apply, Body, ClusterId, Config, Entry, Extension, HardState, Incarnation, Index, Input,
-    Instant, InternalInput, LogId, MemberId, Membership, MembershipChange, Message, Node, NodeId,
-    Persist, Proposal, Restored, RoleName, Term, Token,
+    Apply, Body, ClusterId, Config, Doubt, Entry, Extension, HardState, Incarnation, Index, Input,
+    Instant, LogId, MemberId, Membership, MembershipChange, Message, Node, NodeId, Persist,
+    Proposal, Restored, RoleName, Term, Token,
 };
 
 use super::broken_rule::BrokenRule;
@@ -37,6 +37,8 @@ pub(super) struct Machine {
     pub(super) claims: Index,
     /// The ReadIndex requests that this node has handled as a leader: sender, nonce and number.
     read_requests: BTreeSet<(NodeId, u64, u64)>,
+    /// The processes in doubt that this node has heard from, oldest first.
+    doubts: Vec<(NodeId, Doubt)>,
     pub(super) node: Node,
     pub(super) disk: Disk,
 }
@@ -48,6 +50,8 @@ pub(super) struct Disk {
     pub(super) hard: HardState,
     /// The durable log.
     pub(super) entries: Vec<Entry>,
+    /// The entries that the disk held before it was reverted.
+    pub(super) forgotten: BTreeSet<LogId>,
     /// Writes that are not durable yet, oldest first.
     pub(super) writing: VecDeque<Persist>,
     /// Durable writes not yet reported to the node, oldest first.
@@ -86,6 +90,8 @@ pub(super) enum NodeEvent {
     Persisted,
     /// The process crashes, loses its in-flight writes, and restarts.
     Crash,
+    /// The process restarts in doubt, from a disk whose log ends at this index.
+    Revert(Index),
     /// A client proposes a command.
     Propose(u8),
     /// A client starts a read.
@@ -134,8 +140,17 @@ impl Machine {
         let disk = Disk { hard: HardState { peers, ..HardState::default() }, ..Disk::default() };
         let now = Instant(0);
         let node = start(config(id, 0, bounds), bounds, now, &disk);
-        let read_requests = BTreeSet::new();
-        Self { id, now, starts: 0, hears: None, claims: Index(0), read_requests, node, disk }
+        Self {
+            id,
+            now,
+            starts: 0,
+            hears: None,
+            claims: Index(0),
+            read_requests: BTreeSet::new(),
+            doubts: Vec::new(),
+            node,
+            disk,
+        }
     }
 
     /// The nodes of the initial state.
@@ -185,10 +200,7 @@ impl Machine {
         bounds: &Scope,
     ) -> StepEffects {
         self.disk.doomed |= loses_writes;
-        if matches!(
-            node_event,
-            NodeEvent::Timeout | NodeEvent::Lapse | NodeEvent::Hint | NodeEvent::Crash
-        ) {
+        if matches!(node_event, NodeEvent::Timeout | NodeEvent::Lapse | NodeEvent::Hint) {
             self.hears = None;
         }
         let mut output = StepEffects::default();
@@ -208,17 +220,11 @@ impl Machine {
             }
             NodeEvent::Sync => self.sync(&mut output),
             NodeEvent::Persisted => self.notify_persisted(bounds, &mut output),
-            NodeEvent::Crash => {
-                self.disk.writing.clear();
-                self.disk.synced.clear();
-                self.disk.doomed = false;
-                self.starts += 1;
-                self.claims = Index(0);
-                if bounds.broken_rule == Some(BrokenRule::ForgottenVotes) {
-                    self.disk.hard.vote = None;
-                }
-                let config = config(self.id, self.starts, bounds);
-                self.node = start(config, bounds, self.now, &self.disk);
+            NodeEvent::Crash => self.restart(bounds),
+            NodeEvent::Revert(kept) => {
+                self.disk.revert(kept);
+                self.disk.hard.in_doubt = bounds.broken_rule != Some(BrokenRule::UndetectedReverts);
+                self.restart(bounds);
             }
             NodeEvent::Propose(number) => {
                 let data = Bytes::copy_from_slice(&[number]);
@@ -227,11 +233,11 @@ impl Machine {
             }
             NodeEvent::Read(number) => self.step(Input::Read(token(number)), bounds, &mut output),
             NodeEvent::DeliverExtension(extension) => {
-                self.node.step_internal(InternalInput::Extension(*extension));
+                self.node.step(self.now, Input::Extension(*extension));
                 self.step(Input::Tick, bounds, &mut output);
             }
             NodeEvent::Delegate(to) => {
-                self.node.step_internal(InternalInput::Delegate(to));
+                self.node.step(self.now, Input::Delegate(to));
                 self.step(Input::Tick, bounds, &mut output);
             }
             NodeEvent::Transfer(to) => {
@@ -242,15 +248,46 @@ impl Machine {
                 target.outgoing.clear();
                 target.voters.remove(&id);
                 target.learners.insert(id);
-                let change = MembershipChange { token: OPERATOR, target, from: None, force: true };
+                let change = MembershipChange {
+                    token: OPERATOR,
+                    target,
+                    from: None,
+                    force: true,
+                    replaced: None,
+                };
                 self.step(Input::ChangeMembership(change), bounds, &mut output);
             }
         }
         output
     }
 
+    fn restart(&mut self, bounds: &Scope) {
+        self.disk.writing.clear();
+        self.disk.synced.clear();
+        self.disk.doomed = false;
+        self.starts += 1;
+        self.hears = None;
+        self.claims = Index(0);
+        if bounds.broken_rule == Some(BrokenRule::ForgottenVotes) {
+            self.disk.hard.vote = None;
+        }
+        let config = config(self.id, self.starts, bounds);
+        self.node = start(config, bounds, self.now, &self.disk);
+    }
+
+    /// Records a process in doubt. Returns false if it has a known successor.
+    fn accept_process(&mut self, id: NodeId, doubt: Doubt) -> bool {
+        if !self.doubts.contains(&(id, doubt)) {
+            self.doubts.push((id, doubt));
+        }
+        self.doubts.iter().rfind(|(known, _)| *known == id) == Some(&(id, doubt))
+    }
+
     fn deliver(&mut self, message: Message, bounds: &Scope, output: &mut StepEffects) {
-        let Message { from, term, .. } = message;
+        let Message { from, term, doubt, .. } = message;
+        if self.is_leader() && doubt.is_some_and(|doubt| !self.accept_process(from, doubt)) {
+            return;
+        }
         let before = self.node.term();
         if let Body::ReadIndex(id) = message.body
             && self.is_leader()
@@ -291,7 +328,7 @@ impl Machine {
             self.claims = self.claims.max(broken_rule.committed(&self.node));
         }
         self.send(effects.send, output);
-        output.extensions.extend(self.node.take_extensions());
+        output.extensions.extend(effects.extensions);
         if let Some(persist) = effects.persist {
             self.write(persist, bounds, output);
         }
@@ -308,7 +345,13 @@ impl Machine {
         }
     }
 
-    fn send(&self, messages: Vec<Message>, output: &mut StepEffects) {
+    fn send(&self, mut messages: Vec<Message>, output: &mut StepEffects) {
+        // Only the driver reads this flag. It would make equivalent responses look different.
+        for message in &mut messages {
+            if let Body::HeartbeatReply(reply) = &mut message.body {
+                reply.empty = false;
+            }
+        }
         let Disk { hard: HardState { term, vote, .. }, ref entries, .. } = self.disk;
         let held = Index(u64::try_from(entries.len()).unwrap_or(u64::MAX));
         let sent = messages.into_iter().map(|message| SentMessage { message, term, vote, held });
@@ -372,6 +415,14 @@ impl Disk {
         synced.chain(self.writing.iter().map(|persist| persist.seq)).collect()
     }
 
+    /// Returns to a state in which the log ended at `kept`.
+    fn revert(&mut self, kept: Index) {
+        let is_lost = |entry: &mut Entry| kept < entry.id.index;
+        self.forgotten.extend(self.entries.extract_if(.., is_lost).map(|entry| entry.id));
+        self.hard.term = self.entries.last().map_or(Term(0), |entry| entry.id.term);
+        self.hard.vote = None;
+    }
+
     /// Coalesces a message-only write with the previous write, as a WAL writer may.
     ///
     /// No behaviour is lost: the messages could otherwise only be sent later, and any message may
@@ -414,7 +465,7 @@ fn is_only_messages(persist: &Persist) -> bool {
     *persist == Persist { seq: *seq, then_send: then_send.clone(), ..Persist::default() }
 }
 
-/// All nodes have the same incarnation. No node loses its disk here, and nodes must be
+/// All nodes have the same incarnation. No disk is replaced here, and nodes must be
 /// interchangeable.
 const INCARNATION: Incarnation = Incarnation(1);
 
@@ -427,9 +478,9 @@ fn token(number: u8) -> Token {
 
 fn config(id: NodeId, seed: u64, bounds: &Scope) -> Config {
     Config {
-        // The seed matters only for forwarded ReadIndex requests: a node must not accept a response
-        // meant for its previous process.
-        seed: if bounds.reads == 0 { 0 } else { seed },
+        // The seed matters only for forwarded ReadIndex requests and for clearances: a node must
+        // not accept one that was meant for its previous process.
+        seed: if bounds.reads == 0 && bounds.reverts == 0 { 0 } else { seed },
         heartbeat: Duration::from_micros(HEARTBEAT_US),
         election_timeout: Duration::from_micros(TIMEOUT_US),
         election_jitter: Duration::from_micros(if bounds.lapses { JITTER_US } else { 0 }),

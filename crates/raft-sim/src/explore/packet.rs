@@ -26,6 +26,19 @@ impl Packet {
         }
     }
 
+    /// Whether this responds to a request of its recipient.
+    pub(super) fn is_response(&self) -> bool {
+        let Self::Message(message) = self else { return false };
+        matches!(
+            message.body,
+            Body::PreVoteReply(_)
+                | Body::VoteReply(_)
+                | Body::AppendReply(_)
+                | Body::HeartbeatReply(_)
+                | Body::ReadIndexReply { .. }
+        )
+    }
+
     /// The sender, if this is a PreVote request.
     pub(super) fn pre_candidate(&self) -> Option<NodeId> {
         let Self::Message(Message { from, body: Body::PreVote(_), .. }) = self else { return None };

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use raft_core::{
-    AppendReply, Body, Entry, ExtensionBody, Index, LogId, NodeId, RoleName, Term, Token,
+    AppendReply, Body, Entry, ExtensionBody, HardState, Index, LogId, NodeId, RoleName, Term, Token,
 };
 
 use super::fingerprint::mix;
@@ -24,7 +24,9 @@ pub(super) struct NodeView {
     pub(super) durable_vote: Option<NodeId>,
     /// The log in memory and the durable log: term and checksum of each entry.
     log: Vec<(Term, u64)>,
-    durable: Vec<(Term, u64)>,
+    pub(super) durable: Vec<(Term, u64)>,
+    /// The entries that were durable before a revert.
+    forgotten: BTreeSet<LogId>,
     /// The voters as of each committed entry. For a joint configuration, the incoming voters.
     voters: Vec<BTreeSet<NodeId>>,
     /// Whether a write is in flight, and whether a durable write is still unreported.
@@ -80,6 +82,7 @@ impl NodeView {
             durable_vote: machine.disk.hard.vote,
             log: held.map(mark).collect(),
             durable: machine.disk.entries.iter().map(mark).collect(),
+            forgotten: machine.disk.forgotten.clone(),
             is_writing: !machine.disk.writing.is_empty(),
             is_synced: !machine.disk.synced.is_empty(),
             is_doomed: machine.disk.doomed,
@@ -111,14 +114,10 @@ pub(super) fn check_single_node(
     node_event: &NodeEvent,
     output: &StepEffects,
 ) -> Result<(), Violation> {
-    let old = &before.disk.hard;
     let hard = &after.disk.hard;
     let id = after.id();
-    let has_changed_vote =
-        hard.term == old.term && old.vote.is_some_and(|vote| hard.vote != Some(vote));
-    if hard.term < old.term || has_changed_vote {
-        let description = format!("{id} replaced {old:?} with {hard:?}");
-        return Err(violation("one vote per term", description));
+    if !matches!(node_event, NodeEvent::Revert(_)) {
+        check_hard_state(id, &before.disk.hard, hard)?;
     }
 
     for sent in &output.sent {
@@ -166,6 +165,20 @@ pub(super) fn check_single_node(
         }
     }
     Ok(())
+}
+
+/// A node keeps its term and its vote. When it leaves doubt, it records its leader in place of the
+/// vote that it may have forgotten.
+fn check_hard_state(id: NodeId, old: &HardState, new: &HardState) -> Result<(), Violation> {
+    let is_vote_valid = if old.in_doubt && !new.in_doubt {
+        new.vote.is_some()
+    } else {
+        old.term < new.term || old.vote.is_none_or(|vote| new.vote == Some(vote))
+    };
+    if old.term <= new.term && is_vote_valid {
+        return Ok(());
+    }
+    Err(violation("one vote per term", format!("{id} replaced {old:?} with {new:?}")))
 }
 
 /// A leader delegates only entries that are on its disk.
@@ -309,10 +322,12 @@ impl History {
         for (at, committed) in self.committed.iter().enumerate() {
             let entry = Some(&(committed.term, committed.check));
             let voters = &committed.voters;
-            let holders = all.iter().filter(|view| view.durable.get(at) == entry);
+            let id = committed.id(at);
+            let holders = all
+                .iter()
+                .filter(|view| view.durable.get(at) == entry || view.forgotten.contains(&id));
             let disks = holders.filter(|view| voters.contains(&view.id)).count();
             if 2 * disks <= voters.len() {
-                let id = committed.id(at);
                 let description =
                     format!("{id} is committed, but only on {disks} of {} disks", voters.len());
                 return Err(violation("committed entries are durable on a majority", description));

@@ -225,11 +225,12 @@ impl Search {
         let could_be_earlier =
             action.kind != ActionKind::Deliver || self.sets.has(last.network, action.operand);
         // Reads are compared with the commit index at their start, and commands are numbered, so
-        // their order matters.
-        let has_read = action.kind == ActionKind::Read || last.kind == ActionKind::Read;
+        // their order matters. A revert removes messages.
+        let is_global = |kind| matches!(kind, ActionKind::Read | ActionKind::Revert);
+        let has_global = is_global(action.kind) || is_global(last.kind);
         let are_proposals = action.kind == ActionKind::Propose && last.kind == ActionKind::Propose;
         let share_a_node = action.at == last.at || last.touched >> action.at & 1 == 1;
-        let are_dependent = has_read || are_proposals || share_a_node || !could_be_earlier;
+        let are_dependent = has_global || are_proposals || share_a_node || !could_be_earlier;
         are_dependent || last.rank <= rank
     }
 
@@ -332,7 +333,7 @@ impl Search {
                 self.check(&next).map_err(|violation| (action, violation))?;
             }
         }
-        if self.is_reduced() {
+        if self.is_reduced() && self.bounds.reverts == 0 {
             self.drop_dead(&next, &mut network);
         }
         next.network = self.sets.add(&network);
@@ -438,6 +439,10 @@ impl Search {
         if outcome.machine != before {
             state.machines[at] = outcome.machine;
             fresh.extend_intersection(network, self.tables.to(at));
+        }
+        if action.kind == ActionKind::Revert {
+            network.remove_all(&self.tables.responses_to(at));
+            fresh.clone_from(network);
         }
 
         let is_doomed = self.view(before).is_doomed;

@@ -149,6 +149,16 @@ impl Tables {
         &self.to[at]
     }
 
+    /// The responses to the node at this index.
+    pub(super) fn responses_to(&self, at: usize) -> BitSet {
+        let mut responses = BitSet::default();
+        for message in self.to[at].iter().filter(|&number| self.message(number).value.is_response())
+        {
+            responses.add(message);
+        }
+        responses
+    }
+
     /// The PreVote requests from the node at this index.
     pub(super) fn pre_votes(&self, at: usize) -> &BitSet {
         &self.pre_votes[at]

@@ -102,6 +102,9 @@ fn describe_action(search: &Search, action: Action) -> String {
         ActionKind::Sync => format!("n{id}'s oldest write becomes durable"),
         ActionKind::Persisted => format!("n{id} learns that its write is durable"),
         ActionKind::Crash => format!("n{id} crashes and restarts"),
+        ActionKind::Revert => {
+            format!("n{id} restarts from a disk whose log ends at index {}", action.operand)
+        }
         ActionKind::Propose => format!("a client proposes {} at n{id}", action.operand),
         ActionKind::Read => format!("a client starts read {} at n{id}", action.operand),
         ActionKind::Delegate => format!("n{id} is asked to delegate to n{}", action.operand),
@@ -118,6 +121,9 @@ fn status(node: &Node) -> String {
     let mut status = format!("{:?} in term {}", node.role(), node.term());
     if let Some(vote) = node.vote() {
         write!(status, " voting {vote}").expect("writing to a string cannot fail");
+    }
+    if node.is_in_doubt() {
+        status.push_str(", in doubt");
     }
     write!(status, ", log [{}], commit {}", log.join(" "), node.commit_index())
         .expect("writing to a string cannot fail");

@@ -1,6 +1,8 @@
 //! The inputs and observations that only drills need.
 
-use raft_core::Token;
+use std::collections::BTreeSet;
+
+use raft_core::{NodeId, Token};
 use raft_replica::driver::{Operation, STALL_THRESHOLD};
 
 use super::process::{Input, Process};
@@ -23,6 +25,12 @@ impl Host {
     /// Records that the sender of a request has stopped waiting.
     pub(crate) fn cancel(&mut self, token: Token) {
         self.running().cancelled.insert(token);
+    }
+
+    /// Lets the first election proceed without these voters.
+    pub(crate) fn excuse(&mut self, env: &mut Env, voters: BTreeSet<NodeId>) {
+        env.witness.ledger.excused.extend(&voters);
+        self.push_input(env, Input::Excuse(voters));
     }
 
     /// Starts a graceful shutdown.

@@ -8,7 +8,6 @@ use raft_replica::{Disk, RepairEvent, inspect};
 use super::process::Input;
 use super::{End, Host, ROOT};
 use crate::agenda::Env;
-use crate::disk::SimDisk;
 use crate::disk::corruption::{Corruption, Target};
 use crate::invariants::Violation;
 use crate::rng::Rng;
@@ -49,7 +48,7 @@ impl Host {
         }
     }
 
-    /// Whether the last start failed on a corrupt file. The node stays down until an operator acts.
+    /// Whether the last start failed on a corrupt file.
     pub(crate) fn refuses_to_start(&self) -> bool {
         self.refuses_to_start
     }
@@ -63,12 +62,6 @@ impl Host {
         Ok(())
     }
 
-    /// Replaces a stopped node's disk with an earlier copy, as if the disk had lost synced writes.
-    pub(crate) fn roll_back(&mut self, copy: SimDisk) {
-        self.disk = copy;
-        self.has_bad_disk = true;
-    }
-
     /// Runs the pending scrub and requests the next. The node changes its files between the two.
     pub(crate) fn scrub(&mut self, env: &mut Env) -> Result<(), Violation> {
         if env.now_us < self.paused_until.max(self.stalled_until) {
@@ -79,29 +72,31 @@ impl Host {
         if let Some(job) = process.scrub.replace(process.wal.scrub()) {
             job.run(|| true, |corruption| findings.push(corruption));
         }
-        findings = findings.into_iter().filter_map(|it| process.wal.on_corruption(it)).collect();
-        // After an error, the next scrub retries.
-        let has_replaced = process.wal.replace_corrupt_identity().unwrap_or(false);
-        if findings.is_empty() && !has_replaced {
+        if findings.is_empty() {
             return Ok(());
         }
         let is_idle = !process.writing && process.writes.is_empty();
-        self.report_corrupt_entries(env);
-        for corruption in findings {
-            self.push_input(env, Input::Corrupt(corruption));
-        }
+        self.repair(env, findings)?;
         if is_idle { self.on_writer_idle(env) } else { Ok(()) }
     }
 
-    pub(super) fn report_corrupt_entries(&mut self, env: &mut Env) {
-        let Some(process) = &mut self.process else { return };
-        let last = process.wal.corrupt_entries();
-        if std::mem::replace(&mut process.corrupt_entries, last) != last {
-            self.push_input(env, Input::CorruptEntries(last));
+    /// Advances the repairs, and forwards their report to the driver.
+    pub(super) fn repair(
+        &mut self,
+        env: &mut Env,
+        findings: Vec<raft_replica::Corruption>,
+    ) -> Result<(), Violation> {
+        let Some(process) = &mut self.process else { return Ok(()) };
+        match process.wal.repair(findings) {
+            Ok(Some(report)) => self.push_input(env, Input::Repair(report)),
+            Ok(None) => (),
+            Err(error) => return self.on_disk_error(env, &error.into()),
         }
+        Ok(())
     }
 
-    /// Checks that a node blames its disk only for real faults.
+    /// Checks that a node blames its disk only for real faults, and does not consider itself
+    /// repaired too early. It would then allow a shutdown that it cannot restart from.
     pub(super) fn check_repairs(
         &self,
         env: &mut Env,
@@ -118,6 +113,11 @@ impl Host {
                 }
             }
         }
+        let Some(process) = &self.process else { return Ok(()) };
+        if process.wal.is_repairing() && !process.replica().is_repairing() {
+            let description = format!("{} needs a corrupt file, but reports no repair", self.id);
+            return Err(Violation::named("no repair completes early")(description));
+        }
         Ok(())
     }
 
@@ -131,6 +131,9 @@ impl Host {
     pub(crate) fn find_corruption(&self) -> Option<String> {
         let disk: Arc<dyn Disk> = Arc::new(self.disk.clone());
         match inspect(&disk, &Path::new(ROOT).join(self.id.to_string())) {
+            Ok(inspection) if inspection.rebuilds_from.is_some() => {
+                Some("the next start must rebuild the snapshot".to_owned())
+            }
             Ok(inspection) => inspection.problems.first().map(ToString::to_string),
             Err(error) => Some(error.to_string()),
         }

@@ -4,7 +4,6 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use bytes::Bytes;
 use raft_core::{ClusterId, Entry, Incarnation, Membership, NodeId};
 use raft_replica::{
     Disk, ForceNewClusterError, LogInspection, NewCluster, StorageError, force_new_cluster, inspect,
@@ -12,6 +11,7 @@ use raft_replica::{
 
 use super::{End, Host, ROOT};
 use crate::agenda::{Env, Party};
+use crate::contact;
 use crate::disk::SimDisk;
 use crate::invariants::{DiskModel, Ledger, RecoveredState, Violation};
 use crate::machine::SimStore;
@@ -67,9 +67,10 @@ impl Host {
         let settings = NewCluster {
             cluster,
             name: "founded anew".to_owned(),
-            contact: Bytes::from(format!("machine {}", self.id)),
+            contact: contact::of(self.id),
             incarnation,
             segment_bytes: env.scenario.options(self.id, 0).segment_bytes,
+            memory_budget: u64::MAX,
         };
         let empty = SimStore::empty(env.scenario.workload);
         let bootstrapped = match force_new_cluster((&old, dir), (&new, dir), settings, empty) {
@@ -100,6 +101,8 @@ impl Host {
         self.disk = new_disk;
         self.cluster = cluster;
         self.party = Party::Cluster;
+        self.is_copy = false;
+        self.backup = None;
         self.bootstrap = Membership::default();
         Ok(Some((bootstrapped.membership, RecoveredState { node: self.id, entries, disk })))
     }

@@ -53,7 +53,7 @@ impl LogLength {
             && !node.sends_snapshot()
             && !node.membership_at(applied).is_empty();
         self.0 = match self.0 {
-            _ if jobs.iter().any(SnapshotJob::is_build) => Step::Writing,
+            _ if jobs.iter().any(|job| job.builds().is_some()) => Step::Writing,
             Step::Writing | Step::BackingOff => self.0,
             _ if !is_overdue => Step::NotDue,
             Step::NotDue => Step::Applying(node.commit_index()),

@@ -76,7 +76,7 @@ impl Host {
                 marks.add(Mark::NewcomerBySnapshot, u64::from(self.bootstrap.is_empty()));
             }
             Event::Campaigning { cause, .. } => marks.hit(match cause {
-                ElectionCause::Timeout | ElectionCause::Doubt => Mark::CampaignTimeout,
+                ElectionCause::Timeout | ElectionCause::RemovalCheck => Mark::CampaignTimeout,
                 ElectionCause::LeaderLost => Mark::CampaignLost,
                 ElectionCause::Transfer => Mark::CampaignTransfer,
             }),
@@ -99,18 +99,15 @@ impl Host {
             | Event::MembershipChanged { .. }
             | Event::LeaderLost { .. }
             | Event::DiskStalled
-            // A reordered rejection contradicts later messages. A node is not a member until it
-            // learns that it was added, or after it was removed.
-            | Event::Dropped {
-                reason: DropReason::Contradiction | DropReason::NotAMember, ..
-            } => (),
+            // A node is not a member until it learns that it was added, or after it was removed.
+            | Event::Dropped { reason: DropReason::NotAMember, .. } => (),
             Event::Dropped { reason: DropReason::Forgotten, .. }
                 if self.was_disk_replaced || self.has_bad_disk => {}
-            // Initial members with empty disks have recorded each other's new disks.
-            Event::Dropped { reason: DropReason::OtherDisk { .. }, .. }
-                if self.was_disk_replaced && !self.bootstrap.is_empty() => {}
+            // A node that never knew a lost disk has recorded its replacement.
+            Event::Dropped { reason: DropReason::OtherDisk { of }, .. }
+                if env.witness.ledger.has_lost_state(*of) => {}
             Event::Dropped { from, reason: DropReason::WrongIncarnation }
-                if env.witness.ledger.was_wiped(*from) => {}
+                if env.witness.ledger.has_lost_state(*from) => {}
             // The nodes of the former cluster continue to run.
             Event::Dropped { reason: DropReason::WrongCluster, .. } if has_former => {
                 marks.hit(Mark::FormerHeard);

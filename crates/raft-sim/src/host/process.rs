@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use bytes::Bytes;
 use raft_core::{Extension, Index, Instant, LogId, NodeId, Persist, RoleName, Term, Token};
 use raft_replica::disk::DirLock;
 use raft_replica::driver::{ClientRequest, Driver, Environment, Limits, Operation, Space};
 use raft_replica::{
-    Corruption, Opened, PrepareJob, Replica, ScrubJob, SnapshotJob, SnapshotStore, Wal,
+    Opened, PrepareJob, RepairReport, Replica, ScrubJob, SnapshotJob, SnapshotStore, Wal,
 };
 
 use super::log_length::LogLength;
@@ -14,6 +15,7 @@ use super::memory::Memory;
 use super::requests::{client_request, client_token, operation};
 use crate::agenda::{Arrival, Life};
 use crate::client::Ask;
+use crate::contact;
 use crate::machine::SimStore;
 use crate::rng::Rng;
 use crate::scenario::{Scenario, Workload};
@@ -41,8 +43,8 @@ pub(super) struct Process {
     pub(super) snapshot_backoff_until: u64,
     pub(super) preparation: Option<PrepareJob>,
     pub(super) scrub: Option<ScrubJob>,
-    /// The last entry in corrupt segments, as last reported to the driver.
-    pub(super) corrupt_entries: Option<Index>,
+    /// When the WAL's failed work was last retried.
+    pub(super) retried_at_us: u64,
     /// The reads that arrived while this node was leader, and its term.
     pub(super) reads: BTreeMap<Token, Term>,
     /// Whether the node is transferring leadership because its disk is full.
@@ -57,8 +59,8 @@ pub(super) enum Input {
     Request { token: Token, operation: Operation, stream: Option<u64> },
     Partial(NodeId),
     Extension(Extension),
-    Corrupt(Corruption),
-    CorruptEntries(Option<Index>),
+    Repair(RepairReport),
+    Excuse(BTreeSet<NodeId>),
     Stop,
 }
 
@@ -67,6 +69,8 @@ pub(super) struct LogBeforeTurn {
     pub(super) last: LogId,
     /// The replica's capacity for new entries.
     pub(super) capacity: u64,
+    /// The last index at which a quorum had the same state.
+    pub(super) checked: Index,
     /// The possibly uncommitted entries, if a snapshot may be about to replace them.
     pub(super) tail: Vec<LogId>,
 }
@@ -110,6 +114,14 @@ impl Environment<SimStore> for Facts {
     fn snapshot_bytes_written(&self) -> Option<u64> {
         self.snapshot_bytes_written
     }
+
+    fn wants_vote(&self, contact: &Bytes) -> bool {
+        contact::wants_vote(contact)
+    }
+
+    fn with_wants_vote(&self, contact: &Bytes, wants: bool) -> Bytes {
+        contact::with_wants_vote(contact, wants)
+    }
 }
 
 impl Process {
@@ -121,7 +133,6 @@ impl Process {
         Self {
             driver: Driver::new(replica, Limits { result_bytes, ..scenario.driver_limits }),
             memory: Memory::new(Rng::stream(scenario.seed, &peaks)),
-            corrupt_entries: wal.corrupt_entries(),
             wal,
             snapshots,
             _lock: lock,
@@ -137,6 +148,7 @@ impl Process {
             snapshot_backoff_until: 0,
             preparation: None,
             scrub: None,
+            retried_at_us: 0,
             reads: BTreeMap::new(),
             transfers_for_space: false,
             log_length: LogLength::default(),
@@ -155,7 +167,12 @@ impl Process {
         let end = if staged { node.last().index } else { node.commit_index() };
         let tail = node.commit_index().next().0..=end.0;
         let tail = tail.filter_map(|index| node.id_at(Index(index))).collect();
-        LogBeforeTurn { last: node.last(), capacity: self.replica().capacity(), tail }
+        LogBeforeTurn {
+            last: node.last(),
+            capacity: self.replica().capacity(),
+            checked: self.replica().checked(),
+            tail,
+        }
     }
 
     /// Whether the pending inputs include reads.
@@ -168,7 +185,7 @@ impl Process {
     /// The current facts.
     pub(super) fn facts(&mut self, now: Instant, wall_ms: u64, scenario: &Scenario) -> Facts {
         let finished = self.finished_snapshot_jobs;
-        let is_building = self.snapshot_jobs.front().is_some_and(SnapshotJob::is_build);
+        let is_building = self.snapshot_jobs.front().and_then(SnapshotJob::builds).is_some();
         Facts {
             wall_ms,
             process_memory: self.memory.used(now),
@@ -192,8 +209,8 @@ impl Process {
                 }
                 Input::Partial(from) => self.driver.receive_partial(now, from),
                 Input::Extension(extension) => self.driver.receive_extension(now, extension),
-                Input::Corrupt(corruption) => self.driver.on_corruption(now, corruption),
-                Input::CorruptEntries(last) => self.driver.set_corrupt_entries(last),
+                Input::Repair(report) => self.driver.on_repair_report(now, report),
+                Input::Excuse(voters) => self.driver.excuse(voters),
                 Input::Stop => self.driver.stop(now),
             }
         }
@@ -217,7 +234,8 @@ impl Process {
                 if matches!(ask, Ask::Read(_)) && node.role() == RoleName::Leader {
                     self.reads.insert(token, node.term());
                 }
-                let operation = operation(token, ask, self.replica().level(), scenario.has_names);
+                let operation =
+                    operation(token, ask, self.replica().format_version(), scenario.has_names);
                 self.driver.request(now, client_request(now, token, operation), facts);
             }
         }

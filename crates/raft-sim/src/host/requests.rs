@@ -7,7 +7,7 @@ use bytes::Bytes;
 use raft_core::{Instant, MembershipChange, Token};
 use raft_replica::driver::{ClientRequest, Operation, Rejection, Write};
 use raft_replica::{
-    Answer, Consistency, LEVEL_MAX, Outcome, Owner, Refused, RequestKind, SessionHeader,
+    Answer, Consistency, FORMAT_VERSION_MAX, Outcome, Owner, Refused, RequestKind, SessionHeader,
 };
 
 use crate::client::Ask;
@@ -36,13 +36,21 @@ pub(super) fn operation(token: Token, ask: Ask, format_version: u32, has_names: 
         Ask::Write(kind) => Operation::write(kind, Owner::ANONYMOUS),
         Ask::Read(query) => Operation::query(query, Consistency::Linearizable),
         Ask::Change(target, from, force) => {
-            Operation::ChangeMembership(Box::new(MembershipChange { token, target, from, force }))
+            Operation::ChangeMembership(Box::new(MembershipChange {
+                token,
+                target,
+                from,
+                force,
+                replaced: None,
+            }))
         }
         Ask::Transfer(to) => Operation::Transfer { to },
         Ask::Upgrade => {
             // Half of the upgrades come from a binary that is only one format version ahead.
-            let next = LEVEL_MAX.min(format_version + 1);
-            Operation::Upgrade { level: if token.0.is_multiple_of(2) { next } else { LEVEL_MAX } }
+            let next = FORMAT_VERSION_MAX.min(format_version + 1);
+            Operation::Upgrade {
+                format_version: if token.0.is_multiple_of(2) { next } else { FORMAT_VERSION_MAX },
+            }
         }
     }
 }

@@ -1,13 +1,13 @@
 //! The simulated event loop: passes inputs to the driver, checks each turn, and executes its
 //! effects.
 
-use raft_core::{Event as CoreEvent, Extension, Index, Instant, NodeId};
+use raft_core::{Event as CoreEvent, Extension, ExtensionBody, Index, Instant, NodeId};
 use raft_replica::driver::Effects;
 use raft_replica::{Answer, EntryInspection, Turn};
 
 use super::process::{Facts, Input, LogBeforeTurn};
 use super::requests::client_responses;
-use super::{Host, memory};
+use super::{End, Host, memory};
 use crate::agenda::{Arrival, Env, Event};
 use crate::client::Ask;
 use crate::invariants::{View, Violation};
@@ -108,26 +108,44 @@ impl Host {
     ) -> Result<(), Violation> {
         let Some(process) = &mut self.process else { return Ok(()) };
         process.driver.step(now, facts);
-        let checked = process.replica().checked();
-        let Effects { rejected, turn, extensions, disk_events, repair_events, memory, .. } =
+        let Effects { rejected, turn, disk_events, memory, readmitted, .. } =
             process.driver.take(now, facts);
+        if let Some(halt) = process.replica().halt() {
+            let description = format!("{} halts: {halt}", self.id);
+            return self.halt(env, description);
+        }
+        env.witness.sometimes.add(Mark::Readmitted, u64::from(readmitted.is_some()));
         process.memory.record_turn(now, &memory);
         for event in disk_events {
             env.witness.trace.note(env.now_us, format_args!("{} {event:?}", self.id));
         }
-        self.check_repairs(env, &repair_events)?;
+        self.check_repairs(env, &turn.repair_events)?;
         self.check_backpressure(before, &turn)?;
-        self.check_turn(env, checked, &turn)?;
+        self.check_turn(env, before.checked, &turn)?;
 
-        let Turn { send, persist, answers, snapshots, events } = turn;
+        let Turn { send, extensions, persist, answers, snapshots, events, repair_events: _ } = turn;
         self.record_events(env, before, &events)?;
         env.send(self.sender(), send)?;
         for extension in extensions {
             let sometimes = &mut env.witness.sometimes;
+            let is_report = matches!(extension.body, ExtensionBody::Report(..));
+            sometimes.add(Mark::StateReported, u64::from(is_report));
             env.network.send_extension(env.now_us, self.sender(), extension, sometimes);
         }
         self.queue_work(env, persist, snapshots);
         self.send_responses(env, client_responses(rejected, answers)?)
+    }
+
+    /// Terminates the process, as a server does. A halt is a violation wherever Raft's guarantees
+    /// apply.
+    fn halt(&mut self, env: &mut Env, description: String) -> Result<(), Violation> {
+        if !env.witness.is_blind() {
+            return Err(Violation::named("healthy nodes never halt")(description));
+        }
+        env.witness.sometimes.hit(Mark::Halted);
+        env.witness.trace.note(env.now_us, format_args!("{description}"));
+        self.end(env, End::Kill);
+        Ok(())
     }
 
     /// Checks that a node without free memory appends no command, as a leader or as a follower.
@@ -156,10 +174,6 @@ impl Host {
     ) -> Result<(), Violation> {
         let Some(process) = &mut self.process else { return Ok(()) };
         let replica = process.driver.replica();
-        if let Some(divergence) = replica.divergence() {
-            let description = format!("{}: {divergence}", self.id);
-            return Err(Violation::named("replicas hold the same state")(description));
-        }
         let data = replica.memory_use().state;
         let quota = memory::limits(env).quota;
         if quota < data {

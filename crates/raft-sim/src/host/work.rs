@@ -2,10 +2,11 @@
 //! preallocation.
 
 use std::io::ErrorKind;
+use std::time::Duration;
 
 use raft_core::Persist;
 use raft_replica::driver::Space;
-use raft_replica::{DiskError, Durable, SnapshotJob, StorageError, TRAILER_DELAY};
+use raft_replica::{DiskError, Durable, RETRY_INTERVAL, SnapshotJob, StorageError, TRAILER_DELAY};
 
 use super::Host;
 use crate::agenda::{Arrival, Env, Event};
@@ -14,8 +15,11 @@ use crate::machine::SimStore;
 use crate::scenario::Fault;
 use crate::sometimes::Mark;
 
-/// How often the writer probes a full disk for space.
-const SPACE_PROBE_INTERVAL_US: u64 = 250_000;
+/// How long snapshot jobs back off on a full disk.
+const SNAPSHOT_BACKOFF_US: u64 = 250_000;
+
+/// The longest time between the plan of a snapshot and its outcome.
+const PLANNED_SNAPSHOT_US_MAX: u64 = 50_000;
 
 impl Host {
     /// Queues the work that a turn has produced.
@@ -102,11 +106,14 @@ impl Host {
     /// Called when the writer goes idle.
     pub(super) fn on_writer_idle(&mut self, env: &mut Env) -> Result<(), Violation> {
         let Some(process) = &mut self.process else { return Ok(()) };
-        if let Err(error) = process.wal.leave_corrupt_segment() {
-            return self.on_disk_error(env, &error.into());
+        if process.wal.needs_retry() && process.retried_at_us + micros(RETRY_INTERVAL) <= env.now_us
+        {
+            process.retried_at_us = env.now_us;
+            process.wal.try_again();
         }
+        self.repair(env, Vec::new())?;
+        let Some(process) = &self.process else { return Ok(()) };
         let short = process.wal.is_short_of_space();
-        self.report_corrupt_entries(env);
         self.schedule_preallocation(env);
         self.schedule_idle_work(env);
         self.report_space(env, if short { Space::Short } else { Space::Enough });
@@ -117,9 +124,9 @@ impl Host {
     pub(super) fn schedule_idle_work(&mut self, env: &mut Env) {
         let Some(process) = &mut self.process else { return };
         let delay_us = if !self.is_wal_settled {
-            u64::try_from(TRAILER_DELAY.as_micros()).unwrap_or(u64::MAX)
-        } else if process.wal.is_full() {
-            SPACE_PROBE_INTERVAL_US
+            micros(TRAILER_DELAY)
+        } else if process.wal.needs_retry() {
+            micros(RETRY_INTERVAL)
         } else {
             return;
         };
@@ -127,8 +134,8 @@ impl Host {
         env.after(delay_us, Event::LookForSpace(self.at, self.life, process.idle_periods));
     }
 
-    /// Writes the trailer and probes for space, after the writer has been idle for a while. `since`
-    /// identifies the idle period.
+    /// Writes the trailer and retries failed work, after the writer has been idle for a while.
+    /// `since` identifies the idle period.
     pub fn look_for_space(&mut self, env: &mut Env, since: u64) -> Result<(), Violation> {
         let until_us = self.paused_until.max(self.stalled_until);
         let Some(process) = &self.process else { return Ok(()) };
@@ -142,7 +149,6 @@ impl Host {
         self.write_trailer(env)?;
         let Some(process) = &mut self.process else { return Ok(()) };
         if process.writes.is_empty() {
-            process.wal.try_again();
             return self.on_writer_idle(env);
         }
         process.writing = true;
@@ -198,7 +204,8 @@ impl Host {
         }
         let resumed = process.snapshots.resumed_bytes();
         let is_load = job.is_load();
-        let done = match process.snapshots.run(job) {
+        let mut early = Vec::new();
+        let done = match process.snapshots.run_ahead_of(&mut early, job, &mut None) {
             Ok(done) => done,
             // The node has just received this snapshot, and has no other copy of the state.
             Err(error) if is_load && self.disk.was_corrupted() => {
@@ -220,11 +227,19 @@ impl Host {
         process.finished_snapshot_jobs += 1;
         let has_more = !process.snapshot_jobs.is_empty();
         let mut delay = self.latency_rng.within(env.scenario.notice_us);
+        for planned in early {
+            env.witness.sometimes.hit(Mark::SnapshotPlanned);
+            env.after(delay, Event::Complete(self.at, self.life, Arrival::Snapshot(planned)));
+            // Transfers start before the replica learns the outcome. Later results must follow it.
+            delay += self.latency_rng.between(1, PLANNED_SNAPSHOT_US_MAX);
+            process.snapshot_backoff_until = env.now_us + delay;
+        }
         env.witness.sometimes.add(Mark::NoSpaceForSnapshot, u64::from(done.full().is_some()));
         if done.needs_backoff() {
             // A peer retries as soon as it learns of the failure, so the next job must back off.
-            process.snapshot_backoff_until = env.now_us + SPACE_PROBE_INTERVAL_US;
-            delay += SPACE_PROBE_INTERVAL_US;
+            process.snapshot_backoff_until =
+                process.snapshot_backoff_until.max(env.now_us + SNAPSHOT_BACKOFF_US);
+            delay += SNAPSHOT_BACKOFF_US;
         }
         env.after(delay, Event::Complete(self.at, self.life, Arrival::Snapshot(done)));
         if has_more {
@@ -253,7 +268,11 @@ impl Host {
     }
 
     /// Terminates the process after a disk error, as a server would.
-    fn on_disk_error(&mut self, env: &mut Env, error: &StorageError) -> Result<(), Violation> {
+    pub(super) fn on_disk_error(
+        &mut self,
+        env: &mut Env,
+        error: &StorageError,
+    ) -> Result<(), Violation> {
         let kind =
             if let StorageError::Disk(error) = error { Some(error.source.kind()) } else { None };
         let violation =
@@ -275,4 +294,8 @@ impl Host {
         env.witness.sometimes.hit(Mark::CrashedInWrite);
         self.crash_and_restart(env);
     }
+}
+
+fn micros(duration: Duration) -> u64 {
+    u64::try_from(duration.as_micros()).unwrap_or(u64::MAX)
 }

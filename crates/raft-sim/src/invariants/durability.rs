@@ -19,7 +19,7 @@ impl Invariant for Durability {
         "durable data survives a restart"
     }
 
-    fn on_wipe(&mut self, id: NodeId) {
+    fn on_state_loss(&mut self, id: NodeId) {
         self.incarnations.remove(&id);
     }
 
@@ -38,13 +38,17 @@ impl Invariant for Durability {
         }
         let if_completed = disk.perhaps.take();
         match (describe_difference(disk, view.node()), if_completed) {
-            (None, _) => Ok(()),
+            (None, _) => (),
             (Some(_), Some(after)) if describe_difference(&after, view.node()).is_none() => {
                 *disk = *after;
-                Ok(())
             }
-            (Some(difference), _) => Err(format!("{} restarted with {difference}", view.id)),
+            (Some(difference), _) => {
+                return Err(format!("{} restarted with {difference}", view.id));
+            }
         }
+        // Startup itself records the doubt of a copy.
+        disk.in_doubt = view.node().is_in_doubt();
+        Ok(())
     }
 }
 
@@ -54,6 +58,9 @@ fn describe_difference(disk: &DiskModel, node: &Node) -> Option<String> {
         let term = node.term();
         let vote = node.vote();
         return Some(format!("term {term}, vote {vote:?}, not {}, {:?}", disk.term, disk.vote));
+    }
+    if disk.in_doubt && !node.is_in_doubt() {
+        return Some("no doubt".to_owned());
     }
     let snapshot = node.snapshot().map(|meta| meta.last);
     if snapshot != disk.snapshot {

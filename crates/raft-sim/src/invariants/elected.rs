@@ -1,6 +1,7 @@
 //! A leader was elected: a majority of the voters in its configuration voted for it in its term,
 //! and in a joint configuration a majority of each half (§5.2, §6). Its own vote counts only if it
-//! is a voter.
+//! is a voter. If the leader or one of these voters was in doubt, all voters voted for it, except
+//! for those that the first election may do without.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,6 +14,8 @@ use super::{Invariant, Ledger, View};
 pub(super) struct ElectedByMajority {
     /// The nodes that voted for each candidate in each term.
     votes: BTreeMap<(Term, NodeId), BTreeSet<NodeId>>,
+    /// The nodes that were in doubt when they voted or campaigned, by term and candidate.
+    in_doubt: BTreeSet<(Term, NodeId, NodeId)>,
     examined: BTreeSet<(Term, NodeId)>,
 }
 
@@ -21,7 +24,7 @@ impl Invariant for ElectedByMajority {
         "leaders have the votes of a majority"
     }
 
-    fn on_turn(&mut self, _: &Ledger, view: &View<'_>) -> Result<(), String> {
+    fn on_turn(&mut self, ledger: &Ledger, view: &View<'_>) -> Result<(), String> {
         let node = view.node();
         let leadership = (node.term(), view.id);
         if node.role() != RoleName::Leader || !self.examined.insert(leadership) {
@@ -33,22 +36,38 @@ impl Invariant for ElectedByMajority {
         // does not count.
         let no_votes = BTreeSet::new();
         let votes = self.votes.get(&leadership).unwrap_or(&no_votes);
-        if has_quorum(members, |id| id == view.id || votes.contains(&id)) {
-            Ok(())
-        } else {
-            let id = view.id;
-            Err(format!(
-                "{id} leads term {term} with its own vote and those of {votes:?}, in {members}"
-            ))
+        let has_voted = |id| id == view.id || votes.contains(&id);
+        let is_certain = |id| !self.in_doubt.contains(&(term, view.id, id));
+        let has_majority =
+            is_certain(view.id) && has_quorum(members, |id| has_voted(id) && is_certain(id));
+        let mut electorate = members.voters.iter().chain(&members.outgoing);
+        let is_unanimous = has_quorum(members, has_voted)
+            && electorate.all(|&id| has_voted(id) || ledger.excused.contains(&id));
+        if has_majority || is_unanimous {
+            return Ok(());
         }
+        let in_doubt: Vec<_> =
+            members.members().into_iter().filter(|&id| !is_certain(id)).collect();
+        Err(format!(
+            "{} leads term {term} with its own vote and those of {votes:?}, in {members}; \
+             in doubt: {in_doubt:?}",
+            view.id
+        ))
     }
 
     fn on_send(&mut self, message: &Message) -> Result<(), String> {
-        match &message.body {
-            Body::VoteReply(reply) if reply.granted => {
-                self.votes.entry((reply.asked, message.to)).or_default().insert(message.from);
-            }
-            _ => (),
+        let election = match &message.body {
+            Body::Vote(_) => (message.term, message.from),
+            Body::VoteReply(reply) if reply.granted => (reply.asked, message.to),
+            _ => return Ok(()),
+        };
+        let (term, candidate) = election;
+        // A node may repeat its vote after it has entered doubt. The first one may still count.
+        let is_first = self.votes.entry(election).or_default().insert(message.from);
+        if message.doubt.is_none() {
+            self.in_doubt.remove(&(term, candidate, message.from));
+        } else if is_first {
+            self.in_doubt.insert((term, candidate, message.from));
         }
         Ok(())
     }

@@ -29,8 +29,9 @@ impl Invariant for Eviction {
         for id in membership.members() {
             // The leader may have added this member in the same turn.
             let is_new = membership.member_id(id).is_some_and(|member| entry < member.since);
-            // A deposed leader may still list a member that has since been removed and wiped.
-            if !is_new && !ledger.was_wiped(id) && !ledger.has_persisted(membership, id, entry) {
+            // The leader may not know yet that a member has lost its state.
+            if !is_new && !ledger.has_lost_state(id) && !ledger.has_persisted(membership, id, entry)
+            {
                 return Err(format!("{} evicts {entry}, which {id} does not have", view.id));
             }
         }

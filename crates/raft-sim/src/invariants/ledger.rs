@@ -34,13 +34,18 @@ pub struct Ledger {
     appended: BTreeMap<LogId, Membership>,
     /// Each disk's expected contents.
     pub disks: BTreeMap<NodeId, DiskModel>,
-    /// The members that lost their disks, and what those disks held. The cluster must never rely on
-    /// these members again.
-    pub lost: BTreeMap<NodeId, (MemberId, DiskModel)>,
+    /// The voters without which the first election may proceed.
+    pub excused: BTreeSet<NodeId>,
+    /// The members whose disks were replaced. The cluster must never rely on them again.
+    lost: BTreeSet<MemberId>,
+    /// What members' disks held before they were replaced or reverted.
+    former_disks: Vec<(MemberId, DiskModel)>,
+    /// For each reverted disk, the last entry that was committed at the time.
+    reverted_at: BTreeMap<NodeId, LogId>,
     /// The nodes whose disk was replaced since they were last members.
     with_new_disk: BTreeSet<NodeId>,
-    /// The nodes whose disk was ever replaced.
-    wiped: BTreeSet<NodeId>,
+    /// The nodes whose disk was ever replaced or reverted.
+    with_lost_state: BTreeSet<NodeId>,
 }
 
 /// The data that a new cluster's first node inherited from the old cluster.
@@ -62,6 +67,8 @@ pub struct DiskModel {
     pub term: Term,
     /// The vote in this term.
     pub vote: Option<NodeId>,
+    /// Whether the node has recorded that it may have lost state.
+    pub in_doubt: bool,
     /// The known members and their incarnations.
     pub peers: BTreeMap<MemberId, Incarnation>,
     /// The latest snapshot referenced by the WAL.
@@ -81,9 +88,12 @@ impl Ledger {
             memberships: vec![(LogId::ZERO, bootstrap.clone())],
             appended: BTreeMap::new(),
             disks: ids.iter().map(|&id| (id, DiskModel::default())).collect(),
-            lost: BTreeMap::new(),
+            excused: BTreeSet::new(),
+            lost: BTreeSet::new(),
+            former_disks: Vec::new(),
+            reverted_at: BTreeMap::new(),
             with_new_disk: BTreeSet::new(),
-            wiped: BTreeSet::new(),
+            with_lost_state: BTreeSet::new(),
         }
     }
 
@@ -116,19 +126,36 @@ impl Ledger {
         std::iter::once(self.membership()).chain(self.appended.values())
     }
 
-    /// Whether this member's disk is gone.
-    pub fn is_lost(&self, membership: &Membership, id: NodeId) -> bool {
-        self.lost
-            .get(&id)
-            .is_some_and(|(member_id, _)| membership.member_id(id) == Some(*member_id))
+    /// The committed memberships from the one that was active at `index`.
+    pub fn memberships_since(&self, index: Index) -> impl Iterator<Item = &Membership> {
+        let active = self.memberships.iter().rposition(|(id, _)| id.index <= index);
+        self.memberships[active.unwrap_or(0)..].iter().map(|(_, membership)| membership)
     }
 
-    /// Whether this member's disk holds an entry, or held it when the disk was lost.
+    /// Whether this member's disk is gone.
+    pub fn is_lost(&self, membership: &Membership, id: NodeId) -> bool {
+        membership.member_id(id).is_some_and(|member| self.lost.contains(&member))
+    }
+
+    /// Whether a node's disk was reverted, and still lacks entries that were committed by then.
+    pub fn lacks_reverted_entries(&self, id: NodeId) -> bool {
+        self.reverted_at.get(&id).is_some_and(|&entry| !self.disks[&id].holds(entry))
+    }
+
+    /// Whether a node may find a doubt on its disk when it starts.
+    pub fn is_in_doubt(&self, id: NodeId) -> bool {
+        self.disks.get(&id).is_some_and(|disk| {
+            disk.in_doubt || disk.perhaps.as_ref().is_some_and(|after| after.in_doubt)
+        })
+    }
+
+    /// Whether this member's disk holds an entry, or held it before it was replaced or reverted.
     pub(super) fn has_persisted(&self, membership: &Membership, id: NodeId, entry: LogId) -> bool {
-        match self.lost.get(&id) {
-            Some((_, lost_disk)) if self.is_lost(membership, id) => lost_disk.holds(entry),
-            _ => self.disks.get(&id).is_some_and(|disk| disk.holds(entry)),
-        }
+        let held = |(member, disk): &(MemberId, DiskModel)| {
+            membership.member_id(id) == Some(*member) && disk.holds(entry)
+        };
+        let holds = self.disks.get(&id).is_some_and(|disk| disk.holds(entry));
+        (holds && !self.is_lost(membership, id)) || self.former_disks.iter().any(held)
     }
 
     /// Whether the node's disk was replaced since the node was last a member.
@@ -136,25 +163,36 @@ impl Ledger {
         self.with_new_disk.contains(&id)
     }
 
-    /// Whether a node's disk was ever replaced.
-    pub fn was_wiped(&self, id: NodeId) -> bool {
-        self.wiped.contains(&id)
+    /// Whether a node's disk was ever replaced or reverted.
+    pub fn has_lost_state(&self, id: NodeId) -> bool {
+        self.with_lost_state.contains(&id)
     }
 
     /// Records that the disk of a current or former member was wiped.
     pub fn wipe(&mut self, id: NodeId) {
-        let disk = std::mem::take(self.disk(id));
+        let members = self.replace_disk(id, DiskModel::default());
+        self.lost.extend(members);
         self.with_new_disk.insert(id);
-        self.wiped.insert(id);
-        // A leader already counts the acknowledgements of a member whose addition is uncommitted.
-        let added = || self.appended.values().rev().find_map(|members| members.member_id(id));
-        match self.membership().member_id(id).or_else(added) {
-            Some(member_id) if !self.is_lost(self.membership(), id) => {
-                self.lost.insert(id, (member_id, disk));
-            }
-            Some(_) => (),
-            None => drop(self.lost.remove(&id)),
+        self.reverted_at.remove(&id);
+    }
+
+    /// Records that a node's disk was reverted to these contents.
+    pub fn revert(&mut self, id: NodeId, disk: DiskModel) {
+        self.replace_disk(id, disk);
+        if let Some(last) = self.committed.last() {
+            self.reverted_at.insert(id, last.entry.id);
         }
+    }
+
+    /// Replaces a disk's contents, and returns the members that it has served as. A leader already
+    /// counts the acknowledgements of a member whose addition is uncommitted.
+    fn replace_disk(&mut self, id: NodeId, disk: DiskModel) -> BTreeSet<MemberId> {
+        let former = std::mem::replace(self.disk(id), disk);
+        let members = self.possible().filter_map(|membership| membership.member_id(id));
+        let members: BTreeSet<_> = members.filter(|member| !self.lost.contains(member)).collect();
+        self.former_disks.extend(members.iter().map(|&member| (member, former.clone())));
+        self.with_lost_state.insert(id);
+        members
     }
 
     /// Records that a node has appended this membership.
@@ -219,7 +257,7 @@ impl Ledger {
 
     fn on_committed(&mut self, id: LogId, membership: &Membership) {
         for removed in self.membership().members().difference(&membership.members()) {
-            if !self.lost.contains_key(removed) {
+            if !self.is_lost(self.membership(), *removed) {
                 self.with_new_disk.remove(removed);
             }
         }
@@ -253,6 +291,13 @@ impl DiskModel {
         }
     }
 
+    /// The last entry in the log or the snapshot.
+    pub fn last(&self) -> LogId {
+        let last =
+            self.entries.last_key_value().map(|(&index, &(term, _))| LogId::new(term, index));
+        last.max(self.snapshot).unwrap_or_default()
+    }
+
     /// Whether the disk has this entry, or a snapshot covers it.
     pub fn holds(&self, id: LogId) -> bool {
         self.snapshot.is_some_and(|last| id.index <= last.index)
@@ -279,6 +324,7 @@ impl DiskModel {
         if let Some(hard_state) = &persist.hard_state {
             self.term = hard_state.term;
             self.vote = hard_state.vote;
+            self.in_doubt = hard_state.in_doubt;
             self.peers.clone_from(&hard_state.peers);
         }
         for entry in &persist.entries {

@@ -1,5 +1,5 @@
 //! Monotonicity: a process's term, commit index and applied index never decrease. Nor does the term
-//! of a node's replies, even across restarts.
+//! of a node's replies, even across restarts, unless the node loses state.
 
 use std::collections::BTreeMap;
 
@@ -30,6 +30,10 @@ impl Invariant for Monotonicity {
             return Err(format!("{} went from {last:?} to {now:?}", view.id));
         }
         Ok(())
+    }
+
+    fn on_state_loss(&mut self, id: NodeId) {
+        self.promised.retain(|(node, _), _| *node != id);
     }
 
     fn on_send(&mut self, message: &Message) -> Result<(), String> {

@@ -2,7 +2,7 @@
 //!
 //! Voters change through joint consensus, one change at a time, and only after the leader has
 //! committed an entry in its own term. An existing member keeps its membership entry, and a new
-//! member gets a new one.
+//! member gets a new one. So does a readmitted member, but only while it is a learner.
 
 use raft_core::{Index, LogId, Membership, Payload, RoleName};
 
@@ -34,7 +34,10 @@ impl Invariant for OneStep {
         for member in after.members() {
             let Some(member_id) = after.member_id(member) else { continue };
             let is_correct = match before.member_id(member) {
-                Some(earlier) => earlier == member_id,
+                Some(earlier) if earlier == member_id => true,
+                Some(_) => {
+                    member_id.since == id && !before.is_voter(member) && !after.is_voter(member)
+                }
                 None => member_id.since == id,
             };
             if !is_correct {

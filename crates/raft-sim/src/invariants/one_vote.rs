@@ -1,6 +1,7 @@
 //! One vote per term (§5.2): a node that has voted for a candidate never votes for a different
 //! candidate in the same term, not even after a restart. This includes leaders, because a leader
-//! has voted for itself.
+//! has voted for itself. A node that loses state forgets its votes, and election safety must hold
+//! regardless.
 
 use std::collections::BTreeMap;
 
@@ -41,6 +42,10 @@ impl Invariant for OneVote {
             }
             RoleName::Follower | RoleName::PreCandidate | RoleName::Candidate => Ok(()),
         }
+    }
+
+    fn on_state_loss(&mut self, id: NodeId) {
+        self.votes.retain(|((voter, _), _), _| *voter != id);
     }
 
     fn on_send(&mut self, message: &Message) -> Result<(), String> {

@@ -35,6 +35,10 @@ impl Invariant for Permissions {
         Ok(())
     }
 
+    fn on_state_loss(&mut self, id: NodeId) {
+        self.applied.retain(|(node, _), _| *node != id);
+    }
+
     fn on_start(&mut self, _: &mut Ledger, view: &View<'_>, _: &OpenReport) -> Result<(), String> {
         let before = *self.applied(view);
         let now = auth_state(view);

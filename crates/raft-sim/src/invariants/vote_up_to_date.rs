@@ -32,6 +32,9 @@ impl Invariant for VoteUpToDate {
         if !self.examined.insert((node.term(), view.id)) {
             return Ok(());
         }
+        if node.leader() == Some(candidate) {
+            return Ok(()); // A node that leaves doubt records its leader, which has won already.
+        }
         let Some(claimed) = self.requests.get(&(node.term(), candidate)) else { return Ok(()) };
         if !grew && *claimed < node.last() {
             return Err(format!(

@@ -71,13 +71,14 @@ impl fmt::Display for Finder {
 }
 
 /// The definition files, in the order in which their mutants run.
-pub(super) const FILES: [&str; 13] = [
+pub(super) const FILES: [&str; 14] = [
     "elections",
     "replication",
     "clients",
     "reads",
     "delegation",
     "members",
+    "lost_state",
     "storage",
     "revisions",
     "users",

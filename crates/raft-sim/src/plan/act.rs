@@ -6,6 +6,7 @@ use std::str::FromStr;
 
 use raft_core::NodeId;
 
+use crate::host::Revert;
 use crate::word::{Salt, Span, Word, named};
 
 /// The target of an action.
@@ -56,7 +57,6 @@ macro_rules! acts {
     ($($(#[doc = $doc:expr])+ $name:ident = $word:literal { $($field:ident: $type:ty,)+ },)+) => {
         /// An action in a plan.
         #[derive(Clone, Debug, PartialEq, Eq)]
-        #[expect(missing_docs, reason = "the fields are explained with the variant")]
         pub enum Act {
             $($(#[doc = $doc])+ $name { $($field: $type,)+ },)+
         }
@@ -120,6 +120,14 @@ acts! {
     /// A disk is permanently lost, if the cluster can tolerate that. The machine continues with a
     /// new disk.
     DiskLost = "disk-lost" { who: Who, down: Span, },
+    /// A running node's disk is backed up.
+    Backup = "backup" { who: Who, },
+    /// A node restarts from its last backup, if the cluster can tolerate that.
+    Revert = "revert" { who: Who, kind: Revert, down: Span, },
+    /// A node restarts on an up-to-date copy of its directory.
+    Move = "move" { who: Who, down: Span, },
+    /// All nodes restart on up-to-date copies of their directories.
+    MoveAll = "move-all" { down: Span, },
     /// A process is paused.
     Pause = "pause" { who: Who, lasts: Span, },
     /// These nodes are partitioned from all others.
@@ -164,6 +172,9 @@ impl Act {
             Self::Power { down: span, .. }
             | Self::Kill { down: span, .. }
             | Self::DiskLost { down: span, .. }
+            | Self::Revert { down: span, .. }
+            | Self::Move { down: span, .. }
+            | Self::MoveAll { down: span }
             | Self::Full { lasts: span, .. }
             | Self::Pause { lasts: span, .. }
             | Self::Partition { lasts: span, .. }
@@ -179,6 +190,7 @@ impl Act {
             | Self::WriteError { .. }
             | Self::ReadError { .. }
             | Self::Rot { .. }
+            | Self::Backup { .. }
             | Self::FoundAnew { .. }
             | Self::FalseHint { .. }
             | Self::Wish { .. }
@@ -199,6 +211,16 @@ impl Word for Who {
 
     fn read(word: &str) -> Result<Self, String> {
         if word == "leader" { Ok(Self::Leader) } else { NodeId::read(word).map(Self::Node) }
+    }
+}
+
+impl Word for Revert {
+    fn show(&self) -> String {
+        format!("{self:?}")
+    }
+
+    fn read(word: &str) -> Result<Self, String> {
+        named(&[Self::Copy, Self::InPlace], word)
     }
 }
 

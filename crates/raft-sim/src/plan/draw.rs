@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use raft_core::NodeId;
 
 use super::{Act, ChangeKind, Plan, Planned, Recovery, Who};
+use crate::host::Revert;
 use crate::rng::Rng;
 use crate::scenario::{Fault, Scenario};
 use crate::word::{Salt, Span};
@@ -37,6 +38,7 @@ impl Plan {
         draw_faults(&scenario, &mut nemesis, &mut acts);
         draw_operator_commands(&scenario, &mut acts);
         draw_singular_faults(&scenario, &mut acts);
+        draw_reverts(&scenario, &mut acts);
         draw_shared_pause(&scenario, &mut acts);
         draw_corruption(&scenario, &mut acts);
         draw_upgrades(&scenario, &mut acts);
@@ -136,7 +138,8 @@ fn draw_fault(rng: &mut Rng, scenario: &Scenario, ids: &[NodeId], fault: Fault) 
         | Fault::Reorder
         | Fault::Drift
         | Fault::Copy
-        | Fault::MajorityLost => return None,
+        | Fault::MajorityLost
+        | Fault::Revert => return None,
     })
 }
 
@@ -162,6 +165,35 @@ fn draw_singular_faults(scenario: &Scenario, acts: &mut Vec<Planned>) {
         let since = Span(at.0.saturating_sub(lasts.0));
         acts.push(Planned { at: since, act: Act::CutOff { who, lasts } });
     }
+}
+
+/// Generates the restarts from backups and from moved directories.
+fn draw_reverts(scenario: &Scenario, acts: &mut Vec<Planned>) {
+    if !scenario.has(Fault::Revert) {
+        return;
+    }
+    let mut rng = Rng::stream(scenario.seed, "reverts");
+    let ids = scenario.ids();
+    at_random_times(&mut rng, scenario, 700_000, |rng, at_us| {
+        let who = Who::Node(rng.pick(&ids));
+        let down = Span(rng.pick(&[1_000, 50_000, 1_000_000]));
+        let act = match rng.below(12) {
+            0 => Act::MoveAll { down },
+            1 => Act::Move { who, down },
+            2..5 => Act::Revert { who, kind: Revert::InPlace, down },
+            _ => Act::Revert { who, kind: Revert::Copy, down },
+        };
+        if matches!(act, Act::Revert { .. }) {
+            let at = Span(at_us.saturating_sub(rng.between(10_000, 2_000_000)));
+            acts.push(Planned { at, act: Act::Backup { who } });
+        }
+        acts.push(Planned { at: Span(at_us), act });
+        // The loss matters most if the leader fails before the node has recovered.
+        if rng.chance(300) {
+            let lasts = Span(rng.between(50_000, 2_000_000));
+            acts.push(Planned { at: Span(at_us), act: Act::CutOff { who: Who::Leader, lasts } });
+        }
+    });
 }
 
 /// Pauses all nodes together, as on a shared machine.
@@ -204,7 +236,8 @@ fn swizzle(rng: &mut Rng, ids: &[NodeId], at_us: u64, acts: &mut Vec<Planned>) {
 /// Generates the format and state machine version upgrades.
 fn draw_upgrades(scenario: &Scenario, acts: &mut Vec<Planned>) {
     let mut rng = Rng::stream(scenario.seed, "upgrades");
-    let is_needed = scenario.level < raft_replica::LEVEL_MAX || scenario.workload.has_revisions;
+    let is_needed = scenario.format_version < raft_replica::FORMAT_VERSION_MAX
+        || scenario.workload.has_revisions;
     if rng.chance(500) || is_needed {
         at_random_times(&mut rng, scenario, 700_000, |rng, at_us| {
             let act = Act::Upgrade { salt: Salt(rng.draw()) };

@@ -1,5 +1,7 @@
 //! The drills: scripted situations with exact expectations. Each run ends with one.
 
+use std::time::Duration;
+
 use super::Scenario;
 use crate::rng::Rng;
 use crate::word::{Word, named};
@@ -27,6 +29,14 @@ pub(crate) enum Drill {
     MemoryPressure,
     OneRoundTrip,
     StalledSubscriber,
+    Bootstrap,
+    StaleCopy,
+    QuorumInDoubt,
+    Readmission,
+    Idle,
+    DivergedMember,
+    RevertedFirstMember,
+    CandidateInDoubt,
 }
 
 impl Drill {
@@ -51,6 +61,14 @@ impl Drill {
         Self::MemoryPressure,
         Self::OneRoundTrip,
         Self::StalledSubscriber,
+        Self::Bootstrap,
+        Self::StaleCopy,
+        Self::QuorumInDoubt,
+        Self::Readmission,
+        Self::Idle,
+        Self::DivergedMember,
+        Self::RevertedFirstMember,
+        Self::CandidateInDoubt,
     ];
 
     /// The drill for a seed. Consecutive seeds cycle through all drills.
@@ -65,7 +83,18 @@ impl Drill {
         let nodes = rng.pick(&[3, 5]);
         let mut scenario = Scenario { seed, nodes, hints_permille: 1_000, ..Scenario::plain() };
         match self {
-            Self::LeaderExit | Self::OneRoundTrip | Self::StalledSubscriber => scenario.nodes = 3,
+            Self::LeaderExit
+            | Self::OneRoundTrip
+            | Self::StalledSubscriber
+            | Self::StaleCopy
+            | Self::QuorumInDoubt
+            | Self::DivergedMember => scenario.nodes = 3,
+            Self::RevertedFirstMember => {
+                scenario.nodes = 1;
+                scenario.spares = 2;
+            }
+            Self::CandidateInDoubt => scenario.nodes = 5,
+            Self::Idle => scenario.template.check_interval = Duration::from_secs(2),
             Self::Isolation => scenario.driver_limits.parked_bytes = 4 << 10,
             Self::Announcements => scenario.workload.watchers = 1,
             Self::LargeWrites => scenario.buffer_bytes = 16 << 10,
@@ -85,6 +114,7 @@ impl Drill {
                 scenario.nodes = 3;
                 // Without trailing entries, the leader evicts those that the follower will lose.
                 scenario.template.core.trailing_entries = rng.pick(&[0, 0, 100]);
+                scenario.learners = rng.pick(&[0, 2]);
             }
             Self::Pacing => {
                 scenario.template.snapshot_entries = 10;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use raft_replica::LEVEL_MAX;
+use raft_replica::FORMAT_VERSION_MAX;
 
 use super::workload::APPLICATIONS_MAX;
 use super::{Fault, MACHINES_MAX, Sabotage, Scenario, Workload};
@@ -78,7 +78,7 @@ impl Scenario {
             ("write_us", &mut self.write_us),
             ("notice_us", &mut self.notice_us),
             ("sabotage", &mut self.sabotage),
-            ("level", &mut self.level),
+            ("level", &mut self.format_version),
             ("names", &mut self.has_names),
             ("revisions", &mut self.workload.has_revisions),
             ("revisions_at_once", &mut self.workload.starts_with_revisions),
@@ -112,7 +112,7 @@ impl Scenario {
             ("snapshot_entries", &mut self.template.snapshot_entries),
             ("snapshot_bytes", &mut self.template.snapshot_bytes),
             ("session_ttl_ms", &mut self.template.session_ttl_ms),
-            ("check_entries", &mut self.template.check_entries),
+            ("check_interval", &mut self.template.check_interval),
         ]
     }
 
@@ -178,8 +178,8 @@ impl Scenario {
                 "writers, watchers and holders must be at most {APPLICATIONS_MAX}"
             ));
         }
-        if !(1..=LEVEL_MAX).contains(&self.level) {
-            return Err(format!("level must be 1 to {LEVEL_MAX}"));
+        if !(1..=FORMAT_VERSION_MAX).contains(&self.format_version) {
+            return Err(format!("level must be 1 to {FORMAT_VERSION_MAX}"));
         }
         if self.habits.gap_us == 0 || self.template.core.heartbeat.is_zero() {
             return Err("operator_gap_us and heartbeat must not be 0".to_owned());

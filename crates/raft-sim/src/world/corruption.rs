@@ -1,7 +1,8 @@
 //! Storage faults: corrupts files, and checks that running nodes repair them.
 //!
-//! A node that starts on a corrupt file may refuse to. The operator then replaces it, or restores
-//! the file if the cluster cannot do without that disk.
+//! A node that starts on a corrupt file may refuse to. As a server does, it starts empty once a
+//! quorum of the others has a leader. If the cluster cannot do without that disk, the file is
+//! restored instead.
 
 use raft_core::NodeId;
 
@@ -11,6 +12,7 @@ use crate::host::{End, Host};
 use crate::invariants::Violation;
 use crate::rng::Rng;
 use crate::scenario::{CONVERGENCE_TIMEOUT_US, Fault};
+use crate::sometimes::Mark;
 
 /// How often to check whether the repairs are complete.
 const REPAIR_POLL_US: u64 = 200_000;
@@ -61,19 +63,20 @@ impl World {
         Ok(())
     }
 
-    /// Replaces or restores the disks of the nodes that refuse to start.
+    /// Starts the nodes that refused to: empty, or with their files restored.
     pub(super) fn attend_to_corrupt_disks(&mut self) {
         let refusing = self.hosts.values().filter(|host| host.refuses_to_start());
         let refusing: Vec<(NodeId, Party)> = refusing.map(|host| (host.at, host.party)).collect();
         for (id, party) in refusing {
-            let is_replaced = self.env.faulty && party == Party::Cluster && self.can_be_lost(id);
-            self.on_host(id, |host, env| {
-                if is_replaced {
-                    host.wipe(env);
-                } else {
-                    host.disk().restore();
-                }
-            });
+            let is_dispensable = self.env.faulty && party == Party::Cluster && self.can_be_lost(id);
+            if !is_dispensable {
+                self.on_host(id, |host, _| host.disk().restore());
+            } else if self.leader().is_some() {
+                self.env.witness.sometimes.hit(Mark::SetAside);
+                self.wipe_member(id);
+            } else {
+                continue;
+            }
             self.env.after(0, Event::Start(id));
         }
     }

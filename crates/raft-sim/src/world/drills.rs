@@ -7,7 +7,9 @@
 mod backpressure;
 mod bulk_data;
 mod distance;
+mod divergence;
 mod leadership;
+mod lost_state;
 mod memory;
 mod pauses;
 mod storage_faults;
@@ -15,16 +17,17 @@ mod storage_faults;
 use std::mem;
 use std::time::Duration;
 
-use raft_core::{Index, NodeId, Token};
+use raft_core::{Index, Node, NodeId, Token};
 use raft_kv::{Command, Query};
 use raft_replica::driver::{Operation, Write};
 use raft_replica::{Consistency, Outcome, Owner, Refused, RequestKind};
 
 use super::{Requester, World};
-use crate::host::Host;
+use crate::host::{End, Host};
 use crate::invariants::Violation;
 use crate::plan::{Plan, Recovery};
 use crate::rng::Rng;
+use crate::scenario::Scenario;
 use crate::scenario::drill::Drill;
 use crate::sometimes::Mark;
 use crate::trace::Trace;
@@ -41,9 +44,9 @@ struct Cluster<'a> {
     /// The property that the drill checks.
     property: &'static str,
     rng: Rng,
-    /// The leader at the start of the drill.
+    /// The leader at the start of the drill, or the one that it last waited for.
     leader: NodeId,
-    /// The other nodes, in ID order.
+    /// The followers at the start of the drill, in ID order.
     followers: Vec<NodeId>,
 }
 
@@ -74,6 +77,16 @@ fn script(drill: Drill) -> (&'static str, Script) {
         Drill::StaleTransfer => ("nodes continue after a pause", pauses::stale_transfer),
         Drill::CorruptSnapshot => ("a leader replaces its snapshot", storage_faults::snapshot),
         Drill::LostWrites => ("a leader resends lost entries", storage_faults::lost_writes),
+        Drill::Bootstrap => ("a new cluster waits for all nodes", lost_state::bootstrap),
+        Drill::StaleCopy => ("a stale copy forms no majority", lost_state::stale_copy),
+        Drill::QuorumInDoubt => ("a node in doubt confirms nothing", lost_state::quorum_in_doubt),
+        Drill::CandidateInDoubt => ("a copy needs every vote", lost_state::candidate_in_doubt),
+        Drill::Readmission => ("only a dead process is replaced", lost_state::readmission),
+        Drill::Idle => ("an idle cluster stays idle", divergence::idle),
+        Drill::DivergedMember => ("a diverged member halts", divergence::diverged_member),
+        Drill::RevertedFirstMember => {
+            ("a contradicted node halts", divergence::reverted_first_member)
+        }
     }
 }
 
@@ -82,18 +95,12 @@ impl World {
     pub(crate) fn run_drill(&mut self) -> Checked {
         let Some(drill) = self.env.scenario.drill else { return Ok(()) };
         let seed = self.env.scenario.seed;
-        let mut trace = mem::replace(&mut self.env.witness.trace, Trace::new(None));
+        let trace = &mut self.env.witness.trace;
         trace.note(self.env.now_us, format_args!("drill {drill:?} starts a new cluster"));
-        let sometimes = mem::take(&mut self.env.witness.sometimes);
-        let plan =
-            Plan { scenario: drill.scenario(seed), acts: Vec::new(), recovery: Recovery::All };
-        *self = Self::starting_at(self.env.now_us, plan, trace);
-        self.env.witness.sometimes = sometimes;
-        self.env.faulty = false;
-        self.open = false;
+        self.start_over(drill.scenario(seed));
 
         let (property, script) = script(drill);
-        let mut followers = self.env.scenario.ids();
+        let mut followers = Vec::from_iter(self.env.scenario.bootstrap().members());
         for &id in &followers {
             self.try_on_host(id, Host::start)?;
         }
@@ -106,6 +113,17 @@ impl World {
         cluster.sleep(idle_us)?;
         script(&mut cluster)
     }
+
+    /// Replaces the world with one that has empty disks, and no faults or clients.
+    fn start_over(&mut self, scenario: Scenario) {
+        let trace = mem::replace(&mut self.env.witness.trace, Trace::new(None));
+        let sometimes = mem::take(&mut self.env.witness.sometimes);
+        let plan = Plan { scenario, acts: Vec::new(), recovery: Recovery::All };
+        *self = Self::starting_at(self.env.now_us, plan, trace);
+        self.env.witness.sometimes = sometimes;
+        self.env.faulty = false;
+        self.open = false;
+    }
 }
 
 impl Cluster<'_> {
@@ -115,6 +133,24 @@ impl Cluster<'_> {
 
     fn host(&mut self, id: NodeId) -> &mut Host {
         self.world.hosts.get_mut(&id).expect("drills use only their own nodes")
+    }
+
+    fn node(&self, id: NodeId) -> &Node {
+        self.world.hosts[&id].replica().expect("the drill has not stopped this node").node()
+    }
+
+    /// The followers in a cluster of three, in random order.
+    fn shuffled_followers(&mut self) -> [NodeId; 2] {
+        let first = self.rng.below(2);
+        [self.followers[first], self.followers[1 - first]]
+    }
+
+    fn start(&mut self, id: NodeId) -> Checked {
+        self.world.try_on_host(id, Host::start)
+    }
+
+    fn kill(&mut self, id: NodeId) {
+        self.world.on_host(id, |host, env| host.end(env, End::Kill));
     }
 
     fn sleep(&mut self, duration_us: u64) -> Checked {
@@ -139,6 +175,13 @@ impl Cluster<'_> {
         let before = count(self);
         let result = script(self);
         if count(self) == before { result } else { Err(self.world.needless_election()) }
+    }
+
+    /// Waits for any leader and its first commit. Later writes go to this leader.
+    fn await_leader(&mut self, within_us: u64) -> Checked {
+        self.world.run_until(self.now_us() + within_us, |world| world.leader().is_some())?;
+        self.leader = self.world.leader().ok_or_else(|| self.violation("there is no leader"))?;
+        self.sleep(100 * MS)
     }
 
     /// Waits for a leader other than the first.

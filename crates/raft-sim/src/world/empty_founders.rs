@@ -1,13 +1,13 @@
 //! A split-brain check. A majority of the initial members restart with empty disks, while another
-//! initial member keeps running with the data. They must not elect a leader.
+//! initial member keeps the data. They must not elect a leader, even if that member is switched
+//! off.
 //!
 //! The cluster may be left without a quorum, so this fault comes after all other checks. By then,
 //! the operator may have changed the membership arbitrarily.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use raft_core::{NodeId, RoleName};
-use raft_replica::{Reachability, Replica};
 
 use super::World;
 use crate::agenda::Event;
@@ -20,12 +20,8 @@ use crate::word::Span;
 /// The maximum time until a node starts with its empty disk.
 const START_DELAY_MAX_US: u64 = 1_000_000;
 
-/// The maximum time for which the survivor is unreachable. An empty node waits 5 s for a silent
-/// member, but by its own clock, which may be fast.
-const UNREACHABLE_MAX_US: u64 = 3_500_000;
-
-/// How long the simulator observes the empty nodes. This exceeds their wait for a silent member.
-const OBSERVATION_PERIOD_US: u64 = 9_000_000;
+/// How long the simulator observes the empty nodes. This is enough for several elections.
+const OBSERVATION_PERIOD_US: u64 = 7_000_000;
 
 impl World {
     /// Replaces the disks of a majority of the initial members, if the scenario has this fault.
@@ -38,27 +34,31 @@ impl World {
         self.env.witness.sometimes.add(Mark::DiskLost, lost.len() as u64);
         self.env.witness.trace.note(
             self.env.now_us,
-            format_args!("{lost:?} lose their disks, and {survivor} keeps running"),
+            format_args!("{lost:?} lose their disks, and {survivor} keeps its own"),
         );
         for id in self.env.scenario.ids() {
             // A former member may never have known the lost disks, and would accept the new ones.
             let keeps_running =
                 self.env.witness.ledger.membership().contains(id) && rng.chance(300);
             if lost.contains(&id) {
-                self.on_host(id, Host::wipe_founder);
+                self.on_host(id, Host::wipe_initial_member);
                 self.env.after(rng.between(1_000, START_DELAY_MAX_US), Event::Start(id));
             } else if id != survivor && !keeps_running {
                 self.on_host(id, |host, env| host.end(env, End::Kill));
             }
         }
-        self.delay_survivor(survivor, &lost, &mut rng)?;
+        self.hinder_survivor(survivor, &lost, &mut rng)?;
 
+        // The remaining members may have a quorum. A node that they have readmitted may then lead.
+        let commit = self.env.witness.ledger.commit();
         let leader = |world: &Self| {
-            let is_leader = |id: &&NodeId| {
-                let replica = world.hosts.get(*id).and_then(Host::replica);
-                replica.is_some_and(|replica| replica.node().role() == RoleName::Leader)
+            let leads_without_data = |id: &&NodeId| {
+                world.hosts.get(*id).and_then(Host::replica).is_some_and(|replica| {
+                    replica.node().role() == RoleName::Leader
+                        && replica.node().last().index <= commit
+                })
             };
-            lost.iter().find(is_leader).copied()
+            lost.iter().find(leads_without_data).copied()
         };
         self.run_until(self.env.now_us + OBSERVATION_PERIOD_US, |world| leader(world).is_some())?;
         let Some(id) = leader(self) else { return Ok(()) };
@@ -66,15 +66,14 @@ impl World {
         Err(Violation::named("empty nodes form no second cluster")(description))
     }
 
-    /// Chooses a member that keeps its disk, and a majority of the initial members without it.
+    /// Chooses an initial voter that keeps its disk, and a majority of the initial voters without
+    /// it.
     fn draw_wiped_members(&self, rng: &mut Rng) -> Option<(NodeId, BTreeSet<NodeId>)> {
         let initial_members = self.env.scenario.bootstrap();
         let members = self.env.witness.ledger.membership();
         let remaining: Vec<NodeId> =
-            initial_members.members().intersection(&members.members()).copied().collect();
-        // A sole initial voter becomes leader without consulting anyone: a real cluster file has no
-        // learners.
-        if remaining.is_empty() || initial_members.voters.len() < 2 {
+            initial_members.voters.intersection(&members.members()).copied().collect();
+        if remaining.is_empty() {
             return None;
         }
         let survivor = rng.pick(&remaining);
@@ -93,8 +92,8 @@ impl World {
         is_eligible.then_some((survivor, lost))
     }
 
-    /// Delays the survivor's responses in one of several ways.
-    fn delay_survivor(
+    /// Delays the survivor's responses in one of several ways, or switches it off.
+    fn hinder_survivor(
         &mut self,
         survivor: NodeId,
         lost: &BTreeSet<NodeId>,
@@ -105,43 +104,16 @@ impl World {
             self.on_host(survivor, |host, env| host.end(env, End::Kill));
             self.try_on_host(survivor, Host::start)?;
         }
-        let unreachable_us = rng.between(0, UNREACHABLE_MAX_US);
-        // A survivor that accepts connections may stay silent indefinitely.
-        let unresponsive_us =
-            if self.reports_reachability() { OBSERVATION_PERIOD_US } else { unreachable_us };
-        let now_us = self.env.now_us;
-        match rng.between(0, 4) {
-            0 => self.env.network.clog(survivor, now_us + unreachable_us),
-            1 => drop(self.on_host(survivor, |host, env| host.pause(env, unresponsive_us))),
-            2 => self.cut_off(&BTreeSet::from([survivor]), Span(unreachable_us)),
-            3 => self.cut(lost.iter().map(|&id| (survivor, id)).collect(), Span(unresponsive_us)),
-            _ => drop(self.on_host(survivor, |host, _| host.stall(now_us + unresponsive_us))),
+        let lasts_us = rng.between(0, OBSERVATION_PERIOD_US);
+        let until_us = self.env.now_us + lasts_us;
+        match rng.below(8) {
+            0 => self.env.network.clog(survivor, until_us),
+            1 => drop(self.on_host(survivor, |host, env| host.pause(env, lasts_us))),
+            2 => self.cut_off(&BTreeSet::from([survivor]), Span(lasts_us)),
+            3 => self.cut(lost.iter().map(|&id| (survivor, id)).collect(), Span(lasts_us)),
+            4 => drop(self.on_host(survivor, |host, _| host.stall(until_us))),
+            _ => self.crash(survivor, End::Power, Span(OBSERVATION_PERIOD_US)),
         }
         Ok(())
-    }
-
-    /// Tells a node with an empty log which of its peers accept or refuse connections.
-    pub(super) fn report_reachability(&mut self, at: NodeId) {
-        let replica = self.hosts.get(&at).and_then(Host::replica);
-        if !replica.is_some_and(Replica::is_bootstrapping) || !self.reports_reachability() {
-            return;
-        }
-        let reachability_of = |(&id, peer): (&NodeId, &Host)| {
-            let reachability = match peer.replica() {
-                _ if self.env.network.is_cut(at, id) => Reachability::Unknown,
-                Some(_) if peer.is_paused(&self.env) => Reachability::Silent,
-                Some(_) => Reachability::Connected,
-                None => Reachability::Refused,
-            };
-            (id, reachability)
-        };
-        let peers: BTreeMap<NodeId, Reachability> =
-            self.hosts.iter().map(reachability_of).collect();
-        self.on_host(at, |host, _| host.note_reachability(&peers));
-    }
-
-    /// Whether drivers report connection state to their replicas in this scenario.
-    fn reports_reachability(&self) -> bool {
-        self.env.scenario.hints_permille > 0
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use raft_core::{Membership, NodeId, RoleName};
+use raft_core::{NodeId, RoleName};
 
 use super::World;
 use crate::agenda::{Arrival, Event, Party};
@@ -36,6 +36,9 @@ impl World {
                 self.power_off_non_member();
             }
             Act::AllDown { salt: Salt(salt) } => self.crash_all(&mut Rng::stream(salt, "end")),
+            Act::MoveAll { down } => {
+                self.move_directories(&self.running().into_iter().collect(), down);
+            }
             Act::Partition { side, lasts } => self.cut_off(&side, lasts),
             Act::Cut { from, to, lasts } => {
                 if let Some(from) = self.resolve_target(from)
@@ -63,6 +66,9 @@ impl World {
             | Act::Full { who, .. }
             | Act::Rot { who, .. }
             | Act::DiskLost { who, .. }
+            | Act::Backup { who }
+            | Act::Revert { who, .. }
+            | Act::Move { who, .. }
             | Act::Pause { who, .. }
             | Act::CutOff { who, .. }
             | Act::Clog { who, .. }
@@ -95,6 +101,9 @@ impl World {
             }
             Act::Rot { salt: Salt(salt), .. } => return self.rot(id, salt),
             Act::DiskLost { down, .. } => self.lose_disk(id, down),
+            Act::Backup { .. } => drop(self.on_host(id, Host::back_up)),
+            Act::Revert { kind, down, .. } => self.revert(id, kind, down),
+            Act::Move { down, .. } => self.move_directories(&BTreeSet::from([id]), down),
             Act::Pause { lasts, .. } => {
                 self.env.witness.sometimes.hit(Mark::Paused);
                 let deposed = host.pause(&self.env, lasts.0);
@@ -110,6 +119,7 @@ impl World {
             Act::Copy { down, lasts, .. } => self.copy_disk(id, down, lasts),
             Act::FoundAnew { salt, .. } => return self.force_new_cluster(id, salt),
             Act::AllDown { .. }
+            | Act::MoveAll { .. }
             | Act::Partition { .. }
             | Act::Cut { .. }
             | Act::FalseHint { .. }
@@ -136,42 +146,6 @@ impl World {
             let mode = rng.pick(&[End::Power, End::Kill]);
             self.crash(id, mode, Span(rng.between(1_000, 1_500_000)));
         }
-    }
-
-    /// Permanently destroys a member's disk. Its machine continues with an empty one.
-    ///
-    /// This happens only if the other members can tolerate the loss, and have all recorded the
-    /// disk's incarnation. A node that never saw the old disk could not tell the two apart.
-    fn lose_disk(&mut self, id: NodeId, down: Span) {
-        if !self.can_be_lost(id) {
-            return;
-        }
-        self.env.witness.sometimes.hit(Mark::DiskLost);
-        if let Some(host) = self.hosts.get_mut(&id) {
-            host.wipe(&mut self.env);
-        }
-        self.env.after(down.0, Event::Start(id));
-    }
-
-    pub(super) fn can_be_lost(&mut self, id: NodeId) -> bool {
-        self.is_disk_known(id) && self.has_quorum_without(&BTreeSet::from([id]))
-    }
-
-    /// Whether a member is running on its original disk, and all other members have recorded its
-    /// incarnation.
-    pub(super) fn is_disk_known(&self, id: NodeId) -> bool {
-        let ledger = &self.env.witness.ledger;
-        let Some(host) = self.hosts.get(&id) else { return false };
-        let Some(incarnation) = host.known_incarnation() else { return false };
-        let membership = ledger.membership();
-        let Some(member_id) = membership.member_id(id) else { return false };
-        let knows_incarnation = |other: NodeId| {
-            other == id
-                || ledger.disks.get(&other).and_then(|disk| disk.peers.get(&member_id))
-                    == Some(&incarnation)
-        };
-        let members: BTreeSet<NodeId> = ledger.possible().flat_map(Membership::members).collect();
-        !ledger.is_lost(membership, id) && members.into_iter().all(knows_incarnation)
     }
 
     pub(super) fn crash(&mut self, id: NodeId, mode: End, down: Span) {

@@ -119,11 +119,9 @@ impl World {
         let mut survivors = BTreeSet::new();
         for id in self.env.scenario.ids() {
             let candidates: BTreeSet<NodeId> = survivors.iter().copied().chain([id]).collect();
-            let ledger = &self.env.witness.ledger;
             let forms_quorum =
                 |membership: &Membership| has_quorum(membership, |id| candidates.contains(&id));
-            let is_minority =
-                !ledger.possible().chain(self.requested_memberships()).any(forms_quorum);
+            let is_minority = !self.future_memberships().iter().any(forms_quorum);
             let is_on = self.hosts.get(&id).is_some_and(Host::is_on);
             if id != initial_member && is_on && is_minority && rng.chance(700) {
                 survivors = candidates;

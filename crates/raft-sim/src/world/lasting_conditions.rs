@@ -234,7 +234,7 @@ impl World {
     }
 
     /// Sends a request that reaches a node after `delay_us`.
-    fn probe(&mut self, at: NodeId, ask: Ask, delay_us: u64) -> Token {
+    pub(super) fn probe(&mut self, at: NodeId, ask: Ask, delay_us: u64) -> Token {
         let token = self.next_token();
         self.tokens.insert(token, Requester::Probe);
         self.env.after(delay_us, Event::Arrive(at, Arrival::Ask(token, ask)));

@@ -2,17 +2,17 @@
 //! for their outcomes.
 //!
 //! It prepares machines before adding them, and powers them off after removing them. It never wipes
-//! a disk that may still count towards a quorum.
+//! a disk that may still count towards a quorum, and leaves lost disks to the cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bytes::Bytes;
 use raft_core::{Member, Membership, MembershipRefusal, Node, NodeId, Token};
 use raft_replica::{Outcome, Refused};
 
 use super::{Requester, World};
 use crate::agenda::{Arrival, Event, Party};
 use crate::client::Ask;
+use crate::contact;
 use crate::host::{End, Host};
 use crate::invariants::{Violation, has_quorum};
 use crate::plan::ChangeKind;
@@ -60,22 +60,19 @@ impl World {
         self.operator.rng = Rng::stream(salt, "operator");
     }
 
-    /// Removes members whose disks are lost, unless the operator is making other changes.
-    pub(super) fn on_operator_timer(&mut self) {
-        let config = self.env.scenario.habits;
-        self.env.after(config.gap_us, Event::Operator);
-        if !self.env.faulty || !config.changes {
-            self.remove_lost_members();
-        }
-    }
-
-    /// Whether a quorum remains without these nodes, whatever the outcome of pending changes.
+    /// Whether the intact nodes form a quorum without these, whatever the outcome of pending
+    /// changes.
     pub(super) fn has_quorum_without(&mut self, excluded: &BTreeSet<NodeId>) -> bool {
         self.drop_completed_changes();
-        let ledger = &self.env.witness.ledger;
-        ledger.possible().chain(self.requested_memberships()).all(|membership| {
-            has_quorum(membership, |id| !excluded.contains(&id) && !self.is_lost(id))
+        self.future_memberships().iter().all(|membership| {
+            has_quorum(membership, |id| !excluded.contains(&id) && !self.is_impaired(id))
         })
+    }
+
+    /// The memberships that may become active without another request from the operator.
+    pub(super) fn future_memberships(&self) -> Vec<Membership> {
+        let known = self.env.witness.ledger.possible().chain(self.requested_memberships());
+        known.flat_map(with_promotions).collect()
     }
 
     /// Whether a request is in flight or awaiting its outcome.
@@ -88,7 +85,7 @@ impl World {
     }
 
     /// The requested memberships that may still become active.
-    pub(super) fn requested_memberships(&self) -> impl Iterator<Item = &Membership> {
+    fn requested_memberships(&self) -> impl Iterator<Item = &Membership> {
         self.operator.pending_changes.values().map(|change| &change.target)
     }
 
@@ -103,11 +100,6 @@ impl World {
         self.drop_completed_changes();
         let mut possible = self.env.witness.ledger.possible().chain(self.requested_memberships());
         !possible.any(|membership| membership.contains(id))
-    }
-
-    fn is_lost(&self, id: NodeId) -> bool {
-        let ledger = &self.env.witness.ledger;
-        ledger.possible().any(|membership| ledger.is_lost(membership, id))
     }
 
     /// Drops requests that have completed, or whose process has exited.
@@ -143,28 +135,14 @@ impl World {
     }
 
     pub(super) fn request_random_change(&mut self, kind: ChangeKind) {
-        const FORCE_PERMILLE: u64 = 150;
         let base = self.current_membership();
         let Some(target) = self.draw_target(&base, kind) else { return };
-        self.request_change(&base, target, FORCE_PERMILLE);
+        self.request_change(&base, target);
         // Sometimes isolate the leader, so that the other nodes may never receive its new entry.
         if self.env.scenario.has(Fault::Cut) && self.operator.rng.chance(100) {
             let side = self.leader().into_iter().collect();
             let duration = Span(self.operator.rng.between(50_000, 2_000_000));
             self.cut_off(&side, duration);
-        }
-    }
-
-    /// Requests the removal of members whose disks are lost. They never return under their current
-    /// membership entry.
-    fn remove_lost_members(&mut self) {
-        let base = self.current_membership();
-        let mut target = base.clone();
-        target.outgoing.clear();
-        target.voters.retain(|&id| !self.is_lost(id));
-        target.learners.retain(|&id| !self.is_lost(id));
-        if !target.has_roles_of(&base) && !target.voters.is_empty() {
-            self.request_change(&base, target, 0);
         }
     }
 
@@ -225,14 +203,12 @@ impl World {
     }
 
     /// Prepares new members, and requests a membership change, provided that the target has a
-    /// quorum without the lost disks.
-    fn request_change(&mut self, base: &Membership, mut target: Membership, force_permille: u64) {
-        let ledger = &self.env.witness.ledger;
-        let has_disk = |id| {
-            let keeps_member_id = base.contains(id) && self.is_lost(id);
-            !keeps_member_id && !ledger.is_lost(ledger.membership(), id)
-        };
-        if target.voters.is_empty() || !has_quorum(&target, has_disk) {
+    /// quorum of intact nodes.
+    fn request_change(&mut self, base: &Membership, mut target: Membership) {
+        const FORCE_PERMILLE: u64 = 150;
+        let has_intact_quorum =
+            |membership: &Membership| has_quorum(membership, |id| !self.is_impaired(id));
+        if target.voters.is_empty() || !with_promotions(&target).iter().all(has_intact_quorum) {
             return;
         }
 
@@ -240,17 +216,16 @@ impl World {
             target.members().difference(&base.members()).copied().collect();
         let mut delay = self.operator.rng.within(self.env.scenario.delay_us);
         for id in new_members {
-            let contact = Bytes::from(format!("machine {id}"));
-            target.seats.insert(id, Member { contact, ..Member::default() });
+            target.records.insert(id, Member { contact: contact::of(id), ..Member::default() });
             if self.provision(id) {
                 delay = self.operator.rng.within(QUIET_PERIOD_US);
             }
         }
-        target.seats.retain(|id, _| target.voters.contains(id) || target.learners.contains(id));
+        target.records.retain(|id, _| target.voters.contains(id) || target.learners.contains(id));
 
         let rng = &mut self.operator.rng;
         let from = rng.chance(800).then(|| base.clone());
-        let force = rng.chance(force_permille);
+        let force = rng.chance(FORCE_PERMILLE);
         let ids = self.env.scenario.ids();
         let to = if rng.chance(950) { self.leader() } else { None };
         let to = to.unwrap_or_else(|| self.operator.rng.pick(&ids));
@@ -354,6 +329,19 @@ impl World {
         let leads = |node: &Node| node.membership() == membership && membership.is_voter(node.id());
         !membership.is_joint() && leader.is_some_and(|replica| leads(replica.node()))
     }
+}
+
+/// A membership, and those that follow if a leader promotes some of its readmitted learners.
+fn with_promotions(membership: &Membership) -> Vec<Membership> {
+    let mut memberships = vec![membership.clone()];
+    for id in contact::awaiting_promotion(membership) {
+        for mut promoted in memberships.clone() {
+            promoted.learners.remove(&id);
+            promoted.voters.insert(id);
+            memberships.push(promoted);
+        }
+    }
+    memberships
 }
 
 fn remove(target: &mut Membership, id: NodeId) {

@@ -7,9 +7,10 @@ use raft_core::{Instant, NodeId};
 use super::World;
 use crate::applications::Applications;
 use crate::client::Client;
+use crate::contact;
 use crate::host::{End, Host};
 use crate::invariants::Violation;
-use crate::plan::Recovery;
+use crate::plan::{Act, Planned, Recovery};
 use crate::rng::Rng;
 use crate::scenario::CONVERGENCE_TIMEOUT_US;
 use crate::sometimes::Mark;
@@ -32,6 +33,7 @@ impl World {
         self.check_convergence()?;
         self.check_repairs()?;
         self.check_convergence()?;
+        self.check_roles()?;
         self.finish_applications()
     }
 
@@ -151,14 +153,27 @@ impl World {
             && self.applications.iter().all(Applications::is_idle)
     }
 
-    /// Whether all members are running, and have applied their entire logs with the same result.
-    fn has_converged(&self) -> bool {
+    /// Checks that every member has its initial role, unless the operator changes the membership.
+    pub(super) fn check_roles(&self) -> Result<(), Violation> {
+        let initial = self.env.scenario.bootstrap();
+        let current = self.env.witness.ledger.membership();
+        let is_change = |planned: &Planned| matches!(planned.act, Act::Wish { .. });
+        if self.acts.iter().any(is_change) || current.has_roles_of(initial) {
+            return Ok(());
+        }
+        let description = format!("{initial} has become {current} without an operator");
+        Err(Violation::named("readmitted members keep their roles")(description))
+    }
+
+    /// Whether all members are running and intact, and have applied their entire logs with the same
+    /// result.
+    pub(super) fn has_converged(&self) -> bool {
         let ledger = &self.env.witness.ledger;
         let membership = ledger.membership();
         let mut seen_states = BTreeSet::new();
         for id in membership.members() {
             let Some(replica) = self.hosts.get(&id).and_then(Host::replica) else { return false };
-            if ledger.is_lost(membership, id) {
+            if self.is_impaired(id) {
                 return false;
             }
             let status = replica.status(Instant(0));
@@ -167,7 +182,9 @@ impl World {
             }
             seen_states.insert((status.applied, status.state_hash));
         }
-        seen_states.len() == 1 && self.is_settled()
+        let is_readmitting =
+            membership.records.values().any(|member| contact::wants_vote(&member.contact));
+        seen_states.len() == 1 && !is_readmitting && self.is_settled()
     }
 
     /// A human-readable summary of every node's state.
@@ -176,7 +193,7 @@ impl World {
             let Some(replica) = host.replica() else { return format!("{id} is down") };
             let status = replica.status(Instant(0));
             format!(
-                "{id} {:?} term {} log {}..{} durable {} commit {} applied {} snapshot {} of {}{}",
+                "{id} {:?} term {} log {}..{} durable {} commit {} applied {} snapshot {} of {}{}{}",
                 status.role,
                 status.term,
                 status.first,
@@ -187,6 +204,7 @@ impl World {
                 status.snapshot,
                 status.membership,
                 if status.removed { ", removed" } else { "" },
+                if host.is_in_doubt() { ", in doubt" } else { "" },
             )
         };
         self.hosts.iter().map(show).collect::<Vec<_>>().join("; ")

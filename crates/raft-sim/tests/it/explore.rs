@@ -72,6 +72,7 @@ const DELEGATION: Scope = Scope {
     delegations: 1,
     transfers: 0,
     demotions: 0,
+    reverts: 0,
 };
 
 #[test]
@@ -89,6 +90,23 @@ fn a_delegated_write_and_a_crash_a_transfer_or_a_demotion() {
     explore_all(Scope { bounds: Bounds { crashes: 1, ..bounds }, ..DELEGATION });
     explore_all(Scope { bounds: Bounds { terms: 2, ..bounds }, transfers: 1, ..DELEGATION });
     explore_all(Scope { bounds: Bounds { nodes: 2, ..bounds }, demotions: 1, ..DELEGATION });
+}
+
+/// A node restarts from an older disk, before or after a write, and then any node campaigns.
+const REVERT: Scope = Scope {
+    bounds: Bounds { terms: 2, timeouts: 1, entries: 1, ..SMALL },
+    delegations: 0,
+    reverts: 1,
+    ..DELEGATION
+};
+
+#[test]
+fn a_reverted_node_is_harmless_only_in_doubt() {
+    explore_all(REVERT);
+    let bounds = Bounds { broken_rule: Some(BrokenRule::UndetectedReverts), ..REVERT.bounds };
+    let report = explore(Scope { bounds, ..REVERT }, |_| ());
+    let (violation, _) = report.violation.expect("the reverted node forms a majority");
+    assert_eq!(violation.property, "leader completeness", "{violation}");
 }
 
 #[test]

@@ -9,7 +9,5 @@ mod explore;
 mod opening;
 mod plan;
 mod regressions;
-#[path = "generated/released.rs"]
-mod released;
 mod sabotage;
 mod seeds;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use chaos_files::check::CheckId;
 use chaos_files::results::Results;
 use clap::Args;
-use raft_api::cluster::{ClusterSpec, TlsMode};
+use raft_config::{ClusterSpec, TlsMode};
 
 use super::{RunOutputArgs, repro};
 use crate::cli::system_args;

@@ -8,7 +8,7 @@ use std::process::{Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 
 use super::UpArgs;
 use crate::NodeId;

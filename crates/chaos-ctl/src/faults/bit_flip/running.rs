@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use raft_console::units::HumanDuration;
-use tokio::time::timeout;
 
 use super::files::FlippedBit;
 use super::title;
@@ -16,7 +15,7 @@ use crate::exit::Failure;
 use crate::faults::FaultInjector;
 use crate::faults::active::Undo;
 use crate::faults::record::FaultRecord;
-use crate::observe::{REQUEST_TIMEOUT, View};
+use crate::observe::View;
 use crate::plan::Flip;
 
 /// How long a node may take to find and repair a corrupt file.
@@ -62,7 +61,7 @@ impl FaultInjector {
         view: &View,
     ) -> Result<Option<Undo>, Failure> {
         record.title = title(record, flip, view);
-        if SCRUB_INTERVAL_MAX < self.supervisor.cluster().config().scrub_interval {
+        if SCRUB_INTERVAL_MAX < self.supervisor.cluster().config().storage.scrub_interval {
             record.is_blocked = true;
             let limit = HumanDuration(SCRUB_INTERVAL_MAX);
             self.skip(record, format!("`storage.scrub_interval` must be at most {limit}"));
@@ -76,15 +75,9 @@ impl FaultInjector {
                 record.inconclusive_reason = Some(format!("{id} did not respond"));
                 continue;
             };
-            let Some(bit) = self.flip_bit(id, flip, random_bits)? else {
-                record.inconclusive_reason = Some(format!("{id} had no file to corrupt"));
-                continue;
-            };
-            if record.nodes.len() == 1 {
-                record.title = format!("{} ({bit})", record.title);
+            if let Some(bit) = self.flip_bit(record, id, flip, random_bits)? {
+                files.insert(id, CorruptFile { bit, repairs_before });
             }
-            record.count("bits flipped", 1);
-            files.insert(id, CorruptFile { bit, repairs_before });
         }
         Ok(Some(Undo::Corruption(CorruptFiles(files))))
     }
@@ -110,11 +103,5 @@ impl FaultInjector {
             };
             record.inconclusive_reason = Some(format!("{id} {problem}"));
         }
-    }
-
-    /// A node's repair counter. `None` if the node does not respond.
-    async fn storage_repairs(&self, id: NodeId) -> Option<u64> {
-        let observer = self.supervisor.poller().observer;
-        timeout(REQUEST_TIMEOUT, observer.storage_repairs(id)).await.ok()?
     }
 }

@@ -14,7 +14,16 @@ const IDENTITY: &str = "IDENTITY";
 
 /// The other files with fixed names in the data directory of `raft-server`. See
 /// `docs/dev/storage-formats.md`.
-const FILES: [&str; 6] = ["CLAIMED", "LOCK", "ORIGIN", "PEERS", "incoming.part", "incoming.pieces"];
+const FILES: [&str; 8] = [
+    "CLAIMED",
+    "IDENTITY.next",
+    "LOCK",
+    "ORIGIN",
+    "PEERS",
+    "QUARANTINED",
+    "incoming.part",
+    "incoming.pieces",
+];
 
 /// Its subdirectories.
 const DIRS: [&str; 3] = ["recovery-unfinished", "snapshots", "wal"];
@@ -24,9 +33,14 @@ impl OwnedFiles {
     /// The directory itself is not included, because it may be a mount point or a link.
     pub(crate) fn of_node(dir: &Path, cluster: &str) -> Result<Self, Obstacle> {
         let mut owned = Self::default();
-        // A running `raft-server` holds this lock.
-        owned.hold(dir)?;
-        owned.removals = if is_node_of_a_run(dir) { any_data(dir)? } else { data(dir, cluster)? };
+        if is_node_of_a_run(dir) {
+            // This process must not open `LOCK`, because `any_data` looks for open files.
+            owned.hold(dir)?;
+            owned.removals = any_data(dir)?;
+        } else {
+            owned.hold_data_dir(dir)?;
+            owned.removals = data(dir, cluster)?;
+        }
         Ok(owned)
     }
 
@@ -99,16 +113,22 @@ fn data(dir: &Path, cluster: &str) -> Result<Vec<Removal>, Failure> {
 }
 
 /// The entries of a data directory and of its known subdirectories, each directory after its
-/// content. Any of these directories may be a mount point.
+/// content. Any of these directories may be a mount point. Files that the node has set aside are
+/// left out: only an operator deletes them, and a node starts beside them.
 fn descendants(dir: &Path) -> Result<Vec<Entry>, Failure> {
     let mut found = Vec::new();
-    for entry in entries(dir)?.into_iter().filter(|entry| entry.name != "lost+found") {
+    let is_kept = |entry: &Entry| entry.name == "lost+found" || is_set_aside(&entry.name);
+    for entry in entries(dir)?.into_iter().filter(|entry| !is_kept(entry)) {
         if entry.kind.is_dir() && is_node_file(&entry) {
             found.extend(descendants(&entry.path)?);
         }
         found.push(entry);
     }
     Ok(found)
+}
+
+fn is_set_aside(name: &str) -> bool {
+    name.rsplit_once(".set-aside-").is_some_and(|(_, number)| number.parse::<u32>().is_ok())
 }
 
 fn is_node_file(entry: &Entry) -> bool {
@@ -120,7 +140,11 @@ fn is_node_file(entry: &Entry) -> bool {
     let is_known = match name.rsplit_once('.') {
         Some((stem, "log" | "snap")) => is_numbered(stem),
         Some((_, "tmp")) => true,
-        _ => name == IDENTITY || FILES.contains(&name),
+        _ => {
+            name == IDENTITY
+                || FILES.contains(&name)
+                || name.strip_prefix("setting-aside-").is_some_and(is_numbered)
+        }
     };
     entry.kind.is_file() && is_known
 }
@@ -143,4 +167,41 @@ fn cluster_name(identity: &[u8]) -> Option<&str> {
     let (length, rest) = rest.split_first_chunk()?;
     let length = usize::try_from(u32::from_le_bytes(*length)).ok()?;
     str::from_utf8(rest.get(..length)?).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_wipe_keeps_the_files_that_a_node_has_set_aside() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = |name: &str| dir.path().join(name);
+        let kept = ["IDENTITY.set-aside-1", "wal/0000000000000001.log.set-aside-1"];
+        let wiped = ["QUARANTINED", "setting-aside-2", "wal/0000000000000001.log"];
+        fs::create_dir(path("wal")).unwrap();
+        for name in kept.iter().chain(&wiped) {
+            fs::write(path(name), "").unwrap();
+        }
+        let identity = [&b"RAFTID\r\n"[..], &[0; 28], &4_u32.to_le_bytes(), b"test"].concat();
+        fs::write(path(IDENTITY), identity).unwrap();
+
+        // The second wipe finds no identity.
+        for _ in 0..2 {
+            OwnedFiles::of_node(dir.path(), "test").unwrap().remove().unwrap();
+            assert!(kept.iter().all(|name| path(name).exists()));
+            assert!(!wiped.iter().any(|name| path(name).exists()));
+        }
+    }
+
+    /// On NFS, a node on another machine appears to lock only the file.
+    #[test]
+    fn a_locked_lock_file_prevents_a_wipe() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = fs::File::create(dir.path().join("LOCK")).unwrap();
+        file.try_lock().unwrap();
+        assert!(matches!(OwnedFiles::of_node(dir.path(), "test"), Err(Obstacle::InUse(_))));
+        file.unlock().unwrap();
+        assert!(OwnedFiles::of_node(dir.path(), "test").is_ok_and(|files| !files.is_empty()));
+    }
 }

@@ -8,7 +8,7 @@ use std::time::SystemTime;
 use std::{fs, io};
 
 use anyhow::Context as _;
-use raft_api::discovery::MARKER_FILE;
+use raft_config::discovery::MARKER_FILE;
 
 use super::worker::SystemSource;
 use crate::exit::Failure;

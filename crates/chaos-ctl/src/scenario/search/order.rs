@@ -188,6 +188,7 @@ fn loses_data(fault: &Fault, system: &SystemFile, restarts_majority: bool) -> bo
         | Fault::SlowDisk(_)
         | Fault::DiskFull(_)
         | Fault::BitFlip(_)
+        | Fault::DataLoss(_)
         | Fault::Clock(_)
         | Fault::FileDescriptors(_)
         | Fault::BlockLog(_)
@@ -296,6 +297,7 @@ mod tests {
             has(&order, ["replace-nodes", "failed-syncs", "lone-node", "snapshot-storm"]),
             [false; 4]
         );
+        assert_eq!(has(&order, ["self-healing"]), [false]);
     }
 
     #[test]

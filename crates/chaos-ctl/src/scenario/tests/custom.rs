@@ -21,12 +21,6 @@ fn lab() -> Lab {
     Lab { system: SYSTEM, ..Lab::default() }
 }
 
-/// The time from the start of the first fault to the start of the second, in whole seconds.
-fn seconds_between(outcome: &Outcome) -> u64 {
-    let [first, second] = &outcome.results.faults[..] else { panic!("{outcome:#?}") };
-    (second.at_mono_us - first.at_mono_us) / 1_000_000
-}
-
 #[tokio::test(start_paused = true)]
 async fn script_runs_against_the_live_target_of_its_definition() {
     let outcome = lab().run_fault("custom: {name: admin}").await;
@@ -41,7 +35,7 @@ async fn script_runs_against_the_live_target_of_its_definition() {
 async fn script_waits_until_its_live_node_has_rejoined() {
     let behavior = Behavior { catch_up: Duration::from_secs(6), ..Behavior::default() };
     let faults = "kill: {target: 3, downtime: 5s}}, {at: 1s, custom: {name: admin, target: 3}";
-    assert_eq!(seconds_between(&Lab { behavior, ..lab() }.run_fault(faults).await), 11);
+    assert_eq!(Lab { behavior, ..lab() }.run_fault(faults).await.seconds_between_faults(), 11);
 }
 
 #[tokio::test(start_paused = true)]
@@ -87,10 +81,10 @@ async fn majority_stays_intact_and_available_until_a_wiped_node_has_caught_up() 
         let faults = format!("custom: {{name: wipe, target: 2}}}}, {{at: 1s, {second}");
         let outcome = lab.run_fault(&faults).await;
         outcome.assert_pass();
-        assert!(seconds_between(&outcome) >= 8, "{outcome:#?}");
+        assert!(outcome.seconds_between_faults() >= 8, "{outcome:#?}");
     }
     let faults = "kill: {target: 3, downtime: 9s}}, {at: 1s, custom: {name: wipe, target: 2}";
-    assert_eq!(seconds_between(&lab.run_fault(faults).await), 15, "n3 must catch up first");
+    assert_eq!(lab.run_fault(faults).await.seconds_between_faults(), 15, "n3 must catch up first");
 
     let outcome = lab.run_fault("custom: {name: wipe, target: '1,2'}").await;
     outcome.assert_verdict(ProgramExit::Inconclusive, "no fault took effect");

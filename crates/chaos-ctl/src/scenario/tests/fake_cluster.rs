@@ -17,6 +17,8 @@ pub(super) struct Behavior {
     pub(super) failover: Duration,
     /// The time that a node needs to catch up after it has rejoined.
     pub(super) catch_up: Duration,
+    /// The time that a node stays a learner after it has started without its data.
+    pub(super) readmission: Duration,
     /// Whether a leader that receives nothing steps down. Otherwise its heartbeats keep it in
     /// office.
     pub(super) check_quorum: bool,
@@ -40,6 +42,7 @@ impl Default for Behavior {
         Self {
             failover: Duration::from_millis(300),
             catch_up: Duration::from_millis(100),
+            readmission: Duration::from_secs(1),
             check_quorum: true,
             reports_applied: true,
             on_damage: OnDamage::Ignores,
@@ -81,7 +84,7 @@ pub(super) struct Model {
     pub(super) cuts: BTreeSet<Link>,
     /// The number of times that the links have been changed.
     pub(super) link_changes: u64,
-    leader: u64,
+    pub(super) leader: u64,
     term: u64,
     leaderless_since: Option<Instant>,
     updated_at: Instant,
@@ -100,6 +103,8 @@ pub(super) struct Node {
     pub(super) starts: u32,
     /// Whether the node exits as soon as it starts.
     pub(super) is_broken: bool,
+    /// When the node started without its data, in order.
+    pub(super) wiped_at: Vec<Instant>,
     applied: u64,
     /// When the node last could not reach the leader.
     absent_at: Option<Instant>,

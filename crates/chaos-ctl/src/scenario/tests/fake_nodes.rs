@@ -91,6 +91,11 @@ impl Supervised for FakeNode {
             node.is_paused = false;
             node.starts += 1;
         });
+        if !self.data_file.exists() {
+            std::fs::create_dir_all(self.data_file.parent().unwrap()).unwrap();
+            std::fs::write(&self.data_file, DATA).unwrap();
+            self.update(|node| node.wiped_at.push(Instant::now()));
+        }
         self.exits_at = self.check_data().map(|after| Instant::now() + after);
         let mut model = self.cluster.model();
         if model.nodes[&self.id.0].starts > 1 {

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::time::Duration;
 
-use raft_api::cluster::ClusterSpec;
 use raft_api::pb::kv_client::KvClient;
 use raft_api::pb::{Consistency, RangeRequest};
+use raft_config::ClusterSpec;
 use raft_sdk::ClientCertificate;
 use tokio::time::timeout;
 use tonic::Code;

@@ -13,7 +13,7 @@ use chaos_files::progress::is_rest;
 use chaos_protocol::{Answer, Client, ClientError, Request};
 use futures_util::future::BoxFuture;
 use parking_lot::{Mutex, MutexGuard};
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};

@@ -51,7 +51,7 @@ fn unpromised_loss_passes_and_is_shown() {
 fn power_loss_with_syncs_passes_and_can_be_verified_and_replayed() {
     let Some(lab) = Lab::with_disk_faults(&[("\"yes\"", "\"no\"")]) else { return };
     lab.scenario(1, POWER_LOSS);
-    let printed = lab.run(0, &["--set", "SYNC=yes", "--against-calm"]);
+    let printed = lab.run(0, &["--set", "SYNC=yes", "--baseline"]);
     assert_output(
         &printed,
         &["acknowledged writes lost", "all checks passed", "--set SYNC=yes"],

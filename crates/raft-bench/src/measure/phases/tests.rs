@@ -4,7 +4,6 @@ use tokio::time::Instant;
 
 use super::*;
 use crate::load::operation::{Kind, OpError};
-use crate::measure::failover::failovers;
 use crate::measure::outages::LeaderTerm;
 use crate::measure::recorder::{Recorder, RecorderSettings, Success};
 
@@ -212,7 +211,7 @@ fn wait_without_a_quorum_is_not_a_failover() {
     run.term = 3;
     run.write(1, 15);
 
-    let failovers = failovers(&run.recorder.primary().changes, &[]);
+    let failovers = run.recorder.primary().changes.clone();
     let report = run.finish();
     let expected = [
         (Phase::Healthy, 20, 20, 1),
@@ -223,7 +222,7 @@ fn wait_without_a_quorum_is_not_a_failover() {
     let [loss] = report.quorum_losses[..] else { panic!("{report:?}") };
     assert_eq!(loss, QuorumLoss { at: MS(10), length: MS(2000) });
     let is_loss: Vec<_> =
-        failovers.iter().map(|one| loss.is_same_wait(one.at, one.outage)).collect();
+        failovers.iter().map(|one| loss.is_same_wait(one.at, one.length)).collect();
     assert_eq!(is_loss, [true, false]);
 }
 

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use prost::Message;
 use raft_rpc::KeepAlive;
 use raft_rpc::client::Channel;
-use raft_sdk::internal::{Authenticator, Greeting, MESSAGE_BYTES_MAX, NodeFault, channel};
-use raft_sdk::{ClientCertificate, FaultCause, FaultKind, Options};
+use raft_sdk::internal::{Authenticator, Greeting, MESSAGE_BYTES_MAX, channel};
+use raft_sdk::{ClientCertificate, Fault, FaultCause, FaultKind, Options};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout, timeout_at};
@@ -123,7 +124,7 @@ impl Endpoint {
     }
 
     /// Returns this client's connection, opening it if necessary.
-    pub(super) async fn connect(&self, client: usize) -> Result<Channel, NodeFault> {
+    pub(super) async fn connect(&self, client: usize) -> Result<Channel, Fault> {
         let slot = &self.slots[client % self.slots.len()];
         if let Some(channel) = slot.channel() {
             return Ok(channel);
@@ -132,10 +133,7 @@ impl Endpoint {
         if let Some(channel) = slot.channel() {
             return Ok(channel);
         }
-        let certificate = self.credentials.certificate.as_ref();
-        let connecting =
-            channel(&self.addr, self.connect_timeout, &self.greeting, certificate, NO_PINGS);
-        let channel = Box::pin(connecting).await?;
+        let channel = self.open().await?;
         if let Some(authenticator) = &self.credentials.authenticator {
             channel.use_token(&authenticator.token);
         }
@@ -144,18 +142,22 @@ impl Endpoint {
         Ok(channel)
     }
 
+    fn open(&self) -> BoxFuture<'_, Result<Channel, Fault>> {
+        let certificate = self.credentials.certificate.as_ref();
+        Box::pin(channel(&self.addr, self.connect_timeout, &self.greeting, certificate, NO_PINGS))
+    }
+
     /// Diagnoses a closed connection. If etcd expects TLS, it silently closes plaintext
     /// connections.
-    pub(super) async fn explain(&self, fault: NodeFault) -> NodeFault {
+    pub(super) async fn explain(&self, fault: Fault) -> Fault {
         let is_closed =
             matches!(fault.kind, FaultKind::ConnectionClosed | FaultKind::ConnectionLost);
         if !is_closed || self.credentials.certificate.is_some() {
             return fault;
         }
         match timeout(self.connect_timeout * 2, self.probe_tls()).await {
-            Ok(Ok(TLS_ALERT)) => {
-                NodeFault::new(FaultKind::Rejected, FaultCause::Certificate, "it requires TLS")
-            }
+            Ok(Ok(TLS_ALERT)) => Fault::new(FaultKind::Rejected, "it requires TLS")
+                .with_cause(FaultCause::Certificate),
             _ => fault,
         }
     }

@@ -1,13 +1,13 @@
 //! Maps etcd errors to request outcomes.
 
-use raft_sdk::internal::{NodeFault, fault_of};
+use raft_sdk::internal::fault_of;
 use raft_sdk::{Fault, FaultCause, FaultKind};
 use tokio::time::error::Elapsed;
 use tonic::{Code, Status};
 
 /// A failed attempt.
 pub(super) struct EtcdError {
-    pub(super) fault: NodeFault,
+    pub(super) fault: Fault,
     /// Whether the request may have taken effect.
     pub(super) maybe_applied: bool,
 }
@@ -15,13 +15,11 @@ pub(super) struct EtcdError {
 impl EtcdError {
     /// The request was sent, and timed out.
     pub(super) fn timed_out() -> Self {
-        Self { fault: Fault::new(FaultKind::TimedOut, "").into(), maybe_applied: true }
+        Self { fault: Fault::new(FaultKind::TimedOut, ""), maybe_applied: true }
     }
 
     /// Converts the result of a step that comes before the request is sent.
-    pub(super) fn before_request<T>(
-        result: Result<Result<T, NodeFault>, Elapsed>,
-    ) -> Result<T, Self> {
+    pub(super) fn before_request<T>(result: Result<Result<T, Fault>, Elapsed>) -> Result<T, Self> {
         let result = result.unwrap_or_else(|_elapsed| Err(Self::timed_out().fault));
         result.map_err(|fault| Self { fault, maybe_applied: false })
     }
@@ -31,12 +29,11 @@ impl EtcdError {
         let message = status.message();
         if let Some(cause) = auth_error_cause(status) {
             return Self {
-                fault: NodeFault::new(FaultKind::Rejected, cause, message),
+                fault: Fault::new(FaultKind::Rejected, message).with_cause(cause),
                 maybe_applied: false,
             };
         }
-        let not_applied =
-            |kind| Self { fault: Fault::new(kind, message).into(), maybe_applied: false };
+        let not_applied = |kind| Self { fault: Fault::new(kind, message), maybe_applied: false };
         // etcd returns these errors before it proposes the write, so a retry on this or another
         // node may succeed.
         match message {
@@ -53,13 +50,13 @@ impl EtcdError {
         }
         if message.starts_with("etcdserver: ") {
             return Self {
-                fault: Fault::new(FaultKind::OutcomeUnknown, message).into(),
+                fault: Fault::new(FaultKind::OutcomeUnknown, message),
                 maybe_applied: true,
             };
         }
         let fault = fault_of(status);
         let maybe_applied = fault.kind != FaultKind::ConnectionClosed;
-        Self { fault: fault.into(), maybe_applied }
+        Self { fault, maybe_applied }
     }
 }
 

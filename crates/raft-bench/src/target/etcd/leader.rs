@@ -6,7 +6,6 @@ use std::time::Duration;
 use chaos_files::load_report::Cluster;
 use futures_util::future::join_all;
 use raft_api::etcd as wire;
-use raft_sdk::internal::NodeFault;
 use raft_sdk::{ClientError, Failed, FailedKind, Fault, FaultCause, FaultKind, ReadFrom, Reasons};
 use tokio::time::{Instant, sleep};
 
@@ -70,7 +69,7 @@ struct MemberView {
 }
 
 impl Endpoint {
-    async fn view(&self, deadline: Instant) -> Result<MemberView, NodeFault> {
+    async fn view(&self, deadline: Instant) -> Result<MemberView, Fault> {
         match self.status(deadline).await {
             Ok(status) => Ok(MemberView {
                 cluster: status.header.unwrap_or_default().cluster_id,
@@ -145,7 +144,7 @@ impl Etcd {
 
     /// Queries every endpoint for the leader. If none reports one, or if they belong to different
     /// clusters, returns each endpoint's error.
-    async fn discover_once(&self, deadline: Instant) -> Result<Cluster, Vec<NodeFault>> {
+    async fn discover_once(&self, deadline: Instant) -> Result<Cluster, Vec<Fault>> {
         // Query concurrently, so that an unresponsive node does not use up the others' time.
         let endpoints = &self.shared.endpoints;
         let views = join_all(endpoints.iter().map(|endpoint| endpoint.view(deadline))).await;
@@ -154,7 +153,7 @@ impl Etcd {
         let newest =
             responses().filter(|(_, view)| view.term > 0).max_by_key(|(_, view)| view.term);
         let Some((source, newest)) = newest else {
-            let no_leader = || Fault::new(FaultKind::NotLeader, "it has no leader").into();
+            let no_leader = || Fault::new(FaultKind::NotLeader, "it has no leader");
             return Err(views
                 .into_iter()
                 .map(|view| view.err().unwrap_or_else(no_leader))
@@ -164,7 +163,7 @@ impl Etcd {
             let faults = views.into_iter().map(|view| match view {
                 Ok(view) => {
                     let detail = format!("it belongs to cluster {:x}", view.cluster);
-                    NodeFault::new(FaultKind::Rejected, FaultCause::OtherName, detail)
+                    Fault::new(FaultKind::Rejected, detail).with_cause(FaultCause::OtherName)
                 }
                 Err(fault) => fault,
             });
@@ -260,7 +259,7 @@ impl Etcd {
 }
 
 fn failed(kind: FailedKind, after: Duration, reasons: Reasons) -> ClientError {
-    ClientError::Failed(Failed { kind, after, reasons })
+    ClientError::Failed(Failed::new(kind, after, reasons))
 }
 
 #[cfg(test)]

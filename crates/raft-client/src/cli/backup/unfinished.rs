@@ -1,12 +1,12 @@
 //! Atomic file creation: write to a temporary file, fsync, and rename.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
-use std::io::{self, Write as _};
+use std::io::{self, Seek as _, Write as _};
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
-use rustix::fs::{CWD, Mode, OFlags, RenameFlags, renameat_with};
+use rustix::fs::{Advice, CWD, Mode, OFlags, RenameFlags, fadvise, renameat_with};
 use rustix::io::Errno;
 use tokio::task::spawn_blocking;
 
@@ -40,7 +40,14 @@ impl UnfinishedFile {
     /// Appends data on a blocking thread. A write to a slow disk blocks once the page cache is
     /// full, which would delay responses to the node's keepalive pings.
     pub(super) async fn write(self, data: Bytes) -> io::Result<Self> {
-        self.run_blocking(move |mut file| file.write_all(&data)).await
+        self.run_blocking(move |mut file| {
+            let offset = file.stream_position()?;
+            file.write_all(&data)?;
+            // This advice starts the writeback, so that it overlaps with the transfer.
+            let _ignored = fadvise(file, offset, None, Advice::DontNeed);
+            Ok(())
+        })
+        .await
     }
 
     /// Makes the content durable.

@@ -6,12 +6,16 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use chaos_files::load_report::FALLBACK_HOME;
-use raft_bench::{CompareError, Comparison, Ending, Expectation, Extras, Kept, Plan, Run, Summary};
+use chaos_files::load_report::{FALLBACK_HOME, LoadReport};
+use raft_bench::{Plan, TimeSeries};
 use raft_console::exit::ProgramExit;
+use raft_console::files::write_whole;
 use raft_console::fold::fold;
 
 use super::super::Failure;
+use super::report::compare::{CompareError, Comparison, Ending, check_comparable, read_report};
+use super::report::expect::{Expectation, Kept};
+use super::report::files::{check_place, write_files};
 
 /// Minimum size of a report.
 const REPORT_BYTES: usize = 2 << 10;
@@ -82,9 +86,8 @@ impl Baselines<'_> {
     pub(super) fn prepare(
         &self,
         plan: &Plan,
-        extras: &Extras,
         connections: usize,
-    ) -> Result<Option<Run>, Failure> {
+    ) -> Result<Option<LoadReport>, Failure> {
         let unwritable = |prefix: &str, path: &Path, reason: String| {
             Failure::usage(format!("{prefix} {}: {reason}", path.display()), None)
         };
@@ -105,7 +108,7 @@ impl Baselines<'_> {
             }
         }
         if let Some(out) = self.out {
-            Summary::check_place(out).map_err(|reason| {
+            check_place(out).map_err(|reason| {
                 let hint = "choose a new or empty directory, or the directory of an older run";
                 Failure::usage(format!("--out {}: {reason}", out.display()), Some(hint))
             })?;
@@ -126,25 +129,26 @@ impl Baselines<'_> {
         let baseline = self.find(run_name)?;
         let incompatible =
             |error: CompareError| compare_failure(error).context(&format!("--against {run_name}"));
-        baseline.check_with_extras(plan, extras, connections).map_err(incompatible)?;
+        check_comparable(&baseline, plan, connections).map_err(incompatible)?;
         Ok(Some(baseline))
     }
 
     /// Finds a run by its directory, its file, or the name of its baseline.
-    pub(super) fn find(&self, run_name: &str) -> Result<Run, Failure> {
+    pub(super) fn find(&self, run_name: &str) -> Result<LoadReport, Failure> {
         let path = Path::new(run_name);
         if path.exists() {
-            return Run::load(path).map_err(compare_failure);
+            return read_report(path).map_err(compare_failure);
         }
         for home in self.homes() {
             let candidates = [baseline_in(home, run_name), home.join("bench").join(run_name)];
             if let Some(path) = candidates.iter().find(|path| path.exists()) {
-                return Run::load(path).map_err(compare_failure);
+                return read_report(path).map_err(compare_failure);
             }
         }
         let names = self.names();
         let hint = if names.is_empty() {
-            "there are no saved runs yet: use --save NAME to save one".to_owned()
+            let dir = self.local_home().unwrap_or(Path::new(FALLBACK_HOME)).join("baselines");
+            format!("there are no saved runs yet: use --save NAME to save one in {}", dir.display())
         } else {
             format!("the saved runs are: {}", names.join(", "))
         };
@@ -216,13 +220,14 @@ impl Baselines<'_> {
     /// Writes the files, and compares the run with its expectations and its baseline.
     pub(super) fn evaluate(
         &self,
-        summary: &mut Summary,
-        baseline: Option<&Run>,
-    ) -> Result<Evaluation, Failure> {
+        summary: &mut LoadReport,
+        series: &TimeSeries,
+        baseline: Option<&LoadReport>,
+    ) -> Evaluation {
         let mut evaluation =
             Evaluation { text: String::new(), verdict: ProgramExit::Done, saved: true };
         for expectation in self.expectations {
-            let verdict = expectation.judge(summary);
+            let verdict = expectation.judge(summary, series);
             summary.expectations.push(expectation.judged(&verdict));
             let (mark, shown) = match verdict {
                 Kept::Yes(shown) => ("met", shown),
@@ -239,7 +244,8 @@ impl Baselines<'_> {
         }
 
         if let Some(baseline) = baseline {
-            let run = as_run(summary).map_err(|error| Failure::internal(error.to_string()))?;
+            // The run's own report already shows its warnings.
+            let run = LoadReport { warnings: Vec::new(), ..summary.clone() };
             // The run has finished. Show its results even if they cannot be compared.
             match Comparison::of(baseline, &run, self.noise) {
                 Ok(comparison) => {
@@ -266,13 +272,13 @@ impl Baselines<'_> {
         }
 
         // Write the files last, so that the results are shown even if this fails.
-        self.write_files(summary, &mut evaluation);
+        self.write_files(summary, series, &mut evaluation);
         self.save_baseline(summary, &mut evaluation);
-        Ok(evaluation)
+        evaluation
     }
 
     /// Writes the run's files to the `--out` directory, or to a new one by default.
-    fn write_files(&self, summary: &Summary, evaluation: &mut Evaluation) {
+    fn write_files(&self, summary: &LoadReport, series: &TimeSeries, evaluation: &mut Evaluation) {
         let (path, created) = match (self.out, self.new_dir()) {
             (Some(out), _) => (out.to_owned(), Ok(out.to_owned())),
             (None, Some((dir, name))) => {
@@ -280,7 +286,7 @@ impl Baselines<'_> {
             }
             (None, None) => return,
         };
-        let written = created.and_then(|dir| summary.write_files(&dir).map(|()| dir));
+        let written = created.and_then(|dir| write_files(summary, series, &dir).map(|()| dir));
         match written {
             Ok(dir) => evaluation.print_path("saved the details in", &dir),
             // A client must also work in a read-only working directory, as in a container.
@@ -295,7 +301,7 @@ impl Baselines<'_> {
     }
 
     /// Saves the run as a baseline if requested, unless it was interrupted.
-    fn save_baseline(&self, summary: &Summary, evaluation: &mut Evaluation) {
+    fn save_baseline(&self, summary: &LoadReport, evaluation: &mut Evaluation) {
         let Some(name) = self.save else { return };
         if summary.interrupted || summary.gave_up {
             evaluation.saved = false;
@@ -306,7 +312,7 @@ impl Baselines<'_> {
             match save(&path, summary) {
                 Ok(()) => {
                     evaluation.print_path(&format!("saved as {name}{replacement_note}:"), &path);
-                    let unsuccessful = summary.failed + summary.unknown + summary.dropped;
+                    let unsuccessful = summary.unsuccessful();
                     if unsuccessful > 0 {
                         evaluation.push_line(format_args!(
                             "  warning: {unsuccessful} operations in this run did not succeed. \
@@ -335,19 +341,11 @@ fn baseline_in(home: &Path, name: &str) -> PathBuf {
     home.join("baselines").join(format!("{name}.json"))
 }
 
-/// Converts the summary for a comparison. Warnings are dropped, because the run's own report
-/// already shows them.
-fn as_run(summary: &Summary) -> serde_json::Result<Run> {
-    let mut json = serde_json::to_value(summary)?;
-    json["warnings"] = serde_json::json!([]);
-    serde_json::from_value(json)
-}
-
-fn save(path: &Path, summary: &Summary) -> std::io::Result<()> {
+fn save(path: &Path, summary: &LoadReport) -> std::io::Result<()> {
     if let Some(parent) = path.parent() {
         std::fs::create_dir_all(parent)?;
     }
-    raft_bench::write_whole(path, &serde_json::to_vec_pretty(summary)?)
+    write_whole(path, &serde_json::to_vec_pretty(summary)?)
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "map_err passes the error by value")]

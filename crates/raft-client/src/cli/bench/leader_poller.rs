@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use raft_bench::Progress;
+use raft_bench::{Progress, query_leadership};
 use raft_sdk::Client;
-use raft_sdk::survey::Leadership;
+use raft_sdk::internal::survey::Leadership;
 use tokio::task::JoinSet;
 
 /// The leader is presumed lost after this long without an acknowledged operation.
@@ -50,7 +50,7 @@ impl LeaderPoller {
             if self.query.is_empty()
                 && let Some(client) = &self.client
             {
-                self.query.spawn(Leadership::query(client.clone()));
+                self.query.spawn(query_leadership(client.clone()));
             }
         }
         Headline::new(now, self.response.as_ref())

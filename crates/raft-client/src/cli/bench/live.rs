@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use std::io;
 use std::time::Duration;
 
-use raft_bench::{Progress, sparkline};
+use raft_bench::Progress;
 use raft_console::numbers::{counted, grouped, micros, short_millis};
 use serde_json::json;
 use tokio::time::{Instant, MissedTickBehavior, interval_at};
@@ -16,6 +16,7 @@ use super::super::format::Format;
 use super::super::output::{Stderr, print_stderr};
 use super::super::terminal::{Colour, Terminal};
 use super::leader_poller::{Headline, LeaderPoller};
+use super::report::sparkline;
 
 /// Time before the first output. Shorter runs show no progress.
 const INITIAL_DELAY: Duration = Duration::from_secs(2);
@@ -253,7 +254,7 @@ impl Drop for Region {
 #[cfg(test)]
 mod tests {
     use raft_api::leaderless::VoterCount;
-    use raft_sdk::survey::Leadership;
+    use raft_sdk::internal::survey::Leadership;
 
     use super::super::super::emulator::Emulator;
     use super::*;

@@ -3,17 +3,18 @@
 
 use std::path::Path;
 
-use raft_bench::{Plan, Summary};
+use chaos_files::load_report::LoadReport;
+use raft_bench::Plan;
 
 /// Returns a note if the run saw no failover although `chaos-ctl` is injecting faults.
-pub(super) fn note(plan: &Plan, summary: &Summary) -> Option<String> {
+pub(super) fn note(plan: &Plan, summary: &LoadReport) -> Option<String> {
     if !summary.failovers.is_empty() || plan.faults.is_some() {
         return None;
     }
     let home = plan.events.as_ref()?.parent()?;
     // The value is missing unless random faults are enabled. Even if one of them will kill the
     // leader, that may take minutes.
-    raft_api::discovery::will_kill_leader(home)?;
+    raft_config::discovery::will_kill_leader(home)?;
     let message = if summary.events.is_empty() {
         "no fault occurred during this run: it ended before the next random fault"
     } else {

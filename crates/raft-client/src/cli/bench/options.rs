@@ -5,10 +5,8 @@ mod plan;
 use std::path::PathBuf;
 
 use clap::ValueEnum;
-use raft_api::discovery;
-use raft_bench::{
-    Arrivals, Expectation, KeyChoice, Mix, Plan, SMALL_VALUE_BYTES_MAX, Sizes, System,
-};
+use raft_bench::{Arrivals, KeyChoice, Mix, Plan, SMALL_VALUE_BYTES_MAX, Sizes, System};
+use raft_config::discovery;
 use raft_console::units::{Count, HumanDuration};
 use raft_sdk::{ClientError, Failed, FaultCause, FaultKind, Options};
 
@@ -17,6 +15,7 @@ use super::super::target::ClusterTarget;
 use super::super::{Failure, parse_timeout};
 use super::baselines::Baselines;
 use super::explain::Topic;
+use super::report::expect::Expectation;
 
 /// Default connections per node for large values. More do not increase throughput.
 const LARGE_VALUE_CONNECTIONS: usize = 4;
@@ -98,7 +97,7 @@ pub(crate) struct BenchArguments {
 
     /// The system to benchmark. For etcd, pass the addresses with --endpoints [default:
     /// 127.0.0.1:2379], and credentials with --cert and --user.
-    #[arg(long, alias = "target", default_value = "raft", value_name = "SYSTEM")]
+    #[arg(long, default_value = "raft", value_name = "SYSTEM")]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     system: System,
 
@@ -290,7 +289,7 @@ pub(crate) struct BenchArguments {
 
     /// Minimum gap to report as an outage. The gap must also be at least 20 times the typical
     /// interval between writes. Only outages count for `unavail` and for the corrected latencies.
-    #[arg(long, alias = "gaps-from", default_value = "100ms", value_name = "TIME", value_parser = parse_timeout)]
+    #[arg(long, default_value = "100ms", value_name = "TIME", value_parser = parse_timeout)]
     #[arg(help_heading = REPORT, hide_short_help = true)]
     outages_from: HumanDuration,
 

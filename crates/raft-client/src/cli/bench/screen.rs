@@ -10,7 +10,8 @@ use std::io::{self, BufWriter};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use raft_bench::{FaultEvent, Progress};
+use chaos_files::load_report::FaultEvent;
+use raft_bench::Progress;
 use raft_console::numbers::short_millis;
 use ratatui::backend::CrosstermBackend;
 use ratatui::crossterm::cursor::{Hide, Show};
@@ -240,7 +241,7 @@ fn progress_bar(FrameState { now, limit, .. }: &FrameState<'_>) -> Gauge<'static
 #[cfg(test)]
 mod tests {
     use raft_api::leaderless::VoterCount;
-    use raft_sdk::survey::Leadership;
+    use raft_sdk::internal::survey::Leadership;
     use ratatui::backend::TestBackend;
     use ratatui::buffer::Cell;
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use raft_console::exit::ProgramExit;
-use raft_sdk::health::names;
+use raft_sdk::internal::health::names;
 use raft_sdk::{Client, Fault, FaultKind, Member};
 use serde_json::json;
 use tokio::time::{Instant, sleep, timeout};
@@ -194,7 +194,7 @@ impl StopRequest {
             && let Err(fault) = client.set_stop_notice(&this_node.client, true).await
             && is_safe
         {
-            if !is_unsupported(&fault) {
+            if fault.kind != FaultKind::Rejected {
                 return StopAdvice::Wait(format!("n{id} is not responding ({fault})"));
             }
             let warning =
@@ -204,8 +204,9 @@ impl StopRequest {
 
         let notices =
             join_all(others.iter().map(|other| client.has_stop_notice(&other.client))).await;
-        let is_stopping =
-            |notice: Result<bool, Fault>| notice.unwrap_or_else(|fault| !is_unsupported(&fault));
+        let is_stopping = |notice: Result<bool, Fault>| {
+            notice.unwrap_or_else(|fault| fault.kind != FaultKind::Rejected)
+        };
         let stopping = others
             .iter()
             .zip(notices)
@@ -233,17 +234,13 @@ async fn restart_blocker(client: &Client, node: &Member) -> Option<String> {
     }
 }
 
-/// Whether the node is running an older version, or permission was denied.
-fn is_unsupported(fault: &Fault) -> bool {
-    matches!(fault.kind, FaultKind::Rejected | FaultKind::OtherService)
-}
-
 /// `listed` is the number of nodes in the cluster file, and `stopping` holds the other voters that
 /// are about to stop.
 fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) -> StopAdvice {
     let rejection = view.nodes.iter().find_map(|(addr, response)| {
-        let fault = response.as_ref().err().filter(|fault| is_unsupported(fault))?;
-        Some(StopAdvice::Wait(format!("{addr} does not serve this client ({fault})")))
+        let fault = response.as_ref().err()?;
+        matches!(fault.kind, FaultKind::Rejected | FaultKind::OtherService)
+            .then(|| StopAdvice::Wait(format!("{addr} does not serve this client ({fault})")))
     });
     let Some(leader) = &view.leader else {
         return rejection.unwrap_or(if view.has_followers() {
@@ -305,7 +302,7 @@ fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) 
 
 #[cfg(test)]
 mod tests {
-    use raft_api::diagnostics::{LinkError, LinkState};
+    use raft_api::pb::{LinkError, LinkState, StatusResponse};
 
     use super::super::super::cluster_view::samples::view;
     use super::*;
@@ -340,6 +337,24 @@ mod tests {
         ] {
             let found = advice(&view(nodes), id, listed, &stopping.into_iter().collect());
             assert!(format!("{found:?}").starts_with(expected), "{nodes}, n{id}: {found:?}");
+        }
+    }
+
+    #[test]
+    fn voter_in_doubt_or_in_dispute_does_not_count() {
+        fn third(view: &mut ClusterView) -> &mut StatusResponse {
+            &mut view.nodes.values_mut().flatten().last().unwrap().status
+        }
+        let exclusions: [fn(&mut ClusterView); 3] = [
+            |view| third(view).is_in_doubt = true,
+            |view| third(view).is_disputed = true,
+            |view| view.leader.as_mut().unwrap().response.status.peers[2].is_in_doubt = true,
+        ];
+        for exclude in exclusions {
+            let mut view = view("HHH");
+            exclude(&mut view);
+            assert!(matches!(advice(&view, 2, 3, &BTreeSet::new()), StopAdvice::Wait(_)));
+            assert_eq!(advice(&view, 3, 3, &BTreeSet::new()), StopAdvice::Safe);
         }
     }
 

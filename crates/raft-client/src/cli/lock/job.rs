@@ -1,6 +1,6 @@
 //! Supervises a command that runs under a lock.
 //!
-//! The command is the child of a [watchdog](super::watchdog), which kills it if this process
+//! The command is the child of a [watchdog], which kills it if this process
 //! cannot. Conversely, this process adopts the command's processes if the watchdog dies. They stay
 //! in our process group, so the terminal and Ctrl-Z work as usual.
 

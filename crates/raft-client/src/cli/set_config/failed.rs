@@ -3,17 +3,17 @@
 use std::time::Duration;
 
 use raft_console::exit::ProgramExit;
+use raft_sdk::internal::{Difference, configuration_of};
 use raft_sdk::{
-    ChangeError, Client, Configuration, Difference, Member, MemberRole, PlanError, Reasons, Refused,
+    ChangeError, Client, Configuration, Member, MemberRole, PlanError, Reasons, Refused,
 };
 
 use super::super::Failure;
 
 pub(super) fn plan_failure(error: &PlanError) -> Failure {
     let hint = match error {
-        PlanError::NotAMember(_) => "`raft-client get-config` shows the members",
         PlanError::AlreadyThat { id, .. } => {
-            &format!("`raft-client get-config` shows the members. {}", rejoin_commands(*id))
+            &format!("`raft-client get-config` shows the members. {}", rejoin_advice(*id))
         }
         PlanError::NoId => "IDs start at 1",
         PlanError::Twice(_) => "specify each node only once",
@@ -27,21 +27,21 @@ pub(super) fn plan_failure(error: &PlanError) -> Failure {
             "each address can be used only once. By default, a node serves clients on its peer \
              port + 100, and health checks on its peer port + 200"
         }
+        _ => "`raft-client get-config` shows the members",
     };
     Failure::usage(error.to_string(), Some(hint))
 }
 
-/// Explains how a node can rejoin after losing its disk. Its ID is still bound to the old data
-/// directory.
-fn rejoin_commands(id: u64) -> String {
+/// Explains how a member rejoins after losing its disk.
+fn rejoin_advice(id: u64) -> String {
     format!(
-        "If n{id} has lost its disk, the cluster still expects the lost disk: --remove {id} first, \
-         then start it with an empty directory and --join, then --add {id}"
+        "If n{id} has lost its disk, run it with an empty data directory at the same address: the \
+         leader readmits it"
     )
 }
 
 /// A hint for a learner that is being promoted, but whose data directory has changed since it was
-/// added. It responds to clients, but has no data, because the leader rejects it.
+/// added. It responds to clients, but has no data until the leader readmits it.
 pub(super) async fn lost_disk_hint(client: &Client, differences: &[Difference]) -> Option<String> {
     for difference in differences {
         let Difference::Altered { before, after } = difference else { continue };
@@ -52,7 +52,7 @@ pub(super) async fn lost_disk_hint(client: &Client, differences: &[Difference]) 
                 let id = after.id;
                 let addr = &after.client;
                 let symptom = format!("n{id} is responding at {addr}, but has no data.");
-                return Some(format!("{symptom} {}", rejoin_commands(id)));
+                return Some(format!("{symptom} {}", rejoin_advice(id)));
             }
         }
     }
@@ -124,7 +124,7 @@ const FINAL_READ_TIMEOUT: Duration = Duration::from_secs(1);
 pub(super) async fn with_current_members(client: &Client, error: ChangeError) -> ChangeError {
     let ChangeError::Unfinished { after, found, obstacles } = error else { return error };
     let found = match client.get_configuration_within(FINAL_READ_TIMEOUT).await {
-        Ok(response) if !response.removed => Box::new(Configuration::from(response)),
+        Ok(response) if !response.removed => Box::new(configuration_of(response)),
         Ok(_) | Err(_) => found,
     };
     ChangeError::Unfinished { after, found, obstacles }
@@ -134,12 +134,8 @@ pub(super) fn failed(error: ChangeError, differences: &[Difference]) -> Failure 
     let has_additions =
         differences.iter().any(|difference| matches!(difference, Difference::Added(_)));
     let (code, message, hint) = match &error {
-        ChangeError::Client(_) => return client_failure(error),
         ChangeError::Refused { why, .. } => {
             let hint = match why {
-                Refused::Senseless | Refused::TooMany => {
-                    "`raft-client get-config` shows the members"
-                }
                 Refused::Unreachable if has_additions => {
                     "start the new nodes first, or skip this check with --force"
                 }
@@ -151,6 +147,7 @@ pub(super) fn failed(error: ChangeError, differences: &[Difference]) -> Failure 
                     "check that the node is running with --join, and run the same command again \
                      to continue"
                 }
+                _ => "`raft-client get-config` shows the members",
             };
             (ProgramExit::Refused, format!("the leader rejected the change: {error}"), hint)
         }
@@ -164,6 +161,7 @@ pub(super) fn failed(error: ChangeError, differences: &[Difference]) -> Failure 
             format!("{error}. The members are now: {}", summary(found)),
             "the cluster may still finish the change: `raft-client get-config` shows the members",
         ),
+        _ => return client_failure(error),
     };
     let reasons = match &error {
         ChangeError::Unfinished { obstacles, .. } => obstacles.clone(),

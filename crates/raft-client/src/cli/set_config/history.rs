@@ -46,7 +46,7 @@ impl MemberHistory {
         let mut goal = Vec::new();
         for node in listed {
             match members.member(node.id) {
-                Some(member) => goal.push(Member { role: node.role, ..member.clone() }),
+                Some(member) => goal.push(member.clone().with_role(node.role)),
                 None if self.was_removed(view, node, now) => (),
                 None => goal.push(node.clone()),
             }

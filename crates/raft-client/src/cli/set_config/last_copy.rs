@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use raft_api::pb::{Role, StatusResponse};
 use raft_console::exit::ProgramExit;
-use raft_sdk::{Client, Difference, Member};
+use raft_sdk::internal::Difference;
+use raft_sdk::{Client, Member};
 use tokio::time::sleep;
 
 use super::super::format::Format;

@@ -3,15 +3,15 @@
 
 use std::time::Duration;
 
-use raft_sdk::health::SILENCE_MAX;
-use raft_sdk::health::names;
+use raft_sdk::internal::health::SILENCE_MAX;
+use raft_sdk::internal::health::names;
 use raft_sdk::{Member, MemberRole};
 
 use super::super::cluster_view::{ClusterView, LeaderView, NodeResponse};
 
-/// How long an empty learner may be out of contact before it is assumed to have lost its data. A
-/// newly added learner is also empty, and the leader needs time to connect to it.
-const LEARNER_CONTACT_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long the leader has to readmit an empty member, or to connect to a new one. After that, the
+/// member is removed and added again. A leader of version 0.1.5 readmits nobody.
+const READMISSION_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum NextStep {
@@ -19,7 +19,7 @@ pub(super) enum NextStep {
     Done,
     /// No step is safe now, for this reason.
     Wait(String),
-    /// Remove members that have lost their data directories. Later steps add them again.
+    /// Remove empty members that the leader does not readmit. Later steps add them again.
     RemoveEmpty(Vec<u64>),
     AddLearners(Vec<u64>),
     /// Update these members' addresses to match the goal.
@@ -45,7 +45,7 @@ impl NextStep {
                         _ => before.map_or(MemberRole::Learner, |member| member.role),
                     };
                     members.retain(|member| member.id != node.id);
-                    members.push(Member { role, ..node.clone() });
+                    members.push(node.clone().with_role(role));
                 }
             }
         }
@@ -71,6 +71,10 @@ impl NextStep {
 /// Whether the node is waiting to join a cluster, and has never heard from one.
 pub(super) fn is_unused(node: &NodeResponse) -> bool {
     !node.has_data() && node.status.term == 0 && node.identity.members.is_empty()
+}
+
+fn needs_role_change(node: &Member, member: Option<&Member>) -> bool {
+    member.is_none_or(|member| member.role != node.role)
 }
 
 pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
@@ -99,8 +103,14 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
             names(ids)
         ));
     }
-    if let Some(ids) = nodes_where(&|_, member, response| {
-        member.is_some_and(|member| has_lost_data(member, response, leader))
+    // A promotion by this client would race with the leader's own.
+    if let Some(ids) = nodes_where(&|node, _, response| {
+        leader.is_readmitting(node.id) && leader.is_followed_by(response)
+    }) {
+        return NextStep::Wait(format!("the leader is readmitting {}", names(ids)));
+    }
+    if let Some(ids) = nodes_where(&|node, member, response| {
+        member.is_some_and(|member| needs_replacement(member, node, response, leader))
     }) {
         return wait_for_quorum(view, leader, &ids).unwrap_or(NextStep::RemoveEmpty(ids));
     }
@@ -119,9 +129,6 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
     if let Some(ids) = nodes_where(&|_, member, _| member.is_none()) {
         return NextStep::AddLearners(ids);
     }
-    let needs_role_change = |node: &Member, member: Option<&Member>| {
-        member.is_none_or(|member| member.role != node.role)
-    };
     if let Some(ids) = nodes_where(&|node, member, response| {
         node.role == MemberRole::Voter
             && needs_role_change(node, member)
@@ -180,12 +187,26 @@ fn is_foreign(node: &NodeResponse, leader: &LeaderView) -> bool {
     has_other_name || has_foreign_data
 }
 
-/// Whether the member is running with an empty data directory that the leader rejects. A member
-/// receiving its first snapshot is empty too, but the leader hears from it.
-fn has_lost_data(member: &Member, node: &NodeResponse, leader: &LeaderView) -> bool {
-    let limit =
-        if member.role == MemberRole::Voter { SILENCE_MAX } else { LEARNER_CONTACT_TIMEOUT };
-    !node.has_data() && limit < leader.silence(member.id)
+/// Whether the member is running with an empty data directory that the leader rejects, and does not
+/// readmit. A member receiving its first snapshot is empty too, but the leader hears from it.
+fn needs_replacement(
+    member: &Member,
+    goal: &Member,
+    node: &NodeResponse,
+    leader: &LeaderView,
+) -> bool {
+    if node.has_data() {
+        return false;
+    }
+    let silence = leader.silence(member.id);
+    // The leader readmits a member only at its recorded address.
+    if has_moved(member, goal) {
+        return SILENCE_MAX < silence;
+    }
+    // It readmits one member at a time.
+    let is_busy = |id: &u64| leader.silence(*id) <= SILENCE_MAX;
+    let is_queued = leader.response.status.readmitting.iter().any(is_busy);
+    !is_queued && READMISSION_TIMEOUT < silence.min(Duration::from_millis(node.status.uptime_ms))
 }
 
 /// Returns a `Wait` step unless the voters have a healthy quorum both with and without `ids`. Joint
@@ -271,6 +292,28 @@ mod tests {
         peers.iter_mut().find(|peer| peer.id == 2).unwrap().heard_ms = 50;
         let waits = NextStep::Wait("n2 has not received the data yet".to_owned());
         assert_eq!(next_step(&view, &[1, 2, 3].map(voter)), waits);
+    }
+
+    #[test]
+    fn empty_member_is_left_to_the_leader_unless_it_has_moved() {
+        let mut view = view("HEH");
+        view.nodes.values_mut().flatten().for_each(|node| node.status.uptime_ms = 3_000);
+        let mut goal = [1, 2, 3].map(voter);
+        assert!(matches!(next_step(&view, &goal), NextStep::Wait(_)));
+        goal[1].peer = "a:1".to_owned();
+        assert_eq!(next_step(&view, &goal), NextStep::RemoveEmpty(vec![2]));
+    }
+
+    #[test]
+    fn readmission_is_not_disturbed() {
+        let mut view = view("HLEHH");
+        view.leader.as_mut().unwrap().response.status.readmitting = vec![2];
+        let goal = [1, 2, 3, 4, 5].map(voter);
+        let waits = NextStep::Wait("the leader is readmitting n2".to_owned());
+        assert_eq!(next_step(&view, &goal), waits);
+        // n2 is receiving a snapshot, and n3 is next.
+        view.nodes.get_mut(&goal[1].client).unwrap().as_mut().unwrap().status.last_index = 0;
+        assert!(matches!(next_step(&view, &goal), NextStep::Wait(_)));
     }
 
     #[test]

@@ -3,11 +3,10 @@
 use std::path::Path;
 use std::time::Duration;
 
-use raft_api::ClusterSpec;
-use raft_api::pb::FoundRequest;
+use raft_config::ClusterSpec;
 use raft_console::exit::ProgramExit;
-use raft_sdk::health::names;
-use raft_sdk::{ChangeError, Client, FaultKind, Member, MembershipChange};
+use raft_sdk::internal::health::names;
+use raft_sdk::{ChangeError, Client, Member, MembershipChange};
 use serde_json::json;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep, timeout};
@@ -15,6 +14,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::super::cluster_view::{ClusterView, NodeResponse, POLL_TIMEOUT, WaitReporter};
 use super::super::format::{Format, line};
 use super::super::{CommandOutput, Context, Failure, print_message};
+use super::bootstrap::{self, Bootstrap, BootstrapStep};
 use super::failed::plan_failure;
 use super::history::MemberHistory;
 use super::next_step::{NextStep, is_unused, next_step};
@@ -31,17 +31,20 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 #[group(multiple = false, requires = "file", conflicts_with_all = ["dry_run", "force", "add", "remove", "promote", "demote"])]
 #[expect(clippy::struct_excessive_bools, reason = "each is a command-line flag")]
 pub(crate) struct ReconcileOptions {
-    /// With --file: also wait for new nodes, and replace members that have lost their data.
+    /// With --file: also wait for new nodes, and for members that have lost their data.
     ///
     /// The cluster is discovered from this file. The command can be interrupted and rerun at any
     /// time.
     #[arg(long)]
     reconcile: bool,
 
-    /// Like --reconcile, but first bootstrap a cluster if all nodes in the file respond and are
-    /// empty.
-    #[arg(long = "bootstrap", alias = "found", hide_short_help = true)]
-    found: bool,
+    /// Like --reconcile, but first bootstrap a cluster, unless a responding node has data.
+    ///
+    /// A new cluster waits for all its nodes. With this option, it starts without those that have
+    /// not responded after 5 s, if the rest are a majority. Make sure that the missing nodes hold
+    /// no data. If the nodes run with --join, all of them must respond.
+    #[arg(long, hide_short_help = true)]
+    bootstrap: bool,
 
     /// Like --reconcile, but only if there are members to remove.
     #[arg(long, hide_short_help = true)]
@@ -57,7 +60,7 @@ pub(crate) struct ReconcileOptions {
 
 impl ReconcileOptions {
     pub(super) fn is_enabled(&self) -> bool {
-        self.reconcile || self.found || self.shrink || self.watch
+        self.reconcile || self.bootstrap || self.shrink || self.watch
     }
 }
 
@@ -69,7 +72,6 @@ enum Progress {
 }
 
 /// The state of the reconciliation loop.
-#[expect(clippy::struct_excessive_bools, reason = "they are independent of each other")]
 pub(super) struct Reconciler<'a> {
     context: &'a Context,
     options: &'a ReconcileOptions,
@@ -79,9 +81,7 @@ pub(super) struct Reconciler<'a> {
     should_wait: bool,
     /// Cleared at the first sign of a cluster, so that the command does not create an empty cluster
     /// after a later loss of all data.
-    may_bootstrap: bool,
-    /// Whether the node rejected the last bootstrap request.
-    was_rejected: bool,
+    bootstrap: Option<Bootstrap>,
     has_changed: bool,
     history: MemberHistory,
     /// The latest reason for waiting.
@@ -107,8 +107,7 @@ impl<'a> Reconciler<'a> {
             file,
             spec,
             should_wait,
-            may_bootstrap: options.found,
-            was_rejected: false,
+            bootstrap: options.bootstrap.then(Bootstrap::default),
             has_changed: false,
             history: MemberHistory::default(),
             reason: "the nodes did not respond in time".to_owned(),
@@ -199,11 +198,16 @@ impl<'a> Reconciler<'a> {
         let client = self.client();
         let listed = spec_voters(&self.spec);
         let view = ClusterView::fetch(&client).await;
-        if !view.responses().all(is_unused) {
-            self.may_bootstrap = false;
-        }
-        if self.may_bootstrap {
-            return self.bootstrap(&client, &listed).await;
+        self.bootstrap.take_if(|_| bootstrap::has_cluster(&view));
+        if let Some(bootstrap) = &mut self.bootstrap {
+            return Ok(match bootstrap.step(&client, &view, &self.spec.name, &listed).await? {
+                BootstrapStep::Wait(reason) => Progress::Waiting(reason),
+                BootstrapStep::Excused(text) => self.record_change(&text),
+                BootstrapStep::Done(text) => {
+                    self.bootstrap = None;
+                    self.record_change(&text)
+                }
+            });
         }
         if self.options.shrink && has_nothing_to_remove(&view, &listed) {
             return Ok(Progress::Finished(view.into()));
@@ -256,73 +260,6 @@ impl<'a> Reconciler<'a> {
             },
             Err(error) => Ok(Progress::Waiting(error.to_string())),
         }
-    }
-
-    /// Bootstraps the cluster on the node with the lowest ID, if all nodes are unused.
-    ///
-    /// That node's status is read first, and it rejects the request if it has since changed its
-    /// data directory or joined a cluster. Any existing cluster must therefore have been
-    /// bootstrapped before that read, on a data directory that the node has lost. The other nodes
-    /// are queried afterwards, so their responses would reveal such a cluster.
-    async fn bootstrap(&mut self, client: &Client, listed: &[Member]) -> Result<Progress, Failure> {
-        let mut nodes: Vec<&Member> = listed.iter().collect();
-        nodes.sort_by_key(|node| node.id);
-        let mut view = ClusterView::default();
-        let mut initial_member = None;
-        for node in &nodes {
-            view.nodes.insert(node.client.clone(), NodeResponse::fetch(client, &node.client).await);
-            let response = match view.response_from(node) {
-                Ok(response) => response,
-                Err(reason) => {
-                    return Ok(Progress::Waiting(format!(
-                        "bootstrapping requires all nodes, but {reason}"
-                    )));
-                }
-            };
-            if !is_unused(response) {
-                return Ok(Progress::Waiting(format!("n{} belongs to a cluster", node.id)));
-            }
-            if response.status.cluster != self.spec.name {
-                let message = format!(
-                    "n{} serves the cluster `{}`, not `{}`",
-                    node.id, response.status.cluster, self.spec.name
-                );
-                return Err(Failure::usage(
-                    message,
-                    Some("use the same cluster file as the nodes"),
-                ));
-            }
-            initial_member.get_or_insert((node, response.status.incarnation));
-        }
-
-        let Some((first, incarnation)) = initial_member else {
-            return Err(Failure::usage("the file lists no nodes".to_owned(), None));
-        };
-        let request =
-            FoundRequest { incarnation, empty_nodes: nodes.iter().map(|node| node.id).collect() };
-        let Err(fault) = client.found(&first.client, request).await else {
-            self.may_bootstrap = false;
-            return Ok(self.record_change(&format!("bootstrapped the cluster on n{}", first.id)));
-        };
-
-        let reason = match fault.kind {
-            FaultKind::OtherService => {
-                "its version is too old, or permission was denied".to_owned()
-            }
-            _ => fault.to_string(),
-        };
-        let message = format!("n{} did not bootstrap the cluster: {reason}", first.id);
-        // A concurrent bootstrap may have caused the first rejection. If so, the next poll finds
-        // that cluster.
-        let is_rejection = matches!(fault.kind, FaultKind::Rejected | FaultKind::OtherService);
-        let is_second_rejection = is_rejection && self.was_rejected;
-        self.was_rejected = is_rejection;
-        if is_second_rejection {
-            let hint = "use the same cluster file and version as the nodes, and a certificate with full \
-                 permissions";
-            return Err(Failure::new(ProgramExit::Refused, message, Some(hint)));
-        }
-        Ok(Progress::Waiting(message))
     }
 
     fn record_change(&mut self, text: &str) -> Progress {

@@ -1,7 +1,8 @@
 //! Prints a membership change and its result.
 
 use raft_console::numbers::micros;
-use raft_sdk::{Changed, Configuration, Difference, Member, MemberRole, MembershipChange};
+use raft_sdk::internal::Difference;
+use raft_sdk::{Changed, Configuration, Member, MemberRole, MembershipChange};
 use serde_json::json;
 
 use super::super::CommandOutput;
@@ -135,6 +136,6 @@ impl Report<'_> {
 }
 
 pub(in super::super) fn member_json(member: &Member) -> serde_json::Value {
-    let Member { id, role, peer, client, http } = member;
+    let Member { id, role, peer, client, http, .. } = member;
     json!({ "id": id, "role": role.to_string(), "peer": peer, "client": client, "http": http })
 }

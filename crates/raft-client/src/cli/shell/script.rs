@@ -3,7 +3,9 @@
 //! Every exit code except 0 is a failure. In particular, the commands after a `cas` or a `txn` run
 //! only if its condition held.
 
-use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader, Stdin, stdin};
+use std::io::{self, BufRead as _, BufReader, Read as _, Stdin};
+
+use raft_console::text;
 
 use super::{Step, interrupted, invalid_line, listen_for_interrupts, run_line};
 use crate::cli::{CommandOutput, Context, Failure, finish};
@@ -11,17 +13,18 @@ use crate::cli::{CommandOutput, Context, Failure, finish};
 /// The longest line, which fits a `cas` with two of the largest values.
 const LINE_BYTES_MAX: usize = 32 << 20;
 
-const BYTE_ORDER_MARK: char = '\u{feff}';
+type Script = BufReader<text::Reader<BufReader<Stdin>>>;
 
 pub(super) async fn run(context: &Context) -> Result<CommandOutput, Failure> {
-    let mut input = BufReader::new(stdin());
+    let mut script = BufReader::new(text::Reader::new(BufReader::new(io::stdin())));
     // With one listener for the whole script, an interrupt between two commands is not lost.
     let mut interrupts = listen_for_interrupts()?;
     for number in 1_u64.. {
-        let line = tokio::select! {
+        let line;
+        (script, line) = tokio::select! {
             biased;
             _ = interrupts.recv() => return Ok(interrupted(&format!("interrupted before line {number}"))),
-            line = read_line(&mut input) => line,
+            read = read(script) => read?,
         };
         let step = match line {
             Ok(Some(line)) => run_line(&line, &mut interrupts, context).await,
@@ -43,25 +46,41 @@ pub(super) async fn run(context: &Context) -> Result<CommandOutput, Failure> {
     Ok(CommandOutput::default())
 }
 
+/// Reads a line on a blocking thread, so that the runtime can keep the connections alive.
+async fn read(mut script: Script) -> Result<(Script, Result<Option<String>, Failure>), Failure> {
+    let reading = tokio::task::spawn_blocking(move || {
+        let line = read_line(&mut script);
+        (script, line)
+    });
+    reading.await.map_err(|error| Failure::internal(format!("could not read the script: {error}")))
+}
+
 /// Reads a line without its ending, or `None` at the end of the script.
-async fn read_line(input: &mut BufReader<Stdin>) -> Result<Option<String>, Failure> {
+fn read_line(script: &mut Script) -> Result<Option<String>, Failure> {
     let mut line = Vec::new();
-    let read = input.take(LINE_BYTES_MAX as u64 + 1).read_until(b'\n', &mut line).await;
-    match read {
+    match script.take(LINE_BYTES_MAX as u64 + 1).read_until(b'\n', &mut line) {
         Ok(0) => return Ok(None),
         Ok(1..=LINE_BYTES_MAX) => (),
         Ok(_) => return Err(invalid_line(&format!("the line exceeds {LINE_BYTES_MAX} bytes"))),
+        Err(error) if error.kind() == io::ErrorKind::InvalidData => {
+            return Err(invalid_line(&error.to_string()));
+        }
         Err(error) => {
             return Err(Failure::usage(format!("could not read the script: {error}"), None));
         }
     }
-    let line =
-        str::from_utf8(&line).map_err(|_error| invalid_line("the line is not valid UTF-8"))?;
-    // After `cat`, a byte-order mark can start any line.
-    let line = line.trim_start_matches(BYTE_ORDER_MARK).trim_end_matches(['\r', '\n']);
+    let line = str::from_utf8(&line).expect("the reader yields UTF-8, and the line is complete");
+    // `cat` leaves the byte-order mark of each further script at the start of a line.
+    let line = line.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']);
     // If this is a line ending, a comment would hide the commands after it.
     if line.contains('\r') {
         return Err(invalid_line("the line contains a carriage return"));
+    }
+    // No command line can contain it, and an error message would not show it.
+    if line.contains('\0') {
+        return Err(invalid_line(
+            "the line contains a null byte, as in UTF-16 without a byte-order mark",
+        ));
     }
     Ok(Some(line.to_owned()))
 }

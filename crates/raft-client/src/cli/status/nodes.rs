@@ -6,7 +6,8 @@ use raft_api::pb::{Role, StatusResponse};
 use raft_console::numbers::tenths_of_millis;
 use raft_console::table::table_within;
 use raft_console::width::TextWidth;
-use raft_sdk::{Fault, FaultKind, NodeStatus};
+use raft_sdk::internal::NodeStatus;
+use raft_sdk::{Fault, FaultKind};
 
 use super::super::survey::{Survey, name};
 use super::super::terminal::{Colour, Terminal};
@@ -137,7 +138,7 @@ mod tests {
     }
 
     fn down(id: u64, detail: &str) -> NodeStatus {
-        let status = Err(Fault { kind: FaultKind::Unreachable, detail: detail.to_owned() });
+        let status = Err(Fault::new(FaultKind::Unreachable, detail));
         NodeStatus { status, ..node(id, Role::Follower) }
     }
 

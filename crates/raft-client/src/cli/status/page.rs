@@ -1,6 +1,6 @@
 //! The `status` report on a terminal.
 
-use raft_sdk::survey::Leadership;
+use raft_sdk::internal::survey::Leadership;
 use std::time::Duration;
 
 use super::super::terminal::{Colour, Terminal};
@@ -47,7 +47,8 @@ mod tests {
     use std::collections::BTreeSet;
 
     use raft_api::pb::{Role, StatusResponse};
-    use raft_sdk::{Fault, FaultKind, NodeStatus};
+    use raft_sdk::internal::NodeStatus;
+    use raft_sdk::{Fault, FaultKind};
 
     use super::super::super::golden;
     use super::*;
@@ -71,7 +72,7 @@ mod tests {
     }
 
     fn down(id: u64) -> NodeStatus {
-        let status = Err(Fault { kind: FaultKind::ConnectRefused, detail: String::new() });
+        let status = Err(Fault::new(FaultKind::ConnectRefused, ""));
         NodeStatus { status, ..node(id, Role::Follower, 0) }
     }
 

@@ -21,8 +21,7 @@ pub(super) fn note(mut nodes: Vec<(u64, i64)>, now: SystemTime) -> Option<String
     };
     let clocks: Vec<String> = nodes.into_iter().filter_map(clock).collect();
     Some(format!(
-        "clock skew between nodes: {}. Their log timestamps are not comparable. A leader running \
-         an older version expires sessions too early if its clock is ahead\n",
+        "clock skew between nodes: {}. Their log timestamps are not comparable\n",
         clocks.join(", ")
     ))
 }

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use raft_api::pb::{Role, StatusResponse};
-use raft_sdk::health::Problem;
-use raft_sdk::health::names;
-use raft_sdk::{NodeIdentity, NodeStatus};
+use raft_sdk::internal::health::Problem;
+use raft_sdk::internal::health::names;
+use raft_sdk::internal::{NodeIdentity, NodeStatus};
 
 use super::rows::{Identities, last_index};
 use super::verdict::ProblemText;
@@ -69,15 +69,14 @@ fn advice(first: &ClusterGroup<'_>, other: &ClusterGroup<'_>) -> Option<String> 
     let report = other.first_report();
     let id = report.node_id;
     let dir = &report.data_dir;
-    let remove = if first.lists_member_of(other) {
-        format!("run `raft-client set-config --remove {id}`, ")
+    let start = if first.lists_member_of(other) {
+        "start it with that cluster's file. The leader then readmits it".to_owned()
     } else {
-        String::new()
+        format!("start it with --join. Then run `raft-client set-config --add {id}`")
     };
     Some(format!(
-        "n{id} has formed its own cluster: it was started without --join, with a file that lists only n{id}. To \
-         add it to the other cluster: {remove}stop n{id}, move its data directory {dir} away, start n{id} with \
-         --join, and run `raft-client set-config --add {id}`"
+        "n{id} has formed its own cluster: it was started with a file that lists only n{id}. To \
+         add it to the other cluster, stop n{id}, move its data directory {dir} away, and {start}"
     ))
 }
 

@@ -1,11 +1,14 @@
 //! The problems that nodes report about themselves: broken links, failing disks and pending joins.
+//! Past recoveries are only notes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::join_all;
-use raft_api::diagnostics::{Diagnostics, LinkError, LinkState};
-use raft_sdk::health::{Cause, Problem, names};
-use raft_sdk::{Client, Fault, NodeStatus};
+use raft_api::pb::{Diagnostics, LinkError, LinkState};
+use raft_console::numbers::counted;
+use raft_sdk::internal::NodeStatus;
+use raft_sdk::internal::health::{Cause, Problem, names};
+use raft_sdk::{Client, Fault};
 
 use super::verdict::ProblemText;
 
@@ -26,6 +29,30 @@ pub(super) async fn fetch(client: &Client, nodes: &[NodeStatus]) -> Responses {
 /// Whether a node has reported that it is joining.
 pub(super) fn is_joining(responses: &Responses, node: &NodeStatus) -> bool {
     matches!(responses.get(&node.addr), Some(Ok(report)) if report.is_joining)
+}
+
+/// Notes on what a node has recovered from, each with a newline.
+pub(super) fn recovery_notes(responses: &Responses, node: &NodeStatus) -> Vec<String> {
+    let Ok(status) = &node.status else { return Vec::new() };
+    let Some(Ok(report)) = responses.get(&node.addr) else { return Vec::new() };
+    let id = status.node_id;
+    let mut notes = Vec::new();
+    if report.readmissions > 0 {
+        let count = counted(report.readmissions, "readmission");
+        notes.push(format!("n{id} has led {count} after data loss since it started\n"));
+    }
+    if (1..FAILING_DISK_REPAIRS).contains(&report.storage_repairs) && !report.is_repairing {
+        notes.push(format!("n{id} has repaired a corrupt file since it started\n"));
+    }
+    if report.set_aside > 0 {
+        let generations = counted(report.set_aside, "generation");
+        notes.push(format!(
+            "n{id} keeps {generations} of set-aside files in {}. Once the cluster is healthy, you \
+             can delete the files named *.set-aside-*\n",
+            status.data_dir
+        ));
+    }
+    notes
 }
 
 /// The reports of one cluster's responding members, by node ID.

@@ -2,7 +2,8 @@
 
 use futures_util::future::join_all;
 use raft_api::pb::StatusResponse;
-use raft_sdk::{Client, NodeStatus};
+use raft_sdk::Client;
+use raft_sdk::internal::NodeStatus;
 
 /// Fetches a new report from each responding node that has a digest. It contains only the node ID,
 /// the applied index, and a hash that includes the digest, so it is only comparable with other such

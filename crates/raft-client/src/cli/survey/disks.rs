@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use raft_api::pb::{DiskSpace, StatusResponse};
-use raft_sdk::health::names;
+use raft_sdk::internal::health::names;
 
 /// The message if full disks have cost the cluster its quorum. `None` if a quorum has space, or the
 /// voters are unknown.

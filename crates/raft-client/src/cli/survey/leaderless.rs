@@ -4,17 +4,20 @@ use std::collections::BTreeMap;
 
 use raft_api::pb::MemberRole;
 use raft_sdk::FaultKind;
-use raft_sdk::health::{names, took_part};
+use raft_sdk::internal::health::{names, took_part};
 
 use super::Survey;
 
 /// The voters, grouped by their responses.
 #[derive(Debug, Default)]
 struct Voters {
-    /// Nodes that have log entries.
+    /// Nodes that have log entries, and are not in doubt.
     with_data: Vec<u64>,
-    /// Nodes without log entries that can vote, because they may be initial members of a new
-    /// cluster.
+    /// Nodes that have log entries, but may have lost some. They count only in a unanimous
+    /// election.
+    in_doubt: Vec<u64>,
+    /// Nodes without log entries that may be initial members of a new cluster. They are in doubt
+    /// too.
     new: Vec<u64>,
     /// Nodes without log entries, although they took part in the cluster before.
     replaced: Vec<u64>,
@@ -51,7 +54,7 @@ pub(super) fn explanation(survey: &Survey) -> Option<String> {
         return Some(text);
     }
     let voters = Voters::from_survey(survey)?;
-    (!voters.unresponsive.is_empty()).then(|| voters.describe())
+    (!voters.unresponsive.is_empty()).then(|| voters.describe(&survey.target.file_name()))
 }
 
 impl Voters {
@@ -71,6 +74,9 @@ impl Voters {
             let report = known.iter().find(|(report, _)| report.node_id == id);
             let group = match report {
                 None => &mut voters.unresponsive,
+                Some((report, _)) if report.last_index > 0 && report.is_in_doubt => {
+                    &mut voters.in_doubt
+                }
                 Some((report, _)) if report.last_index > 0 => &mut voters.with_data,
                 Some(_) if took_part(id, &known) => &mut voters.replaced,
                 Some(_) => &mut voters.new,
@@ -80,32 +86,37 @@ impl Voters {
         Some(voters)
     }
 
-    fn describe(&self) -> String {
-        let Self { with_data, new, replaced, unresponsive } = self;
-        let count = with_data.len() + new.len() + replaced.len() + unresponsive.len();
+    /// `file` is the name of the cluster file.
+    fn describe(&self, file: &str) -> String {
+        let Self { with_data, in_doubt, new, replaced, unresponsive } = self;
+        let count =
+            [with_data, in_doubt, new, replaced, unresponsive].map(Vec::len).iter().sum::<usize>();
         let majority = count / 2 + 1;
         let down = names(unresponsive);
-        let eligible = [&**with_data, new].concat();
-        if with_data.is_empty() && majority <= new.len() {
-            let new = names(new);
+        if majority <= with_data.len() {
+            let data = names(with_data);
+            return format!("there is no leader, although {data} are running and form a quorum");
+        }
+        if with_data.is_empty() && in_doubt.is_empty() {
+            let file = shell_words::quote(file);
             return format!(
-                "there is no leader, and {new} have no data. If this cluster had data, start {down} before you \
-                 restart {new}: without the data, they could form a new, empty cluster"
+                "there is no leader, and no responding voter has data. A new cluster waits for all \
+                 its nodes: start {down}. If this cluster has never had data, `raft-client \
+                 set-config --file {file} --bootstrap` starts it with only {majority} of the \
+                 {count} nodes"
             );
         }
-        if majority <= eligible.len() {
-            let eligible = names(&eligible);
+        let doubted = [&**in_doubt, new].concat();
+        if replaced.is_empty() && !doubted.is_empty() {
+            let doubted = names(doubted);
             return format!(
-                "there is no leader, although {eligible} are running and form a quorum"
+                "there is no leader: {doubted} may have lost state, so the election is waiting for \
+                 {down}. Start {down}. If that is impossible, create a new cluster from the \
+                 latest data with `raft-server recover`"
             );
         }
-        if with_data.is_empty() {
-            return format!(
-                "there is no leader: {majority} of the {count} nodes must be running, and no \
-                 responding voter has data. Start {down}"
-            );
-        }
-        let data = names(with_data);
+        let with_data = [&**with_data, in_doubt].concat();
+        let data = names(&with_data);
         let verb = if with_data.len() == 1 { "is" } else { "are" };
         let or_restore = if replaced.is_empty() {
             String::new()
@@ -131,7 +142,8 @@ mod tests {
             (
                 // A new cluster of which only one node was started.
                 Voters { new: vec![1], unresponsive: vec![2, 3], ..Voters::default() },
-                "2 of the 3 nodes must be running, and no responding voter has data. Start n2, n3",
+                "waits for all its nodes: start n2, n3. If this cluster has never had data, \
+                 `raft-client set-config --file 'My Projects/shop.yaml' --bootstrap`",
             ),
             (
                 Voters { with_data: vec![1, 2], unresponsive: vec![3], ..Voters::default() },
@@ -145,21 +157,25 @@ mod tests {
                     unresponsive: vec![3],
                     ..Voters::default()
                 },
-                "n1, n2 are running and form a quorum",
+                "n2 may have lost state, so the election is waiting for n3",
+            ),
+            (
+                Voters { in_doubt: vec![1, 2], unresponsive: vec![3], ..Voters::default() },
+                "n1, n2 may have lost state, so the election is waiting for n3",
             ),
             (
                 Voters {
                     with_data: vec![1, 2],
                     unresponsive: vec![3, 4],
                     replaced: vec![5],
-                    new: vec![],
+                    ..Voters::default()
                 },
                 "3 of the 5 nodes must be running with their data, and only n1, n2 are. Start n3, \
                  n4, or restore the previous data directory of n5",
             ),
         ];
         for (voters, expected) in table {
-            let message = voters.describe();
+            let message = voters.describe("My Projects/shop.yaml");
             assert!(message.contains(expected), "{message}");
         }
     }

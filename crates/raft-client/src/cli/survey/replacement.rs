@@ -1,17 +1,25 @@
-//! Explains how a node can rejoin a healthy cluster after losing its data directory.
+//! Explains how a node rejoins a healthy cluster after losing data.
 
-use raft_api::pb::{MemberRole, StatusResponse};
-use raft_sdk::health::{Cause, Problem};
+use raft_api::pb::MemberRole;
+use raft_sdk::internal::health::{Cause, Problem};
 
 use super::Survey;
 
-/// The recovery steps if a member's data directory has been replaced. This problem is only reported
-/// when there is a leader, so a membership change is possible.
-pub(super) fn steps(problem: &Problem, survey: &Survey) -> Option<String> {
-    let node = match problem {
-        Problem::LostEntries { node, .. }
-        | Problem::Unheard { node, cause: Cause::DirectoryReplaced, .. }
-        | Problem::Stuck { node, cause: Cause::DirectoryReplaced, .. } => *node,
+/// The advice if a member's data directory is stale or has been replaced. These problems are only
+/// reported when there is a leader, which has all committed entries.
+pub(super) fn advice(problem: &Problem, survey: &Survey) -> Option<String> {
+    let node = match *problem {
+        Problem::LostEntries { node, .. } => {
+            return Some(format!(". Leave n{node} running: the leader sends the entries again"));
+        }
+        Problem::Unheard { node, cause: Cause::DirectoryRefused, .. } => {
+            return Some(format!(
+                ". It may predate a readmission: stop n{node}, move the directory elsewhere, and \
+                 start the node without it"
+            ));
+        }
+        Problem::Unheard { node, cause: Cause::DirectoryReplaced, .. }
+        | Problem::Stuck { node, cause: Cause::DirectoryReplaced, .. } => node,
         _ => return None,
     };
     // An empty log is normal for a learner that is still receiving the data, and for an initial
@@ -21,32 +29,8 @@ pub(super) fn steps(problem: &Problem, survey: &Survey) -> Option<String> {
     if !is_voter || identities.any(|identity| identity.unmet_members.contains(&node)) {
         return None;
     }
-    let reports = survey.reports();
-    let report = reports.into_iter().find(|report| report.node_id == node)?;
     Some(format!(
-        ". Stop n{node}, and restore its previous data directory. If that is lost, add n{node} \
-         again as a new member: {}",
-        commands(report, &survey.target.file_name())
+        ". Leave n{node} running: the leader readmits it, provided that its address is unchanged \
+         and its former process has exited"
     ))
-}
-
-/// The commands that add the node again. They match the advice in the node's own logs.
-fn commands(report: &StatusResponse, file: &str) -> String {
-    let file = shell_words::quote(file);
-    let reconcile = format!("`raft-client set-config --file {file} --reconcile`");
-    if report.last_index == 0 {
-        return format!("leave it running, and run {reconcile}");
-    }
-    format!("move {} away, start the node with --join, and run {reconcile}", report.data_dir)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_cluster_file_is_quoted() {
-        let text = commands(&StatusResponse::default(), "My Projects/shop.yaml");
-        assert!(text.contains("--file 'My Projects/shop.yaml' --reconcile"), "{text}");
-    }
 }

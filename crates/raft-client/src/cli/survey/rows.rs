@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use raft_api::pb::{self, StatusResponse};
+use raft_api::pb::StatusResponse;
 use raft_api::status_warnings::{REQUIRE_TLS, USE_TLS};
-use raft_sdk::health::names;
-use raft_sdk::{ClientCertificate, NodeIdentity, NodeStatus, by_cluster};
+use raft_sdk::ClientCertificate;
+use raft_sdk::internal::health::names;
+use raft_sdk::internal::{NodeIdentity, NodeStatus, by_cluster};
 
 /// Identifies a process by node ID, incarnation (the data directory's random ID) and a random
 /// per-process number.
@@ -27,39 +28,15 @@ impl Identities {
         identities.filter_map(|identity| Some((identity.node, identity.clock_ahead_ms?))).collect()
     }
 
-    /// A note about nodes running on copied data directories. If the other nodes have a quorum and
-    /// a leader, recovering from the copy would cause a split brain.
-    pub(super) fn copied_data_dir_warning(
-        &self,
-        nodes: &[NodeStatus],
-        members: &BTreeMap<u64, pb::Member>,
-    ) -> Option<String> {
+    /// A note about nodes that have started on copied data directories.
+    pub(super) fn copied_data_dir_warning(&self, nodes: &[NodeStatus]) -> Option<String> {
         let identities = nodes.iter().filter_map(|node| self.get(&node.addr));
         let copies = identities.filter(|identity| identity.runs_on_copy);
         let copies: BTreeSet<u64> = copies.map(|identity| identity.node).collect();
         let names = names(&copies);
-        let voters = members.values().filter(|member| member.role() == pb::MemberRole::Voter);
-        let voters: BTreeSet<u64> = voters.map(|member| member.id).collect();
-        let reports = nodes.iter().filter_map(|node| node.status.as_ref().ok());
-        let intact = reports.filter(|report| {
-            let id = report.node_id;
-            report.leader_id != 0 && voters.contains(&id) && !copies.contains(&id)
-        });
-        let others_have_quorum = voters.len() < 2 * intact.count();
-        let advice = if others_have_quorum {
-            format!(
-                "stop {names}, and restore the original. If it is lost, remove {names} from the \
-                 cluster, and add it again with an empty data directory and --join"
-            )
-        } else {
-            format!(
-                "stop {names}, and create a new cluster from the copy with `raft-server recover`"
-            )
-        };
         (!copies.is_empty()).then(|| {
             format!(
-                "the data directory of {names} is a copy. If a node has used the original since then, or will use it \
-                 again, {advice}\n"
+                "{names} started on a copied data directory. Start no node on another copy of it\n"
             )
         })
     }
@@ -151,12 +128,10 @@ impl Identities {
             && !members.any(|member| member.shares_cluster_with(identity))
     }
 
-    /// The process at this address. Older versions do not report the random number, so the PID is
-    /// used instead.
+    /// The process at this address. The PID stands in for its random ID if the node has not
+    /// returned its identity.
     fn process(&self, addr: &str, report: &StatusResponse) -> ProcessKey {
-        let random_number = self.get(addr).map_or(0, |identity| identity.process);
-        let is_reported = random_number != 0;
-        let process = if is_reported { random_number } else { report.pid };
+        let process = self.get(addr).map_or(report.pid, |identity| identity.process);
         (report.node_id, report.incarnation, process)
     }
 

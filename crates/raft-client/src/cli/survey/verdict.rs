@@ -5,14 +5,14 @@ use std::collections::BTreeSet;
 use raft_api::pb::StatusResponse;
 use raft_api::status_warnings;
 use raft_console::exit::ProgramExit;
-use raft_sdk::NodeStatus;
-use raft_sdk::health::{self, Problem, StateHashes};
-use raft_sdk::survey::Leadership;
+use raft_sdk::internal::NodeStatus;
+use raft_sdk::internal::health::{self, Problem, StateHashes};
+use raft_sdk::internal::survey::Leadership;
 
 use super::Survey;
 use super::clusters::split_brain_problems;
 use super::diagnostics::MemberReports;
-use super::{disks, leaderless, levels, replacement};
+use super::{disks, leaderless, replacement, versions};
 
 /// The health of a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -125,7 +125,7 @@ impl ClusterVerdict {
             None
         };
         let no_leader = if clusters.len() < 2 && missing.is_none() && disk_outage.is_none() {
-            let problem = raft_sdk::survey::why_no_leader(nodes, &survey.identities.0);
+            let problem = raft_sdk::internal::survey::why_no_leader(nodes, &survey.identities.0);
             // `NoLeader` implies that all members responded, but a node from another cluster is not
             // a member.
             problem.filter(|problem| foreign.is_empty() || *problem != Problem::NoLeader)
@@ -195,7 +195,7 @@ fn security_problems(survey: &Survey, nodes: &[&NodeStatus]) -> Vec<ProblemText>
     let reloads = nodes.iter().filter_map(|node| {
         Some(ProblemText { node: survey.id(node), text: survey.identities.failed_reload(node)? })
     });
-    let general = mismatch.into_iter().chain(levels::guessable_sessions(survey));
+    let general = mismatch.into_iter().chain(versions::guessable_sessions(survey));
     general.map(|text| ProblemText { node: None, text }).chain(reloads).collect()
 }
 
@@ -268,9 +268,9 @@ fn member_problems(
     problems
 }
 
-/// Describes a problem. Adds the recovery steps if the node has lost its data directory.
+/// Describes a problem. Adds advice if the node has lost data.
 fn with_advice(problem: Problem, survey: &Survey) -> ProblemText {
-    let hint = replacement::steps(&problem, survey);
+    let hint = replacement::advice(&problem, survey);
     let ProblemText { node, text } = problem.into();
     ProblemText { node, text: text + &hint.unwrap_or_default() }
 }

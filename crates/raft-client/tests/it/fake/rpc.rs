@@ -67,6 +67,7 @@ impl Node {
         }
         let header = world.header(self.id, refusal);
         Some(pb::ProposeResponse {
+            reason: None,
             success: header.success,
             leader_id: leader,
             leader_addr: world.addrs.get(&leader).cloned().unwrap_or_default(),
@@ -90,12 +91,9 @@ impl ClusterRpc for Node {
     ) -> Result<Response<pb::GetIdentityResponse>, Status> {
         let mut world = self.world();
         world.identified += 1;
-        if world.is_old {
-            return Err(Status::unimplemented(""));
-        }
         let mut response = Response::new(pb::GetIdentityResponse {
             cluster: world.cluster.clone(),
-            cluster_id: world.cluster_id,
+            cluster_id: if world.lacks_id { 0 } else { world.cluster_id },
             node_id: self.id,
             incarnation: world.cluster_id * 100 + self.id,
             process: world.cluster_id * 100 + self.id,
@@ -105,10 +103,14 @@ impl ClusterRpc for Node {
             rights_checksum: world.rights.get(&self.id).copied(),
             reload_error: String::new(),
             certificate_days_left: world.certificate_days_left.get(&self.id).copied(),
-            level: world.level,
-            level_max: world.level_max.get(&self.id).copied().unwrap_or(world.level),
-            rules: world.rules,
-            rules_max: world.rules_max,
+            level: world.format_version,
+            level_max: world
+                .format_version_max
+                .get(&self.id)
+                .copied()
+                .unwrap_or(world.format_version),
+            rules: world.machine_version,
+            rules_max: world.machine_version_max,
             ..pb::GetIdentityResponse::default()
         });
         if let Some(name) = &world.state_machine {
@@ -155,22 +157,24 @@ impl ClusterRpc for Node {
         _: Request<pb::UpgradeRequest>,
     ) -> Result<Response<pb::UpgradeResponse>, Status> {
         let mut world = self.world();
-        if world.is_old {
-            return Err(Status::unimplemented(""));
-        }
         let refusal = match world.obstacle {
             _ if world.leader != self.id => pb::Refusal::NotLeader,
             "" => pb::Refusal::None,
             _ => pb::Refusal::Invalid,
         };
-        let level_before = 1 + world.upgrades;
+        let format_version_before = 1 + world.upgrades;
         if refusal == pb::Refusal::None {
             world.upgrades = 1;
         }
-        let level = 1 + world.upgrades;
+        let format_version = 1 + world.upgrades;
         let message = world.obstacle.to_owned();
         let header = Some(pb::Header { message, ..world.header(self.id, refusal) });
-        Ok(Response::new(pb::UpgradeResponse { header, level, level_before, ..Default::default() }))
+        Ok(Response::new(pb::UpgradeResponse {
+            header,
+            level: format_version,
+            level_before: format_version_before,
+            ..Default::default()
+        }))
     }
 }
 
@@ -297,13 +301,11 @@ impl ManagementRpc for Node {
         }
     }
 
-    type ProposeStreamStream = BoxStream<'static, Result<pb::ProposeResponse, Status>>;
-
     /// Closes the stream after the first rejection.
     async fn propose_stream(
         &self,
         request: Request<Streaming<pb::ProposeRequest>>,
-    ) -> Result<Response<Self::ProposeStreamStream>, Status> {
+    ) -> Result<Response<BoxStream<'static, Result<pb::ProposeResponse, Status>>>, Status> {
         let node = Self { id: self.id, world: Arc::clone(&self.world) };
         let responses = stream::unfold(Some((node, request.into_inner())), async |state| {
             let (node, mut requests) = state?;
@@ -350,10 +352,13 @@ impl ManagementRpc for Node {
         let leads = world.leader == self.id;
         let index = if world.wiped == Some(self.id) { 0 } else { world.applied };
         let index = world.truncated_logs.get(&self.id).copied().unwrap_or(index);
+        let index = world.stalled.get(&self.id).copied().unwrap_or(index);
+        let matched = |id| world.stalled.get(&id).copied().unwrap_or(world.applied);
+        let uptime = world.started_at.map(|at| at.elapsed()).unwrap_or_default();
         let peers = world.addrs.keys().filter(|&&id| leads && id != self.id);
         let peers = peers.map(|&id| pb::PeerStatus {
             id,
-            match_index: if world.confirmed_nothing { 0 } else { world.applied },
+            match_index: if world.confirmed_nothing { 0 } else { matched(id) },
             heard_ms: world.unheard_ms.get(&id).copied().unwrap_or(0),
             ..Default::default()
         });
@@ -369,14 +374,18 @@ impl ManagementRpc for Node {
             state_hash: world.hashes.get(&self.id).copied().unwrap_or(index * 0x1_0001),
             peers: peers.collect(),
             messages_dropped: world.messages_dropped,
+            uptime_ms: uptime.as_millis().try_into().unwrap(),
+            is_in_doubt: world.in_doubt.contains(&self.id),
+            is_disputed: world.disputed.contains(&self.id),
+            readmitting: world.readmitting.clone(),
+            version: env!("CARGO_PKG_VERSION").to_owned(),
             data_dir: format!("/data/n{}", self.id),
             removed: world.removed.contains_key(&self.id),
             disk_space: world.disk_space.get(&self.id).copied().unwrap_or_default().into(),
             ..pb::StatusResponse::default()
         });
-        if let Some(diagnostics) = world.diagnostics.get(&self.id) {
-            diagnostics.attach(response.metadata_mut());
-        }
+        let diagnostics = world.diagnostics.get(&self.id).cloned().unwrap_or_default();
+        diagnostics.attach(response.metadata_mut());
         Ok(response)
     }
 }

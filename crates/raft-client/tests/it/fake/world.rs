@@ -1,11 +1,10 @@
 //! The fake servers' shared state and scripted behaviour.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use raft_api::diagnostics::Diagnostics;
-use raft_api::pb;
+use raft_api::pb::{self, Diagnostics};
 use raft_kv::Store;
 
 /// A scripted reaction to a write.
@@ -37,7 +36,7 @@ type Reaction<R> = Box<dyn FnOnce(&mut World, &R) -> Option<(pb::Refusal, &'stat
 pub(crate) struct World {
     /// The cluster's name.
     pub(crate) cluster: String,
-    /// The cluster ID, or 0 if there is none.
+    /// The cluster ID.
     pub(crate) cluster_id: u64,
     /// Nodes running on copied data directories.
     pub(crate) copied: BTreeSet<u64>,
@@ -47,17 +46,17 @@ pub(crate) struct World {
     pub(crate) rights: BTreeMap<u64, u32>,
     /// Days until expiry, for certificates that expire soon.
     pub(crate) certificate_days_left: BTreeMap<u64, i64>,
-    /// Whether the nodes are running an old version without `GetIdentity`.
-    pub(crate) is_old: bool,
+    /// Whether the nodes report no cluster ID, as at format version 1.
+    pub(crate) lacks_id: bool,
     /// The number of format version upgrades, and the leader's reason for rejecting one, if any.
     pub(crate) upgrades: u32,
     pub(crate) obstacle: &'static str,
     /// The reported format version, and the highest that each node supports.
-    pub(crate) level: u32,
-    pub(crate) level_max: BTreeMap<u64, u32>,
+    pub(crate) format_version: u32,
+    pub(crate) format_version_max: BTreeMap<u64, u32>,
     /// The cluster's state machine version, and the highest that the nodes support.
-    pub(crate) rules: u32,
-    pub(crate) rules_max: u32,
+    pub(crate) machine_version: u32,
+    pub(crate) machine_version_max: u32,
     /// The name of the state machine, if the nodes report it. The store serves the requests unless
     /// `echoes` is set.
     pub(crate) state_machine: Option<String>,
@@ -93,13 +92,23 @@ pub(crate) struct World {
     pub(crate) wiped: Option<u64>,
     /// Nodes that once acknowledged all entries, with the last log index that they still have.
     pub(crate) truncated_logs: BTreeMap<u64, u64>,
+    /// Nodes that never get past this index, although the leader hears from them.
+    pub(crate) stalled: BTreeMap<u64, u64>,
+    /// When the nodes started. Without it, their uptime is 0.
+    pub(crate) started_at: Option<Instant>,
+    /// Nodes that may have lost state.
+    pub(crate) in_doubt: BTreeSet<u64>,
+    /// Nodes whose state is disputed.
+    pub(crate) disputed: BTreeSet<u64>,
+    /// The members that the leader is readmitting.
+    pub(crate) readmitting: Vec<u64>,
     /// Whether no follower has acknowledged any entries to the leader.
     pub(crate) confirmed_nothing: bool,
     /// Number of messages that the nodes dropped because of a wrong incarnation.
     pub(crate) messages_dropped: u64,
     /// Time since the leader last heard from each node, in milliseconds.
     pub(crate) unheard_ms: BTreeMap<u64, u64>,
-    /// The problems that nodes report. The other nodes respond like older versions.
+    /// The problems that nodes report. The other nodes have none.
     pub(crate) diagnostics: BTreeMap<u64, Diagnostics>,
     /// Free space on each node's disk. Nodes without an entry have enough space.
     pub(crate) disk_space: BTreeMap<u64, pb::DiskSpace>,

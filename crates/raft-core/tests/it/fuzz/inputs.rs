@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use raft_core::{
-    Append, AppendReply, Body, ClusterId, Entry, Heartbeat, HeartbeatReply, Incarnation, Index,
-    Input, LogId, Member, MemberId, Membership, MembershipChange, Message, NodeId, Payload,
-    Proposal, ReadId, SnapshotChunk, SnapshotCommand, SnapshotMeta, SnapshotReply, Term, Token,
-    VoteReply, VoteRequest, codec,
+    Append, AppendReply, Body, Clearance, ClusterId, Doubt, Entry, Heartbeat, HeartbeatReply,
+    Incarnation, Index, Input, LogId, Member, MemberId, Membership, MembershipChange, Message,
+    NodeId, Payload, Proposal, ReadId, SnapshotChunk, SnapshotCommand, SnapshotMeta, SnapshotReply,
+    Term, Token, VoteReply, VoteRequest, codec,
 };
 
 use super::{CLUSTER, TestedNode, incarnation};
@@ -65,7 +65,7 @@ impl TestedNode {
             0 => {
                 let len = usize::from(source.byte());
                 let mut raw = source.bytes(len);
-                with_plain_tokens(codec::take_input(&mut raw).unwrap_or(Input::Tick))
+                with_plain_tokens(codec::take_timed_input(&mut raw).unwrap_or(Input::Tick))
             }
             1 => {
                 let len = usize::from(source.byte());
@@ -87,7 +87,13 @@ impl TestedNode {
                 self.tokens += 1;
                 let target = self.membership(source);
                 let force = source.flag();
-                Input::ChangeMembership(MembershipChange { token, target, from: None, force })
+                Input::ChangeMembership(MembershipChange {
+                    token,
+                    target,
+                    from: None,
+                    force,
+                    replaced: source.rarely().then(|| source.id()),
+                })
             }
             6 => {
                 self.tokens += 1;
@@ -109,9 +115,10 @@ impl TestedNode {
     /// Responds to the node's snapshot commands, occasionally with garbage.
     fn snapshot_input(&mut self, source: &mut Source<'_>) -> Input {
         if source.rarely() {
-            return match source.byte() % 3 {
+            return match source.byte() % 4 {
                 0 => Input::SnapshotBuilt(self.meta(source)),
                 1 => Input::SnapshotFailed { last: self.log_id(source) },
+                2 => Input::SnapshotPlanned(self.meta(source)),
                 _ => {
                     let meta = self.meta(source);
                     let next_offset = source.number();
@@ -161,6 +168,7 @@ impl TestedNode {
             incarnation: if strange { Incarnation(source.number()) } else { incarnation(from.0) },
             to: if strange && source.rarely() { source.id() } else { own },
             term,
+            doubt: source.rarely().then(|| Doubt(source.byte().into())),
             body,
         })
     }
@@ -192,6 +200,8 @@ impl TestedNode {
                 round: source.round(),
                 commit: self.index(source),
                 met: self.met(source),
+                commit_term: source.flag().then(|| self.log_id(source).term),
+                clearance: self.clearance(source),
             }),
             12 => Body::HeartbeatReply(HeartbeatReply {
                 round: source.round(),
@@ -199,6 +209,7 @@ impl TestedNode {
                 matched: self.index(source),
                 slow: source.rarely(),
                 founder: source.flag(),
+                empty: source.rarely(),
             }),
             13 | 14 => self.chunk(source),
             15 => Body::SnapshotReply(SnapshotReply {
@@ -245,7 +256,18 @@ impl TestedNode {
             entries.push(Entry { id: last, payload });
         }
         let commit = self.index(source);
-        Append { prev, entries: entries.into(), commit, met: self.met(source) }
+        Append {
+            prev,
+            entries: entries.into(),
+            commit,
+            met: self.met(source),
+            clearance: self.clearance(source),
+        }
+    }
+
+    fn clearance(&mut self, source: &mut Source<'_>) -> Option<Clearance> {
+        let doubt = Doubt(source.byte().into());
+        source.rarely().then(|| Clearance { doubt, index: self.index(source) })
     }
 
     fn chunk(&mut self, source: &mut Source<'_>) -> Body {
@@ -273,13 +295,13 @@ impl TestedNode {
         let voters = ids(source.byte());
         let learners = ids(source.byte());
         let outgoing = if source.rarely() { ids(source.byte()) } else { BTreeSet::new() };
-        let mut seats = BTreeMap::new();
+        let mut records = BTreeMap::new();
         for _ in 0..source.byte() % 3 {
             let id = source.id();
             let since = self.log_id(source);
-            seats.insert(id, Member { since, contact: source.bytes(2) });
+            records.insert(id, Member { since, contact: source.bytes(2) });
         }
-        Membership { voters, outgoing, learners, seats }
+        Membership { voters, outgoing, learners, records }
     }
 
     fn met(&mut self, source: &mut Source<'_>) -> BTreeMap<MemberId, Incarnation> {

@@ -147,7 +147,8 @@ fn start_operations(cluster: &mut Cluster, nodes: &mut Vec<(Node, Instant)>) {
     let mut target = cluster.nodes[&1].membership().clone();
     target.voters.extend([4, 5].map(NodeId));
     target.learners.clear();
-    let change = MembershipChange { token: Token(3), target, from: None, force: true };
+    let change =
+        MembershipChange { token: Token(3), target, from: None, force: true, replaced: None };
     cluster.step(1, Input::ChangeMembership(change));
     cluster.settle();
     nodes.push(cluster.copy_of(1)); // A leader in a joint configuration.

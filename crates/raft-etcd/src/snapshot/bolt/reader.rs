@@ -13,7 +13,7 @@ use super::{
 use crate::snapshot::SnapshotError::{self, Damaged};
 
 /// A positioned read. It fills the buffer, except at the end of the file.
-pub type ReadAt<'a> = &'a dyn Fn(u64, &mut [u8]) -> io::Result<usize>;
+pub type ReadAt<'a> = &'a (dyn Fn(u64, &mut [u8]) -> io::Result<usize> + Sync);
 
 type Visitor<'a> = &'a mut dyn FnMut(Item) -> Result<(), SnapshotError>;
 
@@ -128,9 +128,10 @@ impl<'a> Database<'a> {
     ) -> Result<(), SnapshotError> {
         let mut previous: Option<Vec<u8>> = None;
         let mut in_order = |item: Item| {
-            if previous.replace(item.key.to_vec()).is_some_and(|previous| item.key >= previous) {
+            if previous.as_ref().is_some_and(|previous| item.key >= *previous) {
                 return Err(Damaged("its keys are out of order"));
             }
+            item.key[..].clone_into(previous.get_or_insert_default());
             visit(item)
         };
         if bucket.len() < HEADER_BYTES {
@@ -201,8 +202,8 @@ impl<'a> Database<'a> {
             self.visited[word] |= 1 << (page % 64);
         }
         if overflow_pages > 0 {
-            node = vec![0; page_bytes + bytes];
-            self.read(offset, &mut node)?;
+            node.resize(page_bytes + bytes, 0);
+            self.read(offset + page_bytes as u64, &mut node[page_bytes..])?;
         }
         Ok((kind, node.into()))
     }

@@ -13,8 +13,8 @@ const FREE_LIST_PAGE: u64 = 2;
 /// bytes long.
 const CHILDREN_MAX: usize = 100;
 
-/// A key and its value.
-type Pair = (Vec<u8>, Vec<u8>);
+/// A leaf gets overflow pages until at most this fraction of it is unused.
+const UNUSED_DIVISOR: usize = 16;
 
 /// A parent's reference to a written node.
 struct Child {
@@ -22,8 +22,20 @@ struct Child {
     page: u64,
 }
 
-/// The name of a bucket, and its keys and values in ascending order.
-pub(in crate::snapshot) type Bucket<'a> = (&'static str, Box<dyn Iterator<Item = Pair> + 'a>);
+/// The name of a bucket, and a function that adds its keys in ascending order.
+pub(in crate::snapshot) type Bucket<'a> =
+    (&'static str, Box<dyn FnOnce(&mut TreeWriter<'_, '_>) -> io::Result<()> + 'a>);
+
+/// Writes one B+ tree.
+pub(in crate::snapshot) struct TreeWriter<'a, 'b> {
+    pages: &'a mut PageWriter<'b>,
+    /// The flags of each element.
+    flags: u32,
+    leaves: Vec<Child>,
+    /// The lengths of the keys and values in the open leaf, and their bytes.
+    lengths: Vec<(usize, usize)>,
+    data: Vec<u8>,
+}
 
 /// The tree layout recorded in the meta pages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,31 +80,79 @@ pub(in crate::snapshot) fn write_trees(
 ) -> io::Result<Layout> {
     let mut writer = PageWriter { out, next_page: FREE_LIST_PAGE + 1 };
     let mut roots = Vec::new();
-    for (name, pairs) in buckets {
-        let root = writer.write_tree(pairs, 0)?;
+    for (name, fill) in buckets {
+        let root = writer.write_tree(0, fill)?;
         roots.push((name.into(), [root.to_le_bytes(), [0; 8]].concat()));
     }
-    let root = writer.write_tree(roots.into_iter(), IS_BUCKET)?;
+    let root = writer.write_tree(IS_BUCKET, |tree| tree.extend(roots))?;
     Ok(Layout { root, pages: writer.next_page })
+}
+
+/// A bucket with these keys and values, in ascending order.
+pub(in crate::snapshot) fn bucket<'a>(
+    name: &'static str,
+    pairs: impl IntoIterator<Item = (Vec<u8>, Vec<u8>)> + 'a,
+) -> Bucket<'a> {
+    (name, Box::new(|tree| tree.extend(pairs)))
+}
+
+impl TreeWriter<'_, '_> {
+    /// Adds the next key. Its value is the concatenation of the parts.
+    pub(in crate::snapshot) fn push(&mut self, key: &[u8], parts: &[&[u8]]) -> io::Result<()> {
+        let value_len: usize = parts.iter().map(|part| part.len()).sum();
+        let used = HEADER_BYTES * (1 + self.lengths.len()) + self.data.len();
+        let unused = used.next_multiple_of(PAGE_BYTES) - used;
+        if unused < HEADER_BYTES + key.len() + value_len && unused <= used / UNUSED_DIVISOR {
+            self.end_leaf()?;
+        }
+        self.lengths.push((key.len(), value_len));
+        self.data.extend_from_slice(key);
+        for part in parts {
+            self.data.extend_from_slice(part);
+        }
+        Ok(())
+    }
+
+    fn extend(&mut self, pairs: impl IntoIterator<Item = (Vec<u8>, Vec<u8>)>) -> io::Result<()> {
+        pairs.into_iter().try_for_each(|(key, value)| self.push(&key, &[&value]))
+    }
+
+    fn end_leaf(&mut self) -> io::Result<()> {
+        let mut end = HEADER_BYTES * self.lengths.len();
+        let mut table = Vec::with_capacity(end);
+        for &(key, value) in &self.lengths {
+            for number in [self.flags, to_u32(end - table.len()), to_u32(key), to_u32(value)] {
+                table.put_u32_le(number);
+            }
+            end += key + value;
+        }
+        let first_key = self.data[..self.lengths.first().map_or(0, |(key, _)| *key)].to_vec();
+        let page = self.pages.write_node(LEAF, self.lengths.len(), &[&table, &self.data])?;
+        self.leaves.push(Child { first_key, page });
+        self.lengths.clear();
+        self.data.clear();
+        Ok(())
+    }
 }
 
 impl PageWriter<'_> {
     /// Writes a tree whose elements have these flags and returns its root page.
-    fn write_tree(&mut self, pairs: impl Iterator<Item = Pair>, flags: u32) -> io::Result<u64> {
-        let mut level = Vec::new();
-        let mut leaf = Vec::new();
-        let mut used = HEADER_BYTES;
-        for (key, value) in pairs {
-            let bytes = HEADER_BYTES + key.len() + value.len();
-            if !leaf.is_empty() && used.next_multiple_of(PAGE_BYTES) < used + bytes {
-                level.push(self.write_leaf(&std::mem::take(&mut leaf), flags)?);
-                used = HEADER_BYTES;
-            }
-            used += bytes;
-            leaf.push((key, value));
-        }
-        level.push(self.write_leaf(&leaf, flags)?);
+    fn write_tree(
+        &mut self,
+        flags: u32,
+        fill: impl FnOnce(&mut TreeWriter<'_, '_>) -> io::Result<()>,
+    ) -> io::Result<u64> {
+        let mut tree = TreeWriter {
+            pages: self,
+            flags,
+            leaves: Vec::new(),
+            lengths: Vec::new(),
+            data: Vec::new(),
+        };
+        fill(&mut tree)?;
+        tree.end_leaf()?;
 
+        let mut level = tree.leaves;
         while level.len() > 1 {
             // Distribute the children evenly, because bbolt requires at least two per branch.
             let children = level.len();
@@ -103,23 +163,6 @@ impl PageWriter<'_> {
             level = parents.collect::<io::Result<_>>()?;
         }
         Ok(level[0].page)
-    }
-
-    fn write_leaf(&mut self, pairs: &[Pair], flags: u32) -> io::Result<Child> {
-        let mut table = Vec::new();
-        let mut data = Vec::new();
-        let mut end = HEADER_BYTES * pairs.len();
-        for (key, value) in pairs {
-            for number in [flags, to_u32(end - table.len()), to_u32(key.len()), to_u32(value.len())]
-            {
-                table.put_u32_le(number);
-            }
-            data.extend([&key[..], &value[..]]);
-            end += key.len() + value.len();
-        }
-        data.insert(0, &table);
-        let first_key = pairs.first().map(|(key, _)| key.clone()).unwrap_or_default();
-        Ok(Child { first_key, page: self.write_node(LEAF, pairs.len(), &data)? })
     }
 
     fn write_branch(&mut self, children: &[Child]) -> io::Result<Child> {
@@ -142,9 +185,7 @@ impl PageWriter<'_> {
         let pages = used.div_ceil(PAGE_BYTES);
         let mut header = page.to_le_bytes().to_vec();
         header.put_u16_le(kind);
-        header.put_u16_le(
-            elements.try_into().expect("only the first element can start an overflow page"),
-        );
+        header.put_u16_le(elements.try_into().expect("a leaf ends once it exceeds 64 KiB"));
         header.put_u32_le(to_u32(pages - 1));
         self.out.write_all(&header)?;
         content.iter().try_for_each(|part| self.out.write_all(part))?;

@@ -26,7 +26,7 @@ fn database_of(store: &Store, compacted: i64) -> Vec<u8> {
 fn busy_store(seed: u64) -> Store {
     let mut rng = StdRng::seed_from_u64(seed);
     let mut store = Store::new();
-    store.use_rules(RULES_MAX);
+    store.use_version(MACHINE_VERSION_MAX);
     for _ in 0..200 {
         let key = format!("k{}", rng.random_range(0..9)).into();
         let value = vec![rng.random(); rng.random_range(0..600)].into();
@@ -71,7 +71,7 @@ fn imported_history_is_the_longest_suffix_that_fits() {
             assert!(events(&store, first) == events(&original, first), "{case}");
 
             let mut image = Vec::new();
-            store.image_with_history(u64::MAX).write_to(&mut image).unwrap();
+            store.image(u64::MAX).write_to(&mut image).unwrap();
             let restored = Store::restore(&mut &image[..]).unwrap();
             assert!(
                 restored == store && events(&restored, first) == events(&store, first),

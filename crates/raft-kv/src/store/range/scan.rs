@@ -51,7 +51,6 @@ struct Part {
     shared_bytes: usize,
 }
 
-#[doc(hidden)]
 impl Store {
     /// Like [`Store::range`], for a response of any size. The budget's bytes only limit the keys
     /// that must be sorted, or that have changed since the requested revision.

@@ -12,10 +12,10 @@ use raft_core::NodeId;
 use raft_kv::auth::{AuthChange, ChangeKind, Identity, Rights, TokenKey};
 use raft_kv::messages::{CompactionRequest, DeleteRangeRequest, LeaseKeepAliveRequest, Permission};
 use raft_kv::request::{Request, Revoke, StoreError};
-use raft_kv::{Command, Store};
+use raft_kv::{Command, Store, WINDOW_BYTES};
 use raft_replica::{
-    Disk, KvStore, LEVEL_MAX, Options, Outcome, ReadOnlyDisk, RealDisk, Refused, RequestKind,
-    force_new_cluster, inspect, restore_backup,
+    Disk, FORMAT_VERSION_MAX, KvStore, Options, Outcome, REVISION_BUMP, ReadOnlyDisk, RealDisk,
+    Refused, RequestKind, force_new_cluster, inspect, restore_backup,
 };
 use tempfile::{TempDir, tempdir};
 
@@ -27,7 +27,8 @@ use crate::machine::{SingleNode, options};
 const RELEASED: [&str; 2] = ["level1-rules1", "level3-rules1"];
 const WITHOUT_USERS: &str = "level4-rules2";
 const DETACHING_LEASES: &str = "level4-rules3";
-const NEWEST: &str = "level4-rules4";
+const WITH_REDO_LOG: &str = "level4-rules4";
+const NEWEST: &str = "level4-rules5";
 
 fn stored(name: &str) -> PathBuf {
     golden().join("kv").join(name)
@@ -47,7 +48,7 @@ fn start(dir: &Path) -> KvNode {
     let identity = inspect(&read_only(), dir).unwrap().identity;
     let cluster = identity.map_or(options().cluster, |identity| identity.cluster);
     let options = Options { cluster, snapshot_entries: 1000, ..options() };
-    SingleNode::open_as(&RealDisk, dir, options, LEVEL_MAX).unwrap().lead()
+    SingleNode::open_as(&RealDisk, dir, options, FORMAT_VERSION_MAX).unwrap().lead()
 }
 
 fn newest_snapshot(dir: &Path) -> PathBuf {
@@ -88,14 +89,14 @@ fn run_all_requests(node: &mut KvNode, lease: i64) {
 
 /// Until the upgrade, the older binary can read what this one writes, and has the same digest.
 #[test]
-fn released_data_keeps_its_rules_without_an_upgrade() {
+fn released_data_keeps_its_machine_version_without_an_upgrade() {
     for name in RELEASED {
         let dir = copy_of(name);
         let mut node = start(dir.path());
         assert_old_keys(&node);
         let refused = Refused::Invalid(StoreError::NotUpgraded.to_string());
         assert_eq!(node.request(command(&grant(1))), Outcome::Refused(refused));
-        assert_eq!((node.replica.rules(), node.replica.digest()), (1, None));
+        assert_eq!((node.replica.machine_version(), node.replica.digest()), (1, None));
         node.back_up();
         let mut expected = b"raftkv1\n".to_vec();
         expected.extend([0_u64, 0, 30].map(u64::to_le_bytes).concat());
@@ -113,39 +114,39 @@ fn released_data_is_upgraded() {
     for name in RELEASED {
         let dir = copy_of(name);
         let mut node = start(dir.path());
-        node.upgrade(LEVEL_MAX);
+        node.upgrade(FORMAT_VERSION_MAX);
         assert_eq!((node.store().revision(), node.store().compacted()), (2, 2), "{name}");
         run_all_requests(&mut node, 1);
         let expected = node.store().clone();
         for _ in 0..2 {
             drop(node);
             node = start(dir.path());
-            assert_eq!((node.replica.rules(), node.store()), (4, &expected), "{name}");
+            assert_eq!((node.replica.machine_version(), node.store()), (5, &expected), "{name}");
             assert_old_keys(&node);
             node.back_up();
         }
-        assert!(image(dir.path()).starts_with(b"raftkv4\n"));
+        assert!(image(dir.path()).starts_with(b"raftkv5\n"));
     }
 }
 
 /// Until the upgrade, the hash and digest match those of the binary that wrote the directory.
 #[test]
-fn rules_2_are_unchanged_and_can_be_upgraded() {
+fn version_2_is_unchanged_and_can_be_upgraded() {
     let dir = copy_of(WITHOUT_USERS);
     let stored = image(dir.path());
     let mut written = Vec::new();
-    Store::restore(&mut &*stored).unwrap().image().write_to(&mut written).unwrap();
+    Store::restore(&mut &*stored).unwrap().image(WINDOW_BYTES).write_to(&mut written).unwrap();
     assert_eq!(written, stored);
     let mut node = start(dir.path());
     run_all_requests(&mut node, 3);
     let hash = node.replica.status(node.now()).state_hash;
     assert_eq!(
-        (node.replica.rules(), hash, node.replica.digest()),
+        (node.replica.machine_version(), hash, node.replica.digest()),
         (2, 8_876_580_088_620_222_488, Some(11_251_695_143_473_520_136))
     );
 
     let before = node.store().clone();
-    node.upgrade(LEVEL_MAX);
+    node.upgrade(FORMAT_VERSION_MAX);
     assert!(node.store().iter().eq(before.iter()) && node.store().revision() == before.revision());
     add_users(&mut node);
     node.back_up();
@@ -168,24 +169,24 @@ fn modify_leased_key(node: &mut KvNode) -> i64 {
 
 /// A replay applies each entry at its own version: it detaches keys only before the upgrade.
 #[test]
-fn rules_3_are_unchanged_and_can_be_upgraded() {
+fn version_3_is_unchanged_and_can_be_upgraded() {
     let dir = copy_of(DETACHING_LEASES);
     let old_image = image(dir.path());
     let mut written = Vec::new();
-    Store::restore(&mut &*old_image).unwrap().image().write_to(&mut written).unwrap();
+    Store::restore(&mut &*old_image).unwrap().image(WINDOW_BYTES).write_to(&mut written).unwrap();
     assert_eq!(written, old_image);
-    let new_image = image(&stored(NEWEST));
+    let new_image = image(&stored(WITH_REDO_LOG));
     assert_eq!(old_image, [b"raftkv3", new_image.strip_prefix(b"raftkv4").unwrap()].concat());
 
     let mut node = start(dir.path());
     assert_eq!(modify_leased_key(&mut node), 0);
     let hash = node.replica.status(node.now()).state_hash;
     assert_eq!(
-        (node.replica.rules(), hash, node.replica.digest()),
+        (node.replica.machine_version(), hash, node.replica.digest()),
         (3, 9_730_645_247_044_961_430, Some(17_246_145_792_402_480_802))
     );
 
-    node.upgrade(LEVEL_MAX);
+    node.upgrade(FORMAT_VERSION_MAX);
     node.run(&txn(0, 2, 1));
     assert_eq!(modify_leased_key(&mut node), 1);
     let expected = node.store().clone();
@@ -225,10 +226,33 @@ fn add_users(node: &mut KvNode) {
     assert_eq!(node.store().auth().revision(), 7);
 }
 
+/// The upgrade changes only the image, so the store equals one that has always had version 5.
+#[test]
+fn version_4_is_unchanged_and_can_be_upgraded() {
+    let dir = copy_of(WITH_REDO_LOG);
+    let old_image = image(dir.path());
+    let mut written = Vec::new();
+    Store::restore(&mut &*old_image).unwrap().image(WINDOW_BYTES).write_to(&mut written).unwrap();
+    assert_eq!(written, old_image);
+
+    let mut node = start(dir.path());
+    let hash = node.replica.status(node.now()).state_hash;
+    assert_eq!((node.replica.machine_version(), hash), (4, 13_305_890_240_447_799_315));
+    node.back_up();
+    assert!(image(dir.path()).starts_with(b"raftkv4\n"));
+
+    node.upgrade(FORMAT_VERSION_MAX);
+    node.back_up();
+    drop(node);
+    assert!(image(dir.path()).starts_with(b"raftkv5\n"));
+    let newest = copy_of(NEWEST);
+    assert_eq!(start(dir.path()).store(), start(newest.path()).store());
+}
+
 /// The same requests still give the stored image, and the same hash of all responses. If the
 /// directory is missing, this test prints the command that stores it.
 #[test]
-fn rules_4_are_unchanged() {
+fn version_5_is_unchanged() {
     let new = tempdir().unwrap();
     let mut node = start(new.path());
     run_all_requests(&mut node, 1);
@@ -257,7 +281,13 @@ fn restored_and_recovered(name: &str) -> [TempDir; 2] {
     let recovered = tempdir().unwrap();
     let backup = newest_snapshot(&old);
     let new = (NodeId(1), new_cluster());
-    restore_backup::<KvStore>((&ReadOnlyDisk, &backup), (&disk, restored.path()), new).unwrap();
+    restore_backup::<KvStore>(
+        (&ReadOnlyDisk, &backup),
+        (&disk, restored.path()),
+        new,
+        REVISION_BUMP,
+    )
+    .unwrap();
     let into = (&disk, recovered.path());
     force_new_cluster((&read_only(), &old), into, new_cluster(), KvStore::default).unwrap();
     [restored, recovered]
@@ -265,9 +295,10 @@ fn restored_and_recovered(name: &str) -> [TempDir; 2] {
 
 #[test]
 fn restored_revisions_never_go_back() {
-    for (dir, revision) in [(WITHOUT_USERS, 11), (DETACHING_LEASES, 11), (NEWEST, 13)]
-        .into_iter()
-        .flat_map(|(name, last)| restored_and_recovered(name).into_iter().zip([6, last]))
+    for (dir, revision) in
+        [(WITHOUT_USERS, 11), (DETACHING_LEASES, 11), (WITH_REDO_LOG, 13), (NEWEST, 13)]
+            .into_iter()
+            .flat_map(|(name, last)| restored_and_recovered(name).into_iter().zip([6, last]))
     {
         let mut node = start(dir.path());
         let skipped = revision + 1_000_000_000;
@@ -282,12 +313,12 @@ fn restored_revisions_never_go_back() {
 }
 
 #[test]
-fn restored_released_data_keeps_its_rules() {
+fn restored_released_data_keeps_its_machine_version() {
     for dir in RELEASED.into_iter().flat_map(restored_and_recovered) {
         let mut node = start(dir.path());
-        assert_eq!((node.replica.rules(), node.replica.awaits_version()), (1, false));
+        assert_eq!((node.replica.machine_version(), node.replica.awaits_version()), (1, false));
         assert_eq!(node.store().get(b"key 1").unwrap(), "value 1");
-        node.upgrade(LEVEL_MAX);
-        assert_eq!((node.replica.rules(), node.store().revision()), (4, 2));
+        node.upgrade(FORMAT_VERSION_MAX);
+        assert_eq!((node.replica.machine_version(), node.store().revision()), (5, 2));
     }
 }

@@ -5,6 +5,7 @@ use raft_core::Token;
 use raft_kv::messages::request_op::Request as Op;
 use raft_kv::messages::{DeleteRangeRequest, RangeRequest, RequestOp, TxnRequest};
 use raft_kv::request::{Request, Revoke};
+use raft_replica::Owner;
 
 use super::{KvNode, command, grant, new_leader, put_request, txn};
 
@@ -28,7 +29,8 @@ fn txn_of(ops: impl IntoIterator<Item = Op>) -> Request {
 fn turns(node: &mut KvNode, requests: &[Request]) -> Vec<(usize, usize)> {
     let tokens = (1 << 32..).map(Token);
     let requests = tokens.zip(requests.iter().map(command));
-    let requests = requests.map(|(token, kind)| raft_replica::Request { token, kind });
+    let requests =
+        requests.map(|(token, kind)| (Owner::ANONYMOUS, raft_replica::Request { token, kind }));
     node.replica.propose(node.now(), 0, requests.collect());
     let persist = node.replica.take().persist.unwrap();
     node.replica.persisted(node.now(), persist.seq);

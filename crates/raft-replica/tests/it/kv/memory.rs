@@ -4,7 +4,7 @@ use raft_core::Token;
 use raft_kv::messages::{CompactionRequest, DeleteRangeRequest, LeaseKeepAliveRequest};
 use raft_kv::request::{Request, Revoke};
 use raft_replica::{
-    Consistency, LEVEL_MAX, MemoryUse, Outcome, PressureLevel, Refused, RequestKind,
+    Consistency, FORMAT_VERSION_MAX, MemoryUse, Outcome, Owner, PressureLevel, Refused, RequestKind,
 };
 
 use super::{KvNode, command, grant, new_leader, put, start_at, txn};
@@ -17,7 +17,7 @@ const BUSY: Outcome = Outcome::Refused(Refused::Overloaded);
 /// Proposes a request, and does not let the replica apply it.
 fn propose(node: &mut KvNode, request: &Request) {
     let request = raft_replica::Request { token: Token(1 << 40), kind: command(request) };
-    node.replica.propose(node.now(), 1, vec![request]);
+    node.replica.propose(node.now(), 1, vec![(Owner::ANONYMOUS, request)]);
 }
 
 fn refusals(node: &KvNode) -> usize {
@@ -49,11 +49,11 @@ fn short_transactions_cannot_exceed_the_quota_together() {
 #[test]
 fn inherited_transactions_count_in_the_quota() {
     let disk = MemDisk::new();
-    let mut node = start_at(&disk, LEVEL_MAX).lead();
+    let mut node = start_at(&disk, FORMAT_VERSION_MAX).lead();
     node.back_up();
     node.run(&txn(0, 700, 0));
     drop(node);
-    let mut node = start_at(&disk, LEVEL_MAX);
+    let mut node = start_at(&disk, FORMAT_VERSION_MAX);
     node.replica.set_quota(120_000);
     node.lead_without_applying();
     assert_eq!(node.store().len(), 0);
@@ -68,13 +68,13 @@ fn inherited_transactions_count_in_the_quota() {
 fn new_leader_reports_no_full_quota_before_it_has_applied_its_log() {
     for has_snapshot in [false, true] {
         let disk = MemDisk::new();
-        let mut node = start_at(&disk, LEVEL_MAX).lead();
+        let mut node = start_at(&disk, FORMAT_VERSION_MAX).lead();
         if has_snapshot {
             node.back_up();
         }
         (0..20).for_each(|_| node.run(&put("key", 1000)));
         drop(node);
-        let mut node = start_at(&disk, LEVEL_MAX);
+        let mut node = start_at(&disk, FORMAT_VERSION_MAX);
         node.replica.set_quota(10_000);
         node.lead_without_applying();
         let write = raft_kv::Command::Put { key: "key".into(), value: "x".into() }.encode();
@@ -88,14 +88,14 @@ fn new_leader_reports_no_full_quota_before_it_has_applied_its_log() {
 #[test]
 fn new_leader_does_not_use_the_space_of_a_deleted_key_twice() {
     let disk = MemDisk::new();
-    let mut node = start_at(&disk, LEVEL_MAX).lead();
+    let mut node = start_at(&disk, FORMAT_VERSION_MAX).lead();
     node.run(&put("first", 6000));
     node.back_up();
     let key = "first".into();
     node.run(&Request::DeleteRange(DeleteRangeRequest { key, ..DeleteRangeRequest::default() }));
     node.run(&put("second", 6000));
     drop(node);
-    let mut node = start_at(&disk, LEVEL_MAX);
+    let mut node = start_at(&disk, FORMAT_VERSION_MAX);
     node.replica.set_quota(10_000);
     node.lead_without_applying();
     assert_eq!(node.request(command(&put("first", 6000))), BUSY);
@@ -145,14 +145,14 @@ fn history_counts_in_the_budget_and_gives_way_to_data() {
 fn snapshot_has_the_saved_history() {
     for (saved, expected) in [(0, MIB / 2..MIB), (3 * MIB, 2 * MIB..3 * MIB)] {
         let disk = MemDisk::new();
-        let mut node = start_at(&disk, LEVEL_MAX).lead();
+        let mut node = start_at(&disk, FORMAT_VERSION_MAX).lead();
         node.replica.set_history_limits(8 * MIB, saved);
         for _ in 0..20 {
             node.run(&put("key", 100_000));
         }
         node.back_up();
         drop(node);
-        let history = start_at(&disk, LEVEL_MAX).replica.memory_use().history;
+        let history = start_at(&disk, FORMAT_VERSION_MAX).replica.memory_use().history;
         assert!(expected.contains(&history), "{history} bytes instead of {saved}");
     }
 }
@@ -185,6 +185,8 @@ fn log_leaves_room_for_the_state_of_the_last_snapshot() {
     let range_end = "\0".into();
     node.run(&Request::DeleteRange(DeleteRangeRequest { key, range_end, prev_kv: false }));
     node.run(&put("key", 1));
+    let revision = node.store().revision();
+    node.run(&Request::Compact(CompactionRequest { revision, physical: false }));
     (0..10).for_each(|_| node.settle());
     let used = node.replica.memory_use();
     assert!(used.history < 5 * MIB, "{used:?}");

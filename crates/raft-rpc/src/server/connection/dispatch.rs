@@ -6,6 +6,7 @@ use std::task::{Context, Poll};
 use std::time::Instant;
 
 use bytes::{Bytes, BytesMut};
+use futures_util::future::BoxFuture;
 use futures_util::{FutureExt as _, stream};
 use h2::RecvStream;
 use h2::server::SendResponse;
@@ -14,6 +15,7 @@ use http::request::Parts;
 use http_body::Frame;
 use http_body_util::StreamBody;
 use tokio::io::{AsyncRead, AsyncWrite};
+use tonic::Status;
 use tonic::body::Body;
 
 use super::{Connection, DRAIN_TIMEOUT, ReceivedCall, Step, respond_with, response_head};
@@ -23,27 +25,38 @@ use crate::server::encoding::Encoding;
 use crate::server::fallback::{
     self, deadline_exceeded, reject, rejection_if_not_grpc, unknown_encoding,
 };
-use crate::server::unary::{Rejection, Unary, is_ours};
-use crate::server::{Admission, Handler, UnaryHandler, UnaryRoute, shared_body};
+use crate::server::unary::{Rejection, Unary};
+use crate::server::{Admission, Dispatch, Handler, Target, UnaryHandler, shared_body};
 use crate::stream::{BidiStream, Caller, StreamHandler};
 use crate::{Permit, Received, timeout_of};
+
+/// A call that its handler has authorized.
+pub(super) struct AdmittedCall<D: Handler> {
+    route: D::Route,
+    /// See [`ReceivedCall::handler`].
+    handler: Option<D>,
+    request: Request<Incoming>,
+    respond: SendResponse<Bytes>,
+    deadline: Option<Instant>,
+}
 
 /// A unary call whose message is arriving.
 pub(super) struct Upload<D: Handler> {
     head: Parts,
     unary: Unary,
-    target: Target<D::Method>,
+    route: D::Route,
+    target: UnaryTarget<D::Method>,
     /// See [`ReceivedCall::handler`].
     handler: Option<D>,
     respond: SendResponse<Bytes>,
     deadline: Option<Instant>,
 }
 
-/// The code that serves a unary call.
-enum Target<M> {
+/// A [`Target`] that takes a single message.
+enum UnaryTarget<M> {
+    Method { method: M, is_read: bool },
     Handler(UnaryHandler),
-    Method(M),
-    Routes(UnaryRoute),
+    Tonic,
 }
 
 impl<T, D> Connection<T, D>
@@ -74,100 +87,56 @@ where
             return;
         }
 
-        let mut request = request.map(Incoming::new);
         let timeout = timeout_of(request.headers());
         let deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
-        match self.handler.admit(request.uri().path(), request.headers()) {
-            Admission::Usual => self.dispatch(context, None, request, respond, deadline),
-            Admission::With(call_handler) => {
-                self.dispatch(context, Some(call_handler), request, respond, deadline);
+        let (route, admission) = match self.handler.admit(request.uri().path(), request.headers()) {
+            Ok(admitted) => admitted,
+            Err(status) => return reject(respond, status),
+        };
+        let request = request.map(Incoming::new);
+        let call = |handler| AdmittedCall { route, handler, request, respond, deadline };
+        match admission {
+            Admission::Usual => self.dispatch(context, call(None)),
+            Admission::With(handler) => self.dispatch(context, call(Some(handler))),
+            Admission::Later(admitting) => {
+                self.deferred.push(Box::pin(Box::new(call(None)).await_handler(admitting)));
             }
-            Admission::Refused(status) => reject(respond, status),
-            Admission::Later(admitting) => self.deferred.push(Box::pin(async move {
-                let reset = poll_fn(|context| {
-                    _ = request.body_mut().poll_buffer(context);
-                    respond.poll_reset(context)
-                });
-                let admitted = tokio::select! {
-                    biased;
-                    admitted = admitting => admitted,
-                    _reset = reset => return None,
-                };
-                match admitted {
-                    Ok(call_handler) => {
-                        return Some(Step::Admitted(
-                            call_handler,
-                            Box::new(request),
-                            respond,
-                            deadline,
-                        ));
-                    }
-                    Err(status) => reject(respond, status),
-                }
-                None
-            })),
         }
     }
 
-    /// Starts a call with its own handler, or else the connection's. A call is served in one of
-    /// four ways: as a stream, by a unary handler, by a tonic service, or by a handler method. In
-    /// every case, its messages must pass the handler's check.
-    pub(super) fn dispatch(
-        &mut self,
-        context: &mut Context<'_>,
-        call_handler: Option<D>,
-        request: Request<Incoming>,
-        respond: SendResponse<Bytes>,
-        deadline: Option<Instant>,
-    ) {
-        let active_handler = call_handler.as_ref().unwrap_or(&self.handler);
+    /// Starts a call with its own handler, or else the connection's. Whatever its target, its
+    /// messages must pass the handler's check.
+    pub(super) fn dispatch(&mut self, context: &mut Context<'_>, call: AdmittedCall<D>) {
+        let AdmittedCall { route, handler, request, respond, deadline } = call;
         let (mut head, body) = request.into_parts();
-        let (path, headers) = (head.uri.path(), &head.headers);
-        if let Err(status) = active_handler.permit(path) {
-            reject(respond, status);
-            return;
-        }
-        let check = active_handler.message_check(path);
-        let encoding = Encoding::from_headers(headers);
-        let can_decode = encoding != Encoding::Other;
-        let is_ours = is_ours(headers);
-        if can_decode && let Some(handler) = active_handler.talker(path) {
-            let caller = Caller { decompress: encoding.decompress(), is_ours, check };
-            self.start_stream(handler, body, respond, caller, deadline);
-            return;
+        let Dispatch { target, bytes_max, is_exempt, check } =
+            handler.as_ref().unwrap_or(&self.handler).dispatch(route, &mut head);
+        let bytes_max = bytes_max.unwrap_or(self.message_bytes_max);
+        let encoding = Encoding::from_headers(&head.headers);
+        if encoding == Encoding::Other {
+            return reject(respond, unknown_encoding());
         }
 
-        let is_method = |_: &D::Method| can_decode && !active_handler.leaves_to_routes(headers);
-        let target = if let Some(handler) = active_handler.unary_handler(path, headers) {
-            Target::Handler(handler)
-        } else if let Some(method) = active_handler.method(path).filter(is_method) {
-            Target::Method(method)
-        } else {
-            let route = active_handler.unary_route(path);
-            active_handler.describe(&mut head.extensions);
-            head.extensions.insert(Received(Instant::now()));
-            if route.is_none() && check.is_none() {
-                self.route_stream(head, body, respond, deadline);
-                return;
+        let target = match target {
+            Target::Method { method, is_read } => UnaryTarget::Method { method, is_read },
+            Target::Unary(handler) => UnaryTarget::Handler(handler),
+            Target::Stream(handler) => {
+                let caller = Caller { decompress: encoding.decompress(), bytes_max, check };
+                return self.start_stream(handler, body, respond, caller, deadline);
             }
-            Target::Routes(route.unwrap_or_default())
-        };
-        if !can_decode {
-            reject(respond, unknown_encoding());
-            return;
-        }
-
-        let (bytes_max, expects_tonic_code) = match &target {
-            Target::Handler(handler) => (handler.message_bytes_max, is_ours),
-            Target::Method(_) => (self.message_bytes_max, is_ours),
-            Target::Routes(route) => (route.bytes_max.unwrap_or(self.message_bytes_max), false),
+            Target::TonicStream if check.is_none() => {
+                head.extensions.insert(Received(Instant::now()));
+                return self.route_stream(head, body, respond, deadline);
+            }
+            Target::Tonic | Target::TonicStream => {
+                head.extensions.insert(Received(Instant::now()));
+                UnaryTarget::Tonic
+            }
         };
         let decoder = UnaryDecoder::new(encoding.decompress());
         let permit = self.memory.requests.permit();
-        let is_exempt = matches!(target, Target::Routes(UnaryRoute { is_exempt: true, .. }));
-        let unary =
-            Unary { body, decoder, permit, is_exempt, bytes_max, expects_tonic_code, check };
-        let mut upload = Upload { head, unary, target, handler: call_handler, respond, deadline };
+        let unary = Unary { body, decoder, permit, is_exempt, bytes_max, check };
+        let mut upload = Upload { head, unary, route, target, handler, respond, deadline };
         match upload.unary.poll_message(context) {
             Poll::Ready(message) => self.start_call(upload, message),
             Poll::Pending => self.deferred.push(Box::pin(Box::new(upload).receive().map(Some))),
@@ -176,7 +145,7 @@ where
 
     /// Passes a unary call whose message has arrived to its target, with its permit.
     pub(super) fn start_call(&mut self, upload: Upload<D>, message: Result<Bytes, Rejection>) {
-        let Upload { head, unary: Unary { permit, .. }, target, handler, respond, deadline } =
+        let Upload { head, unary: Unary { permit, .. }, route, target, handler, respond, deadline } =
             upload;
         let message = match message {
             Ok(_) if deadline.is_some_and(|deadline| deadline <= Instant::now()) => {
@@ -185,7 +154,7 @@ where
             Ok(message) => message,
             Err(Rejection::Failed(status)) => return reject(respond, status),
             Err(Rejection::Overloaded) => {
-                return match self.handler.overloaded(head.uri.path()) {
+                return match self.handler.overloaded(route) {
                     Ok(response) => drop(respond_with(respond, response)),
                     Err(status) => reject(respond, status),
                 };
@@ -193,12 +162,13 @@ where
         };
 
         match target {
-            Target::Handler(handler) => {
+            UnaryTarget::Handler(handler) => {
                 let budget = self.memory.responses.clone();
                 self.in_flight.push(handler.serve(message, permit, respond, budget, deadline));
             }
-            Target::Method(method) => self.pass_to_handler(ReceivedCall {
+            UnaryTarget::Method { method, is_read } => self.pass_to_handler(ReceivedCall {
                 method,
+                is_read,
                 handler,
                 message,
                 permit,
@@ -206,7 +176,7 @@ where
                 deadline,
                 reservation: None,
             }),
-            Target::Routes(_) => {
+            UnaryTarget::Tonic => {
                 let serving = self.route(head, body_of(message), permit, respond, deadline);
                 self.deferred.push(Box::pin(serving.map(|()| None)));
             }
@@ -258,7 +228,6 @@ where
         let stream = BidiStream::serving(
             body,
             outbound,
-            self.message_bytes_max,
             self.memory.requests.permit(),
             self.memory.responses.clone(),
             caller,
@@ -272,6 +241,34 @@ where
             }
             None
         }));
+    }
+}
+
+impl<D: Handler> AdmittedCall<D> {
+    /// Waits for [`Admission::Later`], unless the client cancels the call.
+    async fn await_handler(
+        mut self: Box<Self>,
+        admitting: BoxFuture<'static, Result<D, Status>>,
+    ) -> Option<Step<D>> {
+        let reset = poll_fn(|context| {
+            _ = self.request.body_mut().poll_buffer(context);
+            self.respond.poll_reset(context)
+        });
+        let admitted = tokio::select! {
+            biased;
+            admitted = admitting => admitted,
+            _reset = reset => return None,
+        };
+        match admitted {
+            Ok(handler) => {
+                self.handler = Some(handler);
+                Some(Step::Admitted(self))
+            }
+            Err(status) => {
+                reject(self.respond, status);
+                None
+            }
+        }
     }
 }
 

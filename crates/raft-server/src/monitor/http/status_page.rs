@@ -1,7 +1,5 @@
 //! The status of this node in JSON.
 
-use std::sync::atomic::Ordering;
-
 use raft_api::pb::{Role, StatusResponse};
 use serde_json::{Value, json};
 
@@ -12,12 +10,12 @@ use crate::service::management::Management;
 
 /// Returns the fields that `raft-client status -o json` shows for a node, except those that only
 /// the client can know.
-pub(super) fn status_page(instruments: &Instruments, health: &NodeHealth) -> Value {
+pub(super) async fn status_page(instruments: &Instruments, health: &NodeHealth) -> Value {
     let management = Management { context: instruments.context.clone() };
     let status = management.status_response(&health.status);
     let memory = management.memory();
     let cluster_id = Some(instruments.context.node.identity.probable_cluster_id());
-    let counters = &instruments.context.node.counters;
+    let diagnostics = management.diagnostics(health).await;
     json!({
         "id": status.node_id,
         "addr": instruments.context.client_address(Some(health.status.id)),
@@ -39,7 +37,13 @@ pub(super) fn status_page(instruments: &Instruments, health: &NodeHealth) -> Val
         "version": status.version,
         "debug_build": status.debug_build,
         "data_dir": status.data_dir,
-        "storage_repairs": counters.storage_repairs.load(Ordering::Relaxed),
+        "in_doubt": status.is_in_doubt,
+        "disputed": status.is_disputed,
+        "readmitting": status.readmitting,
+        "waiting_for": diagnostics.waiting_for,
+        "readmissions": diagnostics.readmissions,
+        "storage_repairs": diagnostics.storage_repairs,
+        "set_aside": diagnostics.set_aside,
         "memory": {
             "process": memory.process_bytes,
             "state": memory.state_bytes,

@@ -1,9 +1,9 @@
 //! etcd-compatible metrics, as used by the alerts and dashboard in etcd's monitoring mixin.
 
+use raft_admin::metrics::{Labels, MetricsText};
 use raft_core::NodeId;
 use raft_etcd::{Backend, DB_SIZE_MIN, MethodCounts, VERSION};
 
-use super::text::{Labels, MetricsText};
 use super::{Instruments, read, stage_buckets};
 use crate::event_loop::NodeHealth;
 use crate::transport::PeerLink;
@@ -43,7 +43,7 @@ impl Instruments {
         ] {
             let times = stage.buckets();
             text.write_header(name, "histogram", help);
-            text.histogram(name, &Labels::default(), stage_buckets(&times), times.sum);
+            text.histogram(name, &Labels::default(), &mut stage_buckets(&times), times.sum);
         }
         write_member(text, health);
         write_store(text, health, read(etcd.watchers()));
@@ -73,7 +73,7 @@ impl Instruments {
         text.write_header(name, "histogram", "Heartbeat round-trip time to this peer.");
         for (to, link) in &links {
             let times = link.map(|link| link.round_trips).unwrap_or_default();
-            text.histogram(name, to, stage_buckets(&times), times.sum);
+            text.histogram(name, to, &mut stage_buckets(&times), times.sum);
         }
         let [clients, peers] = self.ports.each_ref().map(|(_, limit)| &limit.traffic);
         for (name, help, bytes) in [
@@ -160,7 +160,7 @@ fn write_calls(text: &mut MetricsText, methods: Vec<MethodCounts>) {
     for method in methods {
         let labels = labels_of(&method);
         if let Some((buckets, sum)) = method.times {
-            text.histogram(name, &labels, buckets, sum);
+            text.histogram(name, &labels, &mut buckets.into_iter(), sum);
         }
     }
 }

@@ -4,10 +4,10 @@ use std::fs::read_dir;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use nix::sys::resource::{Resource, UsageWho, getrlimit, getrusage};
+use raft_admin::metrics::MetricsText;
 use raft_console::process_stat::ProcessStat;
 
-use super::text::MetricsText;
-use crate::memory::available;
+use crate::memory::usage;
 
 /// Returns the process start time, in seconds since the Unix epoch. The result can change between
 /// calls if the clock is adjusted.
@@ -38,7 +38,7 @@ pub(super) fn write(text: &mut MetricsText, start_time: f64) {
         "Total user and system CPU time.",
         cpu_time().as_secs_f64(),
     );
-    text.gauge("process_resident_memory_bytes", "The resident memory size.", available::resident());
+    text.gauge("process_resident_memory_bytes", "The resident memory size.", usage::resident());
     let files = read_dir("/proc/self/fd").map_or(0, Iterator::count);
     text.gauge(
         "process_open_fds",

@@ -1,25 +1,24 @@
 //! Tests the gate on a lagging node. `tests/it/users/decisions.txt` has the decisions of an
 //! up-to-date node.
 
-use raft_api::reason::Reason;
+use raft_api::pb::Reason;
 use raft_kv::auth::{ROOT, Rights, User};
 
 use super::*;
-use crate::security::access::{KeyAccess, requirement_for};
+use crate::security::access::KeyAccess;
 
 /// The auth revision. The password of `web` was set at the previous revision.
 const REVISION: u64 = 5;
 
-/// One method for each `Requirement` variant.
-const METHODS: [&str; 8] = [
-    "/etcdserverpb.Auth/AuthStatus",
-    "/etcdserverpb.KV/Range",
-    "/etcdserverpb.KV/Txn",
-    "/etcdserverpb.Watch/Watch",
-    "/etcdserverpb.KV/Put",
-    "/raft.v1.Kv/Get",
-    "/raft.v1.Kv/Put",
-    "/etcdserverpb.KV/Compact",
+const REQUIREMENTS: [Requirement; 8] = [
+    Requirement::Nothing,
+    Requirement::Client,
+    Requirement::Transaction,
+    Requirement::WatcherKeys,
+    Requirement::SomeWrite,
+    Requirement::Reads(KeyAccess::get),
+    Requirement::Writes(KeyAccess::put),
+    Requirement::FullAccess,
 ];
 
 const FRESHNESS_LEVELS: [AuthFreshness; 4] = [
@@ -100,11 +99,13 @@ fn assert_always(rule: impl Fn(&Access, &TokenState, &Users<'_>, &Requirement, D
     for users in auths.iter().flat_map(views) {
         for access in &accesses() {
             for token in &tokens {
-                for method in METHODS {
-                    let requirement = requirement_for(method).unwrap();
+                for requirement in REQUIREMENTS {
                     let decision = decide(access, token, &users, &requirement);
                     let holds = rule(access, token, &users, &requirement, decision.clone());
-                    assert!(holds, "{decision:?} for {access:?} {token:?} {method} {users:?}");
+                    assert!(
+                        holds,
+                        "{decision:?} for {access:?} {token:?} {requirement:?} {users:?}"
+                    );
                 }
             }
         }

@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 use raft_etcd::{NodeError, SigningKey};
 use raft_kv::auth::Rights;
 use raft_replica::Owner;
+use raft_rpc::server::Handler as _;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use tonic::Code;
@@ -32,8 +33,6 @@ fn connect(fixture: &Fixture, access: Access) -> Calls {
         etcd: Some(etcd::start(forwarder, SigningKey::new(None).unwrap()).unwrap()),
         pages: mpsc::channel(1).0,
         readiness: Readiness::default(),
-        http_version: None,
-        thread: None,
     })
 }
 
@@ -54,7 +53,7 @@ async fn stale_users_delay_a_call_until_its_deadline_and_never_admit_it() {
         if let Some((name, value)) = header {
             headers.insert(name, HeaderValue::from_static(value));
         }
-        let admission = connect(&fixture, Access::Open(None)).admission(path, &headers);
+        let (_, admission) = connect(&fixture, Access::Open(None)).admit(path, &headers).unwrap();
         let (admitted, millis) = timed(admission.handler()).await;
         let expected = (Status::from(error).to_string(), expected_ms);
         assert_eq!((admitted.unwrap_err().to_string(), millis), expected, "{path} {header:?}");
@@ -66,7 +65,8 @@ async fn optional_catch_up_leaves_half_the_time_for_the_write() {
     for (leader, expected_ms) in [(SILENT, 3500), (None, 3000)] {
         let fixture = Fixture::new(leader, &[]);
         fixture.forwarder.context.handle.signals().has_current_auth.store(true, Ordering::Release);
-        let admission = connect(&fixture, Access::Full).admission(WRITE, &HeaderMap::new());
+        let (_, admission) =
+            connect(&fixture, Access::Full).admit(WRITE, &HeaderMap::new()).unwrap();
         let (admitted, millis) = timed(admission.handler()).await;
         assert_eq!(millis, expected_ms);
         assert_eq!(admitted.unwrap().unwrap().admission_delay.as_millis(), expected_ms);
@@ -87,16 +87,13 @@ fn accesses() -> [Access; 5] {
 
 /// The status code, if the call is rejected immediately.
 fn rejection(calls: &Calls, path: &str) -> Option<Code> {
-    match calls.admission(path, &HeaderMap::new()) {
-        Admission::Refused(status) => Some(status.code()),
-        _ => None,
-    }
+    calls.admit(path, &HeaderMap::new()).err().map(|status| status.code())
 }
 
 /// Only admitted calls are dispatched, so a service that gains a method cannot expose it by
 /// accident.
 #[tokio::test(start_paused = true)]
-async fn method_without_an_access_rule_is_never_admitted() {
+async fn method_without_a_route_is_never_admitted() {
     let fixture = Fixture::new(None, &[]);
     for access in accesses() {
         let calls = connect(&fixture, access.clone());

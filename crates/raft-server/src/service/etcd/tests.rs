@@ -1,8 +1,7 @@
 //! The timeouts and retries of the node behind the etcd services, on a paused clock.
 
-use raft_api::contact::MemberRecord;
+use raft_api::pb::{ChangeKind, MemberRecord};
 use raft_core::Index;
-use raft_etcd::ChangeKind;
 
 use super::*;
 use crate::service::forwarding::testing::{

@@ -1,7 +1,6 @@
 //! Forwarding errors and their gRPC status.
 
-use raft_api::pb;
-use raft_api::reason::Reason;
+use raft_api::pb::{self, Reason};
 use tokio::time::Instant;
 use tonic::metadata::{MetadataMap, MetadataValue};
 use tonic::{Code, Status};

@@ -6,17 +6,21 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::FutureExt as _;
-use raft_api::pb;
-use raft_api::reason::{ProposeAnswer, Reason};
+use raft_api::pb::{self, Reason};
 use raft_core::{Index, NodeId, Term};
 use raft_replica::{Outcome, Owner, SessionHeader};
 use raft_rpc::Loss;
 use raft_rpc::client::Broken;
 use tonic::Status;
+use tonic::codegen::http::uri::PathAndQuery;
 
 use super::{Attempt, ForwardError, Forwarder, ServedRequest, Task};
 use crate::service::leader_channel::LeaderConnection;
-use crate::service::owners::{ForwardedRequest, INTERNAL_OWNER};
+use crate::service::owners::{self, INTERNAL_OWNER};
+use crate::service::peer;
+
+const PROPOSE: PathAndQuery = PathAndQuery::from_static(peer::PROPOSE);
+const OPEN_SESSION: PathAndQuery = PathAndQuery::from_static(peer::OPEN_SESSION);
 
 impl Forwarder {
     /// Sends a write to the leader, and returns its response, or this node's own result if that
@@ -112,11 +116,9 @@ impl Forwarder {
     ) -> Result<(pb::Header, Reason, ServedRequest), Status> {
         let max = self.message_bytes_max;
         let Task::Write { command, session, .. } = task else {
-            let request = ForwardedRequest::new(client, Bytes::new(), None, delay_max);
-            let opened: pb::OpenSessionResponse = connection
-                .channel
-                .unary(connection.paths.open_session.clone(), &request, max)
-                .await?;
+            let request = owners::forwarded(client, Bytes::new(), None, delay_max);
+            let opened: pb::OpenSessionResponse =
+                connection.channel.unary(OPEN_SESSION, &request, max).await?;
             let header = opened.header.unwrap_or_default();
             let index = Index(header.index);
             let served =
@@ -124,7 +126,7 @@ impl Forwarder {
             return Ok((header, Reason::Other, served));
         };
 
-        let request = ForwardedRequest::new(client, command.clone(), Some(*session), delay_max);
+        let request = owners::forwarded(client, command.clone(), Some(*session), delay_max);
         let response = match connection.stream_for(command.len()) {
             Some(writes) => match writes.call(request).await {
                 Ok(response) => prost::Message::decode(response)
@@ -133,16 +135,13 @@ impl Forwarder {
                 Err(Loss::NotSent) => {
                     let message = "the leader closed the write stream".to_owned();
                     let rejection = self.failure(pb::Refusal::NotLeader, message);
-                    ProposeAnswer::refused(rejection.header, rejection.reason)
+                    pb::ProposeResponse::refused(rejection.header, rejection.reason)
                 }
             },
-            None => {
-                Box::pin(connection.channel.unary(connection.paths.propose.clone(), &request, max))
-                    .await?
-            }
+            None => Box::pin(connection.channel.unary(PROPOSE, &request, max)).await?,
         };
         let reason = response.reason();
-        let duplicate = response.response.duplicate;
+        let duplicate = response.duplicate;
         let (header, result) = response.into_header_and_result();
         let leader_term = Some(Term(header.term));
         let served = ServedRequest {

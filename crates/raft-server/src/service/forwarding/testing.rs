@@ -5,7 +5,7 @@ use std::net::TcpListener;
 use std::sync::Arc;
 use std::time::Duration;
 
-use raft_api::cluster::ClusterSpec;
+use raft_config::ClusterSpec;
 use raft_core::{Incarnation, Index, Membership, NodeId, RoleName, Term};
 use raft_etcd::WriteDeadline;
 use raft_replica::Refused;
@@ -13,7 +13,6 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
-use tokio_util::task::TaskTracker;
 
 use super::Forwarder;
 use crate::handle::{Handle, NodeView, QueuedRequest, RequestError, RequestResult};
@@ -130,9 +129,10 @@ fn node_info(listener: &TcpListener) -> NodeInfo {
         address_book: Arc::new(address_book),
         services: Services::WithKv,
         security: Security::default(),
-        backups: BackupSender::new(TaskTracker::new(), CancellationToken::new()),
+        backups: BackupSender::new(CancellationToken::new()),
         lifecycle: Arc::new(Lifecycle::new(&CancellationToken::new())),
         forwarding: ForwardingLink::default(),
+        set_aside: crate::service::set_aside::SetAsideCounter::default(),
         health_queries: mpsc::channel(1).0,
     }
 }

@@ -9,12 +9,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use raft_api::diagnostics::{LinkError, LinkState};
+use raft_api::pb::{LinkError, LinkState};
 use raft_core::NodeId;
 use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
 
-use super::{Target, connect_any};
+use super::connect_any;
 use crate::handle::NodeView;
 use crate::service::forwarding::Forwarder;
 use crate::transport::flapping::FlapDetector;
@@ -100,24 +100,19 @@ pub(in crate::service) async fn monitor_forwarding(forwarder: Arc<Forwarder>) {
 async fn check_repeatedly(forwarder: &Forwarder, leader: NodeId) {
     let context = &forwarder.context;
     let link = &context.node.forwarding;
-    let mut has_request_failed = false;
     loop {
         sleep(CHECK_DELAY).await;
-        let target = Target::new(context, leader);
-        // A cluster that never forwards writes may block the client port between its nodes.
-        let is_needed = has_request_failed || matches!(target, Target::PeerPort(_));
         let mut result = link.check_stable();
-        if result.is_ok() && is_needed && !forwarder.leader.is_connected_to(target) {
-            result = connect_any(context, target).await.map(drop);
+        if result.is_ok() && !forwarder.leader.is_connected_to(leader) {
+            result = connect_any(context, leader).await.map(drop);
         }
         if let Err(reason) = result {
-            let address = target.addresses(context).join(", ");
+            let address = context.node.address_book.peer_addresses(leader).join(", ");
             let error = LinkError::new(leader.0, LinkState::NotForwarding, &address, &reason);
             link.record(context.node.id, leader, Some(&error));
         } else {
             link.record(context.node.id, leader, None);
-            has_request_failed =
-                timeout(CHECK_INTERVAL, link.request_failed.notified()).await.is_ok();
+            _ = timeout(CHECK_INTERVAL, link.request_failed.notified()).await;
         }
     }
 }

@@ -4,10 +4,9 @@ use std::time::Duration;
 
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
-use raft_api::cluster::ClusterSpec;
-use raft_api::contact::MemberRecord;
+use raft_api::pb::{ClusterMember, ClusterMembers, MemberRecord};
+use raft_config::ClusterSpec;
 use raft_core::{LogId, Membership, NodeId};
-use raft_etcd::{ClusterMember, ClusterMembers};
 use raft_rpc::BidiStream;
 use raft_rpc::dial::dial;
 use tokio::net::TcpStream;
@@ -32,7 +31,7 @@ pub(crate) fn describe(context: &ServiceContext, membership: &Membership) -> Clu
     let member = |id: NodeId| ClusterMember {
         id: id.0,
         is_initial: membership.member_id(id).is_some_and(|member| member.since == LogId::ZERO),
-        record: MemberRecord::of(membership, id),
+        record: Some(MemberRecord::of(membership, id)),
     };
     ClusterMembers {
         cluster: context.node.config.name.clone(),

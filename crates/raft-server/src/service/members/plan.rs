@@ -2,10 +2,10 @@
 
 use prost::Message as _;
 use raft_api::NodeAddresses;
-use raft_api::contact::MemberRecord;
 use raft_api::etcd::Member;
+use raft_api::pb::{ChangeKind, MemberChange, MemberError, MemberRecord};
 use raft_core::{Index, Membership, NodeId};
-use raft_etcd::{ChangeKind, MemberChange, MemberError, split_url};
+use raft_etcd::split_url;
 
 /// A new member's ID is this base plus the commit index. IDs are thus never reused, and small ones
 /// remain free for initial members and cluster files.
@@ -17,13 +17,13 @@ const RECORD_BYTES_MAX: usize = 8 << 10;
 /// Checks the URLs and the addresses in a change. A URL may have either scheme, because an operator
 /// changes it before the member restarts with TLS.
 pub(super) fn check(change: &MemberChange) -> Result<(), MemberError> {
-    let MemberRecord { peer, client, http, peer_urls, client_urls, .. } = &change.record;
+    let MemberRecord { peer, client, http, peer_urls, client_urls, .. } = change.record();
     let addresses =
         NodeAddresses { peer: peer.clone(), client: client.clone(), http: http.clone() };
     let tcp_urls = client_urls.iter().filter(|url| !url.starts_with("unix"));
     let sets_urls = matches!(change.kind(), ChangeKind::Add | ChangeKind::Update);
     let lacks_peer_urls = sets_urls && peer_urls.is_empty();
-    if change.record.encoded_len() > RECORD_BYTES_MAX
+    if change.record().encoded_len() > RECORD_BYTES_MAX
         || addresses.check().is_err()
         || lacks_peer_urls
         || peer_urls.iter().chain(tcp_urls).any(|url| split_url(url).is_none())
@@ -42,7 +42,7 @@ pub(super) fn target(
     commit: Index,
 ) -> Result<(NodeId, Membership), MemberError> {
     let kind = change.kind();
-    let requested = &change.record;
+    let requested = change.record();
     let mut target = current.clone();
     let mut id = NodeId(change.id);
     if kind == ChangeKind::Add {
@@ -69,11 +69,11 @@ pub(super) fn target(
         ChangeKind::Promote if !is_learner || old.wants_vote => {
             return Err(MemberError::NotLearner);
         }
-        // A member added as a voter starts as a learner. Its first publish only promotes it, and
-        // the next one records its name, because clients take the name as a sign that the member is
-        // voting.
-        ChangeKind::Publish if !is_learner || !old.wants_vote => published(current, id, requested),
-        ChangeKind::Promote | ChangeKind::Publish => {
+        // A member added as a voter starts as a learner. Its name is recorded only after the leader
+        // has promoted it, because clients take the name as a sign that the member is voting.
+        ChangeKind::Publish if is_learner && old.wants_vote => old,
+        ChangeKind::Publish => published(current, id, requested),
+        ChangeKind::Promote => {
             target.learners.remove(&id);
             target.voters.insert(id);
             old
@@ -81,7 +81,7 @@ pub(super) fn target(
         ChangeKind::Remove => {
             target.learners.remove(&id);
             target.voters.remove(&id);
-            target.seats.remove(&id);
+            target.records.remove(&id);
             if target.voters.is_empty() {
                 return Err(MemberError::LastVoter);
             }
@@ -89,7 +89,7 @@ pub(super) fn target(
         }
         ChangeKind::Unknown => return Err(MemberError::InvalidUrls),
     };
-    target.seats.entry(id).or_default().contact = record.encode_to_vec().into();
+    target.records.entry(id).or_default().contact = record.encode_to_vec().into();
     Ok((id, target))
 }
 

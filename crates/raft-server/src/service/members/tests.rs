@@ -2,7 +2,7 @@
 
 use raft_api::NodeAddresses;
 use raft_api::contact::keep_details;
-use raft_etcd::ChangeKind;
+use raft_api::pb::ChangeKind;
 
 use super::*;
 
@@ -26,7 +26,7 @@ fn own(peer: &str) -> MemberRecord {
 
 fn with_addresses(mut membership: Membership, id: NodeId, peer: &str, client: &str) -> Membership {
     let addresses = NodeAddresses { peer: peer.into(), client: client.into(), http: String::new() };
-    membership.seats.entry(id).or_default().contact = addresses.encode();
+    membership.records.entry(id).or_default().contact = addresses.encode();
     membership
 }
 
@@ -53,7 +53,7 @@ fn apply(
 }
 
 #[test]
-fn requested_voter_gets_its_vote_when_it_runs_and_then_its_name() {
+fn requested_voter_gets_its_name_only_after_its_vote() {
     let record = MemberRecord { wants_vote: true, ..with_urls(&["http://b:1", "http://b:2"]) };
     let added = apply(&single(), ChangeKind::Add, FIRST, record).unwrap();
     let id = NodeId(107);
@@ -63,8 +63,11 @@ fn requested_voter_gets_its_vote_when_it_runs_and_then_its_name() {
     let removal = apply(&added, ChangeKind::Remove, FIRST, MemberRecord::default());
     assert_eq!(removal, Err(MemberError::LastVoter));
 
-    let voting = apply(&added, ChangeKind::Publish, id, own("b:1")).unwrap();
-    assert!(voting.is_voter(id) && MemberRecord::of(&voting, id).name.is_empty());
+    let mut voting = apply(&added, ChangeKind::Publish, id, own("b:1")).unwrap();
+    assert!(!voting.is_voter(id) && MemberRecord::of(&voting, id).name.is_empty());
+    // The leader promotes the learner once it has caught up.
+    voting.learners.remove(&id);
+    voting.voters.insert(id);
     let named = apply(&voting, ChangeKind::Publish, id, own("b:1")).unwrap();
     let expected = MemberRecord { peer_urls: MemberRecord::of(&added, id).peer_urls, ..own("b:1") };
     assert_eq!(MemberRecord::of(&named, id), expected);

@@ -2,13 +2,13 @@
 
 use bytes::Bytes;
 use prost::Message;
-use raft_api::pb;
+use raft_api::pb::{self, ForwardedRequest};
 use raft_kv::auth::Identity;
 use raft_replica::{Consistency, Owner, Refused};
 use smallvec::SmallVec;
 
 use crate::handle::{Operation, OperationKind, RequestError, Write};
-use crate::service::owners::ForwardedRequest;
+use crate::service::owners;
 use crate::service::rbac::Payload;
 use crate::service::{ServiceContext, command};
 
@@ -44,8 +44,8 @@ impl StreamedRequest for Write {
         sender: &Owner,
         identity: Option<&Identity>,
     ) -> Result<Self, RequestError> {
-        let client = message.owner(sender);
-        let delay_max = message.delay_max();
+        let client = owners::from_request(&message, sender);
+        let delay_max = owners::delay_max(&message);
         let data = context.attach_identity(identity, Payload::Command(message.data))?;
         Ok(Self { client, kind: command(data, message.session)?, delay_max })
     }

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use raft_api::cluster::NodeConfig;
+use raft_config::NodeConfig;
 use raft_replica::Disk;
 
 use crate::error::ServerError;

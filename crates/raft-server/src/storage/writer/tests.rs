@@ -66,7 +66,7 @@ fn a_busy_writer_looks_for_free_space() {
     assert!(writer.wal.make_room(&[persist]).unwrap_err().is_full());
 
     // The writer always finds a job, until it exits.
-    writer.retried_at -= POLL_INTERVAL;
+    writer.retried_at -= RETRY_INTERVAL;
     assert!(writer.jobs.push(Job::Scrub(oneshot::channel().0)).is_ok());
     writer.jobs.close();
     let preparations = Arc::clone(&writer.preparations);

@@ -1,49 +1,31 @@
 //! Connects to a peer and verifies its identity.
 
 use std::error::Error;
-use std::pin::pin;
 use std::time::Duration;
 
 use raft_api::pb;
 use raft_core::{NodeId, Place};
-use raft_replica::Reachability;
 use raft_rpc::BidiStream;
 use raft_rpc::dial::{self, DialError};
 use raft_rpc::tls::TlsError;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-use super::stream::empty_frame;
 use super::{Dialer, StreamEnd, describe_status, root_cause};
+use crate::transport::Reachability;
 use crate::transport::fence::FencedStream;
-use crate::transport::greeting::{next_notice, open, speaker};
-use crate::transport::with_sender::WithSender;
-
-/// A peer that does not complete the handshake within this time is considered unresponsive
-/// ([`Reachability::Silent`]). A node with an empty log must detect a hung peer before concluding
-/// that it is not running, so this time does not grow with the election timeout.
-const SILENCE_THRESHOLD: Duration = Duration::from_secs(2);
+use crate::transport::greeting::{PeerProcess, next_notice, open};
 
 impl Dialer {
     /// Opens a TCP connection, and records what a failure shows about the peer.
     async fn connect(&self, address: &str) -> Result<TcpStream, DialError> {
-        let resolved = self.resolver.resolve(address).await;
-        self.outbox.set_resolving(self.resolver.is_waiting());
-        let connected = match resolved {
+        let connected = match self.resolver.resolve(address).await {
             Ok(addresses) => dial::connect(&addresses, self.me.connect_timeout).await,
             Err(error) => Err(error),
         };
-        match &connected {
-            Err(error) if self.is_not_listening(error) => {
-                self.outbox.set_reachability(Reachability::Refused);
-            }
-            // A timeout leaves reachability unchanged, because a paused process stops accepting
-            // connections once its backlog is full.
-            Err(error) if !error.is_timeout() => {
-                self.outbox.set_reachability(Reachability::Unknown);
-            }
-            Ok(_) | Err(_) => (),
-        }
+        let is_refused = connected.as_ref().is_err_and(|error| self.is_not_listening(error));
+        let reachability = if is_refused { Reachability::Refused } else { Reachability::Unknown };
+        self.outbox.set_reachability(reachability);
         connected
     }
 
@@ -51,26 +33,14 @@ impl Dialer {
     pub(super) async fn handshake(
         &mut self,
         address: &str,
-    ) -> Result<(BidiStream, WithSender<pb::PeerNotice>), StreamEnd> {
+    ) -> Result<(BidiStream, pb::PeerNotice), StreamEnd> {
         let unreachable = |error: &dyn Error| StreamEnd::Unreachable(error.to_string());
         let stream = self.connect(address).await.map_err(|error| unreachable(&error))?;
         let remote = stream.peer_addr().map_err(|error| unreachable(&error))?;
         self.remote = Some(remote);
 
-        // The peer is considered unresponsive only if its hello message times out. An accepted
-        // connection alone proves nothing: a proxy accepts connections even if the process is down,
-        // and then closes them.
-        let mut reading = pin!(self.read_greeting(stream, address));
-        let handshake_result = match timeout(SILENCE_THRESHOLD, &mut reading).await {
-            Ok(handshake_result) => {
-                self.outbox.set_reachability(Reachability::Unknown);
-                Ok(handshake_result)
-            }
-            Err(_elapsed) => {
-                self.outbox.set_reachability(Reachability::Silent);
-                timeout(self.response_timeout().saturating_sub(SILENCE_THRESHOLD), reading).await
-            }
-        };
+        let reading = self.read_greeting(stream, address);
+        let handshake_result = timeout(self.response_timeout(), reading).await;
         let failed =
             |reason: &str| StreamEnd::Unreachable(format!("handshake with {remote}: {reason}"));
         let (mut stream, greeting) = match handshake_result {
@@ -80,10 +50,9 @@ impl Dialer {
         };
         let Err(reason) = self.check_greeting(&greeting) else { return Ok((stream, greeting)) };
 
-        let WithSender { message, process, .. } = &greeting;
-        let identity_mismatch =
-            message.node_id != self.peer.0 || self.me.has_other_cluster_id(process);
-        if identity_mismatch && message.cluster == self.me.cluster.0 {
+        let identity_mismatch = greeting.node_id != self.peer.0
+            || self.me.identity.is_other_cluster(greeting.cluster_id);
+        if identity_mismatch && greeting.cluster == self.me.cluster.0 {
             // The peer may have restarted with an empty data directory, so send a frame to let it
             // know that this cluster exists. A running node rejects the frame, but a process that
             // has yet to bootstrap does not.
@@ -110,7 +79,7 @@ impl Dialer {
         &self,
         stream: TcpStream,
         address: &str,
-    ) -> Result<(BidiStream, WithSender<pb::PeerNotice>), StreamEnd> {
+    ) -> Result<(BidiStream, pb::PeerNotice), StreamEnd> {
         let broken = |error: &(dyn Error + 'static)| match TlsError::find(error) {
             Some(refused) => StreamEnd::Rejected(refused.to_string()),
             None => StreamEnd::Unreachable(root_cause(error)),
@@ -137,17 +106,15 @@ impl Dialer {
     /// directory.
     pub(super) async fn try_fallback_address(
         &mut self,
-    ) -> Option<(BidiStream, pb::PeerProcess, FencedStream)> {
+    ) -> Option<(BidiStream, PeerProcess, FencedStream)> {
         let (address, incarnation) =
             self.address_book.borrow().fallback_address(self.peer, &self.address)?;
-        // A refused connection at a stale address says nothing about the peer.
-        self.outbox.clear_refused();
-        let (stream, WithSender { message, process, .. }) =
-            self.handshake(&address.to_string()).await.ok()?;
-        if message.incarnation != incarnation.0 {
+        let (stream, greeting) = self.handshake(&address.to_string()).await.ok()?;
+        let process = PeerProcess::from(&greeting);
+        if process.speaker.incarnation != incarnation {
             return None;
         }
-        let may_be_copy = !process.in_use_at.is_empty();
+        let may_be_copy = !greeting.in_use_at.is_empty();
         if may_be_copy {
             let reason = "the process there may be running on a copy";
             let address = address.to_string();
@@ -156,7 +123,7 @@ impl Dialer {
             }
             return None;
         }
-        let fence_guard = self.fence.begin(speaker(&message, &process), Place::Expected)?;
+        let fence_guard = self.fence.begin(process.speaker, Place::Expected)?;
         let name = std::mem::replace(&mut self.address, address.to_string());
         if !self.was_rejected {
             tracing::info!(node = %self.me.id, peer = %self.peer, name, %address, "the peer is unreachable by name: using the address that it connected from");
@@ -175,17 +142,13 @@ impl Dialer {
 
     /// Returns a stream's first frame, which announces this node. It is sent immediately, because
     /// there may be no messages for a long time.
-    pub(super) fn first_frame(&self) -> WithSender<pb::PeerFrame> {
+    pub(super) fn first_frame(&self) -> pb::PeerFrame {
         let contact = Some(self.contact.clone().into());
-        let message = pb::PeerFrame { contact, ..empty_frame(&self.me, self.peer) };
-        self.me.with_sender(message)
+        pb::PeerFrame { contact, ..self.me.announcement(self.peer) }
     }
 
     /// Checks that the remote process is the dialled peer.
-    fn check_greeting(
-        &self,
-        WithSender { message: greeting, process, machine, .. }: &WithSender<pb::PeerNotice>,
-    ) -> Result<(), String> {
+    fn check_greeting(&self, greeting: &pb::PeerNotice) -> Result<(), String> {
         if !greeting.refusal.is_empty() {
             return Err(greeting.refusal.clone());
         }
@@ -195,7 +158,7 @@ impl Dialer {
         if greeting.node_id != self.peer.0 {
             return Err(format!("the address belongs to {}", NodeId(greeting.node_id)));
         }
-        self.me.check_state_machine(self.peer, machine)?;
-        self.me.check_dialled_peer(self.peer, process)
+        self.me.check_state_machine(self.peer, &greeting.machine)?;
+        self.me.check_dialled_peer(self.peer, &greeting.into())
     }
 }

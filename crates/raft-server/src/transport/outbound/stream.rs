@@ -3,34 +3,18 @@
 use std::task::{Context, Poll, ready};
 
 use futures_util::StreamExt as _;
-use prost::Message as _;
 use raft_api::convert::OutgoingFrame;
-use raft_api::pb;
 use raft_core::NodeId;
 use raft_rpc::{BidiStream, Disconnected};
 
 use super::{StreamEnd, describe_status};
 use crate::transport::LocalNode;
-use crate::transport::extensions::{PeerExtension, to_legacy};
 use crate::transport::fence::FencedStream;
-use crate::transport::greeting::poll_notice;
+use crate::transport::greeting::{PeerProcess, poll_notice};
 use crate::transport::outbox::{Batch, Batches};
-use crate::transport::with_sender::WithSender;
 
 /// The send buffer limit for a peer that is not reading. Further messages wait in the outbox.
 const UNSENT_BYTES_MAX: usize = 64 << 10;
-
-/// Returns a frame that only identifies its sender.
-pub(super) fn empty_frame(me: &LocalNode, to: NodeId) -> pb::PeerFrame {
-    pb::PeerFrame {
-        cluster: me.cluster.0,
-        from: me.id.0,
-        to: to.0,
-        incarnation: me.incarnation.0,
-        messages: Vec::new(),
-        contact: None,
-    }
-}
 
 /// An established outbound stream.
 pub(super) struct OutboundStream {
@@ -40,7 +24,7 @@ pub(super) struct OutboundStream {
     pub(super) peer: NodeId,
     /// Registers the remote process as the peer. Valid until another process supersedes it.
     pub(super) fence_guard: FencedStream,
-    pub(super) process: pb::PeerProcess,
+    pub(super) process: PeerProcess,
     /// The values last announced to the peer.
     pub(super) announced: AnnouncedState,
 }
@@ -83,12 +67,12 @@ impl OutboundStream {
         }
         loop {
             return Poll::Ready(match ready!(poll_notice(&mut self.stream, context)) {
-                Some(Ok(WithSender { message, .. })) if message.refusal.is_empty() => continue,
-                Some(Ok(WithSender { message, process, .. })) if process.in_use_at.is_empty() => {
-                    StreamEnd::Rejected(message.refusal)
+                Some(Ok(notice)) if notice.refusal.is_empty() => continue,
+                Some(Ok(notice)) if notice.in_use_at.is_empty() => {
+                    StreamEnd::Rejected(notice.refusal)
                 }
-                Some(Ok(WithSender { message, process, .. })) => {
-                    StreamEnd::InUse { reason: message.refusal, at: process.in_use_at }
+                Some(Ok(notice)) => {
+                    StreamEnd::InUse { reason: notice.refusal, at: notice.in_use_at }
                 }
                 None => StreamEnd::Lost("closed by the peer".to_owned()),
                 Some(Err(status)) => StreamEnd::Lost(describe_status(&status)),
@@ -97,24 +81,9 @@ impl OutboundStream {
     }
 
     /// Adds a frame to the send buffer.
-    fn put(&mut self, Batch { mut messages, mut extensions }: Batch) {
-        if !extensions.is_empty() && !self.me.identity.peer_reads_extensions(self.peer) {
-            messages.extend(extensions.drain(..).filter_map(to_legacy));
-        }
-        // The encodings of two messages concatenate to that of their union. The first message
-        // provides the frame's header, if there is one.
-        let header = if messages.is_empty() {
-            empty_frame(&self.me, self.peer)
-        } else {
-            pb::PeerFrame::default()
-        };
-        let extensions = extensions.iter().map(PeerExtension::new).collect();
-        let rest = WithSender { message: header, extensions, ..WithSender::default() };
-        let frame = OutgoingFrame::new(messages);
-        self.stream.put_with(frame.encoded_len() + rest.encoded_len(), |out| {
-            frame.encode(out);
-            rest.encode_raw(out);
-        });
+    fn put(&mut self, Batch { messages, extensions }: Batch) {
+        let frame = OutgoingFrame::new(self.me.empty_frame(self.peer), messages, &extensions);
+        self.stream.put_with(frame.encoded_len(), |out| frame.encode(out));
     }
 
     /// Checks before each batch that the remote process has not been superseded and supports the
@@ -127,8 +96,7 @@ impl OutboundStream {
         let known = AnnouncedState::from_node(&self.me);
         if self.announced != known {
             self.announced = known;
-            let message = empty_frame(&self.me, self.peer);
-            self.stream.put(&self.me.with_sender(message));
+            self.stream.put(&self.me.announcement(self.peer));
         }
         Ok(())
     }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use raft_api::cluster::{PortTls, TlsFiles, TlsMode, TlsPorts};
+use raft_config::{PortTls, TlsFiles, TlsMode, TlsPorts};
 use raft_core::NodeId;
 use raft_rpc::tls::Credentials;
 use raft_rpc::tls::former::FormerAuthorities;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use parking_lot::{Mutex, RwLock};
 use raft_api::certificate_names::client_and_cluster;
-use raft_api::cluster::{AccessRules, ClusterSpec, TlsMode};
+use raft_config::{AccessRules, ClusterSpec, TlsMode};
 use raft_core::NodeId;
 use raft_rpc::tls::{TlsError, TlsStream, few_days_until};
 use tokio::io::{AsyncRead, AsyncWrite};

@@ -12,7 +12,8 @@ use raft_api::etcd::{
     Member, MemberAddRequest, MemberListRequest, MemberPromoteRequest, MemberRemoveRequest,
     MemberUpdateRequest, PutRequest, RangeRequest,
 };
-use raft_api::{ClusterSpec, pb};
+use raft_api::pb;
+use raft_config::ClusterSpec;
 use test_support::{Cluster, Permit, connect, until};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -196,7 +197,7 @@ async fn voters_that_never_start_leave_the_quorum_to_a_single_member() {
 }
 
 #[tokio::test]
-async fn member_without_its_disk_is_rejected_and_does_not_count_for_a_removal() {
+async fn stopped_member_does_not_count_for_a_removal_and_learns_of_its_own() {
     let mut cluster = start(raft_server(), 3, &[]).await;
     let leader = cluster.leader().await;
     let lost = leader % 3 + 1;
@@ -210,21 +211,8 @@ async fn member_without_its_disk_is_rejected_and_does_not_count_for_a_removal() 
     };
     until("the rejection", is_rejected).await;
 
-    let moved = cluster.dir.path().join("moved");
-    std::fs::rename(cluster.data_dir(lost), &moved).unwrap();
-    for state in ["new", "existing"] {
-        let mut command = member(raft_server(), &cluster, lost);
-        command.args(["--initial-cluster-state", state]);
-        cluster.clear_log(lost);
-        cluster.run(lost, command);
-        assert_eq!(cluster.ended(lost).await.code(), Some(2));
-        let error = format!("error: member {lost} (m{lost}) has run before, but ");
-        cluster.wait_for_log(lost, &error);
-    }
-
     // The member learns of a removal that it has missed.
     await_removal(&cluster, other, lost).await;
-    std::fs::rename(moved, cluster.data_dir(lost)).unwrap();
     cluster.run(lost, member(raft_server(), &cluster, lost));
     assert!(cluster.ended(lost).await.success(), "{}", cluster.log(lost));
 }

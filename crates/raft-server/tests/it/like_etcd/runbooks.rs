@@ -120,6 +120,7 @@ async fn late_initial_member_joins_without_the_token() {
         }
     }
     await_voters(&cluster, 1, &[1, 2, 3]).await;
+    cluster.wait_for_log(3, "this node now counts towards a majority");
     cluster.kill(1);
     put(&cluster, 3, "new").await;
 }

@@ -294,6 +294,22 @@ async fn snapshot_from_a_pipe_restores_a_node_of_a_cluster_file() {
     assert_eq!(cluster.get("old").await.unwrap(), b"2");
 }
 
+/// Each restore replaces the unused directory that the previous command has left.
+#[test]
+fn piped_and_gzipped_snapshots_replace_an_unused_directory() {
+    let cluster = Cluster::new(1);
+    std::fs::write(cluster.dir.path().join("etcd.db"), REAL).unwrap();
+    for script in [
+        "\"$0\" reset --id 1",
+        "cat etcd.db | \"$0\" restore - --id 1 --without-auth",
+        "gzip < etcd.db | \"$0\" restore - --id 1 --without-auth",
+        "gzip etcd.db && \"$0\" restore etcd.db.gz --id 1 --without-auth",
+    ] {
+        let (code, output) = shell(cluster.dir.path(), script);
+        assert_eq!(code, Some(0), "{script}: {output}");
+    }
+}
+
 #[tokio::test]
 async fn no_node_starts_after_a_snapshot_from_a_pipe_did_not_fit_on_the_disk() {
     let mut cluster = Cluster::new(1);

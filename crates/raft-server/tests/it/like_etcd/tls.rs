@@ -5,7 +5,8 @@ use std::process::{Command, Stdio};
 
 use raft_api::etcd::kv_client::KvClient;
 use raft_api::etcd::{PutRequest, RangeRequest};
-use raft_api::{ClusterSpec, pb};
+use raft_api::pb;
+use raft_config::ClusterSpec;
 use raft_rpc::tls::hosts::{Protocols, host_of};
 use raft_rpc::tls::{Credentials, TlsError, TlsStream};
 use rcgen::ExtendedKeyUsagePurpose::{self, ClientAuth, ServerAuth};
@@ -147,6 +148,8 @@ async fn refusal(cluster: &Cluster, name: &str, from: u64, announced: &str) -> S
         from,
         to: 1,
         contact,
+        level: raft_replica::FORMAT_VERSION_MAX,
+        rules: raft_kv::MACHINE_VERSION_MAX,
         ..Default::default()
     };
     let channel = open(cluster, &peer_address(cluster, 1), name).await.unwrap();
@@ -275,6 +278,9 @@ async fn members_forward_writes_and_accept_an_unknown_leader() {
     for id in [1, 2] {
         start(&mut cluster, id, "").await;
     }
+    // A running member would have to take part in the first election.
+    let channel = open(&cluster, &cluster.client_address(1), "").await.unwrap();
+    until("the first write", async || put(channel.clone(), "k").await.is_ok()).await;
     let name = ClusterSpec::load(&cluster.data_dir(1).join("cluster.yaml")).unwrap().name;
     let peer = peer_address(&cluster, 3);
     let client = cluster.client_address(3);

@@ -1,5 +1,6 @@
 //! Client library logins, and certificate-based users.
 
+use raft_sdk::internal::commands;
 use raft_sdk::{Client, FaultCause, Keys, Login, Options, StoreError};
 use test_support::{TIME_LIMIT, within};
 
@@ -16,7 +17,7 @@ fn client(cluster: &Cluster, login: Option<Login>) -> Client {
 
 fn cause<T: std::fmt::Debug>(result: Result<T, StoreError>) -> Option<FaultCause> {
     let Err(StoreError::Failed(failed)) = result else { panic!("{result:?}") };
-    failed.reasons.iter().find_map(|(addr, _)| failed.reasons.cause(addr))
+    failed.reasons.iter().find_map(|(_, fault)| fault.cause)
 }
 
 #[tokio::test]
@@ -54,14 +55,14 @@ async fn library_logs_in_again_without_losing_a_write_or_an_event() {
     };
     let appends = async {
         for _ in 0..100 {
-            web.append("web/list".into(), "x".into()).await.unwrap();
+            commands::append(&web, "web/list".into(), "x".into()).await.unwrap();
             web.kv().get("web/list").await.unwrap();
         }
     };
     tokio::join!(changes, appends);
     fs::write(&file, "new").unwrap();
     root.call("Auth/UserChangePassword", role_request("web", "new")).await.unwrap();
-    assert_eq!(web.append("web/list".into(), "x".into()).await.unwrap().value, 101);
+    assert_eq!(commands::append(&web, "web/list".into(), "x".into()).await.unwrap().value, 101);
     let mut appended = 0;
     while appended < 101 {
         appended +=

@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 
 use raft_api::etcd::request_op::Request as Op;
-use raft_api::pb;
-use raft_api::reason::{ProposeAnswer, Reason};
+use raft_api::pb::{self, Reason};
 use raft_kv::auth::{Auth, Identity};
 use raft_kv::{Command, Query};
 use serde_json::json;
@@ -100,7 +99,7 @@ async fn user_without_the_role_root_administers_nothing() {
     let web = Caller::at(&cluster, 1).await.log_in("web", PASSWORD).await.unwrap();
     let is_for_users = |path: &str| {
         let services = ["/v3", "/raft.v1.Kv/", "/etcdserverpb.KV/", "/etcdserverpb.Lease/", WATCH];
-        let methods = "Propose ProposeStream Query OpenSession GetDigest GetTrace GetMessageTrace \
+        let methods = "Propose ProposeStream Query OpenSession GetDigest GetMessageTrace \
                        QueryStream MemberList Alarm Status";
         let name = path.rsplit('/').next().unwrap();
         !["Compact", "LeaseLeases"].contains(&name)
@@ -130,9 +129,10 @@ async fn every_route_checks_the_keys_of_a_user_at_leader_and_follower() {
             let range = pb::RangeRequest { start: key(), end: "web0".into(), ..Default::default() };
             let query =
                 pb::QueryRequest { data: Query::Get { key: key() }.encode(), consistency: 0 };
-            let read: ProposeAnswer = web.request(pb::QUERY_STREAM, query.clone()).await.unwrap();
-            assert_eq!(read.response.success, expected.is_ok(), "{read:?}");
-            assert_eq!(read.response.result.is_empty(), expected.is_err(), "{read:?}");
+            let read: pb::ProposeResponse =
+                web.request(pb::QUERY_STREAM, query.clone()).await.unwrap();
+            assert_eq!(read.success, expected.is_ok(), "{read:?}");
+            assert_eq!(read.result.is_empty(), expected.is_err(), "{read:?}");
             let responses = [
                 web.call("/raft.v1.Kv/Put", key()).await,
                 web.call("/raft.v1.Kv/Get", key()).await,
@@ -154,9 +154,9 @@ async fn every_route_checks_the_keys_of_a_user_at_leader_and_follower() {
         let web = web.moved(&cluster, leader).await;
         let write = Command::Put { key: key(), value: "1".into() }.encode();
         assert_eq!(web.call("/raft.v1.ManagementRpc/Propose", write.clone()).await, expected);
-        let response: ProposeAnswer =
+        let response: pb::ProposeResponse =
             web.request("/raft.v1.ManagementRpc/ProposeStream", write.clone()).await.unwrap();
-        assert_eq!(response.response.success, expected.is_ok(), "{response:?}");
+        assert_eq!(response.success, expected.is_ok(), "{response:?}");
         let as_node = Auth::at_revision(1, true).command_for(&Identity::Node, write).unwrap();
         assert_eq!(
             web.call("/raft.v1.ManagementRpc/Propose", as_node).await,

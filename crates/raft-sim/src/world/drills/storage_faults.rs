@@ -4,7 +4,7 @@ use raft_core::{Index, NodeId};
 
 use super::{COMMIT_US, Checked, Cluster, MS, SECOND, put};
 use crate::disk::corruption::{Corruption, Target};
-use crate::host::{End, Host};
+use crate::host::{End, Host, Revert};
 use crate::sometimes::Mark;
 
 /// The leader's snapshot is corrupted before or while it is sent to a follower. The leader has no
@@ -40,32 +40,30 @@ pub(super) fn snapshot(cluster: &mut Cluster<'_>) -> Checked {
     cluster.ensure(count <= 3, &format!("the leader started {count} transfers"))
 }
 
-/// A follower's disk loses acknowledged writes, and the other follower is down. The leader may have
-/// evicted those entries, and may have no space for a snapshot. Writes resume without an election.
+/// A follower's disk loses acknowledged writes. The leader may have evicted those entries, and may
+/// have no space for a snapshot. The follower recovers without an election, and then counts again.
 pub(super) fn lost_writes(cluster: &mut Cluster<'_>) -> Checked {
     let leader = cluster.leader;
     let [follower, other] = [cluster.followers[0], cluster.followers[1]];
-    let old_disk = cluster.host(follower).disk().copy();
-    let old_model = cluster.world.env.witness.ledger.disk(follower).clone();
+    cluster.world.on_host(follower, Host::back_up);
     for _ in 0..cluster.rng.between(1, 20) {
         cluster.commit(1)?;
     }
     cluster.sleep(SECOND)?;
 
-    if cluster.rng.chance(500) {
+    // Among other voters, a leader with a full disk would transfer its leadership.
+    if cluster.world.env.scenario.learners > 0 {
         cluster.host(leader).disk().limit(Some(0));
     }
-    cluster.world.on_host(other, |host, env| host.end(env, End::Kill));
-    cluster.world.on_host(follower, |host, env| host.end(env, End::Kill));
-    cluster.host(follower).roll_back(old_disk);
-    *cluster.world.env.witness.ledger.disk(follower) = old_model;
+    cluster.world.on_host(follower, |host, env| host.revert(env, Revert::InPlace));
     cluster.without_election(|cluster| {
-        cluster.world.try_on_host(follower, Host::start)?;
+        cluster.start(follower)?;
         // Either a heartbeat or an append reveals the loss.
         if cluster.rng.chance(500) {
-            let commit = cluster.world.env.witness.ledger.commit();
-            await_applied(cluster, follower, commit, SECOND)?;
+            cluster.commit(1)?;
         }
+        cluster.await_recovery(SECOND)?;
+        cluster.kill(other);
         let write = cluster.send(leader, put(1));
         cluster.expect_success(write, SECOND).map(drop)
     })

@@ -1,6 +1,6 @@
 //! Validates the `bench` options and builds the run's plan.
 
-use raft_bench::{ArrivalRate, Extras, Kind, Mix, Plan, Reads, Shape, Sizes, WrittenKeys};
+use raft_bench::{ArrivalRate, Kind, Mix, Plan, Reads, Shape, Sizes, System, WrittenKeys};
 use raft_console::units::{Count, HumanDuration};
 use raft_sdk::{Consistency, ReadFrom};
 
@@ -13,6 +13,9 @@ const VALUE_BYTES_MAX: usize = (8 << 20) - 64;
 
 /// Appended values are short, because a single response contains the whole list.
 const LIST_VALUES: Sizes = Sizes { min: 16, max: 16 };
+
+/// Minimum size of a value that identifies its write.
+const UNIQUE_VALUE_BYTES_MIN: usize = 16;
 
 /// Maximum in-flight writes per session.
 const IN_FLIGHT_MAX: usize = 4096;
@@ -36,7 +39,7 @@ const WARMUP_DIVISOR: u32 = 50;
 const WARMUP_MAX: std::time::Duration = std::time::Duration::from_secs(2);
 
 impl BenchArguments {
-    pub(in super::super) fn plan(&self, target: &ClusterTarget) -> Result<(Plan, Extras), Failure> {
+    pub(in super::super) fn plan(&self, target: &ClusterTarget) -> Result<Plan, Failure> {
         let usage = |message: &str| Err(Failure::usage(message.to_owned(), None));
         let concurrency = self.concurrency();
         let requests = self.second_number.or(self.requests);
@@ -86,8 +89,20 @@ impl BenchArguments {
             history: self.history.clone(),
             final_reads: self.final_reads,
             events: self.events(target),
+            clients: self.client.clone(),
+            client_log: self.client_log.clone(),
+            workers_min: self.autoscales_clients().then_some(DEFAULT_CLIENTS),
+            readers: usize::from(self.readers),
+            write_once: self.write_once,
+            has_deletions: self.deletions,
+            has_rests: self.rests,
+            written: (!self.keeps_keys()).then(WrittenKeys::default),
+            key_set: self.keep_keys.clone().flatten(),
+            login: target.login.clone(),
+            certificate: target.certificate.clone(),
         };
-        self.extras(&plan).map(|extras| (plan, extras))
+        self.check(&plan).map_err(|error| Failure::usage(error, None))?;
+        Ok(plan)
     }
 
     /// Whether the rate determines the number of clients. `--readers` requires a fixed number.
@@ -106,31 +121,18 @@ impl BenchArguments {
         DEFAULT_CLIENTS.max(operations / usize::from(self.pipeline))
     }
 
-    /// Builds the additional settings and validates them against the plan.
-    fn extras(&self, plan: &Plan) -> Result<Extras, Failure> {
-        let extras = Extras {
-            clients: self.client.clone(),
-            client_log: self.client_log.clone(),
-            login: None,
-            workers_min: self.autoscales_clients().then_some(DEFAULT_CLIENTS),
-            readers: usize::from(self.readers),
-            write_once: self.write_once,
-            has_deletions: self.deletions,
-            has_rests: self.rests,
-            written: (!self.keeps_keys()).then(WrittenKeys::default),
-            key_set: self.keep_keys.clone().flatten(),
-        };
-        extras.check(plan).map_err(|error| Failure::usage(error, None))?;
-        let is_verified = self.verify || self.write_once || extras.checks_lists(plan);
-        let unverifiable = self
-            .expectations
-            .iter()
-            .find(|expectation| expectation.needs_verification() && !is_verified);
-        if let Some(expectation) = unverifiable {
-            let error = format!("--expect {expectation} requires --verify or --write-once");
-            return Err(Failure::usage(error, None));
+    /// Checks that the settings are compatible with each other, and with the expectations.
+    fn check(&self, plan: &Plan) -> Result<(), String> {
+        if let Some(conflict) = conflict(plan) {
+            return Err(conflict.to_owned());
         }
-        Ok(extras)
+        let is_verified = self.verify || self.write_once || plan.checks_lists();
+        match self.expectations.iter().find(|expectation| expectation.needs_verification()) {
+            Some(expectation) if !is_verified => {
+                Err(format!("--expect {expectation} requires --verify or --write-once"))
+            }
+            Some(_) | None => Ok(()),
+        }
     }
 
     fn shape(&self) -> Shape {
@@ -184,4 +186,54 @@ impl BenchArguments {
             (None, None) => std::time::Duration::ZERO,
         }
     }
+}
+
+/// The first reason why the plan's settings are incompatible, if there is one.
+fn conflict(plan: &Plan) -> Option<&'static str> {
+    let mix = &plan.shape.mix;
+    let is_only = |kind| mix.kinds().all(|other| other == kind);
+    let has_clients = !plan.clients.is_empty();
+    let has_lists = mix.has(Kind::Append) || mix.has(Kind::Propose);
+    let has_keys = mix.has(Kind::Put) || mix.has(Kind::Cas);
+    let has_history = plan.history.is_some();
+    let is_verified = plan.verify.is_some();
+    let is_etcd = plan.system == System::Etcd;
+    let needs_unique_values = has_history || (is_verified && has_keys);
+
+    let conflict = if plan.clients.iter().any(|command| command.trim().is_empty()) {
+        "--client needs a command"
+    } else if has_clients && is_verified {
+        "--verify does not support --client: use --write-once, or --append with --history"
+    } else if has_clients && has_lists && !is_only(Kind::Append) {
+        "--client supports either put, get and cas, or only append"
+    } else if has_clients && mix.has(Kind::Cas) && !mix.has(Kind::Put) {
+        "with --client, cas needs put in --mix, because a cas cannot create a key"
+    } else if plan.write_once && !is_only(Kind::Put) {
+        "--write-once supports only put"
+    } else if plan.readers > 0 && has_lists {
+        "--readers supports only put, get and cas"
+    } else if plan.readers > 0 && plan.readers >= plan.concurrency {
+        "--readers must be less than --concurrency"
+    } else if is_etcd && is_verified {
+        "--verify does not support etcd, because etcd has no sessions; use --write-once"
+    } else if is_etcd && mix.has(Kind::Append) {
+        "etcd supports put, get and cas, but not append"
+    } else if is_etcd && mix.has(Kind::Propose) {
+        "etcd supports put, get and cas, but not propose"
+    } else if is_etcd && plan.pipeline > 1 {
+        "etcd supports put, get and cas, but not --pipeline"
+    } else if is_verified && mix.has(Kind::Propose) {
+        "--verify does not support propose, because the store keeps nothing that could be read back"
+    } else if is_verified && mix.has(Kind::Append) && has_keys {
+        "--verify supports either append, or put and cas, but not both in one run"
+    } else if has_history && has_lists && !has_clients {
+        "--history supports only put, get and cas"
+    } else if has_history && !plan.warmup.is_zero() {
+        "--history needs a run without --warmup, because it records every operation"
+    } else if needs_unique_values && plan.shape.sizes.min < UNIQUE_VALUE_BYTES_MIN {
+        "--verify and --history need values of at least 16 bytes, to distinguish them"
+    } else {
+        return None;
+    };
+    Some(conflict)
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use chaos_files::load_report::FaultEvent;
 use raft_bench::Progress;
 use raft_console::numbers::as_float;
 use ratatui::Frame;
@@ -80,7 +81,7 @@ impl<'a> Charts<'a> {
         self.outages(frame, outages);
         if has_all_charts {
             self.latencies(frame, latency_title, latency);
-            let to_mark = |fault: &raft_bench::FaultEvent| (fault.at, fault.label());
+            let to_mark = |fault: &FaultEvent| (fault.at, fault.label());
             self.marks(frame, faults, "faults", self.view.faults.iter().map(to_mark));
             let to_mark =
                 |seen: &super::LeaderSeen| (seen.at, format!("n{} t{}", seen.node, seen.term));

@@ -1,0 +1,187 @@
+//! Restarts nodes without their latest data: wiped, or reverted to an earlier copy. They must
+//! rejoin by themselves.
+
+mod directory_copy;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use self::directory_copy::DirectoryCopy;
+use super::FaultInjector;
+use super::active::Undo;
+use super::processes::{count_kill, with_roles};
+use super::record::FaultRecord;
+use crate::NodeId;
+use crate::exit::Failure;
+use crate::observe::{LeaderLog, View};
+use crate::plan::LossMode;
+use crate::process::ownership::OwnedFiles;
+use crate::supervisor::{Shutdown, Supervisor};
+use crate::system::node_config;
+use crate::system::status::NodeReport;
+
+/// A node keeps running for at least this long after its files are copied.
+const COPY_AGE: Duration = Duration::from_millis(500);
+
+/// The interval at which the node's progress is polled meanwhile.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// A data loss whose nodes are down, but still have their data.
+#[derive(Debug)]
+pub(super) struct PendingLoss {
+    mode: LossMode,
+    victims: BTreeMap<NodeId, Victim>,
+    leader_log: LeaderLog,
+    /// Whether the guard has allowed the loss.
+    is_safe: bool,
+    /// When the guard of an in-place revert stops waiting for the other nodes.
+    deadline: Option<Instant>,
+}
+
+#[derive(Debug, Default)]
+struct Victim {
+    /// The files with which the node restarts. Empty for a wipe.
+    copy: DirectoryCopy,
+    /// The copy has no entry after this index.
+    copy_index_max: u64,
+    /// The node's last reported durable index.
+    durable_index: u64,
+}
+
+impl Victim {
+    /// Records a status that the node has reported since the copy was taken.
+    fn update(&mut self, status: Option<&NodeReport>) {
+        let Some(status) = status else { return };
+        self.copy_index_max = self.copy_index_max.min(status.last_index);
+        self.durable_index = status.durable_index();
+    }
+
+    /// A lower bound for the number of durable entries that the copy lacks.
+    fn lost_entries(&self) -> u64 {
+        self.durable_index.saturating_sub(self.copy_index_max)
+    }
+}
+
+impl PendingLoss {
+    /// Whether the loss is safe, or has waited too long for that.
+    pub(super) async fn can_end(&mut self, supervisor: &mut Supervisor) -> bool {
+        let now = Instant::now();
+        let deadline = *self.deadline.get_or_insert(now + supervisor.wait_limit());
+        self.is_safe = self.is_safe || self.is_superseded(supervisor).await;
+        self.is_safe || deadline <= now
+    }
+
+    /// A node cannot detect an in-place revert, so no protocol is safe unless the forgotten votes
+    /// and entries no longer matter. That is so once all other members follow one leader, and have
+    /// stored the log that it had after the kill.
+    async fn is_superseded(&mut self, supervisor: &mut Supervisor) -> bool {
+        let view = supervisor.observe().await;
+        let end = self.leader_log.update(&view);
+        let has_log = |id| view.status(id).is_some_and(|status| end <= status.durable_index());
+        let mut others = supervisor.members();
+        others.retain(|id| !self.victims.contains_key(id));
+        view.is_agreed() && others.into_iter().all(has_log)
+    }
+}
+
+impl FaultInjector {
+    /// Kills the nodes in the record. For a revert, first copies their files.
+    pub(super) async fn start_data_loss(
+        &mut self,
+        record: &mut FaultRecord,
+        mode: LossMode,
+        view: &View,
+    ) -> Result<Undo, Failure> {
+        let nodes = with_roles(&record.nodes, view);
+        record.title = match mode {
+            LossMode::Wipe => format!("{nodes} wiped"),
+            LossMode::RevertToCopy => format!("{nodes} reverted to a copy"),
+            LossMode::RevertInPlace => format!("{nodes} reverted in place"),
+        };
+        self.announce(record);
+
+        let mut victims = BTreeMap::new();
+        for &id in &record.nodes {
+            let victim = match mode {
+                LossMode::Wipe => {
+                    let durable_index = view.status(id).map_or(0, NodeReport::durable_index);
+                    Victim { durable_index, ..Victim::default() }
+                }
+                LossMode::RevertToCopy | LossMode::RevertInPlace => self.copy_files(id).await?,
+            };
+            victims.insert(id, victim);
+        }
+
+        let view = self.supervisor.observe().await;
+        for (id, victim) in &mut victims {
+            victim.update(view.status(*id));
+        }
+        let shutdown = Shutdown::kill(None);
+        for node in self.supervisor.terminate_nodes(&record.nodes, shutdown, &view).await? {
+            count_kill(record, node.id, node.cause)?;
+        }
+        // A node may have exited by itself meanwhile.
+        record.nodes.iter().for_each(|id| self.supervisor.keep_down(*id));
+        Ok(Undo::DataLoss(PendingLoss {
+            mode,
+            victims,
+            leader_log: LeaderLog::default(),
+            is_safe: mode != LossMode::RevertInPlace,
+            deadline: None,
+        }))
+    }
+
+    /// Copies the files of a running node, and waits until the copy is stale.
+    async fn copy_files(&mut self, id: NodeId) -> Result<Victim, Failure> {
+        let dir = node_config(self.supervisor.cluster().config(), id)?.data_dir;
+        let view = self.supervisor.observe().await;
+        // The files of a paused node are crash-consistent.
+        let paused = self.suspend(&[id].into(), &view).await?;
+        let copy = tokio::task::spawn_blocking(move || DirectoryCopy::read(&dir)).await;
+        self.resume(&paused);
+        let copy = copy.map_err(anyhow::Error::from)?.map_err(|error| {
+            Failure::usage(format!("could not copy the files of {id}: {error}"))
+        })?;
+
+        let mut victim = Victim { copy, copy_index_max: u64::MAX, durable_index: 0 };
+        let copied_at = Instant::now();
+        while copied_at.elapsed() < self.supervisor.wait_limit() && !self.supervisor.has_signal() {
+            victim.update(self.supervisor.observe().await.status(id));
+            if COPY_AGE <= copied_at.elapsed() && victim.lost_entries() > 0 {
+                break;
+            }
+            self.supervisor.wait_until(POLL_INTERVAL, |_| false).await?;
+        }
+        Ok(victim)
+    }
+
+    /// Destroys the data if that is safe, and restarts the nodes.
+    pub(super) async fn end_data_loss(
+        &mut self,
+        record: &mut FaultRecord,
+        loss: &PendingLoss,
+    ) -> Result<(), Failure> {
+        for (&id, victim) in &loss.victims {
+            if self.supervisor.is_running(id) {
+                record.inconclusive_reason = Some(format!("{id} was started too early"));
+                continue;
+            }
+            if loss.is_safe {
+                let dir = node_config(self.supervisor.cluster().config(), id)?.data_dir;
+                let current = OwnedFiles::of_node(&dir, &self.supervisor.cluster().config().name)?;
+                victim.copy.restore(&dir, current, loss.mode)?;
+                record.count("durable entries lost", victim.lost_entries());
+                if victim.lost_entries() == 0 {
+                    record.inconclusive_reason = Some(format!("{id} reported no entry to lose"));
+                }
+            } else {
+                let reason = format!("{id} kept its data, because the others had not taken over");
+                record.inconclusive_reason = Some(reason);
+            }
+            self.supervisor.start_now(id).await?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,4 @@
+//! The memory that a node may use.
+
+pub mod allowance;
+pub mod available;

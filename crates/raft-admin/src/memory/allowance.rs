@@ -1,0 +1,78 @@
+//! Derives a node's budget and quota from its settings and the process's memory limit.
+
+use raft_config::{ClusterSpec, NodeConfig};
+use raft_console::units::ByteSize;
+use raft_core::NodeId;
+
+use super::available::SystemMemory;
+
+/// The memory that a node may use, in bytes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ResolvedLimits {
+    /// The limit at which the kernel OOM-kills the process.
+    pub process: u64,
+    /// The limit for the replica.
+    pub budget: u64,
+    /// The limit for the state.
+    pub quota: u64,
+    /// The configured or default quota, which may not fit in memory.
+    requested_quota: u64,
+}
+
+/// The settings that determine the [`ResolvedLimits`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct LimitPolicy {
+    /// `storage.memory`.
+    pub memory: Option<u64>,
+    /// `storage.quota`.
+    pub quota: Option<u64>,
+    /// Nodes on the same host share its memory.
+    pub nodes_on_host: u64,
+}
+
+/// The number of nodes on this node's host, at least 1.
+pub fn nodes_on_host(config: &ClusterSpec, node: &NodeConfig) -> u64 {
+    let host = |node: &NodeConfig| node.peer.rsplit_once(':').map(|(host, _)| host.to_owned());
+    config.nodes.iter().filter(|other| host(other) == host(node)).count().max(1) as u64
+}
+
+impl LimitPolicy {
+    pub fn new(config: &ClusterSpec, node: &NodeConfig) -> Self {
+        Self {
+            memory: config.storage.memory,
+            quota: config.storage.quota,
+            nodes_on_host: nodes_on_host(config, node),
+        }
+    }
+
+    /// Returns the limits for the memory that the process may use now.
+    pub fn resolve(self, node: NodeId) -> ResolvedLimits {
+        let limits = self.apply(SystemMemory::read_or_host_total());
+        limits.warn_about_quota(node);
+        limits
+    }
+
+    pub fn apply(self, available: SystemMemory) -> ResolvedLimits {
+        let default_budget = available.per_process(self.nodes_on_host) / 2;
+        let budget = self.memory.unwrap_or(default_budget);
+        // Round the quota to whole MiB, so that it prints compactly.
+        let requested_quota = self.quota.unwrap_or((budget / 3 * 2).next_multiple_of(1 << 20));
+        let quota =
+            requested_quota.min((budget.max(default_budget) / 4 * 3).next_multiple_of(1 << 20));
+        ResolvedLimits { process: available.per_process(1), budget, quota, requested_quota }
+    }
+}
+
+impl ResolvedLimits {
+    /// Logs a warning if the quota does not fit in memory.
+    pub fn warn_about_quota(self, node: NodeId) {
+        let memory = ByteSize(self.budget);
+        let quota = ByteSize(self.quota);
+        let requested = ByteSize(self.requested_quota);
+        if self.quota < self.requested_quota {
+            tracing::warn!(%node, wanted = %requested, %quota, "using a lower quota to fit the available memory");
+        } else if self.budget / 4 * 3 < self.quota {
+            tracing::warn!(%node, %memory, %quota, "storage.quota leaves too little memory for the log: writes will be slow, and the node can exceed storage.memory");
+        }
+    }
+}

@@ -1,0 +1,39 @@
+//! Marks a data directory whose state is proven wrong, although its files are intact. The next
+//! start treats the directory as [damaged](super::set_aside).
+
+use std::fs::File;
+use std::io::{self, Read as _, Write as _};
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::{Path, PathBuf};
+
+use raft_replica::set_aside::QUARANTINE_FILE;
+
+use crate::process::private_files::FILE_MODE;
+
+/// A longer reason is truncated when it is read.
+const REASON_BYTES_MAX: u64 = 1000;
+
+/// Durably marks the directory, so that no node serves its data again.
+pub fn mark(data_dir: &Path, reason: &str) -> io::Result<()> {
+    let mut options = File::options();
+    options.write(true).create(true).truncate(true).mode(FILE_MODE);
+    let mut file = options.open(path(data_dir))?;
+    // On a full disk, an empty file is enough.
+    drop(writeln!(file, "{reason}").and_then(|()| file.sync_data()));
+    File::open(data_dir)?.sync_all()
+}
+
+/// Returns why the directory is quarantined, if it is. The reason is empty if it is unreadable.
+pub fn reason(data_dir: &Path) -> Option<String> {
+    let path = path(data_dir);
+    let mut bytes = Vec::new();
+    if path.symlink_metadata().ok()?.is_file() {
+        drop(File::open(path).and_then(|file| file.take(REASON_BYTES_MAX).read_to_end(&mut bytes)));
+    }
+    Some(String::from_utf8_lossy(&bytes).replace(char::is_control, " ").trim().to_owned())
+}
+
+/// The path of the marker.
+pub(super) fn path(data_dir: &Path) -> PathBuf {
+    data_dir.join(QUARANTINE_FILE)
+}

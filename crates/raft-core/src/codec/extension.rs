@@ -1,0 +1,80 @@
+//! The extension encoding: the header, a type tag, then the fields, all as 64-bit numbers.
+
+use alloc::vec::Vec;
+
+use bytes::Bytes;
+
+use super::{put_u64, take_u64};
+use crate::extension::{Delegation, Extension, ExtensionBody, Fingerprint};
+use crate::message::ReadId;
+use crate::types::{ClusterId, Incarnation, Index, NodeId, Term};
+
+const EVICT: u64 = 0;
+const DELEGATE: u64 = 1;
+const DELEGATE_READ: u64 = 2;
+const SUBSCRIBE: u64 = 3;
+const REQUEST_CHECK: u64 = 4;
+const CHECK: u64 = 5;
+const REPORT: u64 = 6;
+const REPORT_DIGEST: u64 = 7;
+
+pub(super) fn put_extension(out: &mut Vec<u8>, extension: &Extension) {
+    let Extension { cluster, from, incarnation, to, term, body } = *extension;
+    put_numbers(out, &[cluster.0, from.0, incarnation.0, to.0, term.0]);
+    match body {
+        ExtensionBody::Evict(index) => put_numbers(out, &[EVICT, index.0]),
+        ExtensionBody::Delegate(Delegation { index, recipient, read: None }) => {
+            put_numbers(out, &[DELEGATE, index.0, recipient.0]);
+        }
+        ExtensionBody::Delegate(Delegation { index, recipient, read: Some(id) }) => {
+            put_numbers(out, &[DELEGATE_READ, index.0, recipient.0, id.start, id.number]);
+        }
+        ExtensionBody::Subscribe => put_numbers(out, &[SUBSCRIBE]),
+        ExtensionBody::RequestCheck => put_numbers(out, &[REQUEST_CHECK]),
+        ExtensionBody::Check(index) => put_numbers(out, &[CHECK, index.0]),
+        ExtensionBody::Report(index, Fingerprint { hash, digest: None }) => {
+            put_numbers(out, &[REPORT, index.0, hash]);
+        }
+        ExtensionBody::Report(index, Fingerprint { hash, digest: Some(digest) }) => {
+            put_numbers(out, &[REPORT_DIGEST, index.0, hash, digest]);
+        }
+    }
+}
+
+pub(super) fn take_extension(from: &mut Bytes) -> Option<Extension> {
+    Some(Extension {
+        cluster: ClusterId(take_u64(from)?),
+        from: NodeId(take_u64(from)?),
+        incarnation: Incarnation(take_u64(from)?),
+        to: NodeId(take_u64(from)?),
+        term: Term(take_u64(from)?),
+        body: match take_u64(from)? {
+            EVICT => ExtensionBody::Evict(Index(take_u64(from)?)),
+            kind @ (DELEGATE | DELEGATE_READ) => ExtensionBody::Delegate(Delegation {
+                index: Index(take_u64(from)?),
+                recipient: Incarnation(take_u64(from)?),
+                read: if kind == DELEGATE_READ {
+                    Some(ReadId { start: take_u64(from)?, number: take_u64(from)? })
+                } else {
+                    None
+                },
+            }),
+            SUBSCRIBE => ExtensionBody::Subscribe,
+            REQUEST_CHECK => ExtensionBody::RequestCheck,
+            CHECK => ExtensionBody::Check(Index(take_u64(from)?)),
+            kind @ (REPORT | REPORT_DIGEST) => {
+                let index = Index(take_u64(from)?);
+                let hash = take_u64(from)?;
+                let digest = if kind == REPORT_DIGEST { Some(take_u64(from)?) } else { None };
+                ExtensionBody::Report(index, Fingerprint { hash, digest })
+            }
+            _ => return None,
+        },
+    })
+}
+
+fn put_numbers(out: &mut Vec<u8>, numbers: &[u64]) {
+    for number in numbers {
+        put_u64(out, *number);
+    }
+}

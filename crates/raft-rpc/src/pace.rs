@@ -1,0 +1,91 @@
+//! The pace of bulk work, such as snapshots and backups: it yields to clients, and to nothing else.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+
+/// Clients count as active for this long after the node has worked for one.
+const ACTIVE_FOR: Duration = Duration::from_millis(50);
+
+/// While clients are active, each step is followed by a pause of this multiple of its duration. If
+/// the disk or the CPU is busy, the steps take longer, and so do the pauses.
+const PAUSE_FACTOR: u32 = 3;
+
+/// The longest pause. Without this limit, a disk that hangs for a moment would delay the work by
+/// minutes.
+const PAUSE_MAX: Duration = Duration::from_millis(100);
+
+/// Tells the threads that do bulk work whether clients are active.
+#[derive(Debug)]
+pub struct Pace {
+    epoch: Instant,
+    /// In microseconds since the epoch, or `u64::MAX` during a WAL write.
+    active_until: AtomicU64,
+}
+
+impl Default for Pace {
+    fn default() -> Self {
+        Self { epoch: Instant::now(), active_until: AtomicU64::new(0) }
+    }
+}
+
+impl Pace {
+    /// Records an iteration of the event loop. Clients count as active for as long as a WAL write
+    /// is pending. Otherwise, bulk work that delays the write would conclude that the node is idle.
+    #[inline]
+    pub fn record_turn(&self, now: Instant, has_responded: bool, is_writing: bool) {
+        let was_writing = self.active_until.load(Ordering::Relaxed) == u64::MAX;
+        if is_writing {
+            self.active_until.store(u64::MAX, Ordering::Relaxed);
+        } else if has_responded || was_writing {
+            self.active_until.store(self.micros(now + ACTIVE_FOR), Ordering::Relaxed);
+        }
+    }
+
+    /// Whether the node has recently worked for a client.
+    pub fn has_clients(&self, now: Instant) -> bool {
+        self.micros(now) < self.active_until.load(Ordering::Relaxed)
+    }
+
+    /// The pause after a step of this duration that has ended now.
+    pub fn pause_after(&self, step: Duration, now: Instant) -> Duration {
+        if !self.has_clients(now) {
+            return Duration::ZERO;
+        }
+        step.saturating_mul(PAUSE_FACTOR).min(PAUSE_MAX)
+    }
+
+    /// Blocks for the pause after a step that started at this time.
+    #[expect(clippy::disallowed_methods, reason = "the pause is the purpose")]
+    pub fn end_step(&self, started_at: Instant) {
+        let now = Instant::now();
+        std::thread::sleep(self.pause_after(now - started_at, now));
+    }
+
+    #[inline]
+    fn micros(&self, time: Instant) -> u64 {
+        u64::try_from((time - self.epoch).as_micros()).unwrap_or(u64::MAX)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn work_pauses_only_while_clients_are_active() {
+        let pace = Pace::default();
+        let at = |ms| pace.epoch + Duration::from_millis(ms);
+        let pause = |step, now| pace.pause_after(Duration::from_millis(step), at(now)).as_millis();
+        assert_eq!(pause(2, 0), 0);
+        pace.record_turn(at(1000), true, false);
+        assert_eq!([pause(2, 1000), pause(2, 1049), pause(2, 1050)], [6, 6, 0]);
+        assert_eq!(pause(60_000, 1000), 100);
+
+        pace.record_turn(at(2000), false, false);
+        assert_eq!(pause(2, 2000), 0, "a heartbeat is not a client");
+        pace.record_turn(at(3000), false, true);
+        assert_eq!(pause(2, 5000), 6, "a write is waiting for a slow disk");
+        pace.record_turn(at(5000), false, false);
+        assert_eq!([pause(2, 5049), pause(2, 5050)], [6, 0]);
+    }
+}

@@ -1,4 +1,0 @@
-//! Offline operator tools.
-
-pub(crate) mod probe;
-pub(crate) mod recover;

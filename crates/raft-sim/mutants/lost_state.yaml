@@ -1,0 +1,128 @@
+- name: a vote in doubt counts in a mere majority
+  found_by:
+    - simulation
+    - explore --with-leader --crashes 0 --hints 0 --timeouts 1 --reverts 1
+  places:
+    - file: crates/raft-core/src/doubt.rs
+      find: '*ballot == Ballot::Granted'
+      replace: '*ballot != Ballot::Rejected'
+
+- name: a candidate in doubt wins without unanimity
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-core/src/doubt.rs
+      find: let majority = if self.hard_state.in_doubt {
+      replace: let majority = if false {
+
+- name: an acknowledgement in doubt counts for a commit
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-core/src/replication.rs
+      find: let quorum_index = self.reached_by_quorum(self.disk.durable(), |peer| peer.matched);
+      replace: |
+        let quorum_index = crate::quorum::reached(self.members.active(), |id| {
+            let matched = leader.peers.get(id).map_or(Index(0), |peer| peer.matched);
+            if id == self.config.id { self.disk.durable() } else { matched }
+        });
+
+- name: an acknowledgement in doubt counts for a read
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-core/src/read.rs
+      find: self.reached_by_quorum(leader.round, |peer| peer.acked_round)
+      replace: |
+        crate::quorum::reached(self.members.active(), |id| {
+            let acked = leader.peers.get(id).map_or(0, |peer| peer.acked_round);
+            if id == self.config.id { leader.round } else { acked }
+        })
+
+- name: a doubt is cleared without a committed no-op
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-core/src/doubt.rs
+      find: doubt.is_reported && self.counts(commit)
+      replace: doubt.is_reported
+
+- name: a doubt ends before the log has caught up
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-core/src/doubt.rs
+      find: self.doubt() == Some(clearance.doubt) && clearance.index <= received
+      replace: self.doubt() == Some(clearance.doubt)
+
+- name: a doubt is not persisted
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/open.rs
+      find: if !is_new {
+      replace: if false {
+
+- name: a doubt ends without recording a vote
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-core/src/doubt.rs
+      find: self.hard_state.vote = Some(leader);
+      replace: ''
+
+- name: an empty initial member is not in doubt
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/open.rs
+      find: (options.is_copy || is_empty_member)
+      replace: options.is_copy
+
+- name: a member is readmitted while its former process is alive
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/driver/readmission.rs
+      find: self.replacements.remove(&from);
+      replace: ''
+
+- name: a readmitted voter stays a learner
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/driver/readmission.rs
+      find: set_wants_vote(&mut target, id, true, env);
+      replace: ''
+
+- name: a restarted member serves before its state is verified
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/replica/checks.rs
+      find: Checks::new(if is_trusted { Standing::Trusted } else { Standing::Unverified(None) })
+      replace: Checks::new(Standing::Trusted)
+
+- name: a minority decides a divergence
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/check.rs
+      find: if !node.is_quorum(|id| agrees_with(own, id) != Some(false)) {
+      replace: if true {
+
+- name: a contradiction is ignored
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/replica.rs
+      find: self.halt_on_contradiction(&events);
+      replace: ''
+
+- name: a new disk gets entries before its readmission is committed
+  found_by:
+    - script doubt/replaced_disk_stays_empty_until_readmitted
+  places:
+    - file: crates/raft-core/src/incarnations.rs
+      find: let committed = self.members.at(self.commit).member_id(id);
+      replace: let committed = active.member_id(id);
