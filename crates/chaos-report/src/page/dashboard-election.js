@@ -5,7 +5,7 @@
  * @typedef {{at: number, kind: string, words: string}} ElectionLine The kind of a fault is `cause`.
  *
  * @param {HTMLElement} section
- * @param {function(number): string} time Formats microseconds.
+ * @param {(micros: number) => string} time Formats microseconds.
  */
 function electionList(section, time) {
   const LINES_MAX = 1000, STEPS_MAX = 24;

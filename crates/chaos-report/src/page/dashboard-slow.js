@@ -7,7 +7,7 @@
  * @typedef {{news: string, lesson: ?string, can_write: boolean, allows_lesson: boolean, cuts: number[][], nodes: SlowNode[],
  *   writes: {name: string, stages: boolean[], is_lost: boolean, text: string}[]}} Slow
  *
- * @param {function(number): void} onTime Draws the other parts of the page that depend on the time.
+ * @param {(time: number) => void} onTime Draws the other parts of the page that depend on the time.
  */
 function slowMotion(onTime) {
   const STAGES = ['appended', 'replicated', 'committed', 'acknowledged'];

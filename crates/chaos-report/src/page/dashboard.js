@@ -42,11 +42,12 @@
     }
     // Only `up` clusters support the dashboard workload. A scenario's links depend on its faults.
     by('lab').hidden = isOver || !status || status.own_load === null || status.nodes.length < 3 || status.acts.includes('partition minority');
-    by('write').hidden = !(status && status.slow);
-    setDisabled(by('write'), isOver || by('write').hidden || !status.slow.can_write || pending.has('write'));
+    const isHidden = !(status && status.slow);
+    by('write').hidden = isHidden;
+    setDisabled(by('write'), isOver || isHidden || !status.slow.can_write || pending.has('write'));
     for (const button of findButtons('[data-lesson]')) {
-      button.hidden = by('write').hidden;
-      setDisabled(button, isOver || button.hidden || !status.slow.allows_lesson || pending.has('lesson'));
+      button.hidden = isHidden;
+      setDisabled(button, isOver || isHidden || !status.slow.allows_lesson || pending.has('lesson'));
     }
     const load = by('load'), runs = status && status.own_load;
     load.hidden = !status || status.own_load === null;

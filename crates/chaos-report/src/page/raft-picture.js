@@ -46,8 +46,8 @@ function isCut(frame, from, to) {
 /**
  * @param {SVGSVGElement} svg
  * @param {Recording} recording
- * @param {function(Message): ?number} arrivalOf When a message arrives. `null` if it is dropped.
- * @returns {function(number): void} Draws the diagram at a given time.
+ * @param {(message: Message) => ?number} arrivalOf When a message arrives. `null` if it is dropped.
+ * @returns {(time: number) => void} Draws the diagram at a given time.
  */
 function raftPicture(svg, recording, arrivalOf) {
   const WIDTH = 480, HEIGHT = 420;
