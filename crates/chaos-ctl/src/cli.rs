@@ -185,6 +185,6 @@ fn print(text: &str) -> ProgramExit {
 
 /// Prints the error and its hint to standard error.
 fn print_failure(failure: &Failure) {
-    let hint = failure.hint.as_ref().map(|hint| format!("\nhint: {hint}\n")).unwrap_or_default();
+    let hint = failure.hint.as_ref().map_or_default(|hint| format!("\nhint: {hint}\n"));
     output::print_stderr(&format!("error: {}\n{hint}", failure.error));
 }

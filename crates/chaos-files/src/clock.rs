@@ -11,6 +11,6 @@ pub fn monotonic_us() -> u64 {
 
 /// The time in nanoseconds.
 pub fn monotonic_ns() -> u64 {
-    let now = clock_gettime(ClockId::CLOCK_MONOTONIC).map(Duration::from).unwrap_or_default();
+    let now = clock_gettime(ClockId::CLOCK_MONOTONIC).map_or_default(Duration::from);
     u64::try_from(now.as_nanos()).unwrap_or(u64::MAX)
 }

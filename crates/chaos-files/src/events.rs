@@ -315,21 +315,23 @@ impl Event {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
     fn event_line_keeps_its_fields_and_unknown_values() {
         let text = r#"{"mono_ns":5,"at_us":1,"wall":"w","src":"chaos","kind":"over","number":0,"fault":"flood","outcome":"installed","evidence":"e"}"#;
         let line: EventLine = serde_json::from_str(text).unwrap();
-        assert!(matches!(line.event, Event::Over { fault: FaultKind::Other("flood"), .. }));
+        assert_matches!(line.event, Event::Over { fault: FaultKind::Other("flood"), .. });
         assert_eq!(serde_json::to_string(&line).unwrap(), text);
     }
 
     #[test]
     fn event_line_needs_only_a_kind() {
         let read = |text| serde_json::from_str::<EventLine>(text).map(|line| line.event);
-        assert!(matches!(read(r#"{"kind":"crash","new":1}"#), Ok(Event::Crash { node: 0, .. })));
-        assert!(matches!(read(r#"{"kind":"flood","node":1}"#), Ok(Event::Other)));
+        assert_matches!(read(r#"{"kind":"crash","new":1}"#), Ok(Event::Crash { node: 0, .. }));
+        assert_matches!(read(r#"{"kind":"flood","node":1}"#), Ok(Event::Other));
         assert!(read(r#"{"mono_ns":1}"#).is_err());
     }
 }

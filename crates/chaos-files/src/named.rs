@@ -28,8 +28,15 @@ macro_rules! named_enum {
         $(#[$doc])*
         #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
         pub enum $type {
-            #[doc = concat!("`", $first_name, "`.")] $(#[$first_doc])* #[default] $first,
-            $(#[doc = concat!("`", $name, "`.")] $(#[$variant_doc])* $variant,)*
+            #[doc = concat!("Serialized as \"", $first_name, "\".")]
+            $(#[$first_doc])*
+            #[default]
+            $first,
+            $(
+                #[doc = concat!("Serialized as \"", $name, "\".")]
+                $(#[$variant_doc])*
+                $variant,
+            )*
             /// A name unknown to this version.
             Other(&'static str),
         }

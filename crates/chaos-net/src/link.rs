@@ -95,7 +95,7 @@ pub(crate) async fn serve(link: LinkTask) {
         }
     };
     tokio::select! {
-        never = watcher => match never {},
+        never = watcher => never,
         () = acceptor.run() => (),
     }
 }

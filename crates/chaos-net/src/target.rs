@@ -5,7 +5,6 @@
 //! connections again. A suspended process keeps its connections and is still reported as accepting.
 //! That is correct, because its kernel does accept connections.
 
-use std::convert::Infallible;
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -47,7 +46,7 @@ pub(crate) async fn watch_target(
     shared: &LinkContext,
     mut probes: mpsc::Receiver<oneshot::Sender<bool>>,
     accepts: watch::Sender<Option<bool>>,
-) -> Infallible {
+) -> ! {
     let mut idle: Option<TcpStream> = None;
     let mut dialled_at: Option<Instant> = None;
     loop {
@@ -92,7 +91,7 @@ pub(crate) async fn watch_target(
 pub(crate) async fn assume_target(
     probes: mpsc::Receiver<oneshot::Sender<bool>>,
     accepts: watch::Sender<Option<bool>>,
-) -> Infallible {
+) -> ! {
     // Drop the receiver, so that connections do not wait for a probe.
     drop(probes);
     accepts.send_replace(Some(true));

@@ -147,6 +147,8 @@ impl Client {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use tokio::time::{sleep, timeout};
 
     use super::*;
@@ -219,7 +221,7 @@ mod tests {
         let mut client = client("[ $id = 2 ] && sleep 100; ok $$", None);
         let first = value(&mut client).await;
         client.timeout = Duration::from_millis(50);
-        assert!(matches!(get(&mut client).await, Ok(Answer::Unknown(_))));
+        assert_matches!(get(&mut client).await, Ok(Answer::Unknown(_)));
         client.timeout = ANSWER_TIMEOUT;
         assert_ne!(value(&mut client).await, first);
         await_exit(&first).await;

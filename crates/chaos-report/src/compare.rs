@@ -166,9 +166,7 @@ impl Comparison {
 /// Compares a run with its baseline, given the contents of `results.json`. Empty if there
 /// was no baseline.
 pub fn calm_figures(results: &str) -> Vec<Figure> {
-    Results::parse(results.as_bytes())
-        .map(|results| compare_to_baseline(&results))
-        .unwrap_or_default()
+    Results::parse(results.as_bytes()).map_or_default(|results| compare_to_baseline(&results))
 }
 
 pub(crate) fn compare_to_baseline(chaos: &Results) -> Vec<Figure> {

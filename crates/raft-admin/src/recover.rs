@@ -104,7 +104,7 @@ pub(crate) fn has_served(dir: &Path) -> bool {
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
     let Ok(inspection) = inspect(&disk, dir) else { return true };
     let Some(identity) = &inspection.identity else { return true };
-    let members = inspection.membership().map(Membership::members).unwrap_or_default();
+    let members = inspection.membership().map_or_default(Membership::members);
     let is_unused = inspection.problems.is_empty()
         && identity.bootstrap.is_empty()
         && inspection.log.hard_state.vote.is_none()

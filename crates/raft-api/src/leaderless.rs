@@ -18,7 +18,7 @@ impl VoterCount {
     pub fn why_leaderless(self, elapsed: Option<&str>) -> String {
         let Self { up, all } = self;
         let needed = self.needed();
-        let elapsed = elapsed.map(|elapsed| format!(" for {elapsed}")).unwrap_or_default();
+        let elapsed = elapsed.map_or_default(|elapsed| format!(" for {elapsed}"));
         let reason =
             if up < needed { format!("{needed} needed") } else { "none elected yet".to_owned() };
         format!("no leader{elapsed}: {up} of {all} nodes up, {reason}")

@@ -16,7 +16,6 @@ mod read_back;
 mod stage;
 pub(crate) mod stop;
 
-use std::convert::Infallible;
 use std::io;
 use std::pin::pin;
 use std::sync::Arc;
@@ -212,13 +211,13 @@ impl Bench {
         let workers = std::mem::take(&mut self.workers);
         self.workers = tokio::select! {
             workers = Self::run_workers(&self.shared, &stage, workers) => workers,
-            never = self.shared.abort_on_stall() => match never {},
-            never = self.shared.stop_on_permission_denied() => match never {},
-            never = self.shared.stop_after_faults() => match never {},
-            never = stage.watch_stop() => match never {},
-            never = self.shared.detect_stalls() => match never {},
-            never = quorum_probe::watch(&self.shared) => match never {},
-            never = live_report::send(&self.shared) => match never {},
+            never = self.shared.abort_on_stall() => never,
+            never = self.shared.stop_on_permission_denied() => never,
+            never = self.shared.stop_after_faults() => never,
+            never = stage.watch_stop() => never,
+            never = self.shared.detect_stalls() => never,
+            never = quorum_probe::watch(&self.shared) => never,
+            never = live_report::send(&self.shared) => never,
         };
 
         for queue in &stage.queues {
@@ -399,7 +398,7 @@ impl RunState {
     }
 
     /// Periodically records that this process is running.
-    async fn detect_stalls(&self) -> Infallible {
+    async fn detect_stalls(&self) -> ! {
         loop {
             let now = Instant::now();
             self.recorder().record_clocks(now, stall::total_suspend_time());
@@ -408,7 +407,7 @@ impl RunState {
     }
 
     /// Aborts the run if no operation has succeeded for too long.
-    async fn abort_on_stall(&self) -> Infallible {
+    async fn abort_on_stall(&self) -> ! {
         loop {
             let since_success = self.recorder().pending_for(Instant::now());
             let remaining = self.plan.give_up.saturating_sub(since_success);
@@ -416,14 +415,14 @@ impl RunState {
                 self.recorder().gave_up = true;
                 self.abort.cancel();
                 self.stop.cancel();
-                return std::future::pending().await;
+                std::future::pending::<!>().await;
             }
             sleep(remaining).await;
         }
     }
 
     /// Stops the run if the user does not have permission for its keys.
-    async fn stop_on_permission_denied(&self) -> Infallible {
+    async fn stop_on_permission_denied(&self) -> ! {
         loop {
             sleep(PERMISSION_CHECK_INTERVAL).await;
             let mut recorder = self.recorder();
@@ -435,8 +434,8 @@ impl RunState {
     }
 
     /// Stops the run after it has seen all expected faults.
-    async fn stop_after_faults(&self) -> Infallible {
-        let Some(expected) = self.plan.faults else { return std::future::pending().await };
+    async fn stop_after_faults(&self) -> ! {
+        let Some(expected) = self.plan.faults else { std::future::pending::<!>().await };
         loop {
             sleep(FAULT_CHECK_INTERVAL).await;
             let seen = self.recorder().primary().changes.len() as u64;
@@ -444,7 +443,7 @@ impl RunState {
                 sleep(POST_FAULT_DURATION).await;
                 self.saw_faults.store(true, Ordering::Relaxed);
                 self.stop.cancel();
-                return std::future::pending().await;
+                std::future::pending::<!>().await;
             }
         }
     }

@@ -323,7 +323,7 @@ fn describe_cluster(nodes: &[NodeStatus], leader: &LeaderInfo) -> Cluster {
     let reports: Vec<&pb::StatusResponse> =
         nodes.iter().filter_map(|node| node.status.as_ref().ok()).collect();
     Cluster {
-        name: reports.first().map(|report| report.cluster.clone()).unwrap_or_default(),
+        name: reports.first().map_or_default(|report| report.cluster.clone()),
         nodes: nodes.len(),
         up: reports.len(),
         leader: leader.node,

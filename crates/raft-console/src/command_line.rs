@@ -98,7 +98,7 @@ const COMMON_GUESSES: [(&str, &str); 6] = [
 /// Replaces clap's suggestions if the unknown argument is a common guess.
 fn with_suggestion(mut error: clap::Error) -> clap::Error {
     let arg = error.get(ContextKind::InvalidArg).or(error.get(ContextKind::InvalidSubcommand));
-    let arg = arg.map(ToString::to_string).unwrap_or_default();
+    let arg = arg.map_or_default(ToString::to_string);
     if let Some((_, tip)) = COMMON_GUESSES.iter().find(|(guess, _)| *guess == arg) {
         error.remove(ContextKind::SuggestedArg);
         error.remove(ContextKind::SuggestedSubcommand);

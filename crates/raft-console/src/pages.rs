@@ -22,7 +22,7 @@ impl Completions {
         let name = program.get_name().to_owned();
         let mut script = Vec::new();
         clap_complete::generate(self.shell, &mut program, name, &mut script);
-        String::from_utf8_lossy(&script).into_owned()
+        String::from_utf8_lossy_owned(script)
     }
 }
 
@@ -42,7 +42,7 @@ impl ManPages {
             clap_mangen::Man::new(program)
                 .render(&mut page)
                 .expect("writing to memory cannot fail");
-            return Ok(String::from_utf8_lossy(&page).into_owned());
+            return Ok(String::from_utf8_lossy_owned(page));
         };
         let written = std::fs::create_dir_all(dir);
         written.and_then(|()| clap_mangen::generate_to(program, dir)).map_err(|error| {

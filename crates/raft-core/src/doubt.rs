@@ -201,7 +201,7 @@ impl Node {
                 return own;
             }
             let peer = leader.peers.get(id).filter(|peer| peer.counts(self.commit));
-            peer.map(&value).unwrap_or_default()
+            peer.map_or_default(&value)
         })
     }
 }

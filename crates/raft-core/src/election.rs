@@ -386,8 +386,7 @@ impl Node {
     }
 
     fn vote_request(&self, to: NodeId, is_transfer: bool) -> VoteRequest {
-        let yours =
-            self.members.active().member_id(to).map(|member| member.since).unwrap_or_default();
+        let yours = self.members.active().member_id(to).map_or_default(|member| member.since);
         VoteRequest {
             last: self.log.last(),
             since: self.own_membership_entry(),

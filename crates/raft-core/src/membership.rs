@@ -107,7 +107,7 @@ impl Membership {
 
     /// The address of a member, or an empty string if it is not known.
     pub fn contact(&self, id: NodeId) -> Bytes {
-        self.records.get(&id).map(|member| member.contact.clone()).unwrap_or_default()
+        self.records.get(&id).map_or_default(|member| member.contact.clone())
     }
 
     /// Whether both configurations have the same members in the same roles. Metadata is ignored.
@@ -123,7 +123,7 @@ impl Membership {
     }
 
     fn since(&self, id: NodeId) -> LogId {
-        self.records.get(&id).map(|member| member.since).unwrap_or_default()
+        self.records.get(&id).map_or_default(|member| member.since)
     }
 
     /// An estimate of the configuration's size in memory, on the wire and on disk, in bytes.

@@ -349,7 +349,7 @@ impl Node {
             return; // The transfer was aborted in the meantime.
         }
         if complete {
-            let met = follower.incoming.take().map(|incoming| incoming.met).unwrap_or_default();
+            let met = follower.incoming.take().map_or_default(|incoming| incoming.met);
             if self.commit < meta.last.index {
                 // The leader has already confirmed that the logs match at this index, so its
                 // snapshot cannot contradict the log.

@@ -455,6 +455,8 @@ fn mix(hash: u64, data: &[u8]) -> u64 {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     fn append(store: &mut Store, data: &[u8]) -> Reply {
@@ -553,7 +555,7 @@ mod tests {
         assert_eq!(append(&mut store, b"ab"), Reply::Appended { len: 4 });
         assert_eq!(store.get(b"list").map(|value| &value[..]), Some(&b"abab"[..]));
         let rejected = append(&mut store, &vec![0; VALUE_BYTES_MAX - 3]);
-        assert!(matches!(rejected, Reply::Invalid(_)), "{rejected:?}");
+        assert_matches!(rejected, Reply::Invalid(_));
         assert_eq!(store.get(b"list").map(Bytes::len), Some(4));
     }
 }

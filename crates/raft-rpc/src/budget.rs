@@ -201,9 +201,7 @@ impl Permit {
             let add = |total: usize| {
                 total.checked_add(added).filter(|&total| pool.allows(total, self.class))
             };
-            pool.held
-                .fetch_update(Ordering::Relaxed, Ordering::Relaxed, add)
-                .or(Err(Overloaded))?;
+            pool.held.try_update(Ordering::Relaxed, Ordering::Relaxed, add).or(Err(Overloaded))?;
             held.fetch_add(added, Ordering::Relaxed);
             self.bytes = bytes;
         }

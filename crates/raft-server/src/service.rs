@@ -142,7 +142,7 @@ impl Services {
 impl ServiceContext {
     /// Returns a node's client address as host:port, or an empty string if it is unknown.
     pub(crate) fn client_address(&self, id: Option<NodeId>) -> String {
-        id.map(|id| self.node.address_book.client_address(id)).unwrap_or_default()
+        id.map_or_default(|id| self.node.address_book.client_address(id))
     }
 
     /// The minimum election timeout, which is assumed to cover at least three round trips between

@@ -322,7 +322,7 @@ impl Peers {
     /// The result of the last connection attempt to a peer.
     pub(crate) fn reachability(&self, peer: NodeId) -> Reachability {
         let outboxes = self.outboxes.read();
-        outboxes.get(&peer).map(|outbox| outbox.reachability()).unwrap_or_default()
+        outboxes.get(&peer).map_or_default(|outbox| outbox.reachability())
     }
 
     /// Drops PreVote requests that are waiting for a connection, once the node stops campaigning.

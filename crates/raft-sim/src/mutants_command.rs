@@ -187,7 +187,7 @@ fn output(command: &mut Command, codes: &[u8]) -> io::Result<(u8, String)> {
         let printed = String::from_utf8_lossy(&output.stderr);
         return Err(io::Error::other(format!("{command:?}: {}: {printed}", output.status)));
     };
-    Ok((code, String::from_utf8_lossy(&output.stdout).into_owned()))
+    Ok((code, String::from_utf8_lossy_owned(output.stdout)))
 }
 
 /// Prints the first of these seeds that violates a property.

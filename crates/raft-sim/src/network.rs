@@ -134,7 +134,7 @@ impl Network {
 
     /// Removes the extensions that arrive next.
     pub(crate) fn pop_extensions(&mut self) -> Vec<(Sender, Extension)> {
-        self.extensions.pop_first().map(|(_, extensions)| extensions).unwrap_or_default()
+        self.extensions.pop_first().map_or_default(|(_, extensions)| extensions)
     }
 
     /// The arrival times of a message sent now: none, one or two.

@@ -83,7 +83,7 @@ pub(crate) fn report_on_panic(dir: PathBuf) {
             return;
         }
         let text = panic.payload_as_str().unwrap_or("a panic without a message");
-        let location = panic.location().map(ToString::to_string).unwrap_or_default();
+        let location = panic.location().map_or_default(ToString::to_string);
         let mut out = io::stdout().lock();
         drop(writeln!(out, "\n{VERDICT}no assertion fails: {text}"));
         drop(writeln!(out, "at {location}"));

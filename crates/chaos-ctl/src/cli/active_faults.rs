@@ -26,7 +26,7 @@ pub(super) struct ActiveFaults {
 impl ActiveFaults {
     pub(super) fn read(run_dir: &RunDir) -> Self {
         let Some(supervisor) = run_dir.supervisor() else { return Self::default() };
-        let nodes = run_dir.state().map(|state| state.nodes).unwrap_or_default();
+        let nodes = run_dir.state().map_or_default(|state| state.nodes);
         let alive = nodes.into_iter().filter(|node| node.process.is_alive());
         let processes = alive.map(|node| {
             let pid = node.process.pid;
@@ -90,7 +90,7 @@ fn last_run(events: &Path) -> (Vec<String>, Option<u64>) {
         }
         _ => (),
     });
-    read.map(|_| (faults.into_values().collect(), lost_us)).unwrap_or_default()
+    read.map_or_default(|_| (faults.into_values().collect(), lost_us))
 }
 
 #[cfg(test)]

@@ -244,7 +244,7 @@ pub(super) fn list() -> ProgramExit {
 
 fn list_text(width: TextWidth) -> String {
     let lines = BUILTINS.iter().map(|(name, _)| {
-        let shows = builtin(name).map(|scenario| scenario.shows).unwrap_or_default();
+        let shows = builtin(name).map_or_default(|scenario| scenario.shows);
         width.fold(&format!("{name:<18}  {shows}"), 20)
     });
     lines.collect::<Vec<_>>().join("\n")

@@ -390,8 +390,7 @@ impl UpArgs {
         let interval = random.interval;
         let downtime = self.downtime;
         let concurrent_max = down_max(nodes);
-        let count_max =
-            random.count_max.map(|count_max| format!(", {count_max} times")).unwrap_or_default();
+        let count_max = random.count_max.map_or_default(|count_max| format!(", {count_max} times"));
         format!(
             "chaos   {signal} {victim} every {interval}, down {downtime}, at most \
              {concurrent_max} at a time{count_max}. {first}; seed {}",

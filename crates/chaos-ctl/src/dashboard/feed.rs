@@ -349,6 +349,8 @@ fn with_description(line: &str, description: Option<&str>) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
@@ -361,7 +363,7 @@ mod tests {
         for number in 0..3 * LAG_LINES_MAX {
             feed.event(&event, &number.to_string());
         }
-        assert!(matches!(reader.try_recv(), Err(broadcast::error::TryRecvError::Lagged(_))));
+        assert_matches!(reader.try_recv(), Err(broadcast::error::TryRecvError::Lagged(_)));
         let (missed, _reader) = feed.read(0);
         assert_eq!(missed.len(), RECENT_EVENTS_MAX + 1, "the events and the status");
         let last = missed.last().unwrap();

@@ -1,6 +1,5 @@
 //! Serves one browser connection. Events are streamed as server-sent events.
 
-use std::convert::Infallible;
 use std::hint::black_box;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -88,7 +87,7 @@ pub(super) async fn serve(stream: TcpStream, page: Arc<DashboardService>) {
     let service = service_fn(|request| {
         let page = Arc::clone(&page);
         let stall = Arc::clone(&stall);
-        async move { Ok::<_, Infallible>(page.respond(request, stall).await) }
+        async move { Ok::<_, !>(page.respond(request, stall).await) }
     });
     let mut server = http1::Builder::new();
     server.timer(TokioTimer::new()).header_read_timeout(REQUEST_TIMEOUT);
@@ -210,7 +209,7 @@ impl DashboardService {
             stall.yielded_us.store(yielded_us, Ordering::Relaxed);
             next
         });
-        let body = Body::from_stream(body.map(Ok::<_, Infallible>));
+        let body = Body::from_stream(body.map(Ok::<_, !>));
         Ok(([(header::CONTENT_TYPE, "text/event-stream")], body).into_response())
     }
 
@@ -279,7 +278,7 @@ fn require_json(headers: &HeaderMap) -> Result<(), HttpError> {
 /// The response to a command.
 fn respond(outcome: Result<String, Failure>) -> Result<Response, HttpError> {
     outcome.map(String::into_response).map_err(|failure| {
-        let hint = failure.hint.map(|hint| format!(" ({hint})")).unwrap_or_default();
+        let hint = failure.hint.map_or_default(|hint| format!(" ({hint})"));
         (StatusCode::CONFLICT, format!("{}{hint}", failure.error))
     })
 }

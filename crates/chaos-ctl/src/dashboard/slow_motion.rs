@@ -177,11 +177,7 @@ impl SlowMotion {
 
     /// The status of the log entry for the write with this number.
     pub(super) fn write_status(&self, number: u64) -> EntryStatus {
-        self.writes
-            .iter()
-            .find(|write| write.number == number)
-            .map(|write| write.status)
-            .unwrap_or_default()
+        self.writes.iter().find(|write| write.number == number).map_or_default(|write| write.status)
     }
 
     /// The node that claims leadership in the highest term. A client cannot tell whether it is

@@ -75,7 +75,7 @@ impl Summary {
                 self.elections_us.extend(after_us);
             }
             Event::Crash { node, cause, tail, .. } => {
-                let last = crash_message(tail).map(|text| format!(": {text}")).unwrap_or_default();
+                let last = crash_message(tail).map_or_default(|text| format!(": {text}"));
                 self.first_crash
                     .get_or_insert((monotonic_us(), format!("n{node} exited with {cause}{last}")));
                 self.crashes += 1;

@@ -2,7 +2,6 @@
 //! benchmark connects to a socket in the run directory, and sends a line of JSON every 100 ms. In
 //! return, it receives the cluster's health.
 
-use std::convert::Infallible;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -81,7 +80,7 @@ async fn follow_bench(
     let (reader, writer) = stream.split();
     let received = tokio::select! {
         received = receive(reader, &source, sink.as_deref()) => received,
-        never = send_health(writer, health) => match never {},
+        never = send_health(writer, health) => never,
     };
     if let Err(error) = received {
         tracing::debug!(%error, "a benchmark was disconnected");
@@ -94,10 +93,7 @@ async fn follow_bench(
 }
 
 /// Streams health updates. A benchmark that does not read them blocks only this future.
-async fn send_health(
-    mut writer: WriteHalf<'_>,
-    mut health: watch::Receiver<HealthUpdate>,
-) -> Infallible {
+async fn send_health(mut writer: WriteHalf<'_>, mut health: watch::Receiver<HealthUpdate>) -> ! {
     loop {
         let update = *health.borrow_and_update();
         let line = serde_json::to_string(&update).expect("plain data serializes to JSON") + "\n";
@@ -105,7 +101,7 @@ async fn send_health(
             || matches!(timeout(HEARTBEAT, health.changed()).await, Ok(Err(_)))
         {
             // The benchmark's last lines may still be unread.
-            return std::future::pending().await;
+            std::future::pending::<!>().await;
         }
     }
 }

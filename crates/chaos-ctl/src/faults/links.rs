@@ -84,8 +84,8 @@ impl FaultInjector {
             let hold = Hold { min: range.min(), max: range.max() };
             chosen.iter().map(|link| (*link, hold)).collect()
         };
-        let holds = links.hold.map(on_each_link).unwrap_or_default();
-        let lags = links.lag.map(on_each_link).unwrap_or_default();
+        let holds = links.hold.map_or_default(on_each_link);
+        let lags = links.lag.map_or_default(on_each_link);
         let faults = LinkFaults { shapes, holds, lags, ..LinkFaults::default() };
         record.title = format!("{subject} {}", describe_links(links));
         record.set_length(links.duration.max());

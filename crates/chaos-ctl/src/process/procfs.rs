@@ -44,7 +44,7 @@ impl Stat {
 /// Reads a file under `/proc`, replacing invalid UTF-8. The kernel truncates process names to 15
 /// bytes, even in the middle of a character, and paths may contain arbitrary bytes.
 pub fn read(path: &str) -> Option<String> {
-    fs::read(path).ok().map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+    fs::read(path).ok().map(String::from_utf8_lossy_owned)
 }
 
 /// Uniquely identifies a process by its PID, start time and boot ID.

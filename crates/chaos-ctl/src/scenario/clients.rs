@@ -238,7 +238,7 @@ impl Workload for Clients {
             Ok(report) => (Some(report), None),
             Err(failure) => (None, Some(failure)),
         };
-        let (registers, no_registers) = self.registers.as_ref().map(result).unwrap_or_default();
+        let (registers, no_registers) = self.registers.as_ref().map_or_default(result);
         let (lists, no_lists) = result(&self.lists);
         let store = self.store.as_ref().map(StoreLoad::save);
         let requests = self.store.as_ref().and_then(StoreLoad::requests);

@@ -52,7 +52,7 @@ impl Run {
         let entries = self.scenario.snapshot.0;
         let trailing = entries / 10;
         let bytes = if entries < NO_SNAPSHOTS { "8MiB" } else { "1GiB" };
-        let timing = self.settings.as_ref().map(Timing::of).unwrap_or_default();
+        let timing = self.settings.as_ref().map_or_default(Timing::of);
         // Other systems use the timeout in their system file for startup and shutdown.
         let timeouts = if let Some(time) = self.system.custom_timeout().map(HumanDuration) {
             format!("  stop: {{grace: {time}}}\n  ready_timeout: {time}\n")

@@ -320,7 +320,7 @@ fn process(
     node: &NodeConfig,
     extra: Option<&ExtraLaunchOptions>,
 ) -> Result<Box<dyn Supervised>, Failure> {
-    let launcher = &extra.map(|extra| extra.launcher.clone()).unwrap_or_default();
+    let launcher = &extra.map_or_default(|extra| extra.launcher.clone());
     let start = NodeStart { program, config, node, launcher };
     let NodeCommand { program, mut args, process } =
         system.adapter().node_command(system, start)?;
@@ -343,7 +343,7 @@ fn process(
 /// Kills a previous supervisor's nodes. Usually none are left, because the kernel kills them when
 /// their supervisor dies.
 async fn kill_orphans(run_dir: &RunDir) -> Result<(), Failure> {
-    let nodes = run_dir.state().map(|state| state.nodes).unwrap_or_default();
+    let nodes = run_dir.state().map_or_default(|state| state.nodes);
     let processes: Vec<ProcessIdentity> = nodes.into_iter().map(|node| node.process).collect();
     match end_groups(&processes).await.first() {
         None => Ok(()),

@@ -356,11 +356,8 @@ pub(super) fn no_crash(summary: &Summary) -> Check {
         0 => String::new(),
         _ => format!(", {hung} killed after ignoring SIGTERM"),
     };
-    let first = summary
-        .first_crash
-        .as_ref()
-        .map(|(_, description)| format!("; {description}"))
-        .unwrap_or_default();
+    let first =
+        summary.first_crash.as_ref().map_or_default(|(_, description)| format!("; {description}"));
     let evidence = format!("{}{killed}{first}", counted(crashes, "unexpected exit"));
     Check::new(id, verdict, method, evidence)
 }
@@ -429,7 +426,7 @@ fn check_recovery_times(late: bool, times: &[u64], bound: Option<HumanDuration>)
                 HumanMicros(longest)
             );
             let over = bound.is_some_and(|bound| micros(bound.0) < longest);
-            let expected = bound.map(|bound| format!("; expected: {bound}")).unwrap_or_default();
+            let expected = bound.map_or_default(|bound| format!("; expected: {bound}"));
             (
                 if over { CheckResult::Fail } else { CheckResult::Pass },
                 description + &expected,

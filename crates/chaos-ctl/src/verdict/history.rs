@@ -67,7 +67,7 @@ pub(super) fn move_to_run_dir(dir: &Path, missing: Option<&str>) -> Result<PathB
     let written = dir.join("load/history.jsonl");
     let kept = dir.join("history.jsonl");
     if let Err(error) = fs::rename(&written, &kept) {
-        let reason = missing.map(|reason| format!("{reason}; ")).unwrap_or_default();
+        let reason = missing.map_or_default(|reason| format!("{reason}; "));
         return Err(format!("{reason}could not move {}: {error}", written.display()));
     }
     Ok(kept)

@@ -183,8 +183,7 @@ struct MeasuredGaps {
 impl MeasuredGaps {
     fn verdict(self, expect: &Expect, debug_build: bool) -> (CheckResult, String) {
         let Self { median, longest, reads, stalled, worst_case_median } = self;
-        let first =
-            median.map(|median| format!("median {}, ", HumanMicros(median))).unwrap_or_default();
+        let first = median.map_or_default(|median| format!("median {}, ", HumanMicros(median)));
         let description =
             format!("{first}longest {}, for reads {}", HumanMicros(longest), HumanMicros(reads));
         if debug_build {

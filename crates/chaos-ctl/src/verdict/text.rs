@@ -43,7 +43,7 @@ pub(crate) fn violation_lines(violation: &Violation, width: TextWidth) -> String
 /// The calls that violate a rule for transactions, watches, leases or locks. Empty if there are
 /// none.
 pub(crate) fn store_violations(store: Option<&StoreResult>, width: TextWidth) -> String {
-    let lines = store.map(StoreResult::account).unwrap_or_default();
+    let lines = store.map_or_default(StoreResult::account);
     list_block(&format!("violations in {}", store::FILE_NAME), &lines, width)
 }
 
@@ -383,8 +383,7 @@ fn load_text(load: &LoadReport) -> String {
     let busiest =
         load.ops.iter().max_by_key(|kind| kind.ok).and_then(|kind| kind.service_us.as_ref());
     let sent = busiest
-        .map(|latency| format!(", and then took about {}", HumanMicros(latency.p50)))
-        .unwrap_or_default();
+        .map_or_default(|latency| format!(", and then took about {}", HumanMicros(latency.p50)));
     format!(
         "{text}; the clients could not sustain the rate: half of the operations waited {} or \
          longer to be sent{sent}",

@@ -1,5 +1,6 @@
 //! Connections to redirected ports reach the proxy.
 
+use std::assert_matches;
 use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 
@@ -146,7 +147,7 @@ code = mmap.mmap(-1, 4096, prot=7)
 code.write(bytes.fromhex('b814000000cd80c3'))
 ctypes.CFUNCTYPE(None)(ctypes.addressof(ctypes.c_char.from_buffer(code)))()";
     let status = Node::python(&launcher, Path::new("/"), script).wait();
-    assert!(matches!(status.signal(), Some(libc::SIGSYS | libc::SIGSEGV)), "{status}");
+    assert_matches!(status.signal(), Some(libc::SIGSYS | libc::SIGSEGV), "{status}");
 }
 
 #[test]

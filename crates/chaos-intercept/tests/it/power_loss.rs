@@ -1,6 +1,7 @@
 //! A power loss drops unsynced data, and preserves everything that an application has made durable
 //! by any means.
 
+use std::assert_matches;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 
@@ -347,7 +348,7 @@ fn power_loss_is_refused_without_copies() {
         return;
     }
     let test = TestDisk::new();
-    assert!(matches!(test.disk.lose_power(None), Err(PowerLossError::Refused(_))));
+    assert_matches!(test.disk.lose_power(None), Err(PowerLossError::Refused(_)));
     fs::write(test.disk.dir.join("copies"), "not a directory").unwrap();
     assert_refused(&test, "synced('a', b'x')", "could not record");
 }

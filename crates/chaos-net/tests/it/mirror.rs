@@ -1,5 +1,6 @@
 //! A link mirrors its target, so that clients observe the target's true state.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use chaos_net::{Net, NetError, Shape};
@@ -37,7 +38,7 @@ async fn link_can_be_added_before_its_target_starts() {
     let proxy = net.add(LINK, None, free).await.unwrap();
     assert!(is_refused(proxy).await);
     let taken = net.add(chaos_net::Link::new(2, 1), Some(proxy), free).await;
-    assert!(matches!(taken, Err(NetError::Listen { .. })));
+    assert_matches!(taken, Err(NetError::Listen { .. }));
     let _target = listen(free);
     until("open", async || net.status(LINK).unwrap().open).await;
     within(TcpStream::connect(proxy)).await.unwrap();
@@ -177,14 +178,14 @@ async fn invalid_requests_return_errors() {
     let fixture = Fixture::new().await;
     let other = chaos_net::Link::new(2, 1);
     let unknown = fixture.net.shape(other, Shape::clear()).await;
-    assert!(matches!(unknown, Err(NetError::Unknown(link)) if link == other));
+    assert_matches!(unknown, Err(NetError::Unknown(link)) if link == other);
     let known = fixture.net.add(LINK, None, fixture.target).await;
-    assert!(matches!(known, Err(NetError::Known(link)) if link == LINK));
+    assert_matches!(known, Err(NetError::Known(link)) if link == LINK);
     let busy = fixture.net.add(other, Some(fixture.target), fixture.target).await;
-    assert!(matches!(busy, Err(NetError::Listen { address, .. }) if address == fixture.target));
+    assert_matches!(busy, Err(NetError::Listen { address, .. }) if address == fixture.target);
     let shape = Shape { loss: 1.5, ..Shape::default() };
     let odd = fixture.net.shape(LINK, shape).await;
-    assert!(matches!(odd, Err(NetError::Shape(_))));
+    assert_matches!(odd, Err(NetError::Shape(_)));
     assert_eq!(fixture.net.names(), [LINK]);
 }
 
@@ -203,7 +204,7 @@ async fn taken_port_is_reported_and_reopened() {
     assert!(!status().open);
     assert!(status().last_error.unwrap().starts_with("could not reopen 127.0.0.1:"));
     let hung = fixture.net.shape(LINK, Shape::hang()).await;
-    assert!(matches!(hung, Err(NetError::Shut { link: LINK, .. })), "{hung:?}");
+    assert_matches!(hung, Err(NetError::Shut { link: LINK, .. }));
     drop(thief);
     until("open", async || status().open).await;
     fixture.shape(Shape::clear()).await;

@@ -61,7 +61,7 @@ pub(super) fn header(out: &mut String, run: &Run) {
         );
     }
     out.push_str("</div>\n<dl class=\"facts\">\n");
-    let seed = results.seed.map(|seed| seed.to_string()).unwrap_or_default();
+    let seed = results.seed.map_or_default(|seed| seed.to_string());
     let system = results.foreign_title().unwrap_or_default();
     let nodes =
         if results.nodes.is_empty() { String::new() } else { results.nodes.len().to_string() };

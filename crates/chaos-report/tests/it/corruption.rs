@@ -1,6 +1,7 @@
 //! If a run file is missing or corrupt, the page replaces the affected section with a note. A
 //! missing `results.json` is a clear error.
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -113,7 +114,7 @@ fn extreme_numbers_give_a_page() {
 fn without_results_there_is_one_clear_error() {
     let dir = tempfile::tempdir().unwrap();
     let error = chaos_report::write(dir.path()).unwrap_err();
-    assert!(matches!(error, ReportError::NoResults { .. }), "{error:?}");
+    assert_matches!(error, ReportError::NoResults { .. });
     assert!(
         error.to_string().starts_with("could not read ")
             && error.to_string().ends_with("results.json")
@@ -123,16 +124,16 @@ fn without_results_there_is_one_clear_error() {
         std::fs::write(dir.path().join("results.json"), text).unwrap();
         chaos_report::write(dir.path()).unwrap_err()
     };
-    assert!(matches!(fails("{"), ReportError::Damaged { .. }));
+    assert_matches!(fails("{"), ReportError::Damaged { .. });
     let schema = fails("{\"schema\":\"raft-chaos/2\"}").to_string();
     assert!(
         schema.ends_with("has schema \"raft-chaos/2\", but this version reads \"raft-chaos/1\""),
         "{schema}"
     );
-    assert!(matches!(
+    assert_matches!(
         fails("{\"schema\":\"raft-chaos/1\",\"scenario\":1}"),
         ReportError::Damaged { .. }
-    ));
+    );
     assert!(!Path::new(&dir.path().join("report.html")).exists());
 }
 
@@ -141,7 +142,7 @@ fn a_directory_that_cannot_be_written_is_an_error() {
     let dir = copy();
     std::fs::create_dir_all(dir.path().join("report.html")).unwrap();
     let error = chaos_report::write(dir.path()).unwrap_err();
-    assert!(matches!(error, ReportError::NotWritten { .. }), "{error:?}");
+    assert_matches!(error, ReportError::NotWritten { .. });
 }
 
 #[test]
@@ -156,6 +157,6 @@ fn a_failed_write_leaves_no_file() {
     let before = names();
     let comparison = Comparison::read([dir.path(), dir.path()]).unwrap();
     let error = comparison.write(&target).unwrap_err();
-    assert!(matches!(error, ReportError::NotWritten { .. }), "{error:?}");
+    assert_matches!(error, ReportError::NotWritten { .. });
     assert_eq!(names(), before);
 }

@@ -243,7 +243,7 @@ fn divergence(lists: &[NodeList<'_>]) -> Anomaly {
 fn describe(operation: &ListOperation) -> String {
     let called = Seconds(operation.called_ns);
     let returned = Seconds(operation.returned_ns);
-    let node = operation.node.map(|node| format!(", node {node}")).unwrap_or_default();
+    let node = operation.node.map_or_default(|node| format!(", node {node}"));
     let action = match (&operation.input, &operation.outcome) {
         (ListInput::Append { value }, ListOutcome::Ok(_)) => {
             format!(

@@ -86,7 +86,7 @@ pub fn result(response: &TxnResponse) -> TxnResult {
 pub fn event(event: &messages::Event) -> Event {
     Event {
         deleted: event.r#type() == EventType::Delete,
-        kv: event.kv.as_ref().map(key_value).unwrap_or_default(),
+        kv: event.kv.as_ref().map_or_default(key_value),
         prev_kv: event.prev_kv.as_ref().map(key_value),
     }
 }

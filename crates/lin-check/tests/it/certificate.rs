@@ -1,5 +1,7 @@
 //! A correct log order is a proof, and any incorrect one is rejected.
 
+use std::assert_matches;
+
 use lin_check::{
     Budget, Certificate, History, Input, OpId, Output, Process, Refusal, Verdict, certify, judge,
 };
@@ -67,7 +69,7 @@ fn servers_that_lie_consistently_are_caught_by_the_clock() {
     let judgement = judge(&history, Budget::default());
     let refusal = Refusal::AgainstTime { first: stale, second: put };
     assert_eq!(judgement.refusal, Some(refusal));
-    assert!(matches!(judgement.verdict, Verdict::Violation(_)));
+    assert_matches!(judgement.verdict, Verdict::Violation(_));
 }
 
 #[test]

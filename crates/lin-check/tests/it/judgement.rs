@@ -1,6 +1,8 @@
 //! The details of a judgement: the method, the numbers of operations, and errors in the log
 //! indexes. The last tests read and write the files of a run.
 
+use std::assert_matches;
+
 use lin_check::{
     Budget, Certificate, Counts, FileError, History, Input, Judgement, Method, OpId, Output,
     Process, Refusal, Verdict, judge, judge_twice, judge_within,
@@ -160,7 +162,7 @@ fn corrupt_file_error_includes_path_and_line() {
     assert!(error.starts_with(&expected), "{error}");
 
     let error = Certificate::load(&path).unwrap_err();
-    assert!(matches!(error, FileError::Certificate { .. }), "{error}");
+    assert_matches!(error, FileError::Certificate { .. });
     let gone = History::load(dir.path().join("gone")).unwrap_err();
     assert!(matches!(gone, FileError::Io { .. }) && gone.to_string().contains("gone: "), "{gone}");
     assert!(certificate_into(&dir.path().join("no/such/folder")).is_err());

@@ -1,5 +1,7 @@
 //! The recorder accepts only valid operations, and file errors include the line number.
 
+use std::assert_matches;
+
 use lin_check::{Budget, History, Input, Malformed, Outcome, Output, Process, ReadError, check};
 
 const ONE: Process = Process(1);
@@ -118,10 +120,8 @@ fn bad_lines_are_named() {
 
     let backwards = good.replace(r#""outcome""#, r#""returned_ns":4,"outcome""#);
     let malformed = Malformed::ReturnsBeforeCall { called_ns: 5, returned_ns: 4 };
-    assert!(matches!(
-        error(&backwards),
-        ReadError::Malformed { line: 1, source } if source == malformed
-    ));
+    assert_matches!(error(&backwards),
+        ReadError::Malformed { line: 1, source } if source == malformed);
 
     let endless = good.replace(r#""unknown""#, r#"{"ok":{"value":null}}"#);
     assert_eq!(
@@ -136,5 +136,5 @@ fn bad_lines_are_named() {
     );
 
     let not_text = History::read(&b"\xff\xfe\n"[..]).expect_err("not UTF-8");
-    assert!(matches!(not_text, ReadError::Io { line: 1, .. }));
+    assert_matches!(not_text, ReadError::Io { line: 1, .. });
 }

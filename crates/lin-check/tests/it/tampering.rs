@@ -4,6 +4,7 @@
 //! The original run is linearizable. It has 4000 operations on 10 keys, as from a load generator:
 //! no value is written twice, and about one operation in twenty has no response.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -149,7 +150,7 @@ fn crate_and_script_find_falsified_histories() {
         let mut operations = run();
         falsify(&mut operations);
         let judgement = judged(&operations);
-        assert!(matches!(judgement.verdict, Verdict::Violation(_)), "{name}: {judgement}");
+        assert_matches!(judgement.verdict, Verdict::Violation(_), "{name}: {judgement}");
         assert_eq!(judgement.certificate, None, "{name}");
         history(&operations).save(dir.path().join("history.jsonl")).unwrap();
         assert_eq!(script_accepts(dir.path()), Some(false), "{name}");

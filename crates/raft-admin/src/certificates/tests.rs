@@ -2,6 +2,7 @@
 
 mod foreign;
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown, symlink};
@@ -75,7 +76,7 @@ async fn issue_is_idempotent_and_adds_new_nodes() {
     fs::remove_file(dir.path().join(CA_KEY)).unwrap();
     wanted.nodes.push((NodeId(5), BTreeSet::new()));
     let error = issue(&wanted, Change::Renew).unwrap_err();
-    assert!(matches!(error, IssueError::NoKey { .. }), "{error}");
+    assert_matches!(error, IssueError::NoKey { .. });
 }
 
 /// Old and new files interoperate at every step of a rotation, so they can be rolled out one
@@ -133,16 +134,16 @@ fn operator_errors_leave_certificates_intact() {
     issue(&wanted, Change::Renew).unwrap();
     let before = fs::read(path("n1.crt")).unwrap();
     wanted.cluster = "demo-2".to_owned();
-    assert!(matches!(issue(&wanted, Change::Renew), Err(IssueError::OtherCluster { .. })));
+    assert_matches!(issue(&wanted, Change::Renew), Err(IssueError::OtherCluster { .. }));
     wanted.cluster = "demo".to_owned();
     issue(&wanted, Change::AddCa).unwrap();
     let early = issue(&wanted, Change::RemoveOldCas);
-    assert!(matches!(early, Err(IssueError::InUse { .. })));
+    assert_matches!(early, Err(IssueError::InUse { .. }));
     fs::copy(path("n1.key"), path(CA_KEY)).unwrap();
-    assert!(matches!(issue(&wanted, Change::Renew), Err(IssueError::WrongKey { .. })));
+    assert_matches!(issue(&wanted, Change::Renew), Err(IssueError::WrongKey { .. }));
     fs::remove_file(path(CA_KEY)).unwrap();
     fs::remove_file(path(CA)).unwrap();
-    assert!(matches!(issue(&wanted, Change::Renew), Err(IssueError::NoKey { .. })));
+    assert_matches!(issue(&wanted, Change::Renew), Err(IssueError::NoKey { .. }));
     assert_eq!(fs::read(path("n1.crt")).unwrap(), before);
 }
 
@@ -258,7 +259,7 @@ fn a_corrupt_key_is_detected_before_renewal_is_due() {
     issue(&wanted(dir.path()), Change::Renew).unwrap();
     fs::write(dir.path().join(CA_KEY), "damaged").unwrap();
     let error = issue(&wanted(dir.path()), Change::Renew).unwrap_err();
-    assert!(matches!(error, IssueError::UnusableKey { .. }), "{error}");
+    assert_matches!(error, IssueError::UnusableKey { .. });
 }
 
 #[test]

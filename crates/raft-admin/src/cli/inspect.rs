@@ -47,7 +47,7 @@ pub(super) struct Inspect {
 
 /// Removes etcd from the help, for a binary that cannot read etcd snapshots.
 pub(super) fn without_etcd(command: clap::Command) -> clap::Command {
-    let about = command.get_long_about().map(ToString::to_string).unwrap_or_default();
+    let about = command.get_long_about().map_or_default(ToString::to_string);
     let paragraphs: Vec<_> = about.split("\n\n").filter(|text| !text.contains("etcd")).collect();
     command.long_about(paragraphs.join("\n\n")).mut_arg("data_dir", |argument| {
         argument.help(

@@ -1,5 +1,6 @@
 //! Flags, variables and configuration files, and the cluster files generated from them.
 
+use std::assert_matches;
 use std::fs;
 use std::time::Duration;
 
@@ -399,9 +400,7 @@ fn new_member_may_list_its_urls_in_another_order() {
     let list = "a=http://h1:2380,b=http://second:2380,b=http://h2:2380";
     let given = flags(&format!("--name b --initial-cluster {list}"), "").unwrap();
     let response = cluster_of("other", &[(1, "h1:2380", "a"), (255, "h2:2380", "")]);
-    assert!(
-        matches!(given.first_start(Ok(response)), Ok(FirstStart::Join(member)) if member.id.0 == 255)
-    );
+    assert_matches!(given.first_start(Ok(response)), Ok(FirstStart::Join(member)) if member.id.0 == 255);
 }
 
 #[test]
@@ -495,7 +494,7 @@ fn help_lists_only_known_flags() {
     let help = help::text();
     let named = help.lines().filter_map(|line| line.strip_prefix("  --")?.split(' ').next());
     for name in named {
-        assert!(matches!(table::find(name).unwrap().handling, Handling::Used), "{name}");
+        assert_matches!(table::find(name).unwrap().handling, Handling::Used, "{name}");
     }
     let Ok(Invocation::Print(text)) = parse(&args("-version"), &Environment::new()) else {
         panic!("expected the version to be printed");

@@ -94,6 +94,8 @@ impl Registers {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
     use crate::load::keys::{KeyChoice, Sizes};
     use crate::load::operation::{Kind, Mix};
@@ -147,10 +149,10 @@ mod tests {
             registers.check_read(&workload, 0, 5, Some(&value(2))),
             ReadCheck::UnknownApplied
         );
-        assert!(matches!(
+        assert_matches!(
             registers.check_read(&workload, 0, 5, Some(&value(1))),
             ReadCheck::Wrong(_)
-        ));
+        );
         registers.record_unknown_write(6, 3);
         assert_eq!(registers.check_read(&workload, 0, 6, None), ReadCheck::Expected);
         assert_eq!(registers.keys().collect::<Vec<_>>(), [5, 6]);

@@ -232,7 +232,7 @@ impl KeyCheck<'_> {
     fn describe(&self, write: &AcknowledgedWrite) -> String {
         let key = self.workload.key(write.worker, write.number);
         let node = self.target.scripts().map(|scripts| scripts.node_of(write.worker));
-        let by = node.map(|node| format!(" by n{node}")).unwrap_or_default();
+        let by = node.map_or_default(|node| format!(" by n{node}"));
         let when = match write.acknowledged.checked_duration_since(self.started) {
             Some(since) => format!("at {:.2} s", since.as_secs_f64()),
             None => "during the warm-up".to_owned(),

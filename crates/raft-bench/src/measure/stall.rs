@@ -90,7 +90,7 @@ impl StallDetector {
 
 /// The machine's total suspend time since boot.
 pub(crate) fn total_suspend_time() -> Duration {
-    let read = |clock| clock_gettime(clock).map(Duration::from).unwrap_or_default();
+    let read = |clock| clock_gettime(clock).map_or_default(Duration::from);
     // The clocks are read in this order so that a pause between the two readings does not count as
     // suspension.
     let boot = read(ClockId::CLOCK_BOOTTIME);

@@ -7,7 +7,6 @@
 //! every tenth of a second. The workload never blocks on the supervisor: if the socket is full, the
 //! results are coalesced into the next line.
 
-use std::convert::Infallible;
 use std::io;
 use std::path::Path;
 use std::time::Duration;
@@ -34,9 +33,9 @@ const RECONNECT_INTERVAL: Duration = Duration::from_secs(1);
 const MISSED_HEARTBEATS_MAX: u64 = 6;
 
 /// Reports progress whenever a supervisor is listening, for as long as this future is polled.
-pub(crate) async fn send(run: &RunState) -> Infallible {
+pub(crate) async fn send(run: &RunState) -> ! {
     let Some(run_dir) = run.plan.events.as_deref().and_then(Path::parent) else {
-        return std::future::pending().await;
+        std::future::pending::<!>().await;
     };
     let set_health = |update: Option<HealthUpdate>| {
         let since_us = update.map_or(0, |update| update.since_us);

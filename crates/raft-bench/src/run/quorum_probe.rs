@@ -1,6 +1,5 @@
 //! Detects a lost quorum in a cluster that has no supervisor to report it.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
@@ -21,8 +20,8 @@ pub fn query_leadership(client: Client) -> BoxFuture<'static, Leadership> {
 
 /// Queries the nodes during each outage, for as long as this future is polled. Over a WAN, an
 /// ordinary request outlasts the interval, and queries would add to the measured load.
-pub(super) async fn watch(run: &RunState) -> Infallible {
-    let Target::Raft(raft) = &run.target else { return std::future::pending().await };
+pub(super) async fn watch(run: &RunState) -> ! {
+    let Target::Raft(raft) = &run.target else { std::future::pending::<!>().await };
     // The number of successes identifies a wait.
     let current_outage = || {
         let recorder = run.recorder();

@@ -1,6 +1,5 @@
 //! A stage of a run: the warm-up or the measurement.
 
-use std::convert::Infallible;
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
@@ -95,7 +94,7 @@ impl Stage {
     }
 
     /// Makes the queues record when the run is stopped.
-    pub(super) async fn watch_stop(&self) -> Infallible {
+    pub(super) async fn watch_stop(&self) -> ! {
         join_all(self.queues.iter().map(Queue::watch_stop)).await;
         std::future::pending().await
     }

@@ -12,7 +12,6 @@ mod report;
 mod screen;
 mod summarise;
 
-use std::convert::Infallible;
 use std::io::IsTerminal as _;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -122,8 +121,8 @@ impl BenchArguments {
         };
         let results = tokio::select! {
             results = running => results,
-            never = progress => match never {},
-            never = handle_signals(signals, &stop_handle, &region, notice_format) => match never {},
+            never = progress => never,
+            never = handle_signals(signals, &stop_handle, &region, notice_format) => never,
         };
         drop(region); // The report replaces the progress display.
         signals.keys = None; // The shell needs the terminal again.
@@ -356,11 +355,11 @@ async fn handle_signals(
     stop_handle: &StopHandle,
     region: &live::Region,
     notice_format: Option<Format>,
-) -> Infallible {
+) -> ! {
     signals.next().await;
     if stop_handle.is_reading_back() {
         stop_handle.leave();
-        return std::future::pending().await;
+        std::future::pending::<!>().await;
     }
     let notice = "interrupted: waiting for pending operations. Interrupt again to abandon them";
     match notice_format {

@@ -26,7 +26,7 @@ pub(crate) struct Del {
 
 impl Del {
     pub(crate) async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
-        let key = self.key.map(into_bytes).unwrap_or_default();
+        let key = self.key.map_or_default(into_bytes);
         if self.prefix && key.is_empty() {
             let hint = "nothing was deleted. `del --all` deletes all keys";
             return Err(Failure::usage("the prefix is empty".to_owned(), Some(hint)));

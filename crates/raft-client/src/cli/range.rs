@@ -181,10 +181,8 @@ impl Printer {
             Format::Json => {
                 let head = if self.printed == 0 { JSON_PREFIX } else { "" };
                 let complete = self.count == Some(self.printed);
-                let revision = self
-                    .revision
-                    .map(|revision| format!(",\"revision\":{revision}"))
-                    .unwrap_or_default();
+                let revision =
+                    self.revision.map_or_default(|revision| format!(",\"revision\":{revision}"));
                 format!("{head}],\"complete\":{complete}{revision}}}\n").into_bytes()
             }
             Format::Text | Format::Raw => Vec::new(),

@@ -170,7 +170,7 @@ impl ClusterTarget {
         &self,
         explicit_path: Option<&Path>,
     ) -> Result<Option<ClientCertificate>, Failure> {
-        let mode = self.spec.as_ref().map(|spec| spec.tls.clone()).unwrap_or_default();
+        let mode = self.spec.as_ref().map_or_default(|spec| spec.tls.clone());
         let env_path = std::env::var_os(CERT_VARIABLE).filter(|value| !value.is_empty());
         // With `tls.dir`, the certificate must contain a client name.
         let read = if matches!(mode, TlsMode::On(_)) {

@@ -1,5 +1,6 @@
 //! The `bench` command against fake servers: verification, reporting and termination.
 
+use std::assert_matches;
 use std::io::{BufRead as _, BufReader};
 use std::process::{Command, Output};
 use std::time::Duration;
@@ -336,7 +337,7 @@ fn tiny_deadlines_are_for_writes_only() {
     let output = run(&[&["--endpoints", &*addr, "bench"][..], &tiny].concat());
     let report = stdout(&output);
     // On a busy machine, every write may time out, which makes the result inconclusive.
-    assert!(matches!(output.status.code(), Some(0 | 4 | 10)), "{}: {report}", output.status);
+    assert_matches!(output.status.code(), Some(0 | 4 | 10), "{}: {report}", output.status);
     assert!(report.contains("has 3 nodes; at the start, node n1 was the leader"), "{report}");
     assert!(report.contains(": 0 lost, 0 applied twice"), "{report}");
 }
@@ -436,7 +437,7 @@ fn saved_benchmark_of_a_release_opens_and_compares() {
 
     // The verdict depends on the speed of this machine.
     let output = bench(&["--against", file.path().to_str().unwrap()]);
-    assert!(matches!(output.status.code(), Some(0 | 6 | 10)), "{}", stderr(&output));
+    assert_matches!(output.status.code(), Some(0 | 6 | 10), "{}", stderr(&output));
     for row in ["\nput average ", "\nget average "] {
         assert!(stdout(&output).contains(row), "{}", stdout(&output));
     }

@@ -1,6 +1,7 @@
 //! Every library operation honours its deadline, even if a node accepts connections but never
 //! responds, or dies during the operation.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use raft_sdk::internal::commands;
@@ -62,10 +63,7 @@ async fn no_operation_outlives_its_deadline() {
         failed("settled", bounded("settled", settled).await, addr);
         failed("session", bounded("session", client.session_state()).await, addr);
         let transferred = bounded("transfer", client.transfer_leadership(None, WITHIN)).await;
-        assert!(
-            matches!(transferred, Err(TransferError::Client(ClientError::Failed(_)))),
-            "{transferred:?}"
-        );
+        assert_matches!(transferred, Err(TransferError::Client(ClientError::Failed(_))));
         assert!(bounded("status", client.status(addr)).await.status.is_err());
         assert!(bounded("all", client.status_all()).await.iter().all(|node| node.status.is_err()));
         let applied = bounded("applied", client.wait_until_applied(&[], WITHIN)).await;

@@ -1,7 +1,7 @@
 //! Runs the benchmark against a fake etcd server.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::fs::File;
 use std::future::ready;
 use std::io::{BufReader, Read as _, Write as _};
@@ -64,7 +64,7 @@ impl Fake {
     }
 
     /// Serves the methods that the benchmark needs.
-    async fn serve(self, call: http::Request<Body>) -> Result<http::Response<Body>, Infallible> {
+    async fn serve(self, call: http::Request<Body>) -> Result<http::Response<Body>, !> {
         Ok(match call.uri().path() {
             "/etcdserverpb.KV/Range" => unary(call, |request| Ok(self.range(&request))).await,
             "/etcdserverpb.KV/Put" => {
@@ -366,7 +366,7 @@ fn history_exposes_stale_reads() {
     assert_eq!(judgement.verdict, lin_check::Verdict::Linearizable);
     let (_, judgement) = check_history(&addr, &[&load[..], &["--consistency", "stale"]].concat());
     assert!(judgement.refusal.is_some());
-    assert!(matches!(judgement.verdict, lin_check::Verdict::Violation(_)));
+    assert_matches!(judgement.verdict, lin_check::Verdict::Violation(_));
 }
 
 /// A real etcd server, which stops with the test.

@@ -1,5 +1,6 @@
 //! Writes on a stream have the same guarantees as writes in separate calls.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -81,7 +82,7 @@ async fn stream_retry_is_deduplicated() {
     assert!(receipt.duplicate);
     assert_eq!(arrived(&fakes), [(1, 1), (1, 2), (1, 2)]);
     fakes.script(1, [Act::Refuse(Refusal::TooLarge)]);
-    assert!(matches!(put(&client, 2).await, Err(ClientError::Failed(_))));
+    assert_matches!(put(&client, 2).await, Err(ClientError::Failed(_)));
     put(&client, 3).await.unwrap();
 }
 
@@ -101,5 +102,5 @@ async fn broken_stream_is_an_unknown_outcome() {
         fakes.kill(1);
     };
     let (written, ()) = tokio::join!(writing, killing);
-    assert!(matches!(written, Err(ClientError::Unknown(_))), "{written:?}");
+    assert_matches!(written, Err(ClientError::Unknown(_)));
 }

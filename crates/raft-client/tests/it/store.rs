@@ -1,5 +1,6 @@
 //! Transactions, reads at a revision, watches and leases, against real servers.
 
+use std::assert_matches;
 use std::fmt::Write as _;
 use std::time::Duration;
 
@@ -145,7 +146,7 @@ async fn compacted_revision_is_a_typed_error() {
     let compact = raft_kv::messages::CompactionRequest { revision: 4, physical: false };
     client.propose(raft_kv::request::Request::Compact(compact).encode()).await.unwrap();
     let found = client.kv().read(Read::new(Keys::all()).at(2)).await;
-    assert!(matches!(found, Err(StoreError::Compacted { .. })), "{found:?}");
+    assert_matches!(found, Err(StoreError::Compacted { .. }));
     // The watch may be on a follower, which applies the compaction slightly later.
     let error = loop {
         match client.kv().watch_from(Keys::all(), 2).await.unwrap().next().await {
@@ -153,7 +154,7 @@ async fn compacted_revision_is_a_typed_error() {
             Err(error) => break error,
         }
     };
-    assert!(matches!(error, StoreError::Compacted { oldest: Some(4), .. }), "{error:?}");
+    assert_matches!(error, StoreError::Compacted { oldest: Some(4), .. });
 }
 
 /// Compares the output of each command with tests/screens/store.txt.

@@ -1,5 +1,7 @@
 //! A typo in the `tls` or `access` section never widens access.
 
+use std::assert_matches;
+
 use raft_config::{AccessRules, ClientRights, ClusterSpec};
 
 use crate::cluster::{load, load_err};
@@ -91,9 +93,9 @@ fn permissions_that_do_not_work_as_they_look_get_a_warning() {
     };
     assert_eq!(warnings(&with_item("read", "a*b")), [""; 0]);
     let starred = warnings(&with_item("read", "shared/*"));
-    assert!(matches!(&starred[..], [one] if one.contains("\"shared/*\" of web")), "{starred:?}");
+    assert_matches!(&starred[..], [one] if one.contains("\"shared/*\" of web"), "{starred:?}");
     let optional = warnings("nodes: [{id: 1}]\ntls: {dir: certs, optional: true}\naccess: {}");
-    assert!(matches!(&optional[..], [one] if one.contains("optional")), "{optional:?}");
+    assert_matches!(&optional[..], [one] if one.contains("optional"), "{optional:?}");
 }
 
 #[test]

@@ -136,7 +136,7 @@ impl ConfigError {
 
 /// Says that the path of the file comes from this environment variable.
 fn origin_suffix(variable: Option<&str>) -> String {
-    variable.map(|variable| format!(" (the name comes from {variable})")).unwrap_or_default()
+    variable.map_or_default(|variable| format!(" (the name comes from {variable})"))
 }
 
 impl fmt::Display for ConfigError {

@@ -1,5 +1,7 @@
 //! Property tests for progress tracking, with reordered, duplicated, delayed and forged responses.
 
+use std::assert_matches;
+
 use super::*;
 use crate::config::{Config, Restored};
 use crate::input::{Input, Proposal};
@@ -82,7 +84,7 @@ fn leader() -> Node {
     node.step(now, message(PEER, Term(0), Body::PreVoteReply(reply.clone())));
     finish(&mut node, now);
     node.step(now, message(PEER, Term(1), Body::VoteReply(reply)));
-    assert!(matches!(node.role, Role::Leader(_)), "{:?}", node.role);
+    assert_matches!(node.role, Role::Leader(_), "{:?}", node.role);
     node
 }
 

@@ -128,7 +128,7 @@ impl TestedNode {
     fn take(&mut self, durable: bool) -> Effects {
         let effects = self.node.take_effects();
         let persist = effects.persist.as_ref();
-        let then_send = persist.map(|persist| persist.then_send.as_slice()).unwrap_or_default();
+        let then_send = persist.map_or_default(|persist| persist.then_send.as_slice());
         for message in effects.send.iter().chain(then_send) {
             assert_eq!(message.from, self.node.id(), "wrong sender");
             assert_eq!(message.cluster, CLUSTER, "wrong cluster");

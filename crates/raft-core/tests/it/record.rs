@@ -1,6 +1,7 @@
 //! A replay reproduces the recorded state and effects, detects any modification of the recording,
 //! and tolerates truncation by a crash.
 
+use std::assert_matches;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -247,7 +248,7 @@ fn changed_state_is_detected() {
     let rest = tape.take().split_off(other_tape.len());
     other_tape.extend(rest);
     let error = replay(&other_tape, |_| ()).expect_err("the replay diverges");
-    assert!(matches!(error, ReplayError::Different { what: Difference::State, .. }), "{error}");
+    assert_matches!(error, ReplayError::Different { what: Difference::State, .. });
 }
 
 #[test]

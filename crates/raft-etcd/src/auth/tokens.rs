@@ -303,6 +303,8 @@ fn unix_time() -> Duration {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
     use crate::testing::Fixture;
 
@@ -329,7 +331,7 @@ mod tests {
             tokens.cache(hash_token(&number.to_le_bytes()), claims);
         }
         assert!(tokens.verified.lock().len() <= CACHED_TOKENS_MAX);
-        assert!(matches!(tokens.state_of(&first.parse().unwrap()), TokenState::Unchecked { .. }));
+        assert_matches!(tokens.state_of(&first.parse().unwrap()), TokenState::Unchecked { .. });
         assert!(fixture.accepts(&first).await);
     }
 }

@@ -1,5 +1,6 @@
 //! Reading and writing snapshots. The `raft-server` tests pass them to a real etcd.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -252,7 +253,7 @@ fn unknown_storage_version_is_rejected() {
     }
     for version in ["3.8.0", "3.70.0", "4.0.0", ""] {
         let rejected = read(Importer { skips_checksum: true, ..IMPORTER }, &with_version(version));
-        assert!(matches!(rejected, Err(SnapshotError::UnknownVersion(_))), "{version}");
+        assert_matches!(rejected, Err(SnapshotError::UnknownVersion(_)), "{version}");
     }
 }
 
@@ -272,13 +273,13 @@ fn limits_of_the_store_apply_only_to_live_keys() {
     let long_key = put(2, &key, b"", 0);
     let long_value = put(3, b"a", &value, 0);
     let rejected = read(u64::MAX, vec![long_key.clone()]);
-    assert!(matches!(rejected, Err(SnapshotError::KeyTooLong(_, 4097))));
+    assert_matches!(rejected, Err(SnapshotError::KeyTooLong(_, 4097)));
     let rejected = read(u64::MAX, vec![long_value.clone()]);
-    assert!(matches!(rejected, Err(SnapshotError::ValueTooLong(key, _)) if key == "`a`"));
+    assert_matches!(rejected, Err(SnapshotError::ValueTooLong(key, _)) if key == "`a`");
     let changes = vec![long_key, long_value, deletion(4, &key), put(5, b"a", b"v", 0)];
     assert_eq!(read(162, changes).unwrap().len(), 1);
     let rejected = read(161, vec![put(5, b"a", b"v", 0)]);
-    assert!(matches!(rejected, Err(SnapshotError::TooMuchData(161))));
+    assert_matches!(rejected, Err(SnapshotError::TooMuchData(161)));
 }
 
 #[test]
@@ -297,11 +298,11 @@ fn database_without_checksum_needs_opt_in() {
     let skipping = Importer { skips_checksum: true, ..IMPORTER };
     // In a data directory, the file is longer than its pages.
     for file in [database, &[database, &[0; PAGE]].concat()] {
-        assert!(matches!(read(IMPORTER, file), Err(SnapshotError::NoChecksum)));
+        assert_matches!(read(IMPORTER, file), Err(SnapshotError::NoChecksum));
         assert_eq!(read(skipping, file).unwrap().len(), 54);
     }
     let rejected = read(skipping, &database[..database.len() - 1]);
-    assert!(matches!(rejected, Err(SnapshotError::Damaged("it is truncated"))));
+    assert_matches!(rejected, Err(SnapshotError::Damaged("it is truncated")));
 }
 
 #[test]

@@ -1,7 +1,6 @@
 //! etcd's `Watch` service. It uses a custom response body, because tonic's would re-encode each
 //! event for every watcher and retain a buffer as large as the largest response.
 
-use std::convert::Infallible;
 use std::future::{pending, poll_fn};
 use std::pin::Pin;
 use std::sync::Arc;
@@ -67,10 +66,10 @@ impl NamedService for WatchService {
 
 impl Service<Request<tonic::body::Body>> for WatchService {
     type Response = Response<tonic::body::Body>;
-    type Error = Infallible;
-    type Future = BoxFuture<'static, Result<Self::Response, Infallible>>;
+    type Error = !;
+    type Future = BoxFuture<'static, Result<Self::Response, !>>;
 
-    fn poll_ready(&mut self, _context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+    fn poll_ready(&mut self, _context: &mut Context<'_>) -> Poll<Result<(), !>> {
         Poll::Ready(Ok(()))
     }
 

@@ -1,5 +1,7 @@
 //! The `Watch` service on an in-memory node. `raft-kv` tests which responses watchers receive.
 
+use std::assert_matches;
+
 use futures_util::stream;
 use raft_api::etcd::watch_client::WatchClient;
 use raft_api::etcd::{CompactionRequest, DeleteRangeRequest, WatchProgressRequest, WatchResponse};
@@ -201,7 +203,7 @@ async fn subscription_gets_events_until_its_revision_is_compacted() {
         let compact = CompactionRequest { revision, physical: false };
         fixture.node.apply(&Request::Compact(compact)).unwrap();
         let end = watches.subscribe(prefix("a", first)).unwrap().next().await;
-        assert!(matches!(end, Err(SubscriptionEnd::Compacted)), "{end:?}");
+        assert_matches!(end, Err(SubscriptionEnd::Compacted));
         drop(subscription);
         while watches.state().needs_store() {
             tokio::task::yield_now().await;

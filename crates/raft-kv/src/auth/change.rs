@@ -232,7 +232,7 @@ impl Auth {
                 return Err(AuthError::OldRevision);
             }
             ChangeKind::SetUpRoot => {
-                let mut roles = self.user(ROOT).map(|root| root.roles.clone()).unwrap_or_default();
+                let mut roles = self.user(ROOT).map_or_default(|root| root.roles.clone());
                 roles.push(ROOT.to_owned());
                 self.put_user(User { name: ROOT.to_owned(), hash, roles, serial })?;
                 self.is_enabled = true;

@@ -4,7 +4,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use crate::command::CommandRef;
 use crate::messages::Permission;
@@ -18,7 +18,7 @@ pub enum Rights {
     /// The client has full access.
     All,
     /// The client may access the keys of all these roles. Adjacent ranges are combined.
-    Limited(SmallVec<[Arc<Grants>; 2]>),
+    Limited(SmallVec<Arc<Grants>, 2>),
 }
 
 /// The permissions of a role, or of a client in the cluster file.
@@ -126,7 +126,7 @@ impl Rights {
     }
 
     pub(super) fn from_permissions(permissions: Vec<Permission>) -> Self {
-        Self::Limited(smallvec![Arc::new(Grants::new(permissions))])
+        Self::Limited(SmallVec::from([Arc::new(Grants::new(permissions))]))
     }
 
     /// The permissions of all roles.
@@ -168,7 +168,7 @@ impl Rights {
     /// permissions.
     pub fn is_identical(&self, other: &Self) -> bool {
         let pointers =
-            |rights: &Self| rights.roles().iter().map(Arc::as_ptr).collect::<SmallVec<[_; 2]>>();
+            |rights: &Self| rights.roles().iter().map(Arc::as_ptr).collect::<SmallVec<_, 2>>();
         matches!(self, Self::All) == matches!(other, Self::All) && pointers(self) == pointers(other)
     }
 

@@ -167,6 +167,7 @@ impl History {
         self.push_sharing(&change, shared_key);
     }
 
+    #[expect(clippy::drain_collect, reason = "the open block keeps its buffers")]
     fn push_sharing(&mut self, change: &Change<'_>, key: Option<&Arc<[u8]>>) {
         let open = &mut self.open;
         open.push(change, key);

@@ -56,7 +56,7 @@ prop_compose! {
         RangeRequest {
             key: key(start),
             // A few ranges are inverted.
-            range_end: length.map(|length| key((start + length).saturating_sub(9))).unwrap_or_default(),
+            range_end: length.map_or_default(|length| key((start + length).saturating_sub(9))),
             limit,
             revision,
             sort_order,

@@ -202,6 +202,8 @@ fn read_holder_pid(path: &Path) -> Option<u32> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use tempfile::TempDir;
 
     use super::*;
@@ -221,7 +223,7 @@ mod tests {
         assert_eq!(ReadOnlyDisk::user(dir).unwrap(), Some(DirUser { pid }));
         for attempt in [RealDisk.lock(dir), ReadOnlyDisk::hold(dir)] {
             let error = attempt.err().expect("the directory has two holders");
-            assert!(matches!(error, LockError::Held { pid: found, .. } if found == pid), "{error}");
+            assert_matches!(error, LockError::Held { pid: found, .. } if found == pid);
         }
     }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{Index, Instant, MembershipChange, NodeId, Term, Token};
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use crate::{Backup, Consistency, Owner, Refused, RequestKind, SessionHeader};
 
@@ -39,7 +39,7 @@ pub enum Operation {
     /// Appends entries to the log: a single write, or a batch of small writes.
     Propose(Writes),
     /// Reads the state machine: with a single query, or with a batch of small queries.
-    Query { queries: SmallVec<[Bytes; 1]>, consistency: Consistency },
+    Query { queries: SmallVec<Bytes, 1>, consistency: Consistency },
     /// Completes when the event loop may read the state machine directly. Even a stale inspection
     /// never sees the empty state machine that stands in while a snapshot is loaded.
     Inspect(Consistency),
@@ -68,7 +68,7 @@ pub struct Write {
     pub delay_max: Duration,
 }
 
-pub type Writes = SmallVec<[Write; 1]>;
+pub type Writes = SmallVec<Write, 1>;
 
 /// Why the driver did not pass a request to the replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -109,7 +109,7 @@ impl Write {
 
 impl From<Write> for Operation {
     fn from(write: Write) -> Self {
-        Self::Propose(smallvec![write])
+        Self::Propose(SmallVec::from([write]))
     }
 }
 
@@ -121,7 +121,7 @@ impl Operation {
 
     /// A single read.
     pub fn query(query: Bytes, consistency: Consistency) -> Self {
-        Self::Query { queries: smallvec![query], consistency }
+        Self::Query { queries: SmallVec::from([query]), consistency }
     }
 
     /// The number of requests, and therefore of tokens and responses.

@@ -1,5 +1,7 @@
 //! Session tests. The byte limits are 1024 times lower here than in production.
 
+use std::assert_matches;
+
 use super::*;
 use raft_core::{Index, Term};
 
@@ -192,19 +194,19 @@ fn the_limits_begin_with_format_version_2() {
     for sequence in 1..=20 {
         sessions.cache_response(&header(sequence, 1), at(10 + sequence), large(1 << 10));
     }
-    assert!(matches!(
+    assert_matches!(
         sessions.check_duplicate(ANYONE, &header(1, 1), 40),
         DedupResult::Duplicate(..)
-    ));
+    );
     sessions.enable_result_limits();
     assert_eq!(
         sessions.check_duplicate(ANYONE, &header(4, 1), 41),
         DedupResult::Refused(Refused::SessionStale)
     );
-    assert!(matches!(
+    assert_matches!(
         sessions.check_duplicate(ANYONE, &header(5, 1), 42),
         DedupResult::Duplicate(..)
-    ));
+    );
 }
 
 /// All sessions have the same timestamp here, so the index determines the least recently used one.

@@ -1,6 +1,7 @@
 //! Divergence detection. The replica that differs from the majority halts, while the others
 //! continue. Nothing else may halt a replica.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -68,7 +69,7 @@ fn an_undecided_mismatch_blocks_reads_until_the_third_voter_returns() {
     for id in [1, 2] {
         let token = cluster.read(id);
         cluster.settle();
-        assert!(matches!(cluster.answers[&token], Outcome::Refused(_)), "n{id}");
+        assert_matches!(cluster.answers[&token], Outcome::Refused(_), "n{id}");
     }
     assert!(cluster.diverged().is_empty());
 
@@ -77,7 +78,7 @@ fn an_undecided_mismatch_blocks_reads_until_the_third_voter_returns() {
     assert_eq!(cluster.diverged(), [2]);
     let token = cluster.read(1);
     cluster.settle();
-    assert!(matches!(cluster.answers[&token], Outcome::Read { .. }));
+    assert_matches!(cluster.answers[&token], Outcome::Read { .. });
 }
 
 /// The node replays its log wrongly. The cluster is idle, so no check would be due for a long time.

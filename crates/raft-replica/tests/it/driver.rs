@@ -1,5 +1,6 @@
 //! The driver's decisions on a single node. The simulator's drills check them in whole clusters.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -226,7 +227,7 @@ fn a_leader_whose_disk_is_far_behind_delays_writes_and_serves_reads() {
     let query = raft_kv::Query::Get { key: "key".into() }.encode();
     let read = node.request(Operation::query(query, Consistency::Stale));
     let upgrade = node.request(Operation::Upgrade { format_version: FORMAT_VERSION_MAX });
-    assert!(matches!(node.results[&read], Ok(Outcome::Read { .. })));
+    assert_matches!(node.results[&read], Ok(Outcome::Read { .. }));
     assert_eq!(node.results[&upgrade], Err(Rejection::Refused(Refused::Overloaded)));
     assert!(!node.submitted.contains(&write) && !node.results.contains_key(&write));
     node.sync();
@@ -247,7 +248,7 @@ fn new_leader_applies_its_log_before_rejecting_a_write() {
             node.sync();
         }
         let result = &node.results[&write];
-        assert!(matches!(result, Ok(Outcome::Applied { .. })), "quota {quota}: {result:?}");
+        assert_matches!(result, Ok(Outcome::Applied { .. }), "quota {quota}: {result:?}");
     }
 }
 
@@ -300,7 +301,7 @@ fn log_time_includes_pauses() {
     node.sync();
     let open = node.request(Operation::write(RequestKind::OpenSession, Owner::ANONYMOUS));
     node.sync();
-    assert!(matches!(node.results[&open], Ok(Outcome::SessionOpened { .. })));
+    assert_matches!(node.results[&open], Ok(Outcome::SessionOpened { .. }));
     node.pause(Duration::from_millis(2 * options().session_ttl_ms));
     node.request(put());
     node.sync();
@@ -415,7 +416,7 @@ fn only_the_owner_of_a_session_gets_a_forwarded_result() {
     assert_eq!(rejected, Ok(Outcome::Refused(Refused::SessionUnknown)));
     assert!(!node.results.contains_key(&owners_request));
     let applied = node.commit(first_write(session, &owner, delete));
-    assert!(matches!(applied, Ok(Outcome::Applied { duplicate: false, .. })));
+    assert_matches!(applied, Ok(Outcome::Applied { duplicate: false, .. }));
     assert_eq!(node.results[&owners_request], applied);
     assert!(!node.results.contains_key(&intruders_request));
 }
@@ -427,7 +428,7 @@ fn only_the_leader_acknowledges_a_permission_change() {
     let forwarded = node.request(await_write(session, &client));
     let change = Identity::Node.change(&AuthChange::new(ChangeKind::AddRole, "role", ""));
     let applied = node.commit(first_write(session, &client, change));
-    assert!(matches!(applied, Ok(Outcome::Applied { .. })), "{applied:?}");
+    assert_matches!(applied, Ok(Outcome::Applied { .. }));
     assert!(!node.results.contains_key(&forwarded));
 }
 

@@ -1,5 +1,6 @@
 //! Creates a new cluster from the data of a single node.
 
+use std::assert_matches;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -186,7 +187,7 @@ fn a_lost_session_is_not_taken_for_a_new_one() {
     let mut next = SingleNode::open_with(&disk, into(), new_options()).unwrap().lead();
     let new = next.open_session();
     let written = next.request(once(new, 1, "of the new client"));
-    assert!(matches!(written, Outcome::Applied { duplicate: false, .. }), "{written:?}");
+    assert_matches!(written, Outcome::Applied { duplicate: false, .. });
     let refused = next.request(once(old, 1, "of the old client"));
     assert_eq!(refused, Outcome::Refused(Refused::SessionUnknown));
     let lines = &next.replica.machine().0;

@@ -2,6 +2,7 @@
 //! contains a directory for each combination of format versions that ever existed. If a format
 //! changes without a new version number, these directories become unreadable.
 
+use std::assert_matches;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -162,7 +163,7 @@ fn directories_of_all_versions_open() {
         // line.
         assert_eq!((shown.log.last().index, shown.log.last().term.0), (Index(known.last), 2));
         let last = shown.log.entries.last().unwrap();
-        assert!(matches!(&last.payload, Payload::Data(data) if data.ends_with(b"once")));
+        assert_matches!(&last.payload, Payload::Data(data) if data.ends_with(b"once"));
         let newest = shown.snapshots.last().unwrap();
         assert_eq!(newest.named, Some(true));
         let snapshot = (newest.meta.last.index.0, newest.state_hash.unwrap());
@@ -173,7 +174,7 @@ fn directories_of_all_versions_open() {
         assert_eq!((lines.len(), &lines[33]), (34, &Bytes::from_static(b"once")));
         assert!(lines[2] == b"old line 2"[..] && lines[32].starts_with(b"line 29 xxx"));
         let retry = node.request(once(known.session, 1, "once"));
-        assert!(matches!(retry, Outcome::Applied { duplicate: true, .. }), "{name}: {retry:?}");
+        assert_matches!(retry, Outcome::Applied { duplicate: true, .. }, "{name}: {retry:?}");
         node.client = Owner::named("other".into());
         let of_other = node.request(once(known.session, 1, "once"));
         let unknown = Outcome::Refused(Refused::SessionUnknown);
@@ -248,7 +249,7 @@ fn every_version_can_be_upgraded() {
         );
         for (session, line) in [(known.session, "once"), (session, "new")] {
             let retry = node.request(once(session, 1, line));
-            assert!(matches!(retry, Outcome::Applied { duplicate: true, .. }), "{name}: {retry:?}");
+            assert_matches!(retry, Outcome::Applied { duplicate: true, .. }, "{name}: {retry:?}");
         }
         assert_eq!(node.replica.machine().0.len(), 34 + 31, "{name}");
     }
@@ -307,7 +308,7 @@ fn the_backup_of_every_version_can_be_restored() {
         assert_eq!(node.replica.format_version(), FORMAT_VERSION_MAX);
         node.client = Owner::named("golden".into());
         let written = node.request(once(known.session, 1, "once"));
-        assert!(matches!(written, Outcome::Applied { duplicate: false, .. }), "{written:?}");
+        assert_matches!(written, Outcome::Applied { duplicate: false, .. });
     }
 }
 

@@ -1,5 +1,6 @@
 //! The identity and the lock of a data directory.
 
+use std::assert_matches;
 use std::sync::Arc;
 
 use raft_core::{ClusterId, Incarnation, Membership, NodeId, Persist};
@@ -42,7 +43,7 @@ fn a_directory_with_other_files_is_rejected() {
         dir.path().display()
     );
     assert_eq!(error.to_string(), text);
-    assert!(matches!(error, StorageError::NotOurs { .. }));
+    assert_matches!(error, StorageError::NotOurs { .. });
     std::fs::remove_file(wal.join("0000000000000002.log")).unwrap();
     identity().create(&RealDisk, dir.path(), 8 << 10).unwrap();
     assert_eq!(Identity::load(&RealDisk, dir.path()).unwrap(), Some(identity()));
@@ -147,9 +148,9 @@ fn a_flipped_bit_is_detected() {
         let mut flipped = whole.clone();
         flipped[at] ^= 1 << (at % 8);
         disk.set_bytes(&path, flipped);
-        assert!(matches!(Identity::load(&disk, root()), Err(StorageError::Damaged(_))));
+        assert_matches!(Identity::load(&disk, root()), Err(StorageError::Damaged(_)));
         disk.set_bytes(&path, whole[..at].to_vec());
-        assert!(matches!(Identity::load(&disk, root()), Err(StorageError::Damaged(_))));
+        assert_matches!(Identity::load(&disk, root()), Err(StorageError::Damaged(_)));
     }
 }
 

@@ -1,5 +1,6 @@
 //! A complete single-node replica on any disk, with a simple state machine and driver.
 
+use std::assert_matches;
 use std::cell::Cell;
 use std::io::{self, Read, Write};
 use std::path::Path;
@@ -253,7 +254,7 @@ impl<S: StateMachine + Default> SingleNode<S> {
     pub(crate) fn write(&mut self, line: &str) {
         let command = Bytes::copy_from_slice(line.as_bytes());
         let outcome = self.request(RequestKind::Command { session: None, command });
-        assert!(matches!(outcome, Outcome::Applied { .. }), "{outcome:?}");
+        assert_matches!(outcome, Outcome::Applied { .. });
     }
 
     pub(crate) fn request(&mut self, kind: RequestKind) -> Outcome {

@@ -1,5 +1,6 @@
 //! Client and state machine names, which are recorded since format version 4.
 
+use std::assert_matches;
 use std::io::{self, Read};
 use std::path::Path;
 use std::sync::Arc;
@@ -110,10 +111,8 @@ fn an_inspection_reads_the_snapshot() {
     let disk: Arc<dyn Disk> = Arc::new(memory);
     assert_eq!(problems::<Bank<true>>(&disk), [""; 0]);
     let found = problems::<Bank<false>>(&disk);
-    assert!(
-        matches!(&*found, [one] if one.ends_with("cannot read its state: no accounts")),
-        "{found:?}"
-    );
+    assert_matches!(&*found, [one] if one.ends_with("cannot read its state: no accounts"),
+        "{found:?}");
 }
 
 /// The owner survives a restart from the log or a snapshot. A session from before the upgrade is
@@ -149,9 +148,7 @@ fn a_session_stays_with_its_client() {
             [(old, 1, true), (old, 3, false), (unused, 1, false)]
         {
             let outcome = node.request(once(session, sequence, "own"));
-            assert!(
-                matches!(outcome, Outcome::Applied { duplicate, .. } if duplicate == is_repeated)
-            );
+            assert_matches!(outcome, Outcome::Applied { duplicate, .. } if duplicate == is_repeated);
         }
     }
 }

@@ -1,5 +1,6 @@
 //! A running replica replaces its corrupt files, and recovery does without those it does not need.
 
+use std::assert_matches;
 use std::path::Path;
 use std::time::Duration;
 
@@ -74,7 +75,7 @@ fn a_backup_replaces_a_corrupt_snapshot() {
     corrupt_snapshot(&cluster);
     assert_eq!(back_up(&mut cluster), Duration::ZERO);
     let events = &process(&mut cluster).repair_events;
-    assert!(matches!(events[..], [RepairEvent::Started(_), RepairEvent::Completed]), "{events:?}");
+    assert_matches!(events[..], [RepairEvent::Started(_), RepairEvent::Completed], "{events:?}");
     cluster.stop(LEADER.0);
     cluster.start(LEADER.0);
 }
@@ -109,7 +110,7 @@ fn an_idle_node_replaces_a_corrupt_segment() {
     }
     scrub(&mut cluster);
     let events = &process(&mut cluster).repair_events;
-    assert!(matches!(events[..], [RepairEvent::Started(_), RepairEvent::Completed]), "{events:?}");
+    assert_matches!(events[..], [RepairEvent::Started(_), RepairEvent::Completed], "{events:?}");
     cluster.stop(LEADER.0);
     cluster.start(LEADER.0);
 }
@@ -136,7 +137,7 @@ fn a_failed_identity_repair_is_retried_on_the_timer() {
     process(&mut cluster).wal.try_again();
     scrub(&mut cluster).unwrap().unwrap();
     let events = &process(&mut cluster).repair_events;
-    assert!(matches!(events[..], [RepairEvent::Started(_), RepairEvent::Completed]), "{events:?}");
+    assert_matches!(events[..], [RepairEvent::Started(_), RepairEvent::Completed], "{events:?}");
     cluster.stop(LEADER.0);
     cluster.start(LEADER.0);
 }
@@ -219,6 +220,6 @@ fn recovery_skips_corrupt_segments_that_the_snapshot_covers() {
 
         let disk = compacted_log();
         fault(&disk, &segment(4));
-        assert!(matches!(open(&disk), Err(StorageError::Damaged(_))));
+        assert_matches!(open(&disk).err(), Some(StorageError::Damaged(_)));
     }
 }

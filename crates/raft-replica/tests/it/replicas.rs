@@ -1,5 +1,6 @@
 //! Three replicas on a single thread, with in-memory disks and instant message delivery.
 
+use std::assert_matches;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, Read, Write};
 use std::sync::Arc;
@@ -263,7 +264,7 @@ impl Cluster {
     pub(crate) fn write_all(&mut self, leader: u64, count: u64) {
         for _ in 0..count {
             let outcome = self.write(leader, "count");
-            assert!(matches!(outcome, Some(Outcome::Applied { .. })), "{outcome:?}");
+            assert_matches!(outcome, Some(Outcome::Applied { .. }));
         }
     }
 

@@ -1,6 +1,7 @@
 //! Setting a damaged data directory aside loses no file, even after a crash, and touches no
 //! directory that may belong to someone else.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -157,7 +158,7 @@ fn a_full_disk_only_delays_the_new_wal() {
     let old = files(&disk);
     disk.leave_space(Some(0));
     let error = set_aside(&disk).unwrap_err();
-    assert!(matches!(error, Obstacle::Storage(StorageError::Disk(error)) if error.is_full()));
+    assert_matches!(error, Obstacle::Storage(StorageError::Disk(error)) if error.is_full());
     disk.leave_space(None);
     set_aside(&disk).unwrap();
     assert_set_aside(&disk, &old);
@@ -169,7 +170,7 @@ fn the_files_of_another_node_or_cluster_stay() {
         let other_node = DirOwner { node: NodeId(2), ..owner() };
         let other_cluster = DirOwner { cluster: ClusterId(99), ..owner() };
         for other in [other_node, other_cluster] {
-            assert!(matches!(obstacle(&disk, other), Obstacle::OtherOwner(_)));
+            assert_matches!(obstacle(&disk, other), Obstacle::OtherOwner(_));
         }
     }
 
@@ -178,7 +179,7 @@ fn the_files_of_another_node_or_cluster_stay() {
     let disk = used();
     let stray = root().join("wal/0000000000009999.log");
     disk.set_bytes(&stray, other.bytes(&first_file(&other, "wal")));
-    assert!(matches!(obstacle(&disk, owner()), Obstacle::OtherOwner(path) if path == stray));
+    assert_matches!(obstacle(&disk, owner()), Obstacle::OtherOwner(path) if path == stray);
 }
 
 #[test]
@@ -187,7 +188,7 @@ fn a_directory_with_an_unknown_file_stays() {
         let disk = quarantined();
         let unknown = root().join(name);
         disk.set_bytes(&unknown, vec![1]);
-        assert!(matches!(obstacle(&disk, owner()), Obstacle::UnknownFile(path) if path == unknown));
+        assert_matches!(obstacle(&disk, owner()), Obstacle::UnknownFile(path) if path == unknown);
     }
 }
 
@@ -197,7 +198,7 @@ fn a_directory_that_names_no_owner_stays() {
     for path in files(&disk).keys() {
         disk.set_bytes(path, vec![0; 1024]);
     }
-    assert!(matches!(obstacle(&disk, owner()), Obstacle::NoOwner));
+    assert_matches!(obstacle(&disk, owner()), Obstacle::NoOwner);
 }
 
 #[test]
@@ -212,7 +213,7 @@ fn a_directory_with_a_newer_format_stays() {
         bytes[16] ^= 1;
         disk.set_bytes(&path, bytes);
         let found = obstacle(&disk, owner());
-        assert!(matches!(found, Obstacle::Storage(StorageError::Version { .. })), "{found}");
+        assert_matches!(found, Obstacle::Storage(StorageError::Version { .. }));
     }
 }
 
@@ -234,7 +235,7 @@ fn generations_are_limited_until_an_operator_removes_one() {
         assert_eq!(usize::try_from(set_aside(&disk).unwrap()), Ok(generation));
         assert_eq!(generations(&disk, root()).unwrap().len(), generation);
     }
-    assert!(matches!(obstacle(&disk, owner()), Obstacle::Repeated));
+    assert_matches!(obstacle(&disk, owner()), Obstacle::Repeated);
 
     let shared: Arc<dyn Disk> = Arc::new(disk.clone());
     let inspection = inspect(&shared, root()).unwrap();

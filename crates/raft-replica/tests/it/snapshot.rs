@@ -1,6 +1,7 @@
 //! After a crash, a snapshot file is either complete or absent, whether it was built locally or
 //! received.
 
+use std::assert_matches;
 use std::io::Read as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -281,7 +282,7 @@ fn a_crash_leaves_a_snapshot_whole_or_absent() {
             assert!(!staged || newest.as_ref() == Some(&sent), "{context}");
             // The transfer can be completed, whatever part of it the crash has left.
             while let Err(error) = stage(&mut follower, &sent, 0, &[]) {
-                assert!(matches!(error, StorageError::Damaged(_)), "{context}: {error}");
+                assert_matches!(error, StorageError::Damaged(_), "{context}: {error}");
             }
             let next = stage(&mut follower, &sent, 0, &[]).unwrap();
             let rest = leader.read(&sent, next.next_offset, 900).unwrap();

@@ -1,5 +1,6 @@
 //! Format versions and log time.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use raft_core::{Membership, NodeId, Token};
@@ -38,7 +39,7 @@ fn a_new_cluster_starts_at_the_highest_format_version() {
         (id, FORMAT_VERSION_MAX)
     );
     let refused = node.upgrade(FORMAT_VERSION_MAX + 1);
-    assert!(matches!(refused, Outcome::Refused(Refused::Invalid(_))), "{refused:?}");
+    assert_matches!(refused, Outcome::Refused(Refused::Invalid(_)));
 }
 
 /// A new state machine version only applies to commands after the upgrade, even on replay after a
@@ -61,7 +62,7 @@ fn new_machine_version_applies_from_the_upgrade_on() {
     SUPPORTED_VERSION.set(2);
     let mut node = SingleNode::open(&disk, root()).unwrap().lead();
     write(&mut node, "");
-    assert!(matches!(node.upgrade(FORMAT_VERSION_MAX), Outcome::Applied { .. }));
+    assert_matches!(node.upgrade(FORMAT_VERSION_MAX), Outcome::Applied { .. });
     assert_eq!(
         (node.upgrade(FORMAT_VERSION_MAX), node.replica.machine_version()),
         (Outcome::Done, 2)
@@ -154,20 +155,20 @@ fn a_wrong_wall_clock_expires_no_session() {
     let jumps = [2 * HOUR_MS, 5, 1_000_000 * HOUR_MS, 0];
     for (sequence, wall_ms) in (2..).zip(jumps) {
         let written = node.request_at(wall_ms, once(session, sequence, "more"));
-        assert!(matches!(written, Outcome::Applied { duplicate: false, .. }), "{written:?}");
+        assert_matches!(written, Outcome::Applied { duplicate: false, .. });
     }
     drop(node);
     let mut node = SingleNode::open(&disk, root()).unwrap().lead();
     let repeated = node.request_at(9 * HOUR_MS, once(session, 1, "one"));
-    assert!(matches!(repeated, Outcome::Applied { duplicate: true, .. }), "{repeated:?}");
+    assert_matches!(repeated, Outcome::Applied { duplicate: true, .. });
     // The session's TTL is one minute of log time, which follows the monotonic clock.
     node.wait(Duration::from_secs(50));
     node.request_at(0, once(session, 7, "in time"));
     node.wait(Duration::from_secs(50));
     let other = node.request_at(0, RequestKind::OpenSession);
-    assert!(matches!(other, Outcome::SessionOpened { .. }));
+    assert_matches!(other, Outcome::SessionOpened { .. });
     let repeated = node.request(once(session, 7, "in time"));
-    assert!(matches!(repeated, Outcome::Applied { duplicate: true, .. }), "{repeated:?}");
+    assert_matches!(repeated, Outcome::Applied { duplicate: true, .. });
     node.wait(Duration::from_secs(70));
     let late = node.request_at(0, once(session, 8, "too late"));
     assert_eq!(late, Outcome::Refused(Refused::SessionUnknown));

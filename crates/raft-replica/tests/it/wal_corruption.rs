@@ -1,6 +1,7 @@
 //! Recovery discards a torn write at the end of the WAL. It rejects any other corruption with a
 //! useful message.
 
+use std::assert_matches;
 use std::sync::Arc;
 
 use raft_core::{HardState, Index, Payload, Persist};
@@ -245,7 +246,7 @@ fn a_segment_from_another_incarnation_is_rejected() {
     Wal::create(&theirs, root(), &other).unwrap();
     ours.set_bytes(&segment(2), theirs.bytes(&segment(1)));
     let Err(error) = open(&ours) else { panic!("a foreign segment went undetected") };
-    assert!(matches!(error, StorageError::Foreign { .. }), "{error}");
+    assert_matches!(error, StorageError::Foreign { .. });
     assert_eq!(
         error.to_string(),
         "/data/wal/0000000000000002.log belongs to n1 of cluster 0000000000000007 (incarnation \

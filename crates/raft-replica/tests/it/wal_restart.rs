@@ -1,5 +1,6 @@
 //! A restart reads only the segments that it needs, once, and recovers the same log as a full read.
 
+use std::assert_matches;
 use std::sync::Arc;
 
 use raft_core::{Compact, Index, Membership, NodeId, Persist};
@@ -162,7 +163,7 @@ fn a_retired_segment_of_another_node_is_rejected() {
     let theirs = MemDisk::new();
     Wal::create(&theirs, root(), &WalOptions { node: NodeId(2), ..options() }).unwrap();
     fixture.disk.set_bytes(&segment(1), theirs.bytes(&segment(1)));
-    assert!(matches!(open(&fixture.disk), Err(StorageError::Foreign { .. })));
+    assert_matches!(open(&fixture.disk).err(), Some(StorageError::Foreign { .. }));
 }
 
 #[test]

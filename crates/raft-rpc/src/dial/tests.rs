@@ -1,5 +1,6 @@
 //! Tests the race between IP addresses, and the sharing of lookups.
 
+use std::assert_matches;
 use std::future::pending;
 use std::sync::mpsc;
 
@@ -75,7 +76,7 @@ async fn retries_share_a_lookup_and_its_result_is_not_cached() {
     assert_eq!(*retry.wait_for(Option::is_some).await.unwrap(), Some(Ok(addresses)));
 
     let mut later = join_lookup(name, |_| Err(ErrorKind::Other.into())).unwrap();
-    assert!(matches!(*later.wait_for(Option::is_some).await.unwrap(), Some(Err(_))));
+    assert_matches!(*later.wait_for(Option::is_some).await.unwrap(), Some(Err(_)));
 }
 
 #[tokio::test]

@@ -1,6 +1,5 @@
 //! Detects HTTP/1 connections by protocol sniffing, and serves them.
 
-use std::convert::Infallible;
 use std::future::poll_fn;
 use std::io::{self, IoSlice};
 use std::pin::{Pin, pin};
@@ -78,7 +77,7 @@ where
         let hides_eof = Arc::clone(&hides_eof);
         service.respond(request.map(Body::new)).map(move |response| {
             hides_eof.store(false, Ordering::Relaxed);
-            Ok::<_, Infallible>(response)
+            Ok::<_, !>(response)
         })
     });
     let mut builder = Builder::new();
@@ -251,7 +250,7 @@ mod tests {
             if request.uri().path() != "/large" {
                 pending::<()>().await;
             }
-            Ok::<_, Infallible>(Response::new("x".repeat(1 << 20)))
+            Ok::<_, !>(Response::new("x".repeat(1 << 20)))
         });
         let socket = TimedSocket::new(BatchingSocket::new(server), |_| Duration::from_millis(10));
         let serving = Builder::new().writev(true).serve_connection(TokioIo::new(socket), service);

@@ -1,5 +1,6 @@
 //! Connects this crate's client and server with each other, and each of them with tonic.
 
+use std::assert_matches;
 use std::error::Error as _;
 use std::time::Duration;
 
@@ -150,9 +151,9 @@ async fn a_broken_connection_says_what_was_sent() {
     rig.until_held(1).await;
     rig.kill().await;
     let lost = held.join_next().await.unwrap().unwrap().unwrap_err();
-    assert!(matches!(broken(&lost), Some(Broken::Lost(_))), "{lost:?}");
+    assert_matches!(broken(&lost), Some(Broken::Lost(_)), "{lost:?}");
     let late = channel.unary::<_, Text>(ECHO, &text("late"), 99).await.unwrap_err();
-    assert!(matches!(broken(&late), Some(Broken::NotSent(_))), "{late:?}");
+    assert_matches!(broken(&late), Some(Broken::NotSent(_)), "{late:?}");
 }
 
 /// The client closes the connection if the server does not acknowledge pings.
@@ -167,7 +168,7 @@ async fn client_closes_connection_without_pongs() {
     });
     let channel = support::open(ours).await;
     let status = channel.unary::<_, Text>(ECHO, &text("x"), 99).await.unwrap_err();
-    assert!(matches!(broken(&status), Some(Broken::Silent)), "{status:?}");
+    assert_matches!(broken(&status), Some(Broken::Silent), "{status:?}");
 }
 
 fn broken(status: &Status) -> Option<&Broken> {

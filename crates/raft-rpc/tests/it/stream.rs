@@ -1,6 +1,7 @@
 //! Tests of bidirectional streams: this crate's client and server with each other, and each of them
 //! with tonic.
 
+use std::assert_matches;
 use std::future::poll_fn;
 use std::task::Poll;
 use std::time::Duration;
@@ -167,7 +168,7 @@ async fn lost_connection_fails_a_call() {
     let status = rest(stream).await.1.unwrap_err();
     let broken =
         std::error::Error::source(&status).and_then(|source| source.downcast_ref::<Broken>());
-    assert!(matches!(broken, Some(Broken::Lost(_))), "{status:?}");
+    assert_matches!(broken, Some(Broken::Lost(_)), "{status:?}");
 }
 
 /// tonic's client with a bidirectional stream.

@@ -252,6 +252,8 @@ pub fn behind(node: &StatusResponse, goal: u64) -> Option<Problem> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use raft_api::pb::PeerStatus;
 
     use super::*;
@@ -361,7 +363,7 @@ mod tests {
         let mut now = earlier.clone();
         now[0].uptime_ms = 2_000;
         let problems = replication_problems(&now.each_ref(), &earlier.each_ref());
-        assert!(matches!(problems[..], [Problem::Stuck { node: 2, .. }]), "{problems:?}");
+        assert_matches!(problems[..], [Problem::Stuck { node: 2, .. }], "{problems:?}");
     }
 
     #[test]

@@ -50,7 +50,7 @@ pub enum StoreError {
 }
 
 fn describe_oldest(oldest: Option<i64>) -> String {
-    oldest.map(|oldest| format!(": the history starts at revision {oldest}")).unwrap_or_default()
+    oldest.map_or_default(|oldest| format!(": the history starts at revision {oldest}"))
 }
 
 impl From<ClientError> for StoreError {

@@ -101,7 +101,7 @@ impl TraceRecorder {
                 Body::PreVote(_) | Body::Vote(_) => Some(NO_PEER),
                 Body::PreVoteReply(reply) | Body::VoteReply(reply) => {
                     let rejection = self.rejections.get(&message.to).filter(|_| !reply.granted);
-                    traced.refusal = rejection.map(ToString::to_string).unwrap_or_default();
+                    traced.refusal = rejection.map_or_default(ToString::to_string);
                     Some(message.to.0)
                 }
                 _ => None,

@@ -9,7 +9,6 @@ mod named_checks;
 mod status_page;
 
 use std::cell::Cell;
-use std::convert::Infallible;
 use std::io;
 use std::sync::{Arc, OnceLock};
 use std::thread;
@@ -215,7 +214,7 @@ async fn listen(node: NodeId, addresses: &[String]) -> OpenPort {
 async fn serve_connection_once(stream: TcpStream, slot: &ConnectionSlot, service: &HealthService) {
     let service = service_fn(async |request: hyper::Request<hyper::body::Incoming>| {
         slot.mark_active();
-        Ok::<_, Infallible>(service.respond(request.method(), request.uri()).await)
+        Ok::<_, !>(service.respond(request.method(), request.uri()).await)
     });
     let mut server = http1::Builder::new();
     server.timer(TokioTimer::new()).header_read_timeout(CONNECTION_TIMEOUT);

@@ -46,11 +46,11 @@ pub(crate) fn wall_ms() -> u64 {
 /// The monotonic clock as of the last kernel tick. It is accurate to a few milliseconds, and cheap
 /// enough to read for every request.
 pub(crate) fn coarse_time() -> Duration {
-    clock_gettime(ClockId::CLOCK_MONOTONIC_COARSE).map(Duration::from).unwrap_or_default()
+    clock_gettime(ClockId::CLOCK_MONOTONIC_COARSE).map_or_default(Duration::from)
 }
 
 /// Microseconds on the monotonic clock, which all processes on a machine share.
 pub(crate) fn monotonic_us() -> u64 {
-    let now = clock_gettime(ClockId::CLOCK_MONOTONIC).map(Duration::from).unwrap_or_default();
+    let now = clock_gettime(ClockId::CLOCK_MONOTONIC).map_or_default(Duration::from);
     u64::try_from(now.as_micros()).unwrap_or(u64::MAX)
 }

@@ -62,7 +62,7 @@ impl ClusterRpc for Management {
             runs_on_copy: node.identity.is_copy(),
             is_open: node.identity.is_open(),
             rights_checksum: node.security.tls().map(|tls| tls.rights_checksum()),
-            reload_error: node.security.tls().map(|tls| tls.reload_error()).unwrap_or_default(),
+            reload_error: node.security.tls().map_or_default(|tls| tls.reload_error()),
             certificate_days_left: expiring.map(|(_, days)| days),
             unmet_members: node.identity.uncontacted_members().into_iter().map(|id| id.0).collect(),
         });

@@ -49,7 +49,7 @@ pub(super) fn list(context: &ServiceContext, membership: &Membership) -> Vec<Mem
         let MemberRecord { mut peer, client, mut name, peer_urls, client_urls, wants_vote, .. } =
             MemberRecord::of(membership, id);
         if peer.is_empty() {
-            peer = node.config.node(id).map(|listed| listed.peer.clone()).unwrap_or_default();
+            peer = node.config.node(id).map_or_default(|listed| listed.peer.clone());
         }
         // A member added through the etcd API is considered started once it has published its
         // addresses.

@@ -32,7 +32,7 @@ pub(super) fn spawn(
     let config = &options.config;
     let flags = options.etcd_flags.as_ref();
     let NodeConfig { id, peer, client, http, .. } = node.clone();
-    let urls = flags.map(|flags| flags.own_urls()).unwrap_or_default();
+    let urls = flags.map_or_default(|flags| flags.own_urls());
     let own_record = MemberRecord { peer, client, http, name: config.node_name(id), ..urls };
     let announces = flags.is_some() || config.has_announced_addresses();
 

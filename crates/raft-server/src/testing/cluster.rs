@@ -195,7 +195,7 @@ impl<S: StateMachine + Default> Cluster<S> {
     pub async fn advance_time(&self, by: Duration) {
         let by_ms = u64::try_from(by.as_millis()).unwrap_or(u64::MAX);
         let add = |offset_ms: u64| Some(offset_ms.saturating_add(by_ms));
-        _ = self.nodes.time_offset_ms.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add);
+        _ = self.nodes.time_offset_ms.try_update(Ordering::Relaxed, Ordering::Relaxed, add);
         self.nodes.broadcast_time_offset().await;
     }
 

@@ -138,7 +138,7 @@ impl SharedAddressBook {
     /// Returns the address of this node in the log, or an empty string if the log contains none.
     pub(crate) fn own_address_in_log(&self) -> String {
         let address_book = self.current.borrow();
-        address_book.known.get(&self.me).map(|known| known.log.peer.clone()).unwrap_or_default()
+        address_book.known.get(&self.me).map_or_default(|known| known.log.peer.clone())
     }
 
     /// Whether a node that announces `address` is at an address where this node would dial it.

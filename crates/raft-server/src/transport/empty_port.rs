@@ -1,6 +1,5 @@
 //! The peer port of a process that has no data directory yet. It only records who dials it.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
@@ -58,7 +57,7 @@ struct Connection {
 
 impl Handler for Connection {
     type Route = ();
-    type Method = Infallible;
+    type Method = !;
     type Outcome = ();
 
     fn admit(&self, path: &str, _: &HeaderMap) -> Result<((), Admission<Self>), Status> {
@@ -67,7 +66,7 @@ impl Handler for Connection {
         if STREAM == path { Ok(((), Admission::Usual)) } else { Err(Status::unimplemented("")) }
     }
 
-    fn dispatch(&self, (): (), _: &mut Parts) -> Dispatch<Infallible> {
+    fn dispatch(&self, (): (), _: &mut Parts) -> Dispatch<!> {
         let me = self.me.clone();
         Target::Stream(StreamHandler::new(|stream| record_caller(me, stream))).into()
     }
@@ -76,17 +75,11 @@ impl Handler for Connection {
         Err(Overloaded.into())
     }
 
-    fn start(
-        &self,
-        method: Infallible,
-        _: Bytes,
-        _: &mut Permit,
-        _: Responder<()>,
-    ) -> Result<(), Status> {
+    fn start(&self, method: !, _: Bytes, _: &mut Permit, _: Responder<()>) -> Result<(), Status> {
         match method {}
     }
 
-    fn respond(&self, method: Infallible, _: Option<()>, _: &mut BytesMut) -> Result<(), Status> {
+    fn respond(&self, method: !, _: Option<()>, _: &mut BytesMut) -> Result<(), Status> {
         match method {}
     }
 }

@@ -1,5 +1,6 @@
 //! The client library's `Kv` handle, against in-process clusters.
 
+use std::assert_matches;
 use std::time::{Duration, Instant};
 
 use futures_util::future::try_join_all;
@@ -59,7 +60,7 @@ async fn each_call_has_its_own_deadline_and_consistency() {
     let kv = cluster.kv();
     kv.put("k", b"v").within(Duration::MAX).await.unwrap();
     let unsent = kv.put("k", "w").within(Duration::ZERO).await;
-    assert!(matches!(unsent, Err(StoreError::Failed(_))), "{unsent:?}");
+    assert_matches!(unsent, Err(StoreError::Failed(_)));
     cluster.assert_equal_states().await;
     cluster.kill(1).await;
     cluster.kill(2).await;
@@ -89,7 +90,7 @@ async fn scan_returns_all_pages_at_one_revision() {
     let rest: Vec<_> = scan.map_ok(|pair| pair.key).try_collect().await.unwrap();
     assert_eq!(rest, keys[1..]);
     let results: Vec<_> = kv.scan("").collect().await;
-    assert!(matches!(results[..], [Err(StoreError::Invalid(_))]), "{results:?}");
+    assert_matches!(results[..], [Err(StoreError::Invalid(_))], "{results:?}");
 }
 
 #[tokio::test]
@@ -149,10 +150,10 @@ async fn watch_and_lease_outlast_their_call_and_an_outage() {
 
     let lease = kv.lease(limit).within(limit).await.unwrap();
     kv.put_with_lease("up", "yes", lease.id()).await.unwrap();
-    assert!(matches!(within(watch.next()).await.unwrap()[..], [Event::Put(_)]));
+    assert_matches!(within(watch.next()).await.unwrap()[..], [Event::Put(_)]);
     assert!(timeout(2 * limit, lease.lost()).await.is_err());
     kv.revoke(lease.id()).await.unwrap();
-    assert!(matches!(watch.next().await.unwrap()[..], [Event::Delete { .. }]));
+    assert_matches!(watch.next().await.unwrap()[..], [Event::Delete { .. }]);
 }
 
 #[tokio::test]

@@ -1,5 +1,6 @@
 //! Read-modify-writes through the client library: leases, limits, contention and cancellation.
 
+use std::assert_matches;
 use std::fs;
 use std::path::Path;
 use std::process::Command;
@@ -85,7 +86,7 @@ async fn update_has_the_size_limits_of_cas() {
     assert_eq!(lease_of(&kv, &key).await, Some(lease));
     for (len, kind) in [(2000, FailedKind::TooLarge), (9 << 20, FailedKind::OutOfBounds)] {
         let error = kv.update(&key, |_| Some(vec![1; len])).await.unwrap_err();
-        assert!(matches!(&error, StoreError::Failed(failed) if failed.kind == kind), "{error}");
+        assert_matches!(&error, StoreError::Failed(failed) if failed.kind == kind);
     }
 }
 

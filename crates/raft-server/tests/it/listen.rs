@@ -1,6 +1,7 @@
 //! `cluster.listen`: a node's listen address differs from its advertised address. Beyond loopback,
 //! it needs TLS.
 
+use std::assert_matches;
 use std::process::Command;
 
 use test_support::{Cluster, has_ipv6, output, server, text, until};
@@ -128,9 +129,7 @@ async fn unreachable_node_warns() {
         let log = cluster.log(1);
         let warnings: Vec<_> =
             log.lines().filter(|line| line.contains("on loopback only")).collect();
-        assert!(
-            matches!(warnings[..], [line] if line.contains("WARN") && line.contains(why)),
-            "{log}"
-        );
+        assert_matches!(warnings[..], [line] if line.contains("WARN") && line.contains(why),
+            "{log}");
     }
 }

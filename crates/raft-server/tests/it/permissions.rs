@@ -1,6 +1,7 @@
 //! Access control: no route bypasses the permission check, revocation aborts a client's open calls,
 //! and other local users cannot read the data.
 
+use std::assert_matches;
 use std::fs::{self, Permissions};
 use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
@@ -314,9 +315,9 @@ async fn builder_sets_tls_permissions_and_limits_without_a_file() {
     let stop = CancellationToken::new();
     let run = |builder: ServerBuilder| builder.run::<KvStore>(stop.clone());
 
-    assert!(matches!(run(builder()).await, Err(ServerError::Settings { .. })));
-    assert!(matches!(run(with_tls("certs").memory(1)).await, Err(ServerError::Settings { .. })));
-    assert!(matches!(run(with_tls("missing")).await, Err(ServerError::Tls { .. })));
+    assert_matches!(run(builder()).await, Err(ServerError::Settings { .. }));
+    assert_matches!(run(with_tls("certs").memory(1)).await, Err(ServerError::Settings { .. }));
+    assert_matches!(run(with_tls("missing")).await, Err(ServerError::Tls { .. }));
 
     let client = async {
         let address = cluster.client_address(1);

@@ -1,5 +1,7 @@
 //! Requests that are rejected, delayed, retried or aborted.
 
+use std::assert_matches;
+
 use nix::sys::signal::Signal;
 use prost::Message as _;
 use raft_api::pb;
@@ -203,7 +205,7 @@ async fn a_write_that_reached_the_leader_has_an_unknown_outcome() {
     });
     let rejected = ended.unwrap_err();
     assert_eq!(header_of(&rejected).refusal(), pb::Refusal::OutcomeUnknown, "{rejected:?}");
-    assert!(matches!(rejected.code(), Code::Unknown | Code::DeadlineExceeded), "{rejected:?}");
+    assert_matches!(rejected.code(), Code::Unknown | Code::DeadlineExceeded, "{rejected:?}");
 
     // The next write reaches no leader.
     let rejected = kv.put(with_timeout("1S", put("third"))).await.unwrap_err();

@@ -1,6 +1,7 @@
 //! mTLS: a node rejects invalid certificates, reports the reason to both ends, and counts the
 //! rejections.
 
+use std::assert_matches;
 use std::process::Command;
 
 use hyper_util::rt::TokioIo;
@@ -161,7 +162,7 @@ fn certs_never_allows_plaintext() {
     std::fs::create_dir_all(cluster.data_dir(1)).unwrap();
     certs(&cluster, &[]);
     let tls = ClusterSpec::load(&cluster.config()).unwrap().tls;
-    assert!(matches!(&tls, TlsMode::On(files) if !files.optional), "{tls:?}");
+    assert_matches!(&tls, TlsMode::On(files) if !files.optional);
 }
 
 /// A copy of the files may be incomplete, or come from the wrong directory.

@@ -1,5 +1,6 @@
 //! The encoding of typed state machines, and the bugs that the `testing` module must find in them.
 
+use std::assert_matches;
 use std::collections::{BTreeMap, HashSet};
 use std::io::{self, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -180,9 +181,7 @@ async fn leader_rejects_what_it_cannot_decode_completely() {
         ("", "EOF"),
     ] {
         let error = cluster.raw_client().propose(command.into()).await.unwrap_err();
-        assert!(
-            matches!(&error, ClientError::Failed(failed) if failed.kind == FailedKind::Invalid)
-        );
+        assert_matches!(&error, ClientError::Failed(failed) if failed.kind == FailedKind::Invalid);
         assert!(error.to_string().contains(expected), "{error}");
     }
     let error = client.propose(Command::Unencodable).await.unwrap_err();

@@ -100,7 +100,7 @@ impl Ledger {
     /// Initialises the ledger with a former cluster's data and these members.
     pub(super) fn inherit(&mut self, members: &Membership, recovered_state: RecoveredState) {
         let RecoveredState { node, entries, disk } = recovered_state;
-        let last = entries.last().map(|entry| entry.id).unwrap_or_default();
+        let last = entries.last().map_or_default(|entry| entry.id);
         let known =
             |entry: Entry| Committed { check: checksum(&entry.payload), in_term: last.term, entry };
         self.committed = entries.into_iter().map(known).collect();

@@ -171,6 +171,8 @@ fn cluster_name(identity: &[u8]) -> Option<&str> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
@@ -200,7 +202,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let file = fs::File::create(dir.path().join("LOCK")).unwrap();
         file.try_lock().unwrap();
-        assert!(matches!(OwnedFiles::of_node(dir.path(), "test"), Err(Obstacle::InUse(_))));
+        assert_matches!(OwnedFiles::of_node(dir.path(), "test"), Err(Obstacle::InUse(_)));
         file.unlock().unwrap();
         assert!(OwnedFiles::of_node(dir.path(), "test").is_ok_and(|files| !files.is_empty()));
     }

@@ -102,7 +102,7 @@ impl Pool {
         let Some((pid, output)) = self.exits.next().await else { return Ok(None) };
         let Worker { job, .. } = self.workers.remove(&pid).expect("a worker exits once");
         let Output { status, stdout, .. } = output.context("could not wait for a run")?;
-        Ok(Some(FinishedJob { job, status, output: String::from_utf8_lossy(&stdout).into_owned() }))
+        Ok(Some(FinishedJob { job, status, output: String::from_utf8_lossy_owned(stdout) }))
     }
 
     /// Interrupts all workers, and waits until they have exited.

@@ -1,6 +1,8 @@
 //! Externally issued certificates and keys: a node uses them or explains why not, and they are
 //! never overwritten.
 
+use std::assert_matches;
+
 use super::*;
 
 /// A certificate with its key.
@@ -246,7 +248,7 @@ fn an_external_ca_issues_certificates() {
     write(CA, &old.certificate);
     write(CA_KEY, &old.key);
     let error = issue(&wanted(dir.path()), Change::Renew).unwrap_err();
-    assert!(matches!(error, IssueError::ExpiringCa { .. }), "{error}");
+    assert_matches!(error, IssueError::ExpiringCa { .. });
 }
 
 /// Existing directories use these subjects, which mark the keys as safe to replace.

@@ -85,7 +85,7 @@ impl Report {
             } else {
                 with_binary_name("intact: `raft-server restore` can create a new cluster from it")
             };
-            let hint = hint.map(|hint| format!("hint: {hint}\n")).unwrap_or_default();
+            let hint = hint.map_or_default(|hint| format!("hint: {hint}\n"));
             format!("{content}{}\n{hint}", message.unwrap_or(intact))
         };
         super::super::emit(&output)?;
@@ -116,7 +116,7 @@ impl Report {
     fn text(&self, name: &Path) -> Option<String> {
         let content @ Imported { store, auth, omitted_bytes, .. } = self.content.as_ref()?;
         let kind = if self.is_directory { "data directory" } else { "snapshot" };
-        let index = self.index.map(|index| format!("index       {index}\n")).unwrap_or_default();
+        let index = self.index.map_or_default(|index| format!("index       {index}\n"));
         Some(format!(
             "{name}: an etcd {kind}\n\
              {index}\

@@ -2,7 +2,6 @@
 //! a file or pipe.
 
 use std::cell::Cell;
-use std::convert::Infallible;
 use std::fmt::Write as _;
 use std::io;
 use std::time::Duration;
@@ -55,7 +54,7 @@ pub(super) async fn show(
     mut leader_poller: LeaderPoller,
     region: &Region,
     format: Format,
-) -> Infallible {
+) -> ! {
     let is_terminal = Terminal::detect(&io::stderr()).is_some();
     let interval = if is_terminal { TERMINAL_INTERVAL } else { LOG_INTERVAL };
     let mut ticks = interval_at(Instant::now() + INITIAL_DELAY, interval);

@@ -5,7 +5,6 @@
 
 mod charts;
 
-use std::convert::Infallible;
 use std::io::{self, BufWriter};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -97,7 +96,7 @@ impl Screen {
         watch: impl Fn() -> Progress,
         limit: RunLimit,
         mut leader_poller: LeaderPoller,
-    ) -> Infallible {
+    ) -> ! {
         let mut ticks = interval(REFRESH_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
         let mut before = Progress::default();

@@ -302,6 +302,8 @@ fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) 
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use raft_api::pb::{LinkError, LinkState, StatusResponse};
 
     use super::super::super::cluster_view::samples::view;
@@ -353,7 +355,7 @@ mod tests {
         for exclude in exclusions {
             let mut view = view("HHH");
             exclude(&mut view);
-            assert!(matches!(advice(&view, 2, 3, &BTreeSet::new()), StopAdvice::Wait(_)));
+            assert_matches!(advice(&view, 2, 3, &BTreeSet::new()), StopAdvice::Wait(_));
             assert_eq!(advice(&view, 3, 3, &BTreeSet::new()), StopAdvice::Safe);
         }
     }
@@ -375,6 +377,6 @@ mod tests {
         view.nodes
             .values_mut()
             .for_each(|response| *response = Err(Fault::new(FaultKind::Rejected, "")));
-        assert!(matches!(advice(&view, 1, 3, &BTreeSet::new()), StopAdvice::Wait(_)));
+        assert_matches!(advice(&view, 1, 3, &BTreeSet::new()), StopAdvice::Wait(_));
     }
 }

@@ -247,6 +247,8 @@ fn no_leader_reason(view: &ClusterView, goal: &[Member]) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::super::super::cluster_view::samples::{view, voter};
     use super::*;
 
@@ -278,10 +280,8 @@ mod tests {
             ("eee", 3, "all nodes are empty"),
         ] {
             let found = step(nodes, count);
-            assert!(
-                matches!(&found, NextStep::Wait(why) if why.contains(reason)),
-                "{nodes}: {found:?}"
-            );
+            assert_matches!(&found, NextStep::Wait(why) if why.contains(reason),
+                "{nodes}: {found:?}");
         }
     }
 
@@ -299,7 +299,7 @@ mod tests {
         let mut view = view("HEH");
         view.nodes.values_mut().flatten().for_each(|node| node.status.uptime_ms = 3_000);
         let mut goal = [1, 2, 3].map(voter);
-        assert!(matches!(next_step(&view, &goal), NextStep::Wait(_)));
+        assert_matches!(next_step(&view, &goal), NextStep::Wait(_));
         goal[1].peer = "a:1".to_owned();
         assert_eq!(next_step(&view, &goal), NextStep::RemoveEmpty(vec![2]));
     }
@@ -313,7 +313,7 @@ mod tests {
         assert_eq!(next_step(&view, &goal), waits);
         // n2 is receiving a snapshot, and n3 is next.
         view.nodes.get_mut(&goal[1].client).unwrap().as_mut().unwrap().status.last_index = 0;
-        assert!(matches!(next_step(&view, &goal), NextStep::Wait(_)));
+        assert_matches!(next_step(&view, &goal), NextStep::Wait(_));
     }
 
     #[test]

@@ -47,7 +47,7 @@ pub(super) fn table(nodes: &[NodeRow<'_>], terminal: Option<Terminal>) -> String
     let commits = nodes.iter().filter_map(|row| Some(row.node.status.as_ref().ok()?.commit_index));
     let commit = commits.max().unwrap_or(0);
     let rows = nodes.iter().map(|row| cells(row, commit));
-    let width = terminal.map(|terminal| TextWidth::of(terminal.columns)).unwrap_or_default();
+    let width = terminal.map_or_default(|terminal| TextWidth::of(terminal.columns));
     let mut lines = table_within(COLUMNS, rows, width, &OPTIONAL_COLUMNS);
     let indent = lines[0].find("TERM").expect("this column is never left out");
     let paint = |line: &str, colour, word| match terminal {

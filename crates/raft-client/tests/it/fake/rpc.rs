@@ -354,7 +354,7 @@ impl ManagementRpc for Node {
         let index = world.truncated_logs.get(&self.id).copied().unwrap_or(index);
         let index = world.stalled.get(&self.id).copied().unwrap_or(index);
         let matched = |id| world.stalled.get(&id).copied().unwrap_or(world.applied);
-        let uptime = world.started_at.map(|at| at.elapsed()).unwrap_or_default();
+        let uptime = world.started_at.map_or_default(|at| at.elapsed());
         let peers = world.addrs.keys().filter(|&&id| leads && id != self.id);
         let peers = peers.map(|&id| pb::PeerStatus {
             id,

@@ -15,7 +15,7 @@ impl Hosts {
 
     /// Makes all node names resolve to this address on the client, or not resolve at all.
     fn misdirect_client(&self, address: Option<&str>) {
-        let names = address.map(|address| format!("{address} n1 n2 n3\n")).unwrap_or_default();
+        let names = address.map_or_default(|address| format!("{address} n1 n2 n3\n"));
         fs::write(self.dir.path().join(format!("hosts-{CLIENT}")), names).unwrap();
     }
 

@@ -3,6 +3,8 @@
 mod unapplied;
 mod v2_store;
 
+use std::assert_matches;
+
 use bytes::Bytes;
 use prost::Message as _;
 use raft_api::etcd::PutRequest;
@@ -150,7 +152,7 @@ fn directory_with_a_corrupt_or_missing_wal_is_rejected() {
             assert_eq!(complete_index(&root), None);
         }
         fs::remove_dir_all(root.path().join(WAL_DIR)).unwrap();
-        assert!(matches!(import(&root), Err(SnapshotError::NoWal)));
+        assert_matches!(import(&root), Err(SnapshotError::NoWal));
     }
 }
 

@@ -1,5 +1,7 @@
 //! Databases that are intact, but must not be imported.
 
+use std::assert_matches;
+
 use raft_api::etcd::{AlarmMember, AlarmType};
 use raft_kv::messages::permission::Type;
 use raft_kv::messages::{Permission, Role, User};
@@ -49,7 +51,7 @@ fn rejection(buckets: &[(&'static str, Vec<Pair>)]) -> Option<SnapshotError> {
 #[test]
 fn corruption_alarm_is_rejected_but_a_full_database_is_not() {
     let rejected = rejection(&[alarm_bucket(AlarmType::Corrupt)]);
-    assert!(matches!(rejected, Some(SnapshotError::CorruptAlarm)));
+    assert_matches!(rejected, Some(SnapshotError::CorruptAlarm));
     assert!(rejection(&[alarm_bucket(AlarmType::Nospace)]).is_none());
 }
 
@@ -59,9 +61,7 @@ fn permission_that_the_api_would_reject_is_rejected() {
     for invalid in [permission("", "\0"), permission("", "b"), permission("b", "a"), unknown_type] {
         let buckets = auth_buckets(true, invalid, &["app"], "");
         let rejected = rejection(&buckets);
-        assert!(
-            matches!(rejected, Some(SnapshotError::InvalidPermission(role)) if role == "`app`")
-        );
+        assert_matches!(rejected, Some(SnapshotError::InvalidPermission(role)) if role == "`app`");
         read(Importer { drops_auth: true, ..IMPORTER }, &with_buckets(&buckets)).unwrap();
     }
     for valid in [permission("\0", "\0"), permission("a", ""), permission("a", "b")] {
@@ -73,10 +73,10 @@ fn permission_that_the_api_would_reject_is_rejected() {
 fn user_that_the_api_would_reject_is_rejected() {
     let buckets = |roles, hash| auth_buckets(true, permission("a", ""), roles, hash);
     let rejected = rejection(&buckets(&["missing"], ""));
-    assert!(matches!(rejected, Some(SnapshotError::Auth(_, AuthError::RoleNotFound))));
-    assert!(matches!(rejection(&buckets(&[], "plain")), Some(SnapshotError::InvalidHash(_))));
+    assert_matches!(rejected, Some(SnapshotError::Auth(_, AuthError::RoleNotFound)));
+    assert_matches!(rejection(&buckets(&[], "plain")), Some(SnapshotError::InvalidHash(_)));
     let enabled_without_users = rejection(&buckets(&[], "")[..1]);
-    assert!(matches!(enabled_without_users, Some(SnapshotError::Auth(_, AuthError::RootMissing))));
+    assert_matches!(enabled_without_users, Some(SnapshotError::Auth(_, AuthError::RootMissing)));
 }
 
 #[test]

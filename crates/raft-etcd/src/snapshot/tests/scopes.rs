@@ -1,5 +1,7 @@
 //! Importing the history, and dry runs.
 
+use std::assert_matches;
+
 use raft_kv::Change;
 use raft_kv::messages::Event;
 
@@ -105,8 +107,5 @@ fn dry_run_measures_the_data_and_reports_every_oversized_key() {
     ];
     let Imported { store, problems, .. } = import(Scope::DryRun, &with_history(&changes, &[]));
     assert!(store.is_empty());
-    assert!(matches!(
-        problems[..],
-        [SnapshotError::KeyTooLong(..), SnapshotError::ValueTooLong(..)]
-    ));
+    assert_matches!(problems[..], [SnapshotError::KeyTooLong(..), SnapshotError::ValueTooLong(..)]);
 }

@@ -1,6 +1,5 @@
 //! Request admission and dispatch.
 
-use std::convert::Infallible;
 use std::future::poll_fn;
 use std::task::{Context, Poll};
 use std::time::Instant;
@@ -288,6 +287,6 @@ impl<D: Handler> Upload<D> {
 fn body_of(message: Bytes) -> Body {
     let mut prefix = BytesMut::new();
     frame::put_prefix(message.len(), &mut prefix);
-    let frames = [prefix.freeze(), message].map(|data| Ok::<_, Infallible>(Frame::data(data)));
+    let frames = [prefix.freeze(), message].map(|data| Ok::<_, !>(Frame::data(data)));
     Body::new(StreamBody::new(stream::iter(frames)))
 }

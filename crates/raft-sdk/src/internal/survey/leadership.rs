@@ -81,7 +81,7 @@ impl Leadership {
     /// known.
     pub fn text(&self, elapsed: Option<Duration>) -> String {
         let time = elapsed.map(|elapsed| format!("{:.1} s", elapsed.as_secs_f64()));
-        let elapsed = time.as_ref().map(|time| format!(" for {time}")).unwrap_or_default();
+        let elapsed = time.as_ref().map_or_default(|time| format!(" for {time}"));
         match self {
             Self::Leader { node, term, is_known_to_all: true } => {
                 format!("leader n{node} term {term}")

@@ -72,7 +72,7 @@ impl Instruments {
         let name = "etcd_network_peer_round_trip_time_seconds";
         text.write_header(name, "histogram", "Heartbeat round-trip time to this peer.");
         for (to, link) in &links {
-            let times = link.map(|link| link.round_trips).unwrap_or_default();
+            let times = link.map_or_default(|link| link.round_trips);
             text.histogram(name, to, &mut stage_buckets(&times), times.sum);
         }
         let [clients, peers] = self.ports.each_ref().map(|(_, limit)| &limit.traffic);

@@ -1,6 +1,8 @@
 //! Tests the gate on a lagging node. `tests/it/users/decisions.txt` has the decisions of an
 //! up-to-date node.
 
+use std::assert_matches;
+
 use raft_api::pb::Reason;
 use raft_kv::auth::{ROOT, Rights, User};
 
@@ -188,7 +190,7 @@ fn a_node_without_a_leader_waits_only_for_a_token_that_it_cannot_judge() {
     let users = Users { lacks_leader: true, ..users(&auth, AuthFreshness::Running) };
     let decision = |token| decide(&Access::Open(None), &token, &users, &Requirement::Client);
     let invalid = Decision::Deny(GateError::Rbac(StoreError::InvalidToken));
-    assert!(matches!(decision(signed("web", REVISION)), Decision::Admit(_)));
+    assert_matches!(decision(signed("web", REVISION)), Decision::Admit(_));
     assert_eq!(decision(signed("web", REVISION - 2)), invalid);
     assert_eq!(decision(TokenState::Unsigned { revision: REVISION - 1 }), invalid);
     for token in [TokenState::Unsigned { revision: REVISION }, signed("guest", REVISION + 1)] {

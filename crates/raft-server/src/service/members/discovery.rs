@@ -54,7 +54,7 @@ pub(in crate::service) async fn serve_list(context: ServiceContext, mut stream: 
     if !is_current {
         status = context.handle.status().await;
     }
-    let membership = status.map(|status| status.membership).unwrap_or_default();
+    let membership = status.map_or_default(|status| status.membership);
     stream.put(&ClusterMembers { is_current, ..describe(&context, &membership) });
     stream.finish(Ok(())).await;
 }

@@ -30,7 +30,7 @@ pub(in crate::service) trait StreamedRequest: Send + Sized + 'static {
 
     fn bytes(&self) -> usize;
 
-    fn operation(batch: SmallVec<[Self; 1]>) -> Operation;
+    fn operation(batch: SmallVec<Self, 1>) -> Operation;
 }
 
 impl StreamedRequest for Write {
@@ -54,7 +54,7 @@ impl StreamedRequest for Write {
         Self::bytes(self)
     }
 
-    fn operation(batch: SmallVec<[Self; 1]>) -> Operation {
+    fn operation(batch: SmallVec<Self, 1>) -> Operation {
         Operation::Propose(batch)
     }
 }
@@ -80,7 +80,7 @@ impl StreamedRequest for Read {
         self.0.len()
     }
 
-    fn operation(batch: SmallVec<[Self; 1]>) -> Operation {
+    fn operation(batch: SmallVec<Self, 1>) -> Operation {
         let queries = batch.into_iter().map(|read| read.0).collect();
         Operation::Query { queries, consistency: Consistency::Linearizable }
     }

@@ -62,7 +62,7 @@ pub(super) async fn exchange(cluster: &Cluster, request: &[u8], ending: Ending) 
     }
     let mut response = Vec::new();
     drop(timeout(TIME_LIMIT, socket.read_to_end(&mut response)).await.unwrap());
-    String::from_utf8_lossy(&response).into_owned()
+    String::from_utf8_lossy_owned(response)
 }
 
 fn mutate(random: &mut ChaCha8Rng, bytes: &mut Vec<u8>) {

@@ -1,5 +1,6 @@
 //! After an outage or a restore, each handle recovers or returns the reason.
 
+use std::assert_matches;
 use std::time::Instant;
 
 use futures_util::FutureExt as _;
@@ -103,10 +104,7 @@ async fn restore_ends_every_handle() {
         within(holder.keep_alive().loss()).await,
         within(waiter).await.unwrap_err(),
     ] {
-        assert!(
-            matches!(&error, StoreError::Failed(failed) if failed.reasons.are_other_cluster()),
-            "{error}"
-        );
+        assert_matches!(&error, StoreError::Failed(failed) if failed.reasons.are_other_cluster());
     }
 }
 
@@ -120,10 +118,7 @@ async fn new_cluster_with_the_same_name_ends_a_watch() {
     std::fs::remove_dir_all(cluster.data_dir(1)).unwrap();
     cluster.start(1);
     let error = within(watch.next()).await.unwrap_err();
-    assert!(
-        matches!(&error, StoreError::Failed(failed) if failed.reasons.have_cause(FaultCause::OtherId)),
-        "{error}"
-    );
+    assert_matches!(&error, StoreError::Failed(failed) if failed.reasons.have_cause(FaultCause::OtherId));
 }
 
 #[tokio::test]

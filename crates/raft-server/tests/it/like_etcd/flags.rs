@@ -13,7 +13,7 @@ use super::{installed, member, raft_server, restarted_member, start};
 async fn members(cluster: &Cluster, id: u64) -> Vec<String> {
     let mut client = ClusterClient::new(connect(&cluster.client_address(id)).await);
     let listed = client.member_list(MemberListRequest { linearizable: true }).await;
-    let listed = listed.map(|response| response.into_inner().members).unwrap_or_default();
+    let listed = listed.map_or_default(|response| response.into_inner().members);
     let line = |entry: &raft_api::etcd::Member| {
         format!("{} {} {}", entry.name, entry.peer_ur_ls.join(","), entry.client_ur_ls.join(","))
     };

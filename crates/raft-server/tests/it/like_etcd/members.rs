@@ -36,7 +36,7 @@ fn peer_url(cluster: &Cluster, slot: u64) -> String {
 async fn list(cluster: &Cluster, at: u64) -> Vec<Member> {
     let request = MemberListRequest { linearizable: true };
     let listed = client(cluster, at).await.member_list(request).await;
-    listed.map(|response| response.into_inner().members).unwrap_or_default()
+    listed.map_or_default(|response| response.into_inner().members)
 }
 
 /// Waits until the member at `at` lists exactly these started voters, and returns their IDs.

@@ -79,7 +79,7 @@ impl BenchArguments {
             reads: self.reads(),
             pace: self.pace(),
             warmup: self.warmup(),
-            calibration: self.calibrate.map(|duration| duration.0).unwrap_or_default(),
+            calibration: self.calibrate.map_or_default(|duration| duration.0),
             operation_timeout: self.op_deadline.0,
             give_up: self.give_up.0,
             faults: self.until_faults,

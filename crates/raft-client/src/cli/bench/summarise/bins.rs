@@ -28,7 +28,7 @@ pub(crate) fn bins(nanos: &Histogram<u64>) -> Vec<Bin> {
     let bins: Vec<Bin> = bins.collect();
     let first = bins.iter().position(|bin| bin.count > 0).unwrap_or(0);
     let last = bins.iter().rposition(|bin| bin.count > 0).map_or(0, |last| last + 1);
-    bins.get(first..last).map(<[Bin]>::to_vec).unwrap_or_default()
+    bins.get(first..last).map_or_default(<[Bin]>::to_vec)
 }
 
 #[cfg(test)]

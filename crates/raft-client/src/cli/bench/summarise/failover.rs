@@ -70,7 +70,7 @@ impl FaultLog {
         file.read_to_end(&mut new)?;
         new.truncate(new.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1));
         self.offset += new.len() as u64;
-        Ok(String::from_utf8_lossy(&new).into_owned())
+        Ok(String::from_utf8_lossy_owned(new))
     }
 }
 

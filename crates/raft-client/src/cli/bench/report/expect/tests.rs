@@ -1,5 +1,6 @@
 //! Tests of the expectations.
 
+use std::assert_matches;
 use std::sync::LazyLock;
 
 use chaos_files::load_report::{Stall, VerifyResult};
@@ -42,7 +43,7 @@ fn expectations_are_checked_against_results() {
     let none = "the run has no such operations".to_owned();
     assert_eq!(judged("cas.max<1h", &summary), Kept::Untold(none));
     summary.verify = None;
-    assert!(matches!(judged("lost=0", &summary), Kept::Untold(_)));
+    assert_matches!(judged("lost=0", &summary), Kept::Untold(_));
     summary.verify =
         Some(Verification::Done(VerifyResult { checked: 1, ..VerifyResult::default() }));
     assert_eq!(judged("lost=0", &summary), yes("0"));
@@ -94,9 +95,9 @@ fn expectation_is_not_met_in_unobserved_time() {
     reads.longest_unasked = MS(1_500);
     let reason = "511 ms, but the benchmark did not observe the cluster for 3.00 s".to_owned();
     assert_eq!(judged("unavail<2s", &summary), Kept::Untold(reason));
-    assert!(matches!(judged("unavail<4s", &summary), Kept::Yes(_)));
-    assert!(matches!(judged("longest<2s", &summary), Kept::Yes(_)));
-    assert!(matches!(judged("longest<1s", &summary), Kept::Untold(_)));
+    assert_matches!(judged("unavail<4s", &summary), Kept::Yes(_));
+    assert_matches!(judged("longest<2s", &summary), Kept::Yes(_));
+    assert_matches!(judged("longest<1s", &summary), Kept::Untold(_));
     summary.reads.as_mut().unwrap().available = None;
     assert_eq!(judged("unavail<4s", &summary), Kept::Untold("the run sent no reads".into()));
     summary.writes = summary.reads;
@@ -104,7 +105,7 @@ fn expectation_is_not_met_in_unobserved_time() {
     assert_eq!(judged("put.unavail<4s", &summary), no_writes);
     let mut summary = example::summary();
     summary.stalls = vec![Stall { at: MS(0), length: MS(2_000), asleep: false }];
-    assert!(matches!(judged("unavail<2s", &summary), Kept::Untold(_)));
+    assert_matches!(judged("unavail<2s", &summary), Kept::Untold(_));
 }
 
 /// The longest measured gap is 361 ms, and excludes stalls.
@@ -129,14 +130,14 @@ fn latency_expectation_counts_failed_operations() {
     summary.unknown = 0;
     let not_met = Kept::No("300 operations did not succeed".to_owned());
     assert_eq!(judged("p99<50ms", &summary), not_met);
-    assert!(matches!(judged("p90<50ms", &summary), Kept::Yes(_)));
+    assert_matches!(judged("p90<50ms", &summary), Kept::Yes(_));
     assert_eq!(judged("max<1h", &summary), not_met);
     // 9 644 of the 11 644 sent operations are puts. That share of 300 is 249, rounded up.
     assert_eq!(judged("put.max<1h", &summary), Kept::No("249 operations did not succeed".into()));
     summary.dropped = 0;
     summary.ops[GET].failed = 21;
-    assert!(matches!(judged("get.p99<50ms", &summary), Kept::No(_)));
-    assert!(matches!(judged("put.p99<50ms", &summary), Kept::Yes(_)));
+    assert_matches!(judged("get.p99<50ms", &summary), Kept::No(_));
+    assert_matches!(judged("put.p99<50ms", &summary), Kept::Yes(_));
 }
 
 /// The omitted puts are 8 % of all requests.
