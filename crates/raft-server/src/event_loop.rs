@@ -356,8 +356,8 @@ impl<S: StateMachine> EventLoop<S> {
         self.outputs.budget.record_turn(&memory);
         self.outputs.snapshot_worker.set_urgent(memory.is_snapshot_urgent);
         let is_writing = replica.node().durable_index() < replica.node().last().index;
-        let pace = &self.outputs.snapshot_worker.pace;
-        pace.record_turn(times.finished_at, !answers.is_empty(), is_writing);
+        let has_responded = self.outputs.requests.has_client(&answers);
+        self.outputs.snapshot_worker.pace.record_turn(times.finished_at, has_responded, is_writing);
         self.outputs.budget.check_quota(replica.applied() == replica.node().last().index);
         self.outputs.identity.update(replica.cluster_id(), active_versions(replica));
         if let Some(halt) = replica.halt() {

@@ -382,7 +382,8 @@ impl Handle {
         let (sender, receiver) = oneshot::channel();
         let enqueued = self.check_size(operation.bytes()).and_then(|()| {
             let request = QueuedRequest::new(operation, ReplyChannel::Task(sender));
-            self.enqueue(QueuedRequest { inspection, ..request })
+            let is_internal = kind == OperationKind::Internal;
+            self.enqueue(QueuedRequest { inspection, is_internal, ..request })
                 .map_err(|(error, _reply_channel)| error)
         });
         enqueued.inspect_err(|error| self.responses.count(kind, Some(error)))?;

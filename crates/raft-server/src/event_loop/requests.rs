@@ -35,6 +35,7 @@ struct PendingRequest {
     /// Held until the request reaches the replica.
     queue_slots: Option<OwnedSemaphorePermit>,
     inspection: Option<SharedInspection>,
+    is_internal: bool,
 }
 
 const COMPLETES_ONCE: &str = "a request completes only once";
@@ -42,8 +43,15 @@ const COMPLETES_ONCE: &str = "a request completes only once";
 impl Requests {
     /// Replaces a request's reply channel with a token.
     pub(super) fn register(&mut self, request: QueuedRequest, clock: Clock) -> ClientRequest {
-        let QueuedRequest { operation, reply_channel, since, stream, queue_slots, inspection } =
-            request;
+        let QueuedRequest {
+            operation,
+            reply_channel,
+            since,
+            stream,
+            queue_slots,
+            inspection,
+            is_internal,
+        } = request;
         let token = Token(self.last_token + 1);
         self.last_token += reply_channel.pending_count() as u64;
         let pending = PendingRequest {
@@ -53,6 +61,7 @@ impl Requests {
             applied: 0,
             queue_slots,
             inspection,
+            is_internal,
         };
         self.pending.push(Token(self.last_token), pending);
         ClientRequest { token, operation, arrived_at: clock.at(since), stream }
@@ -66,6 +75,12 @@ impl Requests {
     /// Whether a request's client has disconnected, cancelled the call, or reached its deadline.
     pub(super) fn is_cancelled(&self, token: Token) -> bool {
         self.pending.get(token).expect(COMPLETES_ONCE).reply_channel.is_closed()
+    }
+
+    /// Whether any of these responses is for a client, rather than for the node itself.
+    pub(super) fn has_client(&self, responses: &[Answer]) -> bool {
+        let request = |token| self.pending.get(token).expect(COMPLETES_ONCE);
+        responses.iter().any(|response| !request(response.token).is_internal)
     }
 
     /// Takes a pending request's inspection, if its caller is still waiting.

@@ -130,6 +130,22 @@ async fn sockets_are_read_between_the_turns_of_a_backlog() {
     assert!(messages > TURNS / 2, "{messages}");
 }
 
+/// A node checks its leases ten times per second, even if it is idle.
+#[tokio::test]
+async fn bulk_work_yields_to_clients_but_not_to_internal_requests() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut node = isolated_node(dir.path(), Membership::default());
+    for is_internal in [true, false] {
+        let started_at = StdInstant::now();
+        let (sender, mut response) = oneshot::channel();
+        let request = QueuedRequest::new(stale_read(), ReplyChannel::Task(sender));
+        node.on_request(node.clock.now(), QueuedRequest { is_internal, ..request });
+        node.turn();
+        response.try_recv().unwrap();
+        assert_eq!(node.outputs.snapshot_worker.pace.has_clients(started_at), !is_internal);
+    }
+}
+
 fn send(node: &mut EventLoop<KvStore>, operation: Operation) -> oneshot::Receiver<ReplyMessage> {
     let (sender, response) = oneshot::channel();
     node.on_request(node.clock.now(), QueuedRequest::new(operation, ReplyChannel::Task(sender)));

@@ -22,6 +22,8 @@ pub(crate) struct QueuedRequest {
     pub(crate) queue_slots: Option<OwnedSemaphorePermit>,
     /// The closure to run when an [`Operation::Inspect`] completes.
     pub(crate) inspection: Option<SharedInspection>,
+    /// Whether the node itself sent the request, for example to check the leases.
+    pub(crate) is_internal: bool,
 }
 
 /// The receiver of a request's result.
@@ -129,6 +131,7 @@ impl QueuedRequest {
             stream: None,
             queue_slots: None,
             inspection: None,
+            is_internal: false,
         }
     }
 }
