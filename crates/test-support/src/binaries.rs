@@ -23,8 +23,9 @@ pub fn example(name: &str) -> PathBuf {
     build_dir().join("examples").join(name)
 }
 
+/// The profile's directory. A test binary is in its subdirectory `build/PACKAGE/HASH/out`.
 fn build_dir() -> PathBuf {
-    env::current_exe().unwrap().ancestors().nth(2).unwrap().to_owned()
+    env::current_exe().unwrap().ancestors().nth(5).unwrap().to_owned()
 }
 
 fn build_once(targets: &str) {
