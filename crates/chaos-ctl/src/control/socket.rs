@@ -1,14 +1,14 @@
 //! The supervisor's control socket.
 
 use std::io;
+use std::os::fd::AsFd as _;
 use std::time::Duration;
 
+use futures_util::StreamExt as _;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
-use futures_util::{FutureExt as _, StreamExt as _};
-use tokio::io::{
-    AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, Interest, Ready,
-};
+use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -53,8 +53,10 @@ impl PendingCommand {
     /// Whether the client has closed the connection. After a half-close, it is still waiting for
     /// the response.
     pub(crate) fn is_cancelled(&self) -> bool {
-        let ready = self.connection.get_ref().ready(Interest::WRITABLE).now_or_never();
-        ready.is_some_and(|ready| ready.is_ok_and(Ready::is_write_closed))
+        // Ask the kernel, because tokio may not have polled a new connection yet.
+        let mut socket = [PollFd::new(self.connection.get_ref().as_fd(), PollFlags::empty())];
+        poll(&mut socket, PollTimeout::ZERO).is_ok()
+            && socket[0].revents().is_some_and(|events| events.contains(PollFlags::POLLHUP))
     }
 }
 
