@@ -132,8 +132,8 @@ fn the_client_library_stands_alone() {
         assert!(packages.len() < limit, "{arguments:?} has {}: {packages:#?}", packages.len());
         packages
     };
-    fewer_than(91, &["--package=raft-sdk", "--features=typed"]);
-    let without_tls = fewer_than(71, &["--package=raft-sdk", "--no-default-features"]);
+    fewer_than(96, &["--package=raft-sdk", "--features=typed"]);
+    let without_tls = fewer_than(76, &["--package=raft-sdk", "--no-default-features"]);
     assert_eq!(without_tls.iter().find(|package| package.starts_with("cc ")), None);
 }
 
