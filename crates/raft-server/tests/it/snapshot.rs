@@ -1,5 +1,6 @@
 //! Resumable InstallSnapshot transfers to a lagging follower while processes are killed.
 
+use std::fs::DirEntry;
 use std::time::Duration;
 
 use test_support::{Cluster, Permit, until};
@@ -66,6 +67,13 @@ async fn one_is_behind() -> (Cluster, u64) {
     }
     for id in cluster.ids().filter(|&id| id != behind) {
         until("a snapshot", async || cluster.status(id).await.snapshot_index > 0).await;
+        // A node whose first snapshot was early may still be writing its second.
+        let dir = cluster.data_dir(id).join("snapshots");
+        let is_finished = |file: DirEntry| file.path().extension() == Some("snap".as_ref());
+        until("no snapshot in progress", async || {
+            dir.read_dir().unwrap().flatten().all(is_finished)
+        })
+        .await;
     }
     (cluster, behind)
 }
