@@ -26,12 +26,23 @@ pub(crate) struct Peer {
     pub(crate) down: bool,
     /// Whether the peer has reported that its disk is slow or full.
     pub(crate) slow: bool,
+    /// The last index that the leader has delegated to the peer.
+    pub(crate) delegated: Index,
+    /// The latest heartbeat response that found the peer's disk behind its log.
+    pub(crate) backlog: DiskBacklog,
     /// Whether the peer has installed a snapshot, and is still far behind on the entries after it.
     pub(crate) catches_up: bool,
     /// The latest doubt that the peer has reported in this term.
     pub(crate) doubt: Option<PeerDoubt>,
     /// The replication state.
     pub(crate) progress: Progress,
+}
+
+/// How far a peer's log was durable in a heartbeat round, although it had received more.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct DiskBacklog {
+    pub(crate) round: u64,
+    pub(crate) durable: Index,
 }
 
 /// How a leader replicates to a peer.
@@ -91,6 +102,8 @@ impl Peer {
             acked_round: 0,
             down: false,
             slow: false,
+            delegated: Index(0),
+            backlog: DiskBacklog::default(),
             catches_up: false,
             doubt: None,
             progress,

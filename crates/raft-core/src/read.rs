@@ -15,7 +15,7 @@
 //!   share the next round. A ReadIndex request confirms only the reads that it is for.
 //! * A new leader does not release reads until it has committed an entry in its term. Until then,
 //!   its commit index may be too low. For the same reason, a read waits for the entries that the
-//!   leader has [delegated](crate::delegation).
+//!   leader has [delegated](crate::delegation), if a follower may have committed them.
 //! * A follower read is released only by the response to a ReadIndex request sent after the read
 //!   arrived.
 //! * Safety does not depend on any clock.
@@ -95,9 +95,12 @@ impl Node {
             return;
         }
         let confirmed = self.confirmed_round();
+        let covered = self.round_before_delegated_commits();
         let index = self.commit;
         let Role::Leader(leader) = &mut self.role else { return };
-        let is_ready = |read: &mut PendingRead| read.round <= confirmed && read.commit_min <= index;
+        let is_ready = |read: &mut PendingRead| {
+            read.round <= confirmed && (read.commit_min <= index || read.round <= covered)
+        };
         let mut replies = alloc::vec::Vec::new();
         while let Some(PendingRead { reader, .. }) = leader.reads.pop_front_if(is_ready) {
             match reader {

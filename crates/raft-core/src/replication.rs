@@ -329,6 +329,7 @@ impl Node {
             peer.acked_round = peer.acked_round.max(reply.round);
             peer.slow = reply.slow;
             peer.on_received(reply.received, reply.round);
+            peer.record_backlog(reply, self.commit);
         }
         if reply.matched != Index(0) {
             self.on_matched(from, reply.matched);

@@ -62,7 +62,7 @@ impl AdminService {
         let leader = self.0.view().leader;
         let local_id = self.0.settings().member_id;
         let mut is_full = self.0.node().quota().is_full;
-        if leader.is_ok_and(|leader| leader != local_id) {
+        if leader.is_ok() {
             let now = Instant::now();
             let timeout =
                 self.0.settings().election_timeout.min(deadline.saturating_duration_since(now) / 2);

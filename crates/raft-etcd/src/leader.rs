@@ -46,8 +46,9 @@ impl Backend {
         deadline: Instant,
     ) -> Result<LeaderAnswer, NodeError> {
         let read = move |store: &Store| store.lease(query.lease);
-        let is_lease_query = query.lease != 0;
-        let freshness = if is_lease_query { Freshness::Linearizable } else { Freshness::Applied };
+        // A follower may have acknowledged a deletion that frees the quota.
+        let must_be_current = query.lease != 0 || self.node().quota().is_full;
+        let freshness = if must_be_current { Freshness::Linearizable } else { Freshness::Applied };
         let lease = self.run(freshness, deadline, read).await?;
         let lease_seconds = lease.map(|lease| self.lease_clock().remaining_seconds(lease));
         Ok(LeaderAnswer { lease_seconds, is_full: self.node().quota().is_full })

@@ -181,3 +181,44 @@
     - file: crates/raft-replica/src/replica/forwarded.rs
       find: '&& !S::changes_permissions(command)'
       replace: ''
+
+- name: a read waits for delegated entries that no follower can write
+  found_by:
+    - simulation
+    - script delegation/read_does_not_wait_for_full_disks
+  places:
+    - file: crates/raft-core/src/read.rs
+      find: '|| read.round <= covered'
+      replace: '|| u64::MAX == covered'
+
+- name: a restarted follower's response shows how far its log is durable
+  found_by:
+    - script delegation/restarted_follower_may_have_committed
+  places:
+    - file: crates/raft-core/src/delegation.rs
+      find: reply.matched < reply.received
+      replace: reply.matched <= reply.received
+
+- name: a follower's disk backlog releases later reads
+  found_by:
+    - script delegation/earlier_backlog_does_not_release_a_read
+  places:
+    - file: crates/raft-core/src/read.rs
+      find: '|| read.round <= covered'
+      replace: '|| covered != 0'
+
+- name: a leader delegates although the other follower cannot write
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/driver/subscriptions.rs
+      find: '|| !self.replica.node().has_healthy_voters()'
+      replace: ''
+
+- name: a leader checks the quota before it has applied a delegated deletion
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/driver/subscriptions.rs
+      find: writes.iter().filter_map(Write::command).any(may_exceed_quota)
+      replace: writes.iter().filter_map(Write::command).take(0).any(may_exceed_quota)

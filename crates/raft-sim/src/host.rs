@@ -68,6 +68,8 @@ pub struct Host {
     slowdown_min: u64,
     /// The time until which the disk is stalled.
     stalled_until: u64,
+    /// A quota that a drill has set, which also applies outside the fault phase.
+    quota_max: u64,
     /// The last known leader.
     last_leader: Option<NodeId>,
     /// The last log index before the latest truncation. Cleared once the log grows past it.
@@ -139,6 +141,7 @@ impl Host {
             slowdown: scenario.disk_slowdown(id),
             slowdown_min: scenario.disk_slowdown(id),
             stalled_until: 0,
+            quota_max: u64::MAX,
             last_leader: None,
             end_before_truncation: None,
             paused_as_leader_in: None,

@@ -93,12 +93,17 @@ impl SnapshotSender {
         })
     }
 
-    /// Clones the state to snapshot. As in etcd, a member still serves its data after quorum loss,
-    /// but only if it has learnt the commit index from a leader since startup.
+    /// Clones the state to snapshot. As in etcd, a member that cannot serve a linearizable read
+    /// still serves its data, but only if it has learnt the commit index from a leader since
+    /// startup.
     async fn clone_store(backend: &Backend, deadline: Instant) -> Result<Store, Status> {
         if backend.require_leader(deadline).await.is_ok() {
-            let deadline = deadline.max(Instant::now() + crate::caller::DEFAULT_TIMEOUT);
-            return Ok(backend.inspect(Freshness::Linearizable, deadline, Store::clone).await?);
+            let now = Instant::now();
+            let deadline = now + deadline.saturating_duration_since(now) / 2;
+            match backend.inspect(Freshness::Linearizable, deadline, Store::clone).await {
+                Err(error) if error.is_temporary() && backend.node().has_caught_up() => (),
+                result => return Ok(result?),
+            }
         }
         let has_caught_up = backend.node().has_caught_up();
         let store = backend.peek(Store::clone).await?;
@@ -107,7 +112,7 @@ impl SnapshotSender {
             return Err(Status::failed_precondition(STATE_UNKNOWN));
         }
         tracing::warn!(
-            "sending a snapshot without a leader: it may be missing acknowledged writes"
+            "sending a snapshot without a quorum's confirmation: it may be missing acknowledged writes"
         );
         Ok(store)
     }

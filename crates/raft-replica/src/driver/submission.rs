@@ -64,10 +64,11 @@ impl<S: StateMachine> Driver<S> {
     }
 
     /// Whether the leader must delay the request.
-    fn must_delay(&self, request: &ClientRequest) -> bool {
+    fn must_delay(&mut self, request: &ClientRequest) -> bool {
         let Operation::Propose(writes) = &request.operation else { return false };
         self.is_leader()
-            && (self.delayed.must_delay(request, self.in_flight.large_bytes())
+            && (self.suspend_delegation_for(writes)
+                || self.delayed.must_delay(request, self.in_flight.large_bytes())
                 || self.is_disk_behind()
                 || self.must_wait_for_state(writes))
     }
@@ -95,7 +96,9 @@ impl<S: StateMachine> Driver<S> {
             self.reject(token, Rejection::OVERLOADED);
         }
         self.delayed.begin_turn(now, capacity, self.in_flight.large_bytes());
-        if self.is_leader() && (self.replica.has_old_state() || self.is_disk_behind()) {
+        self.subscriptions.is_suspended &= self.has_unapplied_delegations();
+        let has_old_state = self.replica.has_old_state() || self.subscriptions.is_suspended;
+        if self.is_leader() && (has_old_state || self.is_disk_behind()) {
             return;
         }
         while let Some(request) = self.take_delayed() {

@@ -2,13 +2,14 @@
 //!
 //! A delegation costs a message, and makes later reads wait for its entries. A follower therefore
 //! subscribes only while its clients are waiting for commits, and while its disk is healthy. It
-//! renews the subscription periodically, so a restart or a lost message needs no handling.
+//! renews the subscription periodically, so a restart or a lost message needs no handling. The
+//! leader delegates only while it could commit the same entries with either follower.
 
 use std::collections::BTreeMap;
 
 use raft_core::{Extension, ExtensionBody, Index, Instant, NodeId, Term};
 
-use super::{Driver, Environment};
+use super::{Driver, Environment, Write};
 use crate::StateMachine;
 
 /// The subscriptions to this node, and its own.
@@ -18,6 +19,8 @@ pub(super) struct Subscriptions {
     subscribers: BTreeMap<NodeId, Subscriber>,
     /// The term and the time of this node's last renewal.
     renewed: Option<(Term, Instant)>,
+    /// Whether writes are waiting until the leader has applied the delegated entries.
+    pub(super) is_suspended: bool,
 }
 
 #[derive(Debug, Default)]
@@ -45,6 +48,9 @@ impl<S: StateMachine> Driver<S> {
         }
         let is_leader = self.replica.is_leader();
         subscribers.retain(|_, subscriber| is_leader && now < subscriber.expires_at);
+        if self.subscriptions.is_suspended || !self.replica.node().has_healthy_voters() {
+            return;
+        }
         let durable = self.replica.node().durable_index();
         for (&id, subscriber) in subscribers {
             if subscriber.delegated < durable {
@@ -52,6 +58,21 @@ impl<S: StateMachine> Driver<S> {
                 self.replica.delegate(id);
             }
         }
+    }
+
+    /// Whether a follower may have acknowledged a write that this leader has yet to apply.
+    pub(super) fn has_unapplied_delegations(&self) -> bool {
+        self.replica.applied() < self.replica.node().delegated_index()
+    }
+
+    /// Whether the leader might reject one of these writes for lack of space that an acknowledged
+    /// deletion has freed. They then wait, and the leader delegates nothing more meanwhile.
+    pub(super) fn suspend_delegation_for(&mut self, writes: &[Write]) -> bool {
+        let may_exceed_quota = |command| self.replica.may_exceed_quota(command);
+        let must_wait = self.has_unapplied_delegations()
+            && writes.iter().filter_map(Write::command).any(may_exceed_quota);
+        self.subscriptions.is_suspended |= must_wait;
+        must_wait
     }
 
     /// On a follower, returns the renewal of its subscription if that is due.

@@ -182,7 +182,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// Whether [`Replica::exceeds_quota`] can be true for this command alone. This does not read
     /// the log.
-    fn may_exceed_quota(&self, command: &Bytes) -> bool {
+    pub(crate) fn may_exceed_quota(&self, command: &Bytes) -> bool {
         !self.fits_in_worst_case(self.command_growth_max(command))
     }
 

@@ -38,6 +38,11 @@ impl Host {
         self.push_input(env, Input::Stop);
     }
 
+    /// Sets the quota, from the next turn on.
+    pub(crate) fn limit_quota(&mut self, bytes: u64) {
+        self.quota_max = bytes;
+    }
+
     /// The process's memory. A change does not wake the driver.
     pub(crate) fn heap(&mut self) -> &mut Heap {
         &mut self.running().memory.heap

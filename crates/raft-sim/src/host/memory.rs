@@ -40,10 +40,10 @@ pub(super) struct Memory {
 }
 
 /// The current limits. After the fault phase, writes of any size must be possible.
-pub(super) fn limits(env: &Env) -> MemoryLimits {
+pub(super) fn limits(env: &Env, quota_max: u64) -> MemoryLimits {
     MemoryLimits {
         replica: env.scenario.quota.saturating_mul(BUDGET_IN_QUOTAS),
-        quota: if env.faulty { env.scenario.quota } else { u64::MAX },
+        quota: if env.faulty { env.scenario.quota } else { quota_max },
         buffer: env.scenario.buffer_bytes,
         process: Some(PROCESS_BYTES),
     }

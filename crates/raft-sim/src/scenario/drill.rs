@@ -37,6 +37,8 @@ pub(crate) enum Drill {
     DivergedMember,
     RevertedFirstMember,
     CandidateInDoubt,
+    FailingFollowers,
+    FreedQuota,
 }
 
 impl Drill {
@@ -69,6 +71,8 @@ impl Drill {
         Self::DivergedMember,
         Self::RevertedFirstMember,
         Self::CandidateInDoubt,
+        Self::FailingFollowers,
+        Self::FreedQuota,
     ];
 
     /// The drill for a seed. Consecutive seeds cycle through all drills.
@@ -86,6 +90,8 @@ impl Drill {
             Self::LeaderExit
             | Self::OneRoundTrip
             | Self::StalledSubscriber
+            | Self::FailingFollowers
+            | Self::FreedQuota
             | Self::StaleCopy
             | Self::QuorumInDoubt
             | Self::DivergedMember => scenario.nodes = 3,

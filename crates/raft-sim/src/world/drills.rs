@@ -64,6 +64,8 @@ fn script(drill: Drill) -> (&'static str, Script) {
         Drill::Announcements => ("followers learn of commits", leadership::announcements),
         Drill::OneRoundTrip => ("every member needs one round trip", distance::one_round_trip),
         Drill::StalledSubscriber => ("reads avoid a stalled disk", distance::stalled_subscriber),
+        Drill::FailingFollowers => ("delegation blocks no read", distance::failing_followers),
+        Drill::FreedQuota => ("a rejection is linearizable", distance::freed_quota),
         Drill::FullMemory => ("writes wait for memory", memory::full_memory),
         Drill::Pacing => ("writes keep pace with a snapshot", memory::pacing),
         Drill::MemoryPressure => ("memory pressure ends", memory::pressure),

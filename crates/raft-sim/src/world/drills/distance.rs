@@ -1,6 +1,8 @@
 //! Drills for three distant voters with clients at all of them.
 
+use bytes::Bytes;
 use raft_core::{NodeId, Token};
+use raft_kv::Command;
 use raft_replica::driver::{Operation, Write};
 use raft_replica::{Consistency, Outcome, Owner, RequestKind, SessionHeader};
 
@@ -59,6 +61,49 @@ pub(super) fn stalled_subscriber(cluster: &mut Cluster<'_>) -> Checked {
     cluster.expect_success(read, ONE_TRIP_US).map(drop)
 }
 
+/// Reads continue wherever they would without delegation: if both followers lose their disks while
+/// one has a delegation, and if a subscriber crashes long after the other follower lost its disk.
+pub(super) fn failing_followers(cluster: &mut Cluster<'_>) -> Checked {
+    let mut session = open_session(cluster)?;
+    let [subscriber, other] = cluster.shuffled_followers();
+    let until_us = cluster.now_us() + 10 * SECOND;
+    let crashes = cluster.rng.chance(500);
+    if crashes {
+        cluster.host(other).stall(until_us);
+    }
+    for _ in 0..15 {
+        let write = forward(cluster, subscriber, &mut session)?.at_leader;
+        cluster.expect_success(write, ONE_TRIP_US)?;
+    }
+
+    forward(cluster, subscriber, &mut session)?;
+    if crashes {
+        cluster.kill(subscriber);
+    } else {
+        cluster.host(subscriber).stall(until_us);
+        cluster.host(other).stall(until_us);
+    }
+    cluster.sleep(COMMIT_US)?;
+    let read = cluster.send(cluster.leader, get(Consistency::Linearizable));
+    cluster.expect_success(read, ONE_TRIP_US).map(drop)
+}
+
+/// The leader accepts a write that fits only after a deletion which a follower has acknowledged.
+pub(super) fn freed_quota(cluster: &mut Cluster<'_>) -> Checked {
+    const VALUE_BYTES: usize = 40 << 10;
+    cluster.commit(VALUE_BYTES)?;
+    for host in cluster.world.hosts.values_mut() {
+        host.limit_quota(64 << 10);
+    }
+    let mut session = open_session(cluster)?;
+    let [follower, _] = cluster.shuffled_followers();
+    let delete = Command::Delete { key: VALUE_BYTES.to_string().into() }.encode();
+    let deletion = forward_command(cluster, follower, &mut session, delete)?.at_follower;
+    cluster.expect_success(deletion, ONE_TRIP_US)?;
+    let write = cluster.send(cluster.leader, put(VALUE_BYTES + 1));
+    cluster.expect_success(write, 2 * ONE_TRIP_US).map(drop)
+}
+
 /// Opens a session, and then adds the latency.
 fn open_session(cluster: &mut Cluster<'_>) -> Checked<SessionHeader> {
     let open = Operation::write(RequestKind::OpenSession, Owner::ANONYMOUS);
@@ -82,13 +127,21 @@ fn forward(
     follower: NodeId,
     session: &mut SessionHeader,
 ) -> Checked<Forwarded> {
+    let command = put(1).command().cloned().expect("a put is a command");
+    forward_command(cluster, follower, session, command)
+}
+
+fn forward_command(
+    cluster: &mut Cluster<'_>,
+    follower: NodeId,
+    session: &mut SessionHeader,
+    command: Bytes,
+) -> Checked<Forwarded> {
     session.sequence += 1;
     let awaited = Operation::AwaitWrite { session: *session, client: Owner::ANONYMOUS };
     let at_follower = cluster.send(follower, awaited);
     cluster.sleep(ROUND_TRIP_US / 2)?;
-    let write = put(1);
-    let command = write.command().cloned().expect("a put is a command");
     let kind = RequestKind::Command { session: Some(*session), command };
-    let at_leader = cluster.send(cluster.leader, Write { kind, ..write });
+    let at_leader = cluster.send(cluster.leader, Write { kind, ..put(1) });
     Ok(Forwarded { at_follower, at_leader })
 }
