@@ -322,6 +322,9 @@ pub struct StatusResponse {
     /// The leader promotes them again.
     #[prost(uint64, repeated, tag = "37")]
     pub readmitting: ::prost::alloc::vec::Vec<u64>,
+    /// Why the node is turning clients away to the other nodes. Empty if it is serving them.
+    #[prost(string, tag = "38")]
+    pub shedding_reason: ::prost::alloc::string::String,
 }
 /// A stage of a write, as measured by this node.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -4045,6 +4048,9 @@ pub struct ClusterMembers {
     /// Empty if the node is waiting to join.
     #[prost(message, repeated, tag = "4")]
     pub members: ::prost::alloc::vec::Vec<ClusterMember>,
+    /// Whether the node cannot keep up with the log.
+    #[prost(bool, tag = "6")]
+    pub has_trouble: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ClusterMember {

@@ -43,6 +43,13 @@ pub fn full_disk(status: &StatusResponse) -> Option<String> {
     (!status.removed).then_some(warning)
 }
 
+/// Describes a member that is turning its clients away.
+pub fn shedding(status: &StatusResponse) -> Option<String> {
+    let StatusResponse { node_id, shedding_reason: reason, .. } = status;
+    (!reason.is_empty())
+        .then(|| format!("n{node_id} is turning clients away to the other nodes, because {reason}"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

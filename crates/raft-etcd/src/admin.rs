@@ -139,6 +139,7 @@ impl Maintenance for AdminService {
         let errors = [
             leader.is_err().then(|| Status::from(NodeError::NoLeader).message().to_owned()),
             alarm.map(|alarm| format!("memberID:{} alarm:NOSPACE ", alarm.member_id)),
+            status.trouble,
         ];
         Ok(Response::new(StatusResponse {
             header: Some(header),

@@ -169,6 +169,8 @@ pub struct NodeStatus {
     pub applied: u64,
     /// The members, sorted by ID.
     pub members: Vec<Member>,
+    /// Why the node cannot keep up with the log.
+    pub trouble: Option<String>,
 }
 
 /// Why a node did not serve a request.

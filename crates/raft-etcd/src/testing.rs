@@ -288,7 +288,7 @@ impl Node for MemoryNode {
     async fn status(&self) -> Result<NodeStatus, NodeError> {
         let applied = *self.applied.borrow();
         let members = vec![Member { id: MEMBER_ID, name: "n1".to_owned(), ..Member::default() }];
-        Ok(NodeStatus { committed: applied, applied, members })
+        Ok(NodeStatus { committed: applied, applied, members, trouble: None })
     }
 
     async fn change_members(

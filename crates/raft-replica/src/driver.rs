@@ -24,6 +24,7 @@ mod delayed;
 mod eviction;
 mod fragmentation;
 mod gauge;
+mod health;
 mod held_appends;
 mod in_flight;
 mod memory;
@@ -49,6 +50,8 @@ use self::clock::Pauses;
 use self::delayed::DelayedWrites;
 use self::eviction::EvictionRound;
 pub use self::gauge::{Gauge, MemoryAction};
+use self::health::Health;
+pub use self::health::{RECOVERY_TIME, Trouble};
 use self::held_appends::HeldAppends;
 pub use self::held_appends::INFLIGHT_BYTES_MAX;
 use self::in_flight::InFlight;
@@ -103,6 +106,7 @@ pub struct Driver<S: StateMachine> {
     eviction: EvictionRound,
     wal_watchdog: Watchdog,
     snapshot_watchdog: Watchdog,
+    health: Health,
     shutdown: Option<Shutdown>,
     /// See [`Driver::set_time_offset`].
     time_offset_ms: u64,
@@ -220,6 +224,7 @@ impl<S: StateMachine> Driver<S> {
             eviction: EvictionRound::default(),
             wal_watchdog: Watchdog::default(),
             snapshot_watchdog: Watchdog::default(),
+            health: Health::default(),
             shutdown: None,
             time_offset_ms: 0,
             submitted: Vec::new(),
@@ -314,6 +319,7 @@ impl<S: StateMachine> Driver<S> {
                 self.delayed.record_commit_time(commit_time);
             }
         }
+        self.update_health(now);
         self.leader = self.replica.node().leader();
         self.is_transferring = self.replica.node().successor().is_some();
         Effects {

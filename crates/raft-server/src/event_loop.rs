@@ -495,6 +495,7 @@ impl<S: StateMachine> EventLoop<S> {
             self.on_events(events);
         }
         self.view = self.view.with_membership(self.driver.replica().node());
+        self.view.trouble = self.driver.trouble();
         if self.view != before {
             self.inbox.channels.view.send_replace(self.view);
             self.inbox.channels.signals.publish_view(self.view);

@@ -24,6 +24,7 @@ use std::task::{Context, Poll, ready};
 use bytes::Bytes;
 use futures_util::{TryFutureExt as _, future};
 use raft_core::{Index, MembershipChange, Node, NodeId, RoleName, Term};
+use raft_replica::driver::Trouble;
 pub(crate) use raft_replica::driver::{
     DELAY_MAX_DEFAULT, Operation, SMALL_REQUEST_BYTES_MAX, Write,
 };
@@ -103,6 +104,8 @@ pub(crate) struct NodeView {
     pub(crate) may_commit: bool,
     /// The log index of the active configuration.
     pub(crate) members_as_of: Index,
+    /// Why this node cannot keep up with the log.
+    pub(crate) trouble: Option<Trouble>,
 }
 
 /// The event loop's ends of the channels to a [`Handle`].
@@ -133,6 +136,7 @@ impl NodeView {
             has_lost_data: false,
             may_commit: false,
             members_as_of: Index(0),
+            trouble: None,
         };
         view.with_membership(node)
     }

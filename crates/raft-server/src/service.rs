@@ -38,6 +38,7 @@ mod route_table;
 pub(crate) mod routes;
 mod session_pool;
 pub(crate) mod set_aside;
+mod shedding;
 
 use std::any::TypeId;
 use std::path::PathBuf;

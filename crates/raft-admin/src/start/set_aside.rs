@@ -243,6 +243,7 @@ mod tests {
         let proof = || ClusterMembers {
             cluster: "test".to_owned(),
             cluster_id: 7,
+            has_trouble: false,
             is_current: true,
             members: member(1, "h1:1"),
         };

@@ -21,6 +21,7 @@ const PRE_VOTE_REPLAY_WINDOW: Duration = Duration::from_millis(50);
 impl<S: StateMachine> Driver<S> {
     /// Handles a message from a peer.
     pub fn receive(&mut self, now: Instant, message: Message) {
+        self.health.observe(&message);
         if !self.wal_watchdog.admits(&message.body, self.limits) {
             return;
         }

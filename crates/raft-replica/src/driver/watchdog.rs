@@ -157,6 +157,7 @@ impl<S: StateMachine> Driver<S> {
     pub fn set_space(&mut self, now: Instant, space: Space) {
         let now = self.advance_clock(now);
         self.wal_watchdog.pause(now, space == Space::Out);
+        self.health.space = space;
         self.replica.set_short_of_space(space != Space::Enough);
     }
 

@@ -49,12 +49,9 @@ pub(crate) struct NodeHealth {
     pub(crate) store: StoreGauges,
 }
 
-/// Tracks the commit index reported by leaders, so that health checks can detect lag.
+/// Tracks whether the node has followed its leader for long enough to know its commit index.
 #[derive(Debug, Default)]
 pub(super) struct LeaderCommit {
-    /// The highest index that a leader has reported as committed. This node may not have the entry
-    /// yet.
-    committed: Index,
     /// The number of heartbeats from the current leader since the last incarnation mismatch.
     heartbeats: u32,
     /// Whether this node and the current leader have had an incarnation mismatch, which makes them
@@ -68,15 +65,8 @@ const HEARTBEATS_MIN: u32 = 4;
 
 impl LeaderCommit {
     pub(super) fn on_message(&mut self, message: &Message) {
-        match &message.body {
-            Body::Append(append) => self.committed = self.committed.max(append.commit),
-            Body::SnapshotChunk(chunk) => {
-                self.committed = self.committed.max(chunk.meta.last.index);
-            }
-            // A heartbeat's commit index is capped at the entries that this node has, so heartbeats
-            // are only counted.
-            Body::Heartbeat(_) => self.heartbeats = self.heartbeats.saturating_add(1),
-            _ => (),
+        if matches!(message.body, Body::Heartbeat(_)) {
+            self.heartbeats = self.heartbeats.saturating_add(1);
         }
     }
 
@@ -136,7 +126,7 @@ impl<S: StateMachine> EventLoop<S> {
             is_excluded_from_majority: has_lost_data
                 || (is_member && self.leader_commit.is_ignored()),
             has_leader: is_leader || is_following,
-            committed: commit.max(self.leader_commit.committed).max(committed_min),
+            committed: commit.max(self.driver.known_commit()).max(committed_min),
             disk_wait: self.driver.disk_wait(),
             is_repairing: self.driver.replica().is_repairing(),
             requests_waiting: self.outputs.requests.len() + self.inbox.channels.requests.len(),

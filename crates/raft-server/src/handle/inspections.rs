@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicI64};
 use parking_lot::Mutex;
 use raft_etcd::{Inspection, View};
 use raft_kv::auth::Auth;
+use raft_replica::driver::Trouble;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -24,6 +25,8 @@ pub(crate) struct StoreSignals {
     /// The index of the last applied entry.
     pub(crate) applied: watch::Sender<u64>,
     pub(crate) view: watch::Sender<View>,
+    /// Why the node is turning its clients away, if it is.
+    pub(crate) shedding: watch::Sender<Option<Trouble>>,
     /// The users and roles of the store.
     pub(crate) auth: watch::Sender<Arc<Auth>>,
     /// Whether the replica was waiting for a newer state machine version at the last inspection.
@@ -61,6 +64,7 @@ impl StoreSignals {
         Self {
             applied: watch::Sender::new(0),
             view,
+            shedding: watch::Sender::default(),
             auth: watch::Sender::default(),
             awaits_version: AtomicBool::new(false),
             has_caught_up: AtomicBool::new(false),

@@ -15,6 +15,7 @@ fn handle() -> (Handle, LoopChannels) {
         has_lost_data: false,
         may_commit: false,
         members_as_of: Index(1),
+        trouble: None,
     };
     Handle::new(view, 1 << 20, Arc::default())
 }

@@ -21,6 +21,7 @@ use hyper::service::service_fn;
 use hyper::{Method, Response, StatusCode, Uri};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use raft_core::{Index, NodeId};
+use raft_replica::driver::Trouble;
 use serde_json::json;
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot};
@@ -30,7 +31,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use self::status_page::status_page;
 use super::metrics::{HostStats, Instruments};
-use crate::event_loop::{HealthQuery, NodeHealth, STALL_THRESHOLD};
+use crate::event_loop::{HealthQuery, NodeHealth};
 use crate::service::management::Management;
 use crate::service::pages::{PageQueries, PageQuery};
 use crate::transport::connection_limit::{ConnectionLimit, ConnectionSlot};
@@ -287,6 +288,13 @@ impl HealthService {
         if context.handle.view().is_joining {
             return Err("the node is joining the cluster".to_owned());
         }
+        // If all disks are full, the nodes must stay ready for reads.
+        let is_shedding = context.handle.signals().shedding.borrow().is_some();
+        if let Some(trouble) = context.handle.view().trouble
+            && (is_shedding || trouble != Trouble::DiskFull)
+        {
+            return Err(trouble.to_string());
+        }
         self.check_state().await?;
         self.check_read().await?;
         if context.node.forwarding.error().is_some() {
@@ -331,9 +339,6 @@ impl HealthService {
             }
             if health.status.is_disputed {
                 return Err("the node's state differs from another member's".to_owned());
-            }
-            if STALL_THRESHOLD <= health.disk_wait {
-                return Err("the disk has stalled".to_owned());
             }
             if !health.has_leader {
                 return Err(NO_LEADER.to_owned());

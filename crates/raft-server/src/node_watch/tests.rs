@@ -21,6 +21,7 @@ fn leader() -> (Handle, LoopChannels) {
         may_commit: false,
         removed: false,
         members_as_of: Index(1),
+        trouble: None,
     };
     Handle::new(view, 1 << 20, Arc::default())
 }

@@ -166,14 +166,17 @@ impl Calls {
     /// The hooks of this handler's connection.
     pub(super) fn callbacks(&self, socket: &Socket) -> Callbacks {
         let ClientConnection { context, remote, etcd, readiness, .. } = &*self.connection;
-        // Permissions in the cluster file only apply to clients with a certificate.
-        let revocation = remote.certificate.is_some().then(|| {
-            let connection = Arc::clone(&self.connection);
-            async move {
-                connection.context.access_changed(&connection.remote, &connection.access).await;
+        let connection = Arc::clone(&self.connection);
+        let shed = super::shedding::started(context);
+        let revocation = async move {
+            let ClientConnection { context, remote, access, .. } = &*connection;
+            // Permissions in the cluster file only apply to clients with a certificate.
+            tokio::select! {
+                biased;
+                () = shed => (),
+                () = context.access_changed(remote, access), if remote.certificate.is_some() => (),
             }
-            .boxed()
-        });
+        };
         let http = etcd.is_some().then(|| {
             let calls = self.clone();
             HttpHandler::new(socket.http_version(), move |request| {
@@ -185,7 +188,7 @@ impl Calls {
         Callbacks {
             // The clients of a custom state machine look for the leader instead of balancing.
             readiness: etcd.as_ref().and_then(|_| readiness.wait()),
-            revocation,
+            revocation: Some(revocation.boxed()),
             eviction: Some(Box::pin(async move { budget.gauge.eviction().await })),
             response_eviction: Some(Box::new(move || {
                 response_eviction(Arc::clone(&response_budget)).boxed()

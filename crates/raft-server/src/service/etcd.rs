@@ -269,7 +269,8 @@ impl Node for EtcdNode {
     async fn status(&self) -> Result<NodeStatus, NodeError> {
         let status = self.context.handle.status().await.ok_or(NodeError::Stopped)?;
         let members = members::list(&self.context, &status.membership);
-        Ok(NodeStatus { committed: status.commit.0, applied: status.applied.0, members })
+        let trouble = self.context.handle.view().trouble.map(|trouble| trouble.to_string());
+        Ok(NodeStatus { committed: status.commit.0, applied: status.applied.0, members, trouble })
     }
 
     async fn change_members(

@@ -2,6 +2,7 @@
 
 use futures_util::stream::{self, BoxStream, StreamExt as _};
 use raft_core::RoleName;
+use raft_replica::driver::Trouble;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status};
@@ -14,8 +15,8 @@ use crate::handle::NodeView;
 /// Only the leader serves this name, so that a load balancer can send writes to the leader.
 const LEADER_SERVICE: &str = "raft.Leader";
 
-/// Reports all services as serving while the node is a member, has its data, has caught up and is
-/// not shutting down.
+/// Reports all services as serving while the node is a member, has its data, has caught up, and is
+/// neither shedding its clients nor shutting down.
 #[derive(Clone, Debug)]
 pub(crate) struct GrpcHealthService {
     /// The names of the node's services.
@@ -23,6 +24,7 @@ pub(crate) struct GrpcHealthService {
     pub(crate) view: watch::Receiver<NodeView>,
     /// Cancelled once the node has caught up since it started.
     pub(crate) caught_up: CancellationToken,
+    pub(crate) shedding: watch::Receiver<Option<Trouble>>,
     pub(crate) stop: CancellationToken,
 }
 
@@ -32,7 +34,8 @@ impl GrpcHealthService {
         let serves = match service {
             LEADER_SERVICE => view.role == RoleName::Leader,
             _ if service.is_empty() || self.services.contains(&service) => {
-                view.is_member && !view.has_lost_data && self.caught_up.is_cancelled()
+                let is_current = self.caught_up.is_cancelled() && self.shedding.borrow().is_none();
+                view.is_member && !view.has_lost_data && is_current
             }
             _ => return ServingStatus::ServiceUnknown,
         };
@@ -64,6 +67,7 @@ impl GrpcHealthService {
                 () = self.stop.cancelled() => (),
                 () = self.caught_up.cancelled(), if is_catching_up => (),
                 changed = self.view.changed() => changed.ok()?,
+                changed = self.shedding.changed() => changed.ok()?,
             }
         }
     }

@@ -227,6 +227,7 @@ impl Management {
             heard_ms: peer.heard_ms,
             is_in_doubt: peer.is_in_doubt,
         };
+        let shedding = *self.context.handle.signals().shedding.borrow();
         pb::StatusResponse {
             node_id: node.id.0,
             cluster: node.config.name.clone(),
@@ -265,6 +266,7 @@ impl Management {
             is_in_doubt: status.is_in_doubt,
             is_disputed: status.is_disputed,
             readmitting: readmitting(&status.membership),
+            shedding_reason: shedding.map_or_default(|trouble| trouble.to_string()),
         }
     }
 }

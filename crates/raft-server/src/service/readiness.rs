@@ -18,10 +18,10 @@ use tokio_util::sync::CancellationToken;
 use super::{ServiceContext, etcd, members};
 
 /// How often a leaderless node probes the other nodes while clients are waiting.
-const PROBE_INTERVAL: Duration = Duration::from_millis(500);
+pub(super) const PROBE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// A node that does not respond within this time may be serving on the other side of a partition.
-const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Whether the node completes the handshake of clients that wait for it.
 #[derive(Clone, Debug, Default)]
@@ -43,8 +43,8 @@ impl Readiness {
         Some(Box::pin(async move { drop(is_ready.wait_for(|is_ready| *is_ready).await) }))
     }
 
-    /// Yields when the cluster recovers before this node has caught up. The clients that connected
-    /// during the outage must then reconnect.
+    /// Yields when the node is no longer ready, such as when the cluster recovers before this node
+    /// has caught up. The clients must then reconnect.
     pub(super) fn withdrawals(&self) -> impl Stream<Item = ()> + use<> {
         stream::unfold(Arc::clone(&self.withdrawn), |withdrawn| async move {
             withdrawn.notified().await;
@@ -52,7 +52,7 @@ impl Readiness {
         })
     }
 
-    /// Updates the readiness until the node has caught up. It then stays ready.
+    /// Updates the readiness until the node has caught up.
     pub(super) async fn run(self, context: ServiceContext) {
         tokio::select! {
             biased;
@@ -60,7 +60,18 @@ impl Readiness {
             () = self.track_outage(&context) => (),
         }
         self.caught_up.cancel();
-        self.is_ready.send_replace(true);
+        self.is_ready.send_replace(context.handle.signals().shedding.borrow().is_none());
+    }
+
+    /// Closes the streams, and holds back new connections.
+    pub(super) fn withdraw(&self) {
+        self.is_ready.send_replace(false);
+        self.withdrawn.notify_one();
+    }
+
+    /// Ends a withdrawal.
+    pub(super) fn restore(&self) {
+        self.is_ready.send_replace(self.caught_up.is_cancelled());
     }
 
     /// Keeps the node ready whenever no other node is serving. Never returns.

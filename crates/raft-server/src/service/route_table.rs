@@ -22,6 +22,7 @@ use crate::security::access::{KeyAccess, Requirement};
 pub(crate) struct Route {
     pub(super) path: &'static str,
     pub(super) api: Api,
+    pub(super) audience: Audience,
     pub(super) requirement: Requirement,
     pub(super) limit: Limit,
     pub(super) budget: Budget,
@@ -37,6 +38,15 @@ pub(super) enum Api {
     Store,
     /// Also needs that store, and its clients match on etcd's error messages.
     Etcd,
+}
+
+/// Who a method is for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Audience {
+    /// A node that is [shedding](super::shedding) its clients rejects these methods.
+    Applications,
+    /// These methods are always served.
+    Operators,
 }
 
 /// The size limit for a request message.
@@ -83,7 +93,7 @@ pub(super) enum ServedBy {
 
 /// Defines [`lookup`] as one `match`, which is cheaper than hashing the path.
 macro_rules! routes {
-    ($($api:ident {
+    ($($api:ident for $audience:ident {
         $($path:literal => $requirement:expr, $limit:expr, $budget:expr, $served_by:expr;)*
     })*) => {
         /// Finds the row for a full path.
@@ -93,6 +103,7 @@ macro_rules! routes {
                     Route {
                         path: $path,
                         api: Api::$api,
+                        audience: Audience::$audience,
                         requirement: $requirement,
                         limit: $limit,
                         budget: $budget,
@@ -110,7 +121,7 @@ macro_rules! routes {
 
 // path => permission, size limit, budget class, handler
 routes! {
-    General {
+    General for Applications {
         "/raft.v1.ManagementRpc/Propose" =>
             Writes(KeyAccess::propose), Port, Refusable(Method::Propose), FastPath(Method::Propose);
         "/raft.v1.ManagementRpc/Query" =>
@@ -121,6 +132,8 @@ routes! {
         // A session takes space in the state of every node.
         "/raft.v1.ManagementRpc/OpenSession" =>
             SomeWrite, Port, Refusable(Method::OpenSession), Tonic;
+    }
+    General for Operators {
         "/raft.v1.ManagementRpc/GetConfiguration" => Nothing, Port, Exempt, Tonic;
         "/raft.v1.ManagementRpc/GetLeader" => Nothing, Port, Exempt, Tonic;
         "/raft.v1.ManagementRpc/Status" => Nothing, Port, Exempt, Tonic;
@@ -144,7 +157,7 @@ routes! {
         "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo" =>
             Nothing, Short, Streamed, TonicStream;
     }
-    Store {
+    Store for Applications {
         "/raft.v1.Kv/Put" => Writes(KeyAccess::put), Port, Charged, Tonic;
         "/raft.v1.Kv/Delete" => Writes(KeyAccess::delete), Port, Charged, Tonic;
         "/raft.v1.Kv/Cas" => Writes(KeyAccess::cas), Port, Charged, Tonic;
@@ -152,7 +165,7 @@ routes! {
         "/raft.v1.Kv/Range" => Reads(KeyAccess::range), Port, Charged, Tonic;
         "/raft.v1.Kv/OpenSession" => SomeWrite, Port, Charged, Tonic;
     }
-    Etcd {
+    Etcd for Applications {
         "/etcdserverpb.KV/Put" => SomeWrite, Etcd, Charged, EtcdKv(KvMethod::Put);
         "/etcdserverpb.KV/Range" => Client, Etcd, Charged, EtcdKv(KvMethod::Range);
         "/etcdserverpb.KV/Txn" => Transaction, Etcd, Charged, EtcdKv(KvMethod::Txn);
@@ -176,7 +189,8 @@ routes! {
         "/v3electionpb.Election/Resign" => SomeWrite, Etcd, Charged, Tonic;
         "/v3electionpb.Election/Leader" => Client, Etcd, Charged, Tonic;
         "/v3electionpb.Election/Observe" => Client, Etcd, Charged, Tonic;
-
+    }
+    Etcd for Operators {
         "/etcdserverpb.Cluster/MemberList" => Client, Etcd, Exempt, Tonic;
         "/etcdserverpb.Cluster/MemberAdd" => FullAccess, Etcd, Exempt, Tonic;
         "/etcdserverpb.Cluster/MemberPromote" => FullAccess, Etcd, Exempt, Tonic;

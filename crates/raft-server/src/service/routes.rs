@@ -190,11 +190,14 @@ fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
         readiness.caught_up.cancel();
     }
 
+    tasks.spawn(super::shedding::run(context.clone(), readiness.clone()));
+
     names.extend(REFLECTION);
     let health = GrpcHealthService {
         services: names.clone(),
         view: context.handle.watch(),
         caught_up: readiness.caught_up.clone(),
+        shedding: context.handle.signals().shedding.subscribe(),
         stop: stop.clone(),
     };
     routes.add_service(limited!(HealthServer::new(health)));

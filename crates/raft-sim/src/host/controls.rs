@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use raft_core::{NodeId, Token};
-use raft_replica::driver::{Operation, STALL_THRESHOLD};
+use raft_replica::driver::{Operation, STALL_THRESHOLD, Trouble};
 
 use super::process::{Input, Process};
 use super::{Heap, Host};
@@ -71,6 +71,11 @@ impl Host {
     /// Whether health checks would report a stalled disk.
     pub(crate) fn reports_stall(&mut self) -> bool {
         STALL_THRESHOLD <= self.running().driver.disk_wait()
+    }
+
+    /// Why the node would turn its clients away.
+    pub(crate) fn trouble(&mut self) -> Option<Trouble> {
+        self.running().driver.trouble()
     }
 
     fn running(&mut self) -> &mut Process {

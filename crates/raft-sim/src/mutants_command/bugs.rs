@@ -71,7 +71,7 @@ impl fmt::Display for Finder {
 }
 
 /// The definition files, in the order in which their mutants run.
-pub(super) const FILES: [&str; 14] = [
+pub(super) const FILES: [&str; 15] = [
     "elections",
     "replication",
     "clients",
@@ -79,6 +79,7 @@ pub(super) const FILES: [&str; 14] = [
     "delegation",
     "members",
     "lost_state",
+    "disk_space",
     "storage",
     "revisions",
     "users",

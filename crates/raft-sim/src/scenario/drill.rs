@@ -39,6 +39,7 @@ pub(crate) enum Drill {
     CandidateInDoubt,
     FailingFollowers,
     FreedQuota,
+    SickFollower,
 }
 
 impl Drill {
@@ -73,6 +74,7 @@ impl Drill {
         Self::CandidateInDoubt,
         Self::FailingFollowers,
         Self::FreedQuota,
+        Self::SickFollower,
     ];
 
     /// The drill for a seed. Consecutive seeds cycle through all drills.

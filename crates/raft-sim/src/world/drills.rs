@@ -6,6 +6,7 @@
 
 mod backpressure;
 mod bulk_data;
+mod disk_space;
 mod distance;
 mod divergence;
 mod leadership;
@@ -66,6 +67,7 @@ fn script(drill: Drill) -> (&'static str, Script) {
         Drill::StalledSubscriber => ("reads avoid a stalled disk", distance::stalled_subscriber),
         Drill::FailingFollowers => ("delegation blocks no read", distance::failing_followers),
         Drill::FreedQuota => ("a rejection is linearizable", distance::freed_quota),
+        Drill::SickFollower => ("a sick node blocks no client", disk_space::sick_follower),
         Drill::FullMemory => ("writes wait for memory", memory::full_memory),
         Drill::Pacing => ("writes keep pace with a snapshot", memory::pacing),
         Drill::MemoryPressure => ("memory pressure ends", memory::pressure),

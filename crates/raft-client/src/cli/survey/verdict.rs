@@ -143,7 +143,8 @@ impl ClusterVerdict {
         for report in members {
             let unapplied = if is_lost { None } else { unapplied_log_message(report, leader_id) };
             let [snapshots, memory] = space_problems(survey, nodes, report);
-            let found = [unapplied, status_warnings::full_disk(report), snapshots, memory];
+            let disk = status_warnings::full_disk(report);
+            let found = [unapplied, disk, status_warnings::shedding(report), snapshots, memory];
             let found = found.into_iter().flatten();
             problems.extend(found.map(|text| to_problem(Some(report.node_id), text)));
         }

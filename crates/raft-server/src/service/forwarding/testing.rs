@@ -59,6 +59,7 @@ impl Fixture {
             may_commit: false,
             removed: false,
             members_as_of: Index(1),
+            trouble: None,
         };
         let (handle, channels) = Handle::new(view, 1 << 20, Arc::default());
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();

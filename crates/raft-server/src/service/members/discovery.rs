@@ -37,6 +37,7 @@ pub(crate) fn describe(context: &ServiceContext, membership: &Membership) -> Clu
         cluster: context.node.config.name.clone(),
         cluster_id: context.node.identity.probable_cluster_id(),
         is_current: false,
+        has_trouble: context.handle.view().trouble.is_some(),
         members: membership.members().into_iter().map(member).collect(),
     }
 }
