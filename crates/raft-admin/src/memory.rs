@@ -2,3 +2,4 @@
 
 pub mod allowance;
 pub mod available;
+pub mod disk;

@@ -133,7 +133,7 @@ fn new_cluster(config: &ClusterSpec, member: &NodeConfig) -> NewCluster {
         name: config.name.clone(),
         contact: member.contact().encode(),
         incarnation: Incarnation(rand::random()),
-        segment_bytes: crate::start::segment_bytes(config),
+        segment_bytes: crate::start::segment_bytes(config, member),
         memory_budget: LimitPolicy::new(config, member).resolve(member.id).budget,
     }
 }

@@ -115,11 +115,14 @@ fn find_returning_node(config: &ClusterSpec, id: NodeId) -> Option<NodeConfig> {
     Some(node)
 }
 
-/// The size of a WAL segment. In a debug build, the test harness caps it, because tests that use
-/// etcd's flags or the default cluster have no file in which to set it.
-pub fn segment_bytes(config: &ClusterSpec) -> u64 {
+/// The size of a WAL segment, which is lower on a small disk. In a debug build, the test harness
+/// caps it, because tests that use etcd's flags or the default cluster have no file in which to set
+/// it.
+pub fn segment_bytes(config: &ClusterSpec, node: &NodeConfig) -> u64 {
+    const MIN: u64 = 64 << 10;
     const SMALL: u64 = 1 << 20;
-    let configured = config.storage.segment_bytes;
+    let disk = crate::memory::disk::NodeDisk::new(config, node).budget();
+    let configured = config.storage.segment_bytes.min(disk.segment_bytes_max().max(MIN));
     if cfg!(debug_assertions) && std::env::var_os("RAFT_TEST_SMALL_SEGMENTS").is_some() {
         return configured.min(SMALL);
     }

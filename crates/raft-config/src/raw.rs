@@ -164,7 +164,7 @@ pub(super) struct Storage {
     /// same host.
     #[cfg_attr(test, schemars(transform = default_is(settings::DATA_DIR)))]
     pub(super) dir: Option<String>,
-    /// The size of a WAL segment.
+    /// The size of a WAL segment. It is capped at a sixteenth of the disk.
     #[cfg_attr(test, schemars(transform = &settings::SEGMENT))]
     pub(super) segment: Option<ByteSize>,
     /// The pause between two scrubs. A scrub verifies the files that the node needs for its next
@@ -178,8 +178,8 @@ pub(super) struct Storage {
     pub(super) memory: Option<ByteSize>,
     /// The maximum total size of all keys and values, including per-key overhead. The leader
     /// rejects writes that would exceed it. The quota is capped at three quarters of `memory`. If
-    /// `memory` is set below its default, the quota is calculated from that default instead.
-    /// Default: two thirds of `memory`.
+    /// `memory` is set below its default, the quota is calculated from that default instead. It is
+    /// also capped at a sixth of the disk. Default: two thirds of `memory`.
     #[cfg_attr(test, schemars(transform = &settings::QUOTA))]
     pub(super) quota: Option<ByteSize>,
     /// The maximum size of the in-memory revision history. The history is also limited to a quarter

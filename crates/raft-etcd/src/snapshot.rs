@@ -171,7 +171,8 @@ impl SnapshotError {
             }
             Self::TooMuchData(_) => {
                 "all data must fit in memory. The limit is storage.quota or \
-                 --quota-backend-bytes, and defaults to a third of the memory"
+                 --quota-backend-bytes, and defaults to a third of the memory, or a sixth of \
+                 the disk if that is less"
             }
         })
     }

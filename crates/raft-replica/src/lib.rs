@@ -27,6 +27,7 @@ mod backup;
 mod bytes_io;
 mod check;
 pub mod disk;
+mod disk_budget;
 pub mod driver;
 mod envelope;
 mod error;
@@ -62,6 +63,7 @@ pub use applying::take_unfinished_entry;
 pub use backup::{Backup, BackupFile};
 pub use check::Divergence;
 pub use disk::{Disk, DiskFile, ReadOnlyDisk, RealDisk};
+pub use disk_budget::DiskBudget;
 pub use error::{Damage, DiskError, LockError, StorageError};
 pub use force_new_cluster::{
     ForceNewClusterError, ForcedNewCluster, NewCluster, REVISION_BUMP, force_new_cluster,

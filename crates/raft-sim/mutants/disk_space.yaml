@@ -23,3 +23,27 @@
     - file: crates/raft-replica/src/driver/health.rs
       find: at.after(RECOVERY_TIME) <= now
       replace: '*at <= now'
+
+- name: the quota ignores the size of the disk
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/driver/memory.rs
+      find: limits.quota.min(limits.disk.snapshot_bytes_max())
+      replace: limits.quota
+
+- name: the log ignores the size of the disk
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/replica/memory.rs
+      find: self.memory.disk.log_bytes_max()
+      replace: self.memory.disk.log_bytes_max().saturating_mul(1 << 20)
+
+- name: the saved history ignores the size of the disk
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/replica/memory.rs
+      find: disk.snapshot_bytes_max().saturating_sub(state)
+      replace: disk.snapshot_bytes_max().saturating_mul(1 << 20)

@@ -1,10 +1,12 @@
-//! Derives a node's budget and quota from its settings and the process's memory limit.
+//! Derives a node's budget and quota from its settings, the process's memory limit and its disk.
 
 use raft_config::{ClusterSpec, NodeConfig};
 use raft_console::units::ByteSize;
 use raft_core::NodeId;
+use raft_replica::DiskBudget;
 
 use super::available::SystemMemory;
+use super::disk::NodeDisk;
 
 /// The memory that a node may use, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,12 +17,13 @@ pub struct ResolvedLimits {
     pub budget: u64,
     /// The limit for the state.
     pub quota: u64,
-    /// The configured or default quota, which may not fit in memory.
+    pub disk: DiskBudget,
+    /// The configured or default quota, which may not fit in memory or on the disk.
     requested_quota: u64,
 }
 
 /// The settings that determine the [`ResolvedLimits`].
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct LimitPolicy {
     /// `storage.memory`.
     pub memory: Option<u64>,
@@ -28,12 +31,21 @@ pub struct LimitPolicy {
     pub quota: Option<u64>,
     /// Nodes on the same host share its memory.
     pub nodes_on_host: u64,
+    pub disk: NodeDisk,
 }
 
 /// The number of nodes on this node's host, at least 1.
 pub fn nodes_on_host(config: &ClusterSpec, node: &NodeConfig) -> u64 {
+    neighbours(config, node).count().max(1) as u64
+}
+
+/// The nodes on this node's host, including itself.
+pub(super) fn neighbours<'a>(
+    config: &'a ClusterSpec,
+    node: &'a NodeConfig,
+) -> impl Iterator<Item = &'a NodeConfig> {
     let host = |node: &NodeConfig| node.peer.rsplit_once(':').map(|(host, _)| host.to_owned());
-    config.nodes.iter().filter(|other| host(other) == host(node)).count().max(1) as u64
+    config.nodes.iter().filter(move |other| host(other) == host(node))
 }
 
 impl LimitPolicy {
@@ -42,34 +54,45 @@ impl LimitPolicy {
             memory: config.storage.memory,
             quota: config.storage.quota,
             nodes_on_host: nodes_on_host(config, node),
+            disk: NodeDisk::new(config, node),
         }
     }
 
     /// Returns the limits for the memory that the process may use now.
-    pub fn resolve(self, node: NodeId) -> ResolvedLimits {
-        let limits = self.apply(SystemMemory::read_or_host_total());
+    pub fn resolve(&self, node: NodeId) -> ResolvedLimits {
+        let limits = self.apply(SystemMemory::read_or_host_total(), self.disk.budget());
         limits.warn_about_quota(node);
         limits
     }
 
-    pub fn apply(self, available: SystemMemory) -> ResolvedLimits {
+    pub fn apply(&self, available: SystemMemory, disk: DiskBudget) -> ResolvedLimits {
         let default_budget = available.per_process(self.nodes_on_host) / 2;
         let budget = self.memory.unwrap_or(default_budget);
         // Round the quota to whole MiB, so that it prints compactly.
-        let requested_quota = self.quota.unwrap_or((budget / 3 * 2).next_multiple_of(1 << 20));
-        let quota =
-            requested_quota.min((budget.max(default_budget) / 4 * 3).next_multiple_of(1 << 20));
-        ResolvedLimits { process: available.per_process(1), budget, quota, requested_quota }
+        let default_quota = (budget / 3 * 2).next_multiple_of(1 << 20).min(quota_on(disk));
+        let requested_quota = self.quota.unwrap_or(default_quota);
+        let quota_in_memory = (budget.max(default_budget) / 4 * 3).next_multiple_of(1 << 20);
+        let quota = requested_quota.min(quota_in_memory).min(quota_on(disk));
+        ResolvedLimits { process: available.per_process(1), budget, quota, disk, requested_quota }
     }
 }
 
+/// The largest quota that fits on a disk, rounded down so that it prints compactly.
+fn quota_on(disk: DiskBudget) -> u64 {
+    let bytes = disk.snapshot_bytes_max();
+    if bytes < 1 << 20 { bytes >> 10 << 10 } else { bytes >> 20 << 20 }
+}
+
 impl ResolvedLimits {
-    /// Logs a warning if the quota does not fit in memory.
+    /// Logs a warning if the quota does not fit in memory or on the disk.
     pub fn warn_about_quota(self, node: NodeId) {
         let memory = ByteSize(self.budget);
         let quota = ByteSize(self.quota);
         let requested = ByteSize(self.requested_quota);
-        if self.quota < self.requested_quota {
+        if self.quota < self.requested_quota && self.quota == quota_on(self.disk) {
+            let disk = ByteSize(self.disk.0 >> 20 << 20);
+            tracing::warn!(%node, wanted = %requested, %quota, %disk, "using a lower quota to fit the disk: a node needs six times its quota");
+        } else if self.quota < self.requested_quota {
             tracing::warn!(%node, wanted = %requested, %quota, "using a lower quota to fit the available memory");
         } else if self.budget / 4 * 3 < self.quota {
             tracing::warn!(%node, %memory, %quota, "storage.quota leaves too little memory for the log: writes will be slow, and the node can exceed storage.memory");

@@ -34,7 +34,7 @@ pub(crate) fn reset(
     };
     let fill = |staging_dir: &Path| {
         let created =
-            new_identity.create(&RealDisk, staging_dir, crate::start::segment_bytes(config));
+            new_identity.create(&RealDisk, staging_dir, crate::start::segment_bytes(config, node));
         created.map_err(|error| RecoveryError::from(ForceNewClusterError::from(error)))
     };
     let dir = &node.data_dir;

@@ -21,7 +21,12 @@ pub fn prepare_directory(
         Membership { records: [(node.id, member)].into(), ..Membership::of_voters([node.id]) };
     // Ignore errors: a stale `ORIGIN` only causes a copy warning on the next start.
     drop(origin::remove(&node.data_dir));
-    if !set_initial_members(disk, &node.data_dir, members, crate::start::segment_bytes(config))? {
+    if !set_initial_members(
+        disk,
+        &node.data_dir,
+        members,
+        crate::start::segment_bytes(config, node),
+    )? {
         tracing::warn!(node = %node.id, "not bootstrapping, because an existing cluster has contacted this node");
     }
     Ok(())

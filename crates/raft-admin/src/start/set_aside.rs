@@ -145,7 +145,8 @@ impl<'a> Recovery<'a> {
     /// Sets the files aside. Call this only after [`Recovery::check_quorum`] has succeeded.
     pub fn finish(self) -> Result<(), ServerError> {
         let data_dir = &self.node.data_dir;
-        let set_aside = self.dir.set_aside(Incarnation(rand::random()), segment_bytes(self.config));
+        let set_aside =
+            self.dir.set_aside(Incarnation(rand::random()), segment_bytes(self.config, self.node));
         let generation = set_aside.map_err(OpenError::from)?;
         tracing::warn!(
             node = %self.node.id,

@@ -8,7 +8,7 @@ use raft_core::Instant;
 use super::gauge::ProcessLimit;
 use super::pressure::Activity;
 use super::{Driver, Environment};
-use crate::{MemoryUse, PressureLevel, StateMachine};
+use crate::{DiskBudget, MemoryUse, PressureLevel, StateMachine};
 
 /// A node's memory limits, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -17,6 +17,8 @@ pub struct MemoryLimits {
     pub replica: u64,
     /// The limit for the state.
     pub quota: u64,
+    /// The disk space, which further limits the state, the saved history and the log.
+    pub disk: DiskBudget,
     /// The limit for in-flight large writes, and for held appends.
     pub buffer: usize,
     /// The limit at which the kernel kills the process. `None` if other code shares the process:
@@ -52,8 +54,13 @@ pub(super) struct Capacity {
 }
 
 impl MemoryLimits {
-    pub const UNLIMITED: Self =
-        Self { replica: u64::MAX, quota: u64::MAX, buffer: usize::MAX, process: None };
+    pub const UNLIMITED: Self = Self {
+        replica: u64::MAX,
+        quota: u64::MAX,
+        disk: DiskBudget::UNLIMITED,
+        buffer: usize::MAX,
+        process: None,
+    };
 
     /// The process may use twice the replica's budget, or more if the state needs it.
     fn process_limit(self, state: u64) -> ProcessLimit {
@@ -69,9 +76,10 @@ impl<S: StateMachine> Driver<S> {
         if self.memory_limits != limits {
             self.memory_limits = limits;
             self.replica.set_memory_budget(limits.replica);
-            self.replica.set_quota(limits.quota);
+            self.replica.set_disk_budget(limits.disk);
+            self.replica.set_quota(limits.quota.min(limits.disk.snapshot_bytes_max()));
             self.replica.limit_results((limits.buffer / 4).min(self.limits.result_bytes));
-            self.pacer.set_budget(limits.replica);
+            self.pacer.set_budget(limits.replica.min(limits.disk.log_bytes_max()));
             self.pacer.record_usage(self.replica.memory_use(), self.replica.capacity());
         }
     }

@@ -23,6 +23,7 @@ use bytes::Bytes;
 use raft_core::{Apply, Entry, Index, Input};
 
 use super::Replica;
+use crate::DiskBudget;
 use crate::envelope::Content;
 use crate::jobs::{Job, SnapshotJob};
 use crate::state_machine::{HistorySize, MachineLimits, StateMachine};
@@ -73,6 +74,7 @@ pub enum PressureLevel {
 #[derive(Debug)]
 pub(super) struct Memory<S> {
     budget: u64,
+    disk: DiskBudget,
     /// The limits of the history in memory and in snapshots.
     history: u64,
     history_saved: u64,
@@ -155,6 +157,7 @@ impl<S> Default for Memory<S> {
     fn default() -> Self {
         Self {
             budget: u64::MAX,
+            disk: DiskBudget::UNLIMITED,
             history: HISTORY_DEFAULT,
             history_saved: u64::MAX,
             unread_from: i64::MAX,
@@ -171,6 +174,11 @@ impl<S: StateMachine> Replica<S> {
     /// Sets the replica's memory budget in bytes. There is no limit by default.
     pub fn set_memory_budget(&mut self, bytes: u64) {
         self.memory.budget = bytes;
+    }
+
+    /// Limits the log and the saved history to this disk space.
+    pub(crate) fn set_disk_budget(&mut self, disk: DiskBudget) {
+        self.memory.disk = disk;
     }
 
     /// Sets the maximum history size in memory and in snapshots. The in-memory history also shrinks
@@ -290,14 +298,14 @@ impl<S: StateMachine> Replica<S> {
 
     /// Passes the current limits to the state machine.
     pub(super) fn limit_history(&mut self) {
-        let Memory { budget, history_saved, unread_from, pressure, .. } = self.memory;
+        let Memory { budget, disk, history_saved, unread_from, pressure, .. } = self.memory;
         let state = self.state_bytes();
         let history = self.history_bytes_beside(state);
         let is_short_of_memory = PressureLevel::RefuseGrowth <= pressure;
         let MachineLimits { retained_bytes, .. } = MachineLimits::for_loading(budget);
         self.state.machine.limit_memory(MachineLimits {
             history,
-            history_saved,
+            history_saved: history_saved.min(disk.snapshot_bytes_max().saturating_sub(state)),
             unread_from,
             retained_bytes: if is_short_of_memory { 0 } else { retained_bytes },
             is_short: is_short_of_memory,
@@ -358,9 +366,18 @@ impl<S: StateMachine> Replica<S> {
         self.node.log_bytes_after(after) + entries * overhead
     }
 
+    /// The limit for the log, which must fit both in memory and on the disk. If other files leave
+    /// no space for a snapshot, the log grows until the WAL reports a full disk.
+    fn log_budget(&self) -> u64 {
+        if self.failed_snapshots.any() {
+            return self.log_memory_budget();
+        }
+        self.log_memory_budget().min(self.memory.disk.log_bytes_max())
+    }
+
     /// The memory for the log, and for the old data that a snapshot needs. A state that is being
     /// loaded may have any size.
-    fn log_budget(&self) -> u64 {
+    fn log_memory_budget(&self) -> u64 {
         if PressureLevel::ShortenLog <= self.memory.pressure {
             return self.memory.budget / SHORTENED_LOG_BUDGET_DIVISOR;
         }

@@ -4,6 +4,7 @@
 //! The limit can change at run time, so components never cache their share. They query the budget
 //! on each use, or hold a [`Limit`].
 
+use std::num::NonZero;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
@@ -13,6 +14,7 @@ use raft_admin::memory::available::SystemMemory;
 use raft_config::{ClusterSpec, NodeConfig};
 use raft_console::units::ByteSize;
 use raft_core::NodeId;
+use raft_replica::DiskBudget;
 use raft_replica::MemoryUse;
 use raft_replica::driver::{MemoryLimits, MemoryReport};
 use raft_rpc::Limit;
@@ -42,6 +44,8 @@ pub(crate) struct MemoryBudget {
     process_max: AtomicU64,
     bytes: AtomicU64,
     quota: AtomicU64,
+    /// The disk budget, or 0 if there is none.
+    disk: AtomicU64,
     pub(crate) gauge: MemoryGauge,
     /// Whether the node and its store account for all of the process's memory.
     owns_process: bool,
@@ -76,8 +80,9 @@ impl MemoryBudget {
     /// use.
     pub(crate) fn from_config(config: &ClusterSpec, node: &NodeConfig) -> Self {
         let rule = LimitPolicy::new(config, node);
+        let allowance = rule.resolve(node.id);
         let budget = Self { rule, ..Self::default() };
-        budget.set_allowance(rule.resolve(node.id));
+        budget.set_allowance(allowance);
         budget
     }
 
@@ -87,21 +92,31 @@ impl MemoryBudget {
         Self { owns_process, ..self }
     }
 
-    /// Tracks changes to the process's memory limit. Never returns.
+    /// Tracks changes to the process's memory limit and to the disk's size. Never returns.
     pub(crate) async fn watch_limit(self: Arc<Self>, node: NodeId) {
         loop {
             sleep(LIMIT_POLL_INTERVAL).await;
             // These reads block while the kernel is modifying any cgroup.
-            if let Ok(Ok(available)) = spawn_blocking(SystemMemory::read).await {
-                self.update_available(node, available);
+            let disk = self.rule.disk.clone();
+            let measure = move || (SystemMemory::read(), disk.budget());
+            if let Ok((Ok(available), disk)) = spawn_blocking(measure).await {
+                self.update_available(node, available, disk);
             }
         }
     }
 
-    fn update_available(&self, node: NodeId, available: SystemMemory) {
-        let allowance = self.rule.apply(available);
-        // All other values are derived from these two.
-        if (allowance.process, allowance.budget) == (get(&self.process_max), self.bytes()) {
+    fn update_available(&self, node: NodeId, available: SystemMemory, disk: DiskBudget) {
+        let allowance = self.rule.apply(available, disk);
+        let has_new_memory =
+            (allowance.process, allowance.budget) != (get(&self.process_max), self.bytes());
+        // The size of a pooled file system changes all the time.
+        let has_new_quota =
+            self.quota() / QUOTA_MARGIN_DIVISOR < self.quota().abs_diff(allowance.quota);
+        if !has_new_memory && !has_new_quota {
+            // With an explicit quota, the disk still limits the log and the saved history.
+            if self.quota() <= disk.snapshot_bytes_max() {
+                set(&self.disk, disk.0);
+            }
             return;
         }
         self.set_allowance(allowance);
@@ -109,7 +124,11 @@ impl MemoryBudget {
         let limit = in_whole_kib(allowance.process);
         let memory = in_whole_kib(allowance.budget);
         let quota = in_whole_kib(allowance.quota);
-        tracing::info!(%node, %limit, %memory, %quota, "the process memory limit has changed");
+        if has_new_memory {
+            tracing::info!(%node, %limit, %memory, %quota, "the process memory limit has changed");
+        } else {
+            tracing::info!(%node, %quota, "the size of the disk has changed");
+        }
         allowance.warn_about_quota(node);
     }
 
@@ -117,6 +136,7 @@ impl MemoryBudget {
         set(&self.process_max, allowance.process);
         set(&self.bytes, allowance.budget);
         set(&self.quota, allowance.quota);
+        set(&self.disk, allowance.disk.0);
     }
 
     /// The replica's memory limit, in bytes.
@@ -150,6 +170,7 @@ impl MemoryBudget {
         MemoryLimits {
             replica: self.bytes(),
             quota: self.quota(),
+            disk: NonZero::new(get(&self.disk)).map_or_default(|bytes| DiskBudget(bytes.get())),
             buffer: self.buffer_bytes_max(),
             process: self.owns_process.then(|| get(&self.process_max)),
         }
@@ -213,7 +234,7 @@ impl MemoryBudget {
             let state = ByteSize(state);
             let quota = ByteSize(self.quota());
             tracing::warn!(%state, %quota, "the quota is full, so the leader is rejecting writes that need space: delete \
-                 keys, or increase the nodes' memory and quota");
+                 keys, or increase the nodes' memory, disk space and quota");
         }
     }
 
@@ -249,6 +270,7 @@ mod tests {
         budget.update_available(
             NodeId(1),
             SystemMemory { machine: 1 << 40, group: Some(limit * MIB) },
+            DiskBudget::UNLIMITED,
         );
         [budget.bytes() / MIB, budget.quota() / MIB]
     }
@@ -280,6 +302,19 @@ mod tests {
         for limit in [512, 4096] {
             assert_eq!(resize(&budget, limit), [200, 90]);
             assert_eq!(get(&budget.process_max), limit * MIB);
+        }
+    }
+
+    #[test]
+    fn the_quota_follows_the_disk() {
+        let mut budget = MemoryBudget::default();
+        let memory = SystemMemory { machine: 6144 * MIB, group: None };
+        for (quota, disk, expected) in
+            [(None, 600, 100), (None, 60_000, 2048), (Some(50), 600, 50), (Some(500), 600, 100)]
+        {
+            budget.rule.quota = quota.map(|quota| quota * MIB);
+            budget.update_available(NodeId(1), memory, DiskBudget(disk * MIB));
+            assert_eq!(budget.limits().quota, expected * MIB, "{quota:?} on {disk} MiB");
         }
     }
 

@@ -60,7 +60,7 @@ pub(super) fn open<S: StateMachine + Default>(
         bootstrap: if *joins { Membership::default() } else { config.membership() },
         fresh_incarnation,
         core,
-        segment_bytes: segment_bytes(config),
+        segment_bytes: segment_bytes(config, node),
         snapshot_entries: raft.snapshot_entries,
         snapshot_bytes: raft.snapshot_bytes,
         memory_budget: budget.bytes(),

@@ -102,7 +102,7 @@ async fn put_until_full(cluster: &Cluster, id: u64, from: u64) -> u64 {
 #[tokio::test]
 async fn a_full_disk_rejects_writes_until_there_is_space() {
     let mut cluster = Cluster::new(1);
-    let Some(disk) = SmallDisk::mount(&cluster.data_dir(1), "size=8m") else { return };
+    let Some(disk) = SmallDisk::mount(&cluster.data_dir(1), "size=32m") else { return };
     cluster.start(1);
     cluster.put("first", b"value").await;
     disk.fill();

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use raft_core::{NodeId, Token};
+use raft_replica::DiskBudget;
 use raft_replica::driver::{Operation, STALL_THRESHOLD, Trouble};
 
 use super::process::{Input, Process};
@@ -41,6 +42,11 @@ impl Host {
     /// Sets the quota, from the next turn on.
     pub(crate) fn limit_quota(&mut self, bytes: u64) {
         self.quota_max = bytes;
+    }
+
+    /// Tells the node the size of its disk, from the next turn on.
+    pub(crate) fn set_disk_budget(&mut self, budget: DiskBudget) {
+        self.disk_budget = budget;
     }
 
     /// The process's memory. A change does not wake the driver.

@@ -1,6 +1,7 @@
 //! The memory of a simulated process, as the kernel would report it.
 
 use raft_core::Instant;
+use raft_replica::DiskBudget;
 use raft_replica::driver::{Gauge, MemoryAction, MemoryLimits, MemoryReport};
 
 use crate::agenda::Env;
@@ -40,10 +41,11 @@ pub(super) struct Memory {
 }
 
 /// The current limits. After the fault phase, writes of any size must be possible.
-pub(super) fn limits(env: &Env, quota_max: u64) -> MemoryLimits {
+pub(super) fn limits(env: &Env, quota_max: u64, disk: DiskBudget) -> MemoryLimits {
     MemoryLimits {
         replica: env.scenario.quota.saturating_mul(BUDGET_IN_QUOTAS),
         quota: if env.faulty { env.scenario.quota } else { quota_max },
+        disk,
         buffer: env.scenario.buffer_bytes,
         process: Some(PROCESS_BYTES),
     }

@@ -2,9 +2,15 @@
 
 use std::time::Duration;
 
+use raft_replica::DiskBudget;
+
 use super::Scenario;
 use crate::rng::Rng;
 use crate::word::{Word, named};
+
+/// The disks of [`Drill::SmallDisks`]. A snapshot still has room for the history that all nodes
+/// share.
+pub(crate) const SMALL_DISK: DiskBudget = DiskBudget(8 << 20);
 
 /// A situation that a fresh, otherwise healthy cluster must handle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,6 +46,7 @@ pub(crate) enum Drill {
     FailingFollowers,
     FreedQuota,
     SickFollower,
+    SmallDisks,
 }
 
 impl Drill {
@@ -75,6 +82,7 @@ impl Drill {
         Self::FailingFollowers,
         Self::FreedQuota,
         Self::SickFollower,
+        Self::SmallDisks,
     ];
 
     /// The drill for a seed. Consecutive seeds cycle through all drills.
@@ -123,6 +131,11 @@ impl Drill {
                 // Without trailing entries, the leader evicts those that the follower will lose.
                 scenario.template.core.trailing_entries = rng.pick(&[0, 0, 100]);
                 scenario.learners = rng.pick(&[0, 2]);
+            }
+            Self::SmallDisks => {
+                scenario.nodes = rng.pick(&[1, 3]);
+                scenario.template.segment_bytes = SMALL_DISK.segment_bytes_max();
+                scenario.template.snapshot_bytes = SMALL_DISK.0;
             }
             Self::Pacing => {
                 scenario.template.snapshot_entries = 10;

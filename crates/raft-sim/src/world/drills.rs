@@ -68,6 +68,7 @@ fn script(drill: Drill) -> (&'static str, Script) {
         Drill::FailingFollowers => ("delegation blocks no read", distance::failing_followers),
         Drill::FreedQuota => ("a rejection is linearizable", distance::freed_quota),
         Drill::SickFollower => ("a sick node blocks no client", disk_space::sick_follower),
+        Drill::SmallDisks => ("a full store can shrink", disk_space::small_disks),
         Drill::FullMemory => ("writes wait for memory", memory::full_memory),
         Drill::Pacing => ("writes keep pace with a snapshot", memory::pacing),
         Drill::MemoryPressure => ("memory pressure ends", memory::pressure),

@@ -1,10 +1,13 @@
 //! Drills with full, stalled and small disks.
 
 use raft_core::NodeId;
-use raft_replica::Consistency;
-use raft_replica::driver::{RECOVERY_TIME, STALL_THRESHOLD, Trouble};
+use raft_kv::Command;
+use raft_replica::driver::{RECOVERY_TIME, STALL_THRESHOLD, Trouble, Write};
+use raft_replica::{Consistency, Outcome, Refused, RequestKind};
 
-use super::{COMMIT_US, Checked, Cluster, MS, SECOND, get, micros};
+use super::{COMMIT_US, Checked, Cluster, MS, SECOND, get, micros, put};
+use crate::scenario::drill::SMALL_DISK;
+use crate::sometimes::Mark;
 
 /// A follower with a full or stalled disk reports that, and delays no request on another node. Once
 /// the disk works again, it recovers by itself, but not at once.
@@ -33,6 +36,46 @@ pub(super) fn sick_follower(cluster: &mut Cluster<'_>) -> Checked {
     expect_trouble(cluster, sick, Some(trouble))?;
     cluster.sleep(micros(RECOVERY_TIME))?;
     expect_trouble(cluster, sick, None)
+}
+
+/// Clients overwrite and add keys until the quota is full. No disk runs out of space, and deleting
+/// the keys makes the cluster writable again.
+pub(super) fn small_disks(cluster: &mut Cluster<'_>) -> Checked {
+    const VALUE_BYTES: usize = 32 << 10;
+    for host in cluster.world.hosts.values_mut() {
+        host.set_disk_budget(SMALL_DISK);
+        // The first segment and its spare exist already.
+        host.disk().limit(Some(SMALL_DISK.0 - 2 * SMALL_DISK.segment_bytes_max()));
+    }
+    let count_full = |cluster: &Cluster<'_>| {
+        let sometimes = &cluster.world.env.witness.sometimes;
+        sometimes.count(Mark::DiskFull) + sometimes.count(Mark::NoSpaceForSnapshot)
+    };
+    let before = count_full(cluster);
+
+    // Each size has its own key.
+    let mut size = VALUE_BYTES;
+    loop {
+        let write = cluster.send(cluster.leader, put(size));
+        match cluster.outcome(write, SECOND)? {
+            Outcome::Applied { .. } => size += 1,
+            Outcome::Refused(Refused::DiskFull) => break,
+            outcome => return Err(cluster.violation(&format!("a write got {outcome:?}"))),
+        }
+    }
+    for _ in 0..SMALL_DISK.0 / VALUE_BYTES as u64 {
+        let overwrite = cluster.send(cluster.leader, put(VALUE_BYTES));
+        cluster.expect_success(overwrite, SECOND)?;
+    }
+    for size in VALUE_BYTES..size {
+        let command = Command::Delete { key: size.to_string().into() }.encode();
+        let kind = RequestKind::Command { session: None, command };
+        let deletion = cluster.send(cluster.leader, Write { kind, ..put(0) });
+        cluster.expect_success(deletion, SECOND)?;
+    }
+    let write = cluster.send(cluster.leader, put(size));
+    cluster.expect_success(write, SECOND)?;
+    cluster.ensure(count_full(cluster) == before, "a node has filled its own disk")
 }
 
 fn expect_trouble(cluster: &mut Cluster<'_>, id: NodeId, expected: Option<Trouble>) -> Checked {

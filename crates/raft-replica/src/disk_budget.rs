@@ -1,0 +1,39 @@
+//! Divides a disk between the snapshots and the WAL, so that a node never fills it by itself.
+//!
+//! Only a snapshot frees WAL space, and only a new entry deletes keys. A node that ran out of space
+//! for either could never shrink again. At worst, its disk holds:
+//!
+//! | files | share |
+//! |---|---|
+//! | three snapshots: the newest, the next, and one that is being sent | 3 × 1/6 |
+//! | the log since the newest snapshot | 1/4 |
+//! | unused parts of the oldest and the newest segment, and the spare | 3 × 1/16 |
+
+/// The disk space that a node may use, in bytes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct DiskBudget(pub u64);
+
+impl Default for DiskBudget {
+    fn default() -> Self {
+        Self::UNLIMITED
+    }
+}
+
+impl DiskBudget {
+    pub const UNLIMITED: Self = Self(u64::MAX);
+
+    /// The limit for the state and its saved history together.
+    pub const fn snapshot_bytes_max(self) -> u64 {
+        self.0 / 6
+    }
+
+    /// The limit for the log.
+    pub(crate) const fn log_bytes_max(self) -> u64 {
+        self.0 / 4
+    }
+
+    /// The limit for a WAL segment. It is a power of two, so that it rarely changes.
+    pub fn segment_bytes_max(self) -> u64 {
+        1 << (self.0 / 16).max(1).ilog2()
+    }
+}
