@@ -1844,7 +1844,11 @@ pub struct TraceMessage {
     pub refusal: ::prost::alloc::string::String,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct BackupRequest {}
+pub struct BackupRequest {
+    /// Requests the node's own state, which needs no quorum, but may lack acknowledged writes.
+    #[prost(bool, tag = "1")]
+    pub allow_stale: bool,
+}
 /// While preparing the snapshot, the node sends an empty response every second. It then
 /// streams the file in order. The file is complete only once the last response arrives.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

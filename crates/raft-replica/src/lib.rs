@@ -91,7 +91,8 @@ pub use restore::{BackupError, BackupInspection, inspect_backup, restore_backup}
 pub use scrub::{Corruption, ScrubJob};
 pub use sessions::Owner;
 pub use snapshot::{
-    Clients, RebuiltSnapshot, SnapshotReader, SnapshotStore, Staged, check_snapshot,
+    Clients, InMemorySnapshot, RebuiltSnapshot, SnapshotReader, SnapshotStore, Staged, StateCopy,
+    check_snapshot,
 };
 pub use state_machine::{HistorySize, Image, Invalid, MachineLimits, StateMachine};
 pub use status::{PeerStatus, Status};

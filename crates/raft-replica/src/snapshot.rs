@@ -17,6 +17,7 @@
 
 mod growing;
 mod header;
+mod in_memory;
 mod planned;
 mod pruning;
 mod rebuild;
@@ -36,6 +37,7 @@ use crate::disk::{self, Disk, DiskFile, sync_parent};
 use crate::error::{IoContext as _, StorageError};
 use crate::wal::Recovered;
 pub(crate) use growing::Tail;
+pub use in_memory::{InMemorySnapshot, StateCopy};
 pub(crate) use planned::GrowingSnapshot;
 pub(crate) use rebuild::Rebuild;
 pub use rebuild::RebuiltSnapshot;

@@ -445,6 +445,10 @@ impl<S: StateMachine> EventLoop<S> {
                     self.excused.by_operator = voters;
                     send_reply(reply, ());
                 }
+                LoopQuery::CopyState(reply) => {
+                    let replica = self.driver.has_caught_up().then(|| self.driver.replica());
+                    send_reply(reply, replica.and_then(Replica::copy_state));
+                }
                 LoopQuery::Machine(_) if self.driver.replica().is_loading() => (),
                 LoopQuery::Machine(read) => {
                     read(self.driver.replica().applied(), self.driver.replica().machine());

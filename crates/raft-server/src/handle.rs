@@ -28,7 +28,9 @@ use raft_replica::driver::Trouble;
 pub(crate) use raft_replica::driver::{
     DELAY_MAX_DEFAULT, Operation, SMALL_REQUEST_BYTES_MAX, Write,
 };
-use raft_replica::{Backup, Consistency, FORMAT_VERSION_MAX, Owner, SessionHeader, Status};
+use raft_replica::{
+    Backup, Consistency, FORMAT_VERSION_MAX, Owner, SessionHeader, StateCopy, Status,
+};
 use raft_rpc::server::Responder;
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
@@ -77,6 +79,8 @@ pub(crate) enum LoopQuery {
     TimeOffset(u64, oneshot::Sender<()>),
     /// Lets the first election proceed without these voters.
     Excuse(BTreeSet<NodeId>, oneshot::Sender<()>),
+    /// Requests a copy of the state, if it is intact and has been up to date since the start.
+    CopyState(oneshot::Sender<Option<StateCopy>>),
     /// Reads the state machine. While a snapshot is being installed, the event loop drops the
     /// closure without calling it.
     Machine(MachineReader),
@@ -319,6 +323,13 @@ impl Handle {
         let (reply, trace) = oneshot::channel();
         self.queries.send(LoopQuery::Trace { all, reply }).await.ok()?;
         trace.await.ok()
+    }
+
+    /// See [`LoopQuery::CopyState`].
+    pub(crate) async fn copy_state(&self) -> Option<StateCopy> {
+        let (sender, copy) = oneshot::channel();
+        self.queries.send(LoopQuery::CopyState(sender)).await.ok()?;
+        copy.await.ok()?
     }
 
     /// See [`LoopQuery::Excuse`]. `None` if the node is stopping.

@@ -22,6 +22,9 @@ const DETAILS: &str = "\
 The backup contains every write that was acknowledged before the command. It is taken from a follower, to keep \
 load off the leader. The file contains all cluster data, and only its owner can read it.
 
+If no node reaches a quorum within 30 s, the command saves the most recent state that a node has. It then warns that the backup \
+may lack the latest writes, and --keep deletes nothing.
+
 `raft-server inspect FILE` verifies a backup, and `raft-server restore FILE` creates a new cluster from it.
 
 The file is renamed into place once it is complete, verified and durable. An interrupted command may leave a file \
@@ -58,6 +61,8 @@ struct BackupReport {
     index: u64,
     bytes: u64,
     deleted: Vec<PathBuf>,
+    /// Whether the backup may lack acknowledged writes.
+    is_stale: bool,
     /// Whether the backup was written to standard output.
     is_on_stdout: bool,
 }
@@ -103,6 +108,11 @@ impl Backup {
             }),
         }?;
 
+        if report.is_stale {
+            print_stderr(
+                "warning: no node could reach a quorum, so the backup may lack the latest writes",
+            );
+        }
         let output = report.render(context.format);
         if report.is_on_stdout {
             print_stderr(String::from_utf8_lossy(&output).trim_end());
@@ -140,7 +150,7 @@ impl Backup {
         let mut transfers = 0;
         loop {
             transfers += 1;
-            let stream = context.client.backup(START_TIMEOUT).await?;
+            let (stream, is_stale) = start(context).await?;
             let node = stream.node();
             let index = stream.index();
             let bytes = stream.bytes();
@@ -150,7 +160,15 @@ impl Backup {
                     let path =
                         if context.format == Format::Json { self.path.clone() } else { name };
                     let deleted = Vec::new();
-                    return Ok(BackupReport { path, node, index, bytes, deleted, is_on_stdout });
+                    return Ok(BackupReport {
+                        path,
+                        node,
+                        index,
+                        bytes,
+                        deleted,
+                        is_stale,
+                        is_on_stdout,
+                    });
                 }
                 Err(TransferError::Node(_)) if transfers < TRANSFERS_MAX && !pipe.has_written => (),
                 Err(fault) => return Err(fault.into_failure(node)),
@@ -162,7 +180,7 @@ impl Backup {
         let mut transfers = 0;
         loop {
             transfers += 1;
-            let stream = context.client.backup(START_TIMEOUT).await?;
+            let (stream, is_stale) = start(context).await?;
             let node = stream.node();
             let index = stream.index();
             let bytes = stream.bytes();
@@ -186,12 +204,20 @@ impl Backup {
                 file.publish(&self.path).map(|()| self.path.clone())
             };
             let path = path.map_err(|error| write_failure(&self.path, &error))?;
-            let deleted = match self.keep {
+            let deleted = match self.keep.filter(|_| !is_stale) {
                 Some(keep) => folder::delete_old(&path, &cluster, keep)
                     .map_err(|error| deletion_failure(&path, &error))?,
                 None => Vec::new(),
             };
-            return Ok(BackupReport { path, node, index, bytes, deleted, is_on_stdout: false });
+            return Ok(BackupReport {
+                path,
+                node,
+                index,
+                bytes,
+                deleted,
+                is_stale,
+                is_on_stdout: false,
+            });
         }
     }
 }
@@ -206,6 +232,14 @@ impl TransferError {
             }
             Self::File(path, error) => write_failure(&path, &error),
         }
+    }
+}
+
+/// Starts a transfer, and returns whether the backup may lack acknowledged writes.
+async fn start(context: &Context) -> Result<(BackupStream, bool), Failure> {
+    match context.client.backup(START_TIMEOUT).await {
+        Ok(stream) => Ok((stream, false)),
+        Err(error) => Ok((context.client.stale_backup().await.ok_or(error)?, true)),
     }
 }
 
@@ -241,7 +275,7 @@ fn deletion_failure(path: &Path, error: &io::Error) -> Failure {
 
 impl BackupReport {
     fn render(&self, format: Format) -> Vec<u8> {
-        let Self { path, node, index, bytes, deleted, .. } = self;
+        let Self { path, node, index, bytes, deleted, is_stale, .. } = self;
         if format == Format::Json {
             return line(&json!({
                 "schema": "raft-backup/1",
@@ -250,6 +284,7 @@ impl BackupReport {
                 "index": index,
                 "node": node,
                 "deleted": deleted,
+                "may_lack_writes": is_stale,
             }));
         }
         let deleted = deleted.iter().map(|old| format!("deleted {}\n", old.display()));

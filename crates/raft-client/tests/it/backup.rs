@@ -279,3 +279,31 @@ fn backup_to_an_invalid_path_is_rejected_immediately() {
     assert_eq!(rejected(&["missing/"]), "error: missing/ does not exist");
     assert_eq!(file_names(dir.path()), ["notes"]);
 }
+
+#[tokio::test]
+#[ignore = "long: scripts/check runs it"]
+async fn without_a_quorum_the_backup_says_that_it_may_lack_writes() {
+    let mut cluster = Cluster::started(3);
+    cluster.put("key", b"value").await;
+    let dir = cluster.path("backups");
+    fs::create_dir(&dir).unwrap();
+    let back_up = |cluster: &Cluster| {
+        let args = ["backup", dir.to_str().unwrap(), "--keep", "1", "-o", "json"];
+        // The command takes longer than the harness waits for a process.
+        let output = cluster.client(&args).output().unwrap();
+        assert!(output.status.success(), "{}", text(&output.stderr));
+        serde_json::from_slice::<Value>(&output.stdout).unwrap()
+    };
+    let complete = back_up(&cluster);
+    assert_eq!(complete["may_lack_writes"], false);
+
+    let leader = cluster.leader().await;
+    for id in cluster.ids().filter(|&id| id != leader) {
+        cluster.kill(id);
+    }
+    let stale = back_up(&cluster);
+    assert_eq!(stale["may_lack_writes"], true);
+    assert!(complete["index"].as_u64() <= stale["index"].as_u64());
+    assert_eq!(file_names(&dir).len(), 2, "--keep deletes no complete backup");
+    assert!(cluster.run_server(&["inspect", stale["file"].as_str().unwrap()]).status.success());
+}

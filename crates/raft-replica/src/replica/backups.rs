@@ -9,6 +9,7 @@ use super::Replica;
 use crate::backup::{Backup, BackupRequest};
 use crate::jobs::{Job, SnapshotJob};
 use crate::request::{Outcome, Refused};
+use crate::snapshot::StateCopy;
 use crate::state_machine::StateMachine;
 
 /// The backups that need a snapshot, and those that are being copied.
@@ -48,6 +49,22 @@ impl<S: StateMachine> Replica<S> {
     pub fn back_up(&mut self, now: Instant, token: Token, backup: &Backup) {
         self.reads.add_linearizable(token, super::ReadKind::Backup(backup.request()));
         self.node.step(now, Input::Read(token));
+    }
+
+    /// A copy of the state, for a backup that cannot use the disk or a quorum. `None` unless the
+    /// state is intact.
+    pub fn copy_state(&self) -> Option<StateCopy> {
+        if self.is_loading() || self.is_disputed() {
+            return None;
+        }
+        let last = self.state.applied;
+        let image = self.state.image();
+        Some(StateCopy {
+            cluster: self.node.cluster(),
+            last,
+            membership: self.node.membership_at(last.index).clone(),
+            payload: Box::new(move |sink| image.write_to(sink)),
+        })
     }
 
     /// Records that the state contains every write that was acknowledged before a request.

@@ -45,6 +45,19 @@ struct ServingWriter<'a, 'b> {
     serve: &'a mut dyn FnMut(&mut GrowingSnapshot),
 }
 
+/// Serializes a payload without storing it, and returns its metadata.
+pub(super) fn plan(
+    last: LogId,
+    membership: &Membership,
+    throttle: &mut Throttle,
+    write: impl Fn(&mut dyn Write) -> io::Result<()>,
+) -> io::Result<SnapshotMeta> {
+    let meta = SnapshotMeta { last, membership: membership.clone().into(), size: 0, checksum: 0 };
+    let mut planner = Planner { meta, throttle };
+    write(&mut planner)?;
+    Ok(planner.meta)
+}
+
 impl SnapshotStore {
     /// Like [`SnapshotStore::write_over`], but lets `serve` read the snapshot meanwhile. Its first
     /// call comes when the disk space is reserved. `write` is called twice.
@@ -58,10 +71,7 @@ impl SnapshotStore {
     ) -> Result<SnapshotMeta, StorageError> {
         let temporary = disk::temporary(&self.path(last));
         let meta =
-            SnapshotMeta { last, membership: membership.clone().into(), size: 0, checksum: 0 };
-        let mut planner = Planner { meta, throttle: &mut self.throttle };
-        write(&mut planner).during("write", &temporary)?;
-        let Planner { meta, .. } = planner;
+            plan(last, membership, &mut self.throttle, &write).during("write", &temporary)?;
 
         let mut snapshot = GrowingSnapshot {
             head: header::encode(self.cluster, &meta),

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::future::join_all;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_api::pb::{self, Reason};
 use tokio::time::{Instant, timeout, timeout_at};
@@ -57,6 +58,19 @@ impl Client {
         }
     }
 
+    /// Requests a backup that needs no quorum, from the node with the most recent state. It may
+    /// lack acknowledged writes. Returns `None` if no node has caught up since it started.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe.
+    pub async fn stale_backup(&self) -> Option<BackupStream> {
+        let links = self.readers(ReadFrom::Any);
+        let request = pb::BackupRequest { allow_stale: true };
+        let streams = join_all(links.iter().map(|link| request_backup(link, request))).await;
+        streams.into_iter().flatten().max_by_key(BackupStream::index)
+    }
+
     async fn start_backup(&self, retry: &mut RetryState) -> Result<BackupStream, RequestError> {
         // Wait for a leader, because without one no node knows which writes were acknowledged.
         self.route(retry).await.map_err(RequestError::Final)?;
@@ -68,7 +82,7 @@ impl Client {
             );
             for link in links {
                 retry.attempts += 1;
-                match request_backup(&link).await {
+                match request_backup(&link, pb::BackupRequest::default()).await {
                     Ok(stream) => return Ok(stream),
                     Err(error) => self.on_member_error(&link, error, retry)?,
                 }
@@ -83,27 +97,32 @@ impl Client {
 }
 
 /// Requests a backup from a node, and waits for the transfer to start.
-async fn request_backup(link: &Arc<Link>) -> Result<BackupStream, AttemptError> {
+async fn request_backup(
+    link: &Arc<Link>,
+    request: pb::BackupRequest,
+) -> Result<BackupStream, AttemptError> {
     let span = link.span("backup");
     let logins = link.logins();
-    let mut response = open_stream(link).await;
+    let mut response = open_stream(link, request).await;
     if let Err(error) = &response
         && link.renew_token(&error.fault, logins).await?
     {
-        response = open_stream(link).await;
+        response = open_stream(link, request).await;
     }
     let fault = response.as_ref().map_err(|error| &error.fault);
     span.end(fault, |stream| format!("n{} at index {}", stream.node, stream.index));
     response
 }
 
-async fn open_stream(link: &Arc<Link>) -> Result<BackupStream, AttemptError> {
+async fn open_stream(
+    link: &Arc<Link>,
+    request: pb::BackupRequest,
+) -> Result<BackupStream, AttemptError> {
     let connection = link.connection(MESSAGE_BYTES_MAX).await?;
     let mut api = ClusterRpcClient::new((*connection.channel).clone())
         .max_decoding_message_size(MESSAGE_BYTES_MAX);
     let timed_out = |_elapsed| Fault::new(FaultKind::TimedOut, "");
-    let response =
-        timeout(CHUNK_TIMEOUT, api.backup(pb::BackupRequest {})).await.map_err(timed_out)?;
+    let response = timeout(CHUNK_TIMEOUT, api.backup(request)).await.map_err(timed_out)?;
     let chunks = response.map_err(|status| link.fault(&status))?.into_inner();
     let cluster = connection.identity.cluster.clone();
     let cluster_id = connection.identity.cluster_id;

@@ -3,6 +3,8 @@
 //! A separate task reads the file, and times out if the client stalls. The snapshot is only
 //! retained while that task is running, so a client cannot tie up disk space forever.
 
+mod from_memory;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -68,6 +70,7 @@ impl BackupSender {
         &self,
         context: ServiceContext,
         identity: Identity,
+        request: pb::BackupRequest,
     ) -> BoxStream<pb::BackupResponse> {
         let (chunks, mut received) = mpsc::channel(CHUNKS_MAX);
         let slot = Arc::clone(&self.slot).try_acquire_owned();
@@ -76,7 +79,7 @@ impl BackupSender {
         task.spawn(async move {
             let sending = async {
                 let Ok(_permit) = slot else { return Err(TransferError::Rejected(busy_header(&context))) };
-                send_file(&context, &identity, &chunks).await
+                send_backup(&context, &identity, request, &chunks).await
             };
             let result = tokio::select! {
                 biased;
@@ -107,24 +110,39 @@ fn busy_header(context: &ServiceContext) -> pb::Header {
     pb::Header { message: format!("{} is sending another backup", context.node.id), ..header }
 }
 
+async fn send_backup(
+    context: &ServiceContext,
+    identity: &Identity,
+    request: pb::BackupRequest,
+    chunks: &Chunks,
+) -> Result<(), TransferError> {
+    let file = if request.allow_stale { None } else { prepare(context, chunks).await? };
+    match file {
+        Some(file) => send_file(context, identity, file, chunks).await,
+        None => from_memory::send_state(context, identity, chunks).await,
+    }
+}
+
+/// A transfer checks this once the node has caught up, and again for every chunk, so that all auth
+/// changes take effect.
+fn check_admin(context: &ServiceContext, identity: &Identity) -> Result<(), TransferError> {
+    context.check_admin(identity).map_err(|error| TransferError::Failed(error.into()))
+}
+
 async fn send_file(
     context: &ServiceContext,
     identity: &Identity,
+    mut file: BackupFile,
     chunks: &Chunks,
 ) -> Result<(), TransferError> {
-    let mut file = prepare(context, chunks).await?;
-    // The node has now applied all auth changes that precede the request. The check runs for every
-    // chunk, so later changes take effect too.
-    let check =
-        || context.check_admin(identity).map_err(|error| TransferError::Failed(error.into()));
-    check()?;
+    check_admin(context, identity)?;
     let header = Some(context.header(file.last()));
     let first = pb::BackupResponse { header, size: file.bytes(), ..Default::default() };
     send(chunks, first).await?;
     loop {
         let (read, returned) = read(file, Arc::clone(&context.node.snapshot_worker.pace)).await;
         file = returned;
-        check()?;
+        check_admin(context, identity)?;
         let data = read.map_err(|error| read_error(context, &error))?;
         if data.is_empty() {
             let checksum = Some(file.checksum());
@@ -134,15 +152,22 @@ async fn send_file(
     }
 }
 
-/// Waits until the snapshot is readable.
-async fn prepare(context: &ServiceContext, chunks: &Chunks) -> Result<BackupFile, TransferError> {
+/// Waits until the snapshot is readable. Returns `None` if the state is up to date, but the disk is
+/// full or has stalled.
+async fn prepare(
+    context: &ServiceContext,
+    chunks: &Chunks,
+) -> Result<Option<BackupFile>, TransferError> {
     let backup = Backup::default();
     let started_at = Instant::now();
-    let rejected = |error| TransferError::Rejected(error_header(context, error));
+    let rejected = |error| TransferError::Rejected(context.error_header(error));
     let mut pending = context.handle.back_up(backup.clone()).map_err(rejected)?;
     let result = loop {
         if let Ok(result) = timeout(KEEPALIVE_INTERVAL, &mut pending).await {
             break result;
+        }
+        if backup.is_up_to_date() && context.handle.view().trouble.is_some() {
+            return Ok(None);
         }
         let max = if backup.is_up_to_date() { SNAPSHOT_TIMEOUT } else { CATCH_UP_TIMEOUT };
         if max <= started_at.elapsed() {
@@ -151,20 +176,12 @@ async fn prepare(context: &ServiceContext, chunks: &Chunks) -> Result<BackupFile
         }
         send(chunks, pb::BackupResponse::default()).await?;
     };
+    if result == Err(RequestError::Replica(Refused::DiskFull)) {
+        return Ok(None);
+    }
     result.map_err(rejected)?;
     let file = backup.into_file().expect("the request has completed");
-    file.map_err(|error| read_error(context, &error))
-}
-
-/// Builds an error header, replacing the usual disk-full message, which refers to writes.
-fn error_header(context: &ServiceContext, error: RequestError) -> pb::Header {
-    let is_full = error == RequestError::Replica(Refused::DiskFull);
-    let header = context.error_header(error);
-    if !is_full {
-        return header;
-    }
-    let message = format!("the disk of {} has no space for a snapshot", context.node.id);
-    pb::Header { message, ..header }
+    file.map(Some).map_err(|error| read_error(context, &error))
 }
 
 fn read_error(context: &ServiceContext, error: &StorageError) -> TransferError {

@@ -122,9 +122,9 @@ impl ClusterRpc for Management {
         &self,
         request: Request<pb::BackupRequest>,
     ) -> Result<Response<BoxStream<pb::BackupResponse>>, Status> {
-        Ok(Response::new(
-            self.context.node.backups.send(self.context.clone(), identity_of(&request)),
-        ))
+        let identity = identity_of(&request);
+        let backups = &self.context.node.backups;
+        Ok(Response::new(backups.send(self.context.clone(), identity, request.into_inner())))
     }
 
     async fn found(

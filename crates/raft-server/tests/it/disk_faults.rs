@@ -11,11 +11,11 @@ use test_support::{Cluster, is_gone, server, until, works};
 use tonic::transport::Endpoint;
 
 /// A small file system. It is unmounted when this value is dropped.
-struct SmallDisk(PathBuf);
+pub(crate) struct SmallDisk(PathBuf);
 
 impl SmallDisk {
     /// Mounts a small file system, or skips the test.
-    fn mount(at: &Path, options: &str) -> Option<Self> {
+    pub(crate) fn mount(at: &Path, options: &str) -> Option<Self> {
         std::fs::create_dir_all(at).unwrap();
         let mut mount = Command::new("mount");
         works(mount.args(["-t", "tmpfs", "-o", options, "tmpfs"]).arg(at))
@@ -23,7 +23,7 @@ impl SmallDisk {
     }
 
     /// Uses up all free space.
-    fn fill(&self) {
+    pub(crate) fn fill(&self) {
         use std::io::Write as _;
         let mut ballast = std::fs::File::create(self.ballast()).unwrap();
         for chunk in [64 << 10, 4 << 10, 512, 1] {
@@ -31,7 +31,7 @@ impl SmallDisk {
         }
     }
 
-    fn free(&self) {
+    pub(crate) fn free(&self) {
         std::fs::remove_file(self.ballast()).unwrap();
     }
 

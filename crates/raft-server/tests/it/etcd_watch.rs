@@ -88,7 +88,7 @@ async fn put(channel: &Channel, key: &'static str, len: usize, count: usize) -> 
 /// Takes a backup, and returns whether it contains a value that [`put`] has written.
 async fn backup_has_values(channel: &Channel) -> bool {
     let mut client = ClusterRpcClient::new(channel.clone());
-    let mut responses = client.backup(BackupRequest {}).await.unwrap().into_inner();
+    let mut responses = client.backup(BackupRequest::default()).await.unwrap().into_inner();
     let mut file = Vec::new();
     loop {
         let response = responses.message().await.unwrap().expect("the backup is complete");

@@ -23,6 +23,7 @@ mod fault_injection;
 mod faulty_queries;
 mod file_owners;
 mod followers;
+mod full_disks;
 mod guide;
 mod handles;
 mod hanging_disk;

@@ -1,0 +1,147 @@
+//! What clients see if a node's disk is full, or is too small for their data.
+
+use futures_util::stream::{self, StreamExt as _};
+use raft_api::etcd::kv_client::KvClient;
+use raft_api::etcd::maintenance_client::MaintenanceClient;
+use raft_api::etcd::watch_client::WatchClient;
+use raft_api::etcd::watch_request::RequestUnion;
+use raft_api::etcd::{
+    AlarmRequest, DeleteRangeRequest, PutRequest, WatchCreateRequest, WatchRequest,
+};
+use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
+use raft_api::pb::{self, DiskSpace};
+use test_support::{Cluster, TIME_LIMIT, connect, text, until};
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+use tonic::transport::Channel;
+use tonic::{Code, Status};
+use tonic_health::pb::HealthCheckRequest;
+use tonic_health::pb::health_check_response::ServingStatus;
+use tonic_health::pb::health_client::HealthClient;
+
+use crate::disk_faults::SmallDisk;
+
+/// Starts a cluster in which each node has a disk of 32 MiB, or skips the test.
+fn start(nodes: usize) -> Option<(Cluster, Vec<SmallDisk>)> {
+    let mut cluster = Cluster::new(nodes);
+    let mount = |id| SmallDisk::mount(&cluster.data_dir(id), "size=32m");
+    let disks = cluster.ids().map(mount).collect::<Option<_>>()?;
+    cluster.start_all();
+    Some((cluster, disks))
+}
+
+fn disk_of(disks: &[SmallDisk], id: u64) -> &SmallDisk {
+    &disks[usize::try_from(id).unwrap() - 1]
+}
+
+async fn dial(cluster: &Cluster, id: u64) -> Channel {
+    connect(&cluster.client_address(id)).await
+}
+
+async fn put(channel: Channel, key: String) -> Result<(), Status> {
+    let put = PutRequest { key: key.into(), value: vec![7; 100_000].into(), ..Default::default() };
+    KvClient::new(channel).put(put).await.map(drop)
+}
+
+/// Writes at the leader until these nodes cannot, whether or not the writes complete.
+async fn exhaust(cluster: &Cluster, leader: u64, full: &[u64]) {
+    let channel = dial(cluster, leader).await;
+    let mut writes = JoinSet::new();
+    for &id in full {
+        until("the WAL to run out of space", async || {
+            writes.spawn(put(channel.clone(), "key".to_owned()));
+            cluster.status(id).await.disk_space() == DiskSpace::Out
+        })
+        .await;
+    }
+}
+
+async fn health(cluster: &Cluster, id: u64) -> ServingStatus {
+    let mut health = HealthClient::new(dial(cluster, id).await);
+    let response = health.check(HealthCheckRequest::default()).await;
+    response.map_or(ServingStatus::Unknown, |response| response.get_ref().status())
+}
+
+/// Takes a backup from this node, and checks it with `raft-server inspect`.
+async fn back_up(cluster: &Cluster, id: u64) {
+    let mut client = ClusterRpcClient::new(dial(cluster, id).await);
+    let mut responses = client.backup(pb::BackupRequest::default()).await.unwrap().into_inner();
+    let mut file = Vec::new();
+    while let Some(response) = responses.message().await.unwrap() {
+        assert!(response.header.is_none_or(|header| header.success));
+        file.extend_from_slice(&response.data);
+    }
+    let path = cluster.path("backup");
+    std::fs::write(&path, file).unwrap();
+    let output = cluster.run_server(&["inspect", path.to_str().unwrap()]);
+    assert!(output.status.success(), "{}", text(&output.stderr));
+}
+
+#[tokio::test]
+async fn a_follower_turns_its_clients_away_until_it_has_space() {
+    let Some((cluster, disks)) = start(3) else { return };
+    cluster.put("first", b"value").await;
+    let leader = cluster.leader().await;
+    let full = cluster.ids().find(|&id| id != leader).unwrap();
+    let create = WatchCreateRequest { key: "other".into(), ..Default::default() };
+    let request = WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) };
+    let mut client = WatchClient::new(dial(&cluster, full).await);
+    let requests = stream::iter([request]).chain(stream::pending());
+    let mut watch = client.watch(requests).await.unwrap().into_inner();
+    assert!(watch.message().await.unwrap().unwrap().created);
+
+    disk_of(&disks, full).fill();
+    exhaust(&cluster, leader, &[full]).await;
+    let ended = timeout(TIME_LIMIT, watch.message()).await.unwrap();
+    assert_eq!(ended.unwrap_err().code(), Code::Unavailable);
+    assert_eq!(health(&cluster, full).await, ServingStatus::NotServing);
+    assert_eq!(cluster.status(full).await.shedding_reason, "the disk is full");
+    let rejected = put(dial(&cluster, full).await, "rejected".to_owned()).await;
+    assert_eq!(rejected.unwrap_err().code(), Code::Unavailable);
+    assert_eq!(cluster.get("rejected").await, None);
+
+    disk_of(&disks, full).free();
+    until("the node to serve", async || health(&cluster, full).await == ServingStatus::Serving)
+        .await;
+    put(dial(&cluster, full).await, "last".to_owned()).await.unwrap();
+    assert_eq!(cluster.log(full).matches("turning clients away").count(), 1);
+}
+
+/// No other node is healthier, so the node keeps its clients.
+#[tokio::test]
+async fn a_sole_node_without_space_serves_reads_and_backups() {
+    let Some((cluster, disks)) = start(1) else { return };
+    cluster.put("first", b"value").await;
+    disks[0].fill();
+    while put(dial(&cluster, 1).await, "key".to_owned()).await.is_ok() {}
+    assert_eq!(cluster.get("first").await.as_deref(), Some(&b"value"[..]));
+    assert_eq!(health(&cluster, 1).await, ServingStatus::Serving);
+    back_up(&cluster, 1).await;
+}
+
+#[tokio::test]
+async fn a_store_stops_growing_before_its_disk_is_full() {
+    let Some((cluster, _disks)) = start(1) else { return };
+    cluster.put("first", b"value").await;
+    let channel = dial(&cluster, 1).await;
+    // Together, the log and the history of these writes would take twice the disk.
+    for _ in 0..350 {
+        put(channel.clone(), "key".to_owned()).await.unwrap();
+    }
+    let mut keys = 0;
+    while put(channel.clone(), format!("key {keys}")).await.is_ok() {
+        keys += 1;
+    }
+    assert!((45..55).contains(&keys), "{keys}");
+    assert_eq!(cluster.status(1).await.disk_space(), DiskSpace::Enough);
+    let alarms = async || {
+        let response = MaintenanceClient::new(channel.clone()).alarm(AlarmRequest::default()).await;
+        response.unwrap().into_inner().alarms.len()
+    };
+    assert_eq!(alarms().await, 1);
+
+    let all = DeleteRangeRequest { key: "k".into(), range_end: "l".into(), ..Default::default() };
+    KvClient::new(channel.clone()).delete_range(all).await.unwrap();
+    put(channel.clone(), "key".to_owned()).await.unwrap();
+    assert_eq!(alarms().await, 0);
+}
