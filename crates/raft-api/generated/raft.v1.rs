@@ -3688,6 +3688,9 @@ pub struct PeerExtension {
     pub check: ::core::option::Option<u64>,
     #[prost(message, optional, tag = "7")]
     pub report: ::core::option::Option<PeerReport>,
+    /// The follower's disk space in bytes, which limits the leader's quota.
+    #[prost(uint64, optional, tag = "8")]
+    pub disk_size: ::core::option::Option<u64>,
 }
 /// The sender's state after applying an index.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

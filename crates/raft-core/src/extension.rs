@@ -1,4 +1,5 @@
-//! Extensions: the optional messages of commit delegation, log eviction and the divergence check.
+//! Extensions: the optional messages of commit delegation, log eviction, the divergence check and
+//! the quota.
 //!
 //! Unlike a [`Message`](crate::Message), an extension never introduces a member, a term or a
 //! leader. Neither safety nor liveness may depend on its delivery.
@@ -45,6 +46,8 @@ pub enum ExtensionBody {
     Check(Index),
     /// The sender's fingerprint after applying this index. It is valid in any term.
     Report(Index, Fingerprint),
+    /// The follower's disk space in bytes, which limits the leader's quota. The core ignores this.
+    DiskSize(u64),
 }
 
 /// A summary of a member's state. Members that have applied the same entries have equal ones.
@@ -93,7 +96,8 @@ impl Node {
             ExtensionBody::Subscribe
             | ExtensionBody::RequestCheck
             | ExtensionBody::Check(_)
-            | ExtensionBody::Report(..) => (),
+            | ExtensionBody::Report(..)
+            | ExtensionBody::DiskSize(_) => (),
         }
     }
 
@@ -117,6 +121,7 @@ impl fmt::Display for Extension {
             ExtensionBody::RequestCheck => f.write_str("RequestCheck"),
             ExtensionBody::Check(index) => write!(f, "Check {index}"),
             ExtensionBody::Report(index, state) => write!(f, "Report {index} {:016x}", state.hash),
+            ExtensionBody::DiskSize(bytes) => write!(f, "DiskSize {bytes}"),
         }
     }
 }

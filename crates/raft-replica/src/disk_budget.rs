@@ -10,7 +10,7 @@
 //! | unused parts of the oldest and the newest segment, and the spare | 3 × 1/16 |
 
 /// The disk space that a node may use, in bytes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct DiskBudget(pub u64);
 
 impl Default for DiskBudget {
@@ -23,13 +23,19 @@ impl DiskBudget {
     pub const UNLIMITED: Self = Self(u64::MAX);
 
     /// The limit for the state and its saved history together.
-    pub const fn snapshot_bytes_max(self) -> u64 {
+    pub(crate) const fn snapshot_bytes_max(self) -> u64 {
         self.0 / 6
     }
 
     /// The limit for the log.
     pub(crate) const fn log_bytes_max(self) -> u64 {
         self.0 / 4
+    }
+
+    /// The limit for the state, rounded down so that it prints compactly.
+    pub const fn quota(self) -> u64 {
+        let bytes = self.snapshot_bytes_max();
+        if bytes < 1 << 20 { bytes >> 10 << 10 } else { bytes >> 20 << 20 }
     }
 
     /// The limit for a WAL segment. It is a power of two, so that it rarely changes.

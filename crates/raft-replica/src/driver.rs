@@ -21,6 +21,7 @@
 mod announce;
 mod clock;
 mod delayed;
+mod disk_sizes;
 mod eviction;
 mod fragmentation;
 mod gauge;
@@ -48,6 +49,7 @@ use raft_core::{Instant, Membership, Message, NodeId, Token};
 
 use self::clock::Pauses;
 use self::delayed::DelayedWrites;
+use self::disk_sizes::DiskSizes;
 use self::eviction::EvictionRound;
 pub use self::gauge::{Gauge, MemoryAction};
 use self::health::Health;
@@ -100,6 +102,7 @@ pub struct Driver<S: StateMachine> {
     /// When to announce the commit index to all followers that have not seen it.
     announce_at: Option<Instant>,
     subscriptions: Subscriptions,
+    disk_sizes: DiskSizes,
     readmission: Readmission,
     /// When to look for cancelled [`Operation::AwaitWrite`] requests next.
     cancellation_check_at: Instant,
@@ -219,6 +222,7 @@ impl<S: StateMachine> Driver<S> {
             heartbeat: None,
             announce_at: None,
             subscriptions: Subscriptions::default(),
+            disk_sizes: DiskSizes::default(),
             readmission: Readmission::default(),
             cancellation_check_at: Instant::default(),
             eviction: EvictionRound::default(),
@@ -310,6 +314,7 @@ impl<S: StateMachine> Driver<S> {
         self.delegate_commits(now);
         let mut turn = self.replica.take();
         turn.extensions.extend(self.renew_subscription(now, env));
+        turn.extensions.extend(self.exchange_disk_sizes(now));
         self.announce_commit(now, &mut turn.send, env);
         if let Some(persist) = &turn.persist {
             self.wal_watchdog.record_started(self.replica_time(now), persist.seq);

@@ -28,17 +28,25 @@
   found_by:
     - simulation
   places:
-    - file: crates/raft-replica/src/driver/memory.rs
-      find: limits.quota.min(limits.disk.snapshot_bytes_max())
+    - file: crates/raft-replica/src/driver/disk_sizes.rs
+      find: limits.quota.min(disk.quota())
       replace: limits.quota
+
+- name: a leader ignores the size of its followers' disks
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/driver/disk_sizes.rs
+      find: smallest.min(*disk)
+      replace: smallest.max(*disk)
 
 - name: the log ignores the size of the disk
   found_by:
     - simulation
   places:
     - file: crates/raft-replica/src/replica/memory.rs
-      find: self.memory.disk.log_bytes_max()
-      replace: self.memory.disk.log_bytes_max().saturating_mul(1 << 20)
+      find: let on_disk = self.memory.disk.log_bytes_max();
+      replace: let on_disk = u64::MAX;
 
 - name: the saved history ignores the size of the disk
   found_by:

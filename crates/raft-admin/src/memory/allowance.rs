@@ -69,18 +69,12 @@ impl LimitPolicy {
         let default_budget = available.per_process(self.nodes_on_host) / 2;
         let budget = self.memory.unwrap_or(default_budget);
         // Round the quota to whole MiB, so that it prints compactly.
-        let default_quota = (budget / 3 * 2).next_multiple_of(1 << 20).min(quota_on(disk));
+        let default_quota = (budget / 3 * 2).next_multiple_of(1 << 20).min(disk.quota());
         let requested_quota = self.quota.unwrap_or(default_quota);
         let quota_in_memory = (budget.max(default_budget) / 4 * 3).next_multiple_of(1 << 20);
-        let quota = requested_quota.min(quota_in_memory).min(quota_on(disk));
+        let quota = requested_quota.min(quota_in_memory).min(disk.quota());
         ResolvedLimits { process: available.per_process(1), budget, quota, disk, requested_quota }
     }
-}
-
-/// The largest quota that fits on a disk, rounded down so that it prints compactly.
-fn quota_on(disk: DiskBudget) -> u64 {
-    let bytes = disk.snapshot_bytes_max();
-    if bytes < 1 << 20 { bytes >> 10 << 10 } else { bytes >> 20 << 20 }
 }
 
 impl ResolvedLimits {
@@ -89,8 +83,10 @@ impl ResolvedLimits {
         let memory = ByteSize(self.budget);
         let quota = ByteSize(self.quota);
         let requested = ByteSize(self.requested_quota);
-        if self.quota < self.requested_quota && self.quota == quota_on(self.disk) {
-            let disk = ByteSize(self.disk.0 >> 20 << 20);
+        let disk = ByteSize(self.disk.0 >> 20 << 20);
+        if self.quota == self.disk.quota() && self.quota == self.requested_quota {
+            tracing::info!(%node, %quota, %disk, "the size of the disk limits the quota");
+        } else if self.quota == self.disk.quota() {
             tracing::warn!(%node, wanted = %requested, %quota, %disk, "using a lower quota to fit the disk: a node needs six times its quota");
         } else if self.quota < self.requested_quota {
             tracing::warn!(%node, wanted = %requested, %quota, "using a lower quota to fit the available memory");

@@ -13,15 +13,18 @@ use super::allowance::neighbours;
 #[derive(Clone, Debug, Default)]
 pub struct NodeDisk {
     data_dir: PathBuf,
-    /// The nodes on one file system get equal shares.
-    nodes: u64,
+    /// The number of other nodes on this file system. All get equal shares.
+    others: u64,
 }
 
 impl NodeDisk {
     pub fn new(config: &ClusterSpec, node: &NodeConfig) -> Self {
         let device = |node: &NodeConfig| Some(existing(&node.data_dir).metadata().ok()?.dev());
-        let nodes = neighbours(config, node).filter(|other| device(other) == device(node)).count();
-        Self { data_dir: node.data_dir.clone(), nodes: nodes as u64 }
+        // With etcd's flags, the other members' directories are unknown, and default to this one.
+        let shares_disk =
+            |other: &&NodeConfig| other.data_dir != node.data_dir && device(other) == device(node);
+        let others = neighbours(config, node).filter(shares_disk).count();
+        Self { data_dir: node.data_dir.clone(), others: others as u64 }
     }
 
     /// The node's share of the file system's size. Other files do not reduce it: a leader whose
@@ -34,7 +37,7 @@ impl NodeDisk {
         };
         let reserved_for_root = space.f_bfree.saturating_sub(space.f_bavail);
         let blocks = space.f_blocks.saturating_sub(reserved_for_root);
-        DiskBudget(blocks.saturating_mul(space.f_frsize) / self.nodes.max(1))
+        DiskBudget(blocks.saturating_mul(space.f_frsize) / (self.others + 1))
     }
 }
 

@@ -24,6 +24,7 @@ impl PeerExtension {
             ExtensionBody::Report(index, Fingerprint { hash, digest }) => {
                 Self { report: Some(PeerReport { index: index.0, hash, digest }), ..empty }
             }
+            ExtensionBody::DiskSize(bytes) => Self { disk_size: Some(bytes), ..empty },
         }
     }
 
@@ -40,6 +41,8 @@ impl PeerExtension {
             Some(ExtensionBody::Check(Index(index)))
         } else if let Some(PeerReport { index, hash, digest }) = self.report {
             Some(ExtensionBody::Report(Index(index), Fingerprint { hash, digest }))
+        } else if let Some(bytes) = self.disk_size {
+            Some(ExtensionBody::DiskSize(bytes))
         } else if self.request_check {
             Some(ExtensionBody::RequestCheck)
         } else {
@@ -91,6 +94,7 @@ mod tests {
             ExtensionBody::Delegate(Delegation { read: None, ..delegation }),
             ExtensionBody::Subscribe,
             ExtensionBody::RequestCheck,
+            ExtensionBody::DiskSize(6),
             ExtensionBody::Check(Index(6)),
             ExtensionBody::Report(Index(6), Fingerprint { hash: 7, digest: Some(0) }),
         ] {

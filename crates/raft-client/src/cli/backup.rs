@@ -22,8 +22,8 @@ const DETAILS: &str = "\
 The backup contains every write that was acknowledged before the command. It is taken from a follower, to keep \
 load off the leader. The file contains all cluster data, and only its owner can read it.
 
-If no node reaches a quorum within 30 s, the command saves the most recent state that a node has. It then warns that the backup \
-may lack the latest writes, and --keep deletes nothing.
+If no node reaches a quorum within 30 s, or half of --timeout, the command saves the most recent state that a node has. \
+It then warns that the backup may lack the latest writes, and --keep deletes nothing.
 
 `raft-server inspect FILE` verifies a backup, and `raft-server restore FILE` creates a new cluster from it.
 
@@ -237,9 +237,10 @@ impl TransferError {
 
 /// Starts a transfer, and returns whether the backup may lack acknowledged writes.
 async fn start(context: &Context) -> Result<(BackupStream, bool), Failure> {
-    match context.client.backup(START_TIMEOUT).await {
+    let limit = context.timeout.map_or(START_TIMEOUT, |timeout| START_TIMEOUT.min(timeout / 2));
+    match context.client.backup(limit).await {
         Ok(stream) => Ok((stream, false)),
-        Err(error) => Ok((context.client.stale_backup().await.ok_or(error)?, true)),
+        Err(error) => Ok((context.client.stale_backup(START_TIMEOUT).await.ok_or(error)?, true)),
     }
 }
 

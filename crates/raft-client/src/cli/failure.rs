@@ -411,8 +411,7 @@ const RESPONSE_TIME_MIN: Duration = Duration::from_millis(100);
 /// The hint if the server rejected the request.
 fn rejection_hint(reasons: &Reasons) -> &'static str {
     if reasons.have_cause(FaultCause::OverQuota) {
-        "delete data, or raise `storage.quota` and `storage.memory` in the cluster file and do a \
-         rolling restart"
+        super::memory::QUOTA_HINT
     } else if reasons.have_cause(FaultCause::Denied) {
         "the cluster file's `access` section lists each client's permissions, and defaults to \
          `{admin: all}`. With authentication enabled, an unlisted certificate maps to the user of \

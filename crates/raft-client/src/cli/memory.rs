@@ -16,7 +16,8 @@ use super::{CommandOutput, Context, Failure};
 /// The quota usage, in percent, at which `status` starts to mention it.
 const QUOTA_WARN_PERCENT: u64 = 90;
 
-const QUOTA_HINT: &str = "delete data, or raise `storage.quota` and `storage.memory` in the cluster file and restart the nodes";
+pub(super) const QUOTA_HINT: &str = "delete data, or raise `storage.quota` and `storage.memory` and restart the \
+     nodes. Each disk must be six times the quota";
 
 const COLUMNS: [&str; 9] =
     ["NODE", "PROCESS", "STATE", "HISTORY", "LOG", "SNAPSHOT", "BUDGET", "REQUESTS", "QUOTA"];

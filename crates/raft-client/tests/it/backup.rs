@@ -281,16 +281,15 @@ fn backup_to_an_invalid_path_is_rejected_immediately() {
 }
 
 #[tokio::test]
-#[ignore = "long: scripts/check runs it"]
 async fn without_a_quorum_the_backup_says_that_it_may_lack_writes() {
     let mut cluster = Cluster::started(3);
     cluster.put("key", b"value").await;
     let dir = cluster.path("backups");
     fs::create_dir(&dir).unwrap();
     let back_up = |cluster: &Cluster| {
-        let args = ["backup", dir.to_str().unwrap(), "--keep", "1", "-o", "json"];
-        // The command takes longer than the harness waits for a process.
-        let output = cluster.client(&args).output().unwrap();
+        let args =
+            ["backup", dir.to_str().unwrap(), "--keep", "1", "-o", "json", "--timeout", "10s"];
+        let output = cluster.run_client(&args);
         assert!(output.status.success(), "{}", text(&output.stderr));
         serde_json::from_slice::<Value>(&output.stdout).unwrap()
     };

@@ -31,6 +31,8 @@ pub struct MemoryLimits {
 #[expect(clippy::struct_excessive_bools, reason = "the conditions are independent")]
 pub struct MemoryReport {
     pub usage: MemoryUse,
+    /// The smallest disk that limits this node's quota.
+    pub disk: DiskBudget,
     pub level: PressureLevel,
     /// Whether the snapshot worker must stop pausing, because writes or a peer are waiting for it.
     pub is_snapshot_urgent: bool,
@@ -76,10 +78,8 @@ impl<S: StateMachine> Driver<S> {
         if self.memory_limits != limits {
             self.memory_limits = limits;
             self.replica.set_memory_budget(limits.replica);
-            self.replica.set_disk_budget(limits.disk);
-            self.replica.set_quota(limits.quota.min(limits.disk.snapshot_bytes_max()));
             self.replica.limit_results((limits.buffer / 4).min(self.limits.result_bytes));
-            self.pacer.set_budget(limits.replica.min(limits.disk.log_bytes_max()));
+            self.limit_to_disk();
             self.pacer.record_usage(self.replica.memory_use(), self.replica.capacity());
         }
     }
@@ -118,6 +118,7 @@ impl<S: StateMachine> Driver<S> {
         let blocks_peer = self.pacer.is_building() && self.replica.node().peer_needs_new_snapshot();
         MemoryReport {
             usage,
+            disk: self.smallest_disk(),
             level,
             is_snapshot_urgent: blocks_peer || self.pacer.is_snapshot_urgent(),
             replaces_state: is_loading || reloads_soon,

@@ -59,10 +59,10 @@ impl<S: StateMachine> Driver<S> {
 
     /// Handles an extension from a peer.
     pub fn receive_extension(&mut self, now: Instant, extension: Extension) {
-        if extension.body == ExtensionBody::Subscribe {
-            self.on_subscribe(now, &extension);
-        } else {
-            self.replica.receive_extension(extension);
+        match extension.body {
+            ExtensionBody::Subscribe => self.on_subscribe(now, &extension),
+            ExtensionBody::DiskSize(bytes) => self.on_disk_size(&extension, bytes),
+            _ => self.replica.receive_extension(extension),
         }
     }
 

@@ -116,7 +116,10 @@ impl<S: StateMachine> Replica<S> {
             ExtensionBody::RequestCheck => self.check_schedule.is_requested = self.is_leader(),
             ExtensionBody::Check(index) => self.on_check(index),
             ExtensionBody::Report(index, state) => self.record_report(extension.from, index, state),
-            ExtensionBody::Evict(_) | ExtensionBody::Delegate(_) | ExtensionBody::Subscribe => (),
+            ExtensionBody::Evict(_)
+            | ExtensionBody::Delegate(_)
+            | ExtensionBody::Subscribe
+            | ExtensionBody::DiskSize(_) => (),
         }
     }
 

@@ -109,6 +109,9 @@ struct FrozenState {
 /// The memory for an entry's slot in the log, on top of [`raft_core::Entry::size`].
 const ENTRY_OVERHEAD: u64 = 64;
 
+/// An entry that is written on its own is padded to a whole sector.
+const WAL_ENTRY_OVERHEAD: u64 = 512;
+
 /// The memory for the term and the size of an evicted entry.
 const EVICTED_ENTRY_BYTES: u64 = 16;
 
@@ -366,13 +369,28 @@ impl<S: StateMachine> Replica<S> {
         self.node.log_bytes_after(after) + entries * overhead
     }
 
-    /// The limit for the log, which must fit both in memory and on the disk. If other files leave
-    /// no space for a snapshot, the log grows until the WAL reports a full disk.
+    /// The limit for the log, which must fit both in memory and on the disk.
     fn log_budget(&self) -> u64 {
-        if self.failed_snapshots.any() {
-            return self.log_memory_budget();
+        let in_memory = self.log_memory_budget();
+        let on_disk = self.memory.disk.log_bytes_max();
+        if in_memory <= on_disk / (WAL_ENTRY_OVERHEAD / ENTRY_OVERHEAD) {
+            return in_memory;
         }
-        self.log_memory_budget().min(self.memory.disk.log_bytes_max())
+        // Convert the disk space to the memory that the same entries take.
+        let size = u128::from(self.budgeted_log_bytes().max(1));
+        let fitting = u128::from(on_disk) * size / u128::from(self.wal_bytes_max().max(1));
+        in_memory.min(u64::try_from(fitting).unwrap_or(u64::MAX))
+    }
+
+    /// The most space that the log can take in the WAL.
+    fn wal_bytes_max(&self) -> u64 {
+        self.log_bytes_with(Index(0), WAL_ENTRY_OVERHEAD)
+    }
+
+    /// Whether the log has nearly used up its share of the disk, and no snapshot can compact it.
+    pub(super) fn is_log_out_of_space(&self) -> bool {
+        self.failed_snapshots.any()
+            && self.memory.disk.log_bytes_max() / 4 * 3 <= self.wal_bytes_max()
     }
 
     /// The memory for the log, and for the old data that a snapshot needs. A state that is being

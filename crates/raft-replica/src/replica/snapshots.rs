@@ -206,7 +206,8 @@ impl<S: StateMachine> Replica<S> {
     }
 
     fn is_snapshot_due(&self) -> bool {
-        if self.is_snapshot_requested() || self.must_reload() {
+        // Only a retry shows that the disk has space again.
+        if self.is_snapshot_requested() || self.must_reload() || self.failed_snapshots.any() {
             return true;
         }
         let (last, size) = self.newest_snapshot();

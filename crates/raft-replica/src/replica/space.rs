@@ -21,12 +21,6 @@ pub(super) struct Space {
     transfer_at: Instant,
 }
 
-impl Space {
-    fn prevents_leading(&self) -> bool {
-        self.is_low || self.have_snapshots_stalled
-    }
-}
-
 impl<S: StateMachine> Replica<S> {
     /// Sets whether there is only enough space left for votes and other hard state. If so, a leader
     /// rejects all client and operator entries, and transfers leadership as soon as a suitable
@@ -46,22 +40,30 @@ impl<S: StateMachine> Replica<S> {
         self.space.have_snapshots_stalled = have_stalled;
     }
 
+    fn is_short_of_space(&self) -> bool {
+        self.space.is_low || self.is_log_out_of_space()
+    }
+
+    fn does_disk_prevent_leading(&self) -> bool {
+        self.is_short_of_space() || self.space.have_snapshots_stalled
+    }
+
     /// Whether the WAL is neither slow nor short of space.
     pub(crate) fn has_healthy_disk(&self) -> bool {
-        !self.space.is_low && !self.node.is_disk_slow()
+        !self.is_short_of_space() && !self.node.is_disk_slow()
     }
 
     /// Whether to reject a new entry because the disk is full. Followers, and leaders that are
     /// transferring leadership, redirect to the leader instead.
     pub(super) fn rejects_for_disk_full(&self) -> bool {
-        self.space.is_low && self.is_leader() && self.node.successor().is_none()
+        self.is_short_of_space() && self.is_leader() && self.node.successor().is_none()
     }
 
     /// Transfers leadership if this replica's disk prevents it from leading, and a voter has
     /// reported in this term that its own disk is neither slow nor full.
     pub(super) fn transfer_if_disk_unhealthy(&mut self) {
         let now = self.node.now();
-        if self.space.prevents_leading()
+        if self.does_disk_prevent_leading()
             && self.node.successor().is_none()
             && self.space.transfer_at <= now
             && let Some(to) = self.node.successor_with_space()
@@ -74,7 +76,7 @@ impl<S: StateMachine> Replica<S> {
     /// Reports a full disk or stalled snapshots to the leader in the same way as a slow disk, so
     /// that the leader does not transfer leadership to this node.
     pub(super) fn report_unhealthy_disk(&mut self) {
-        if !self.space.prevents_leading() {
+        if !self.does_disk_prevent_leading() {
             return;
         }
         let after_persist =

@@ -87,8 +87,10 @@ impl Wal {
             return Ok(spare);
         }
         self.stats.rolls_inline += 1;
-        let spare =
-            self.prepare_inline(needed, usize::MAX).execute(|| ())?.expect("a spare was requested");
+        let spare = self
+            .prepare_inline(needed, usize::MAX)
+            .execute(|_len| ())?
+            .expect("a spare was requested");
         self.full = false;
         Ok(spare)
     }

@@ -62,12 +62,12 @@ impl PrepareJob {
     /// is not an error here: the WAL continues in its active segment, and creates the next one
     /// inline when needed.
     pub fn run(self) -> Result<Prepared, DiskError> {
-        self.run_slowly(|| ())
+        self.run_slowly(|_len| ())
     }
 
-    /// Like [`PrepareJob::run`], but calls `pause` after removing each segment. `pause` may block
-    /// to yield the disk to the WAL writer.
-    pub fn run_slowly(self, pause: impl FnMut()) -> Result<Prepared, DiskError> {
+    /// Like [`PrepareJob::run`], but calls `pause` with the length of each removed segment. `pause`
+    /// may block to yield the disk to the WAL writer.
+    pub fn run_slowly(self, pause: impl FnMut(u64)) -> Result<Prepared, DiskError> {
         let disk = Arc::clone(&self.disk);
         let path = self.spare.clone();
         match self.execute(pause) {
@@ -84,7 +84,7 @@ impl PrepareJob {
     }
 
     /// Removes the retired segments, and prepares a spare if one is needed.
-    pub(super) fn execute(self, mut pause: impl FnMut()) -> Result<Option<Spare>, DiskError> {
+    pub(super) fn execute(self, mut pause: impl FnMut(u64)) -> Result<Option<Spare>, DiskError> {
         let Self { disk, retired, spare: spare_path, len, len_max, skip_zero_fill } = self;
         let mut spare = None;
         // Make each removal durable before the next. Otherwise a crash could leave a gap in the
@@ -99,7 +99,7 @@ impl PrepareJob {
             }
             remove_if_exists(&*disk, &old.path)?;
             sync_parent(&*disk, &old.path)?;
-            pause();
+            pause(old.len);
         }
         if spare.is_none()
             && let Some(path) = &spare_path

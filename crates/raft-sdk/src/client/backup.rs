@@ -60,15 +60,25 @@ impl Client {
 
     /// Requests a backup that needs no quorum, from the node with the most recent state. It may
     /// lack acknowledged writes. Returns `None` if no node has caught up since it started.
+    /// `timeout` bounds the wait for a node that is sending another backup.
     ///
     /// # Cancel safety
     ///
     /// This method is cancel safe.
-    pub async fn stale_backup(&self) -> Option<BackupStream> {
-        let links = self.readers(ReadFrom::Any);
+    pub async fn stale_backup(&self, timeout: Duration) -> Option<BackupStream> {
+        let mut retry = RetryState::new(&self.shared.options, timeout);
         let request = pb::BackupRequest { allow_stale: true };
-        let streams = join_all(links.iter().map(|link| request_backup(link, request))).await;
-        streams.into_iter().flatten().max_by_key(BackupStream::index)
+        loop {
+            let links = self.readers(ReadFrom::Any);
+            let results = join_all(links.iter().map(|link| request_backup(link, request))).await;
+            let mut errors = results.iter().filter_map(|result| result.as_ref().err());
+            let is_busy = errors.any(|error| error.fault.kind == FaultKind::Overloaded);
+            let newest = results.into_iter().flatten().max_by_key(BackupStream::index);
+            if newest.is_some() || !is_busy {
+                return newest;
+            }
+            retry.back_off(FailedKind::Unserved).await.ok()?;
+        }
     }
 
     async fn start_backup(&self, retry: &mut RetryState) -> Result<BackupStream, RequestError> {

@@ -46,6 +46,8 @@ pub(crate) struct MemoryBudget {
     quota: AtomicU64,
     /// The disk budget, or 0 if there is none.
     disk: AtomicU64,
+    /// Likewise, [`MemoryReport::disk`].
+    smallest_disk: AtomicU64,
     pub(crate) gauge: MemoryGauge,
     /// Whether the node and its store account for all of the process's memory.
     owns_process: bool,
@@ -67,6 +69,10 @@ fn get(number: &AtomicU64) -> u64 {
 
 fn set(number: &AtomicU64, value: u64) {
     number.store(value, Ordering::Relaxed);
+}
+
+fn disk_budget(bytes: &AtomicU64) -> DiskBudget {
+    NonZero::new(get(bytes)).map_or_default(|bytes| DiskBudget(bytes.get()))
 }
 
 impl MemoryBudget {
@@ -110,16 +116,12 @@ impl MemoryBudget {
         let has_new_memory =
             (allowance.process, allowance.budget) != (get(&self.process_max), self.bytes());
         // The size of a pooled file system changes all the time.
-        let has_new_quota =
-            self.quota() / QUOTA_MARGIN_DIVISOR < self.quota().abs_diff(allowance.quota);
+        let quota = get(&self.quota);
+        let has_new_quota = quota / QUOTA_MARGIN_DIVISOR < quota.abs_diff(allowance.quota);
+        self.set_allowance(allowance);
         if !has_new_memory && !has_new_quota {
-            // With an explicit quota, the disk still limits the log and the saved history.
-            if self.quota() <= disk.snapshot_bytes_max() {
-                set(&self.disk, disk.0);
-            }
             return;
         }
-        self.set_allowance(allowance);
         let in_whole_kib = |bytes: u64| ByteSize(bytes >> 10 << 10);
         let limit = in_whole_kib(allowance.process);
         let memory = in_whole_kib(allowance.budget);
@@ -144,9 +146,9 @@ impl MemoryBudget {
         get(&self.bytes)
     }
 
-    /// The maximum state size, in bytes.
+    /// The maximum state size, in bytes. A leader's also fits on the other voters' disks.
     pub(crate) fn quota(&self) -> u64 {
-        get(&self.quota)
+        get(&self.quota).min(disk_budget(&self.smallest_disk).quota())
     }
 
     /// The current limit for each type of client buffer.
@@ -169,8 +171,8 @@ impl MemoryBudget {
     pub(crate) fn limits(&self) -> MemoryLimits {
         MemoryLimits {
             replica: self.bytes(),
-            quota: self.quota(),
-            disk: NonZero::new(get(&self.disk)).map_or_default(|bytes| DiskBudget(bytes.get())),
+            quota: get(&self.quota),
+            disk: disk_budget(&self.disk),
             buffer: self.buffer_bytes_max(),
             process: self.owns_process.then(|| get(&self.process_max)),
         }
@@ -179,6 +181,7 @@ impl MemoryBudget {
     /// Publishes the driver's report, and executes its actions.
     pub(crate) fn record_turn(&self, report: &MemoryReport) {
         self.publish(&report.usage);
+        set(&self.smallest_disk, report.disk.0);
         self.replaces_state.store(report.replaces_state, Ordering::Relaxed);
         self.gauge.record_turn(report);
     }

@@ -90,9 +90,9 @@ const BATCH_BYTES: usize = 1 << 20;
 /// Writes that take longer are logged, because clients notice them.
 const SLOW_WRITE_THRESHOLD: Duration = Duration::from_millis(20);
 
-/// The pause after the removal of a segment. Compacting the log may free a gigabyte of segments at
-/// once, and without pauses their removal would slow down other threads' disk accesses.
-const REMOVAL_PAUSE: Duration = Duration::from_millis(50);
+/// The rate at which segments are removed. Compacting the log may free a gigabyte of them at once,
+/// which would slow down other threads' disk accesses. The removal must outpace the writer.
+const REMOVED_BYTES_PER_MICROSECOND: u64 = 1300;
 
 impl<S: StateMachine> Writer<S> {
     pub(crate) fn new(
@@ -297,7 +297,8 @@ pub(crate) fn prepare_segments(preparations: &Queue<PrepareJob>, writer: &Queue<
     let mut has_warned = false;
     while let Some(jobs) = preparations.take_all() {
         for job in jobs {
-            match job.run_slowly(|| preparations.pause(REMOVAL_PAUSE)) {
+            let duration = |len| Duration::from_micros(len / REMOVED_BYTES_PER_MICROSECOND);
+            match job.run_slowly(|len| preparations.pause(duration(len))) {
                 Ok(prepared) => {
                     match prepared.full() {
                         Some(error) if !has_warned => tracing::warn!(

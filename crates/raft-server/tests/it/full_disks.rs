@@ -145,3 +145,19 @@ async fn a_store_stops_growing_before_its_disk_is_full() {
     put(channel.clone(), "key".to_owned()).await.unwrap();
     assert_eq!(alarms().await, 0);
 }
+
+#[tokio::test]
+async fn the_smallest_disk_limits_the_quota() {
+    let mut cluster = Cluster::new(3);
+    let Some(_disk) = SmallDisk::mount(&cluster.data_dir(3), "size=32m") else { return };
+    cluster.start_all();
+    cluster.put("first", b"value").await;
+    let channel = dial(&cluster, 1).await;
+    let mut keys = 0;
+    while put(channel.clone(), format!("key {keys}")).await.is_ok() {
+        keys += 1;
+        assert!(keys < 55, "the data does not fit on the disk of n3");
+    }
+    let alarms = MaintenanceClient::new(channel).alarm(AlarmRequest::default()).await.unwrap();
+    assert_eq!(alarms.get_ref().alarms.len(), 1);
+}

@@ -39,10 +39,12 @@ pub(super) fn sick_follower(cluster: &mut Cluster<'_>) -> Checked {
 }
 
 /// Clients overwrite and add keys until the quota is full. No disk runs out of space, and deleting
-/// the keys makes the cluster writable again.
+/// the keys makes the cluster writable again. The leader's disk may be larger than the others.
 pub(super) fn small_disks(cluster: &mut Cluster<'_>) -> Checked {
     const VALUE_BYTES: usize = 32 << 10;
-    for host in cluster.world.hosts.values_mut() {
+    let has_large_disk = !cluster.followers.is_empty() && cluster.rng.chance(500);
+    let large_disk = has_large_disk.then_some(cluster.leader);
+    for host in cluster.world.hosts.values_mut().filter(|host| Some(host.at) != large_disk) {
         host.set_disk_budget(SMALL_DISK);
         // The first segment and its spare exist already.
         host.disk().limit(Some(SMALL_DISK.0 - 2 * SMALL_DISK.segment_bytes_max()));
@@ -52,6 +54,9 @@ pub(super) fn small_disks(cluster: &mut Cluster<'_>) -> Checked {
         sometimes.count(Mark::DiskFull) + sometimes.count(Mark::NoSpaceForSnapshot)
     };
     let before = count_full(cluster);
+
+    // The followers report their disks in their next turn.
+    cluster.sleep(100 * MS)?;
 
     // Each size has its own key.
     let mut size = VALUE_BYTES;
