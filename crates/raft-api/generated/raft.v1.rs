@@ -4055,7 +4055,7 @@ pub struct ClusterMembers {
     /// Empty if the node is waiting to join.
     #[prost(message, repeated, tag = "4")]
     pub members: ::prost::alloc::vec::Vec<ClusterMember>,
-    /// Whether the node cannot keep up with the log.
+    /// Whether the node cannot keep up with the log, or its disk is slow.
     #[prost(bool, tag = "6")]
     pub has_trouble: bool,
 }

@@ -108,6 +108,9 @@ async fn a_cluster_survives_a_stall_of_all_disks() {
         problems == [Problem::DiskStalled { node: leader }]
     })
     .await;
+    for id in cluster.ids() {
+        assert!(!cluster.log(id).contains("turning clients away"), "no node is healthier");
+    }
 
     for id in cluster.ids().filter(|&id| id != leader) {
         control(&cluster, id, &json!({"generation": 2}));

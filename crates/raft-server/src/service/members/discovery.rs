@@ -37,7 +37,7 @@ pub(crate) fn describe(context: &ServiceContext, membership: &Membership) -> Clu
         cluster: context.node.config.name.clone(),
         cluster_id: context.node.identity.probable_cluster_id(),
         is_current: false,
-        has_trouble: context.handle.view().trouble.is_some(),
+        has_trouble: false,
         members: membership.members().into_iter().map(member).collect(),
     }
 }
@@ -55,8 +55,11 @@ pub(in crate::service) async fn serve_list(context: ServiceContext, mut stream: 
     if !is_current {
         status = context.handle.status().await;
     }
+    // If all disks stall together, the first node to report that must find no healthy peer.
+    let has_trouble = context.handle.view().trouble.is_some()
+        || status.as_ref().is_some_and(|status| status.disk_slow);
     let membership = status.map_or_default(|status| status.membership);
-    stream.put(&ClusterMembers { is_current, ..describe(&context, &membership) });
+    stream.put(&ClusterMembers { is_current, has_trouble, ..describe(&context, &membership) });
     stream.finish(Ok(())).await;
 }
 
