@@ -142,14 +142,6 @@
       find: self.replica.has_forwarded_writes() ||
       replace: ''
 
-- name: a follower with a stalled disk subscribes
-  found_by:
-    - simulation
-  places:
-    - file: crates/raft-replica/src/driver/subscriptions.rs
-      find: '&& self.replica.has_healthy_disk()'
-      replace: ''
-
 - name: a subscription never expires
   found_by:
     - simulation

@@ -32,7 +32,12 @@ pub(super) fn one_round_trip(cluster: &mut Cluster<'_>) -> Checked {
         let pause_us = cluster.rng.pick(&[0, ROUND_TRIP_US, SECOND]);
         cluster.sleep(pause_us)?;
     }
-    Ok(())
+
+    cluster.sleep(SECOND)?;
+    let write = cluster.send(cluster.leader, put(1));
+    let index = cluster.expect_success(write, ONE_TRIP_US)?;
+    let delegated = cluster.node(cluster.leader).delegated_index();
+    cluster.ensure(delegated < index, "the leader delegates after all subscriptions have expired")
 }
 
 /// A follower with a stalled disk delays no read, and ends its subscription. From then on, reads at
