@@ -5,12 +5,13 @@
 //! The node closes its client connections, withholds the handshake of new ones, and rejects all
 //! calls but those of operators. If no other node is healthier, it keeps serving what it can.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use raft_core::NodeId;
 use raft_replica::driver::Trouble;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use tonic::Status;
 
 use super::readiness::{PROBE_INTERVAL, PROBE_TIMEOUT, Readiness};
@@ -27,7 +28,9 @@ pub(super) async fn run(context: ServiceContext, readiness: Readiness) {
         let track = async {
             let mut found_at = None;
             loop {
-                if has_healthy_peer(&context).await {
+                let healthy = healthy_peers(&context).await;
+                let is_shedding = context.handle.signals().shedding.borrow().is_some();
+                if !healthy.is_empty() && (is_shedding || serve_better(&context, &healthy).await) {
                     found_at = Some(Instant::now());
                 }
                 let current = context.handle.view();
@@ -89,18 +92,33 @@ pub(super) fn check(context: &ServiceContext) -> Result<(), Status> {
     Err(Status::unavailable(format!("{node} is not serving, because {trouble}: use another node")))
 }
 
-/// Whether another member keeps up with the log, and serves linearizable reads.
-async fn has_healthy_peer(context: &ServiceContext) -> bool {
+/// Whether these nodes can do more for clients than this one: commit writes, or at least serve
+/// linearizable reads.
+async fn serve_better(context: &ServiceContext, healthy: &BTreeSet<NodeId>) -> bool {
+    let Some(status) = context.handle.status().await else { return false };
+    let voters = &status.membership.voters;
+    voters.len() < 2 * voters.intersection(healthy).count()
+        || timeout(probe_timeout(context), context.handle.catch_up()).await.is_err()
+}
+
+/// The other members that keep up with the log, and serve linearizable reads.
+async fn healthy_peers(context: &ServiceContext) -> BTreeSet<NodeId> {
     let mut others = context.node.address_book.members();
     others.remove(&context.node.id);
-    join_all(others.into_iter().map(|id| is_healthy(context, id))).await.contains(&true)
+    let probe = async |id| is_healthy(context, id).await.then_some(id);
+    join_all(others.into_iter().map(probe)).await.into_iter().flatten().collect()
+}
+
+fn probe_timeout(context: &ServiceContext) -> Duration {
+    PROBE_TIMEOUT.max(2 * context.election_timeout())
 }
 
 async fn is_healthy(context: &ServiceContext, id: NodeId) -> bool {
     let node = &context.node;
-    let timeout = PROBE_TIMEOUT.max(2 * context.election_timeout());
     for address in node.address_book.peer_addresses(id) {
-        if let Ok(list) = members::fetch_from(&node.security, &address, timeout).await {
+        if let Ok(list) =
+            members::fetch_from(&node.security, &address, probe_timeout(context)).await
+        {
             return list.is_current && !list.has_trouble;
         }
     }

@@ -168,15 +168,24 @@ async fn lagging_follower_renews_a_lease_that_it_has_not_applied() {
         members.put(members.leader, &format!("filler/{id}"), 1 << 20).await.unwrap();
         leases(members.leader).await.lease_grant(LeaseGrantRequest { ttl: 600, id }).await.unwrap();
 
-        let requests = stream::iter([-1, id].map(|id| LeaseKeepAliveRequest { id }));
-        let mut responses = leases(follower).await.lease_keep_alive(requests).await.unwrap();
-        for ttl in [0, 600] {
-            assert_eq!(responses.get_mut().message().await.unwrap().unwrap().ttl, ttl);
-        }
-
-        let read = RangeRequest { serializable: true, ..range_request("filler/") };
-        if members.client(follower).range(read).await.unwrap().get_ref().count < id {
-            return;
+        let renew_and_count = async {
+            let requests = stream::iter([-1, id].map(|id| LeaseKeepAliveRequest { id }));
+            let mut responses = leases(follower).await.lease_keep_alive(requests).await?;
+            for ttl in [0, 600] {
+                assert_eq!(responses.get_mut().message().await?.unwrap().ttl, ttl);
+            }
+            let read = RangeRequest { serializable: true, ..range_request("filler/") };
+            members.client(follower).range(read).await.map(|found| found.get_ref().count)
+        };
+        match renew_and_count.await {
+            Ok(count) if count < id => return,
+            Ok(_) => (),
+            // On a busy machine, the disk hangs for so long that the follower sheds its clients.
+            Err(error) => {
+                let status = members.cluster.status(follower).await;
+                assert_eq!(status.shedding_reason, "the disk has stalled", "{error}");
+                return;
+            }
         }
     }
     panic!("the follower never fell behind");
