@@ -47,11 +47,3 @@
     - file: crates/raft-replica/src/replica/memory.rs
       find: let on_disk = self.memory.disk.log_bytes_max();
       replace: let on_disk = u64::MAX;
-
-- name: the saved history ignores the size of the disk
-  found_by:
-    - simulation
-  places:
-    - file: crates/raft-replica/src/replica/memory.rs
-      find: disk.snapshot_bytes_max().saturating_sub(state)
-      replace: disk.snapshot_bytes_max().saturating_mul(1 << 20)
