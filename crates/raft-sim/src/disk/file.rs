@@ -43,10 +43,17 @@ pub(super) fn lock_inode(inode: &Inode) -> MutexGuard<'_, File> {
     inode.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Returns a fully durable copy of a file.
+/// Returns a fully durable copy of a file. Its last append looks as torn as the original's if it is
+/// corrupted.
 pub(super) fn copy(inode: &Inode) -> Inode {
-    let live = lock_inode(inode).live.clone();
-    Arc::new(Mutex::new(File { durable: live.clone(), live, ..File::default() }))
+    let file = lock_inode(inode);
+    Arc::new(Mutex::new(File {
+        live: file.live.clone(),
+        durable: file.live.clone(),
+        appended_at: file.appended_at,
+        synced_append_at: file.synced_append_at,
+        ..File::default()
+    }))
 }
 
 impl File {

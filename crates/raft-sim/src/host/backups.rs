@@ -21,6 +21,7 @@ pub enum Revert {
 pub(crate) struct Backup {
     disk: SimDisk,
     model: DiskModel,
+    is_wal_settled: bool,
     /// The node's commit index and active membership at the time.
     pub(crate) commit: Index,
     pub(crate) membership: Membership,
@@ -38,6 +39,7 @@ impl Host {
         self.backup = Some(Backup {
             disk: self.disk.copy(),
             model,
+            is_wal_settled: self.is_wal_settled,
             commit: replica.node().commit_index(),
             membership: replica.node().membership().clone(),
         });
@@ -52,7 +54,8 @@ impl Host {
         if self.process.is_some() {
             self.end(env, End::Power);
         }
-        let Backup { disk, model, .. } = self.backup.as_ref().expect("the caller made a backup");
+        let Backup { disk, model, is_wal_settled, .. } =
+            self.backup.as_ref().expect("the caller made a backup");
         let last = model.last();
         env.witness.trace.note(env.now_us, format_args!("{} reverts to {last}: {kind:?}", self.id));
         env.witness.sometimes.hit(match kind {
@@ -61,6 +64,7 @@ impl Host {
         });
         env.witness.on_revert(self.id, model.clone());
         self.disk = disk.copy();
+        self.is_wal_settled = *is_wal_settled;
         self.is_copy = kind == Revert::Copy;
         self.has_bad_disk = true;
         self.refuses_to_start = false;
