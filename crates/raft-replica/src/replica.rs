@@ -140,6 +140,8 @@ pub struct Replica<S: StateMachine> {
     quota: Quota,
     catch_up: CatchUp,
     next_snapshot: NextSnapshot<S>,
+    /// The last applied index at which the snapshot interval had not passed.
+    within_snapshot_interval: Index,
     pipeline: Pipeline,
     backups: Backups,
     markers: SnapshotMarkers,
@@ -193,6 +195,7 @@ impl<S: StateMachine> Replica<S> {
             quota: Quota::unlimited(),
             catch_up: CatchUp::default(),
             next_snapshot: NextSnapshot::NotDue,
+            within_snapshot_interval: Index(0),
             pipeline: Pipeline::default(),
             backups: Backups::default(),
             markers,
@@ -420,11 +423,13 @@ impl<S: StateMachine> Replica<S> {
         self.build_snapshot_if_due();
         self.complete_repairs();
 
-        let turn = std::mem::take(&mut self.turn);
         self.turn_limits.end_turn();
         self.permission_changes.end_turn();
         // After a halt, any message or write may be based on incorrect state.
-        if self.halt.is_some() { Turn::default() } else { turn }
+        if self.halt.is_some() {
+            self.turn = Turn::default();
+        }
+        std::mem::take(&mut self.turn)
     }
 
     /// The deadline for the event loop's next turn.

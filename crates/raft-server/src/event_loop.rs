@@ -32,7 +32,7 @@ mod token_map;
 mod trace;
 
 use std::path::PathBuf;
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -45,7 +45,7 @@ use raft_replica::{Halt, Replica, SnapshotJob, StateMachine, Turn};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::Sleep;
-use tokio_util::sync::CancellationToken;
+use tokio_util::sync::{CancellationToken, WaitForCancellationFuture};
 
 use self::bootstrap::Excused;
 pub(crate) use self::events::Counters;
@@ -216,10 +216,13 @@ impl<S: StateMachine> EventLoop<S> {
     /// Runs until shortly after `stop` is cancelled. By then, every request has completed.
     /// `drained` is cancelled once no client connection needs the driver any more.
     pub(crate) async fn run(mut self, stop: CancellationToken, drained: CancellationToken) {
+        // New futures would register and unregister their wakers in every turn.
+        let mut stop = pin!(stop.cancelled());
+        let mut drained = pin!(drained.cancelled());
         let mut now = self.clock.now();
         while !self.driver.is_stopped(now) {
             self.arm_timer(now);
-            let wakeup = self.next_wakeup(&stop, &drained).await;
+            let wakeup = self.next_wakeup(stop.as_mut(), drained.as_mut()).await;
             let started_at = self.clock.now();
             self.driver.wake(started_at, &self.outputs);
             self.on_wakeup(started_at, wakeup);
@@ -264,14 +267,14 @@ impl<S: StateMachine> EventLoop<S> {
     /// Waits for the first event or deadline.
     async fn next_wakeup(
         &mut self,
-        stop: &CancellationToken,
-        drained: &CancellationToken,
+        stop: Pin<&mut WaitForCancellationFuture<'_>>,
+        drained: Pin<&mut WaitForCancellationFuture<'_>>,
     ) -> Wakeup<S> {
         let inbox = &mut self.inbox;
         tokio::select! {
             biased;
-            () = stop.cancelled(), if !self.driver.is_stopping() => Wakeup::Stop,
-            () = drained.cancelled(), if self.driver.awaits_clients() => Wakeup::Drained,
+            () = stop, if !self.driver.is_stopping() => Wakeup::Stop,
+            () = drained, if self.driver.awaits_clients() => Wakeup::Drained,
             Some(done) = inbox.completions.recv() => Wakeup::Completion(done),
             Some(input) = inbox.peers.recv() => Wakeup::Peer(input),
             Some(peer) = inbox.peer_exits.recv() => Wakeup::PeerExit(peer),

@@ -149,11 +149,12 @@ impl NodeView {
     pub(crate) fn with_membership(self, node: &Node) -> Self {
         let members = node.membership();
         // After a restart, a node no longer knows that its removal was committed.
-        let is_unlisted = !members.is_empty() && !members.contains(node.id());
+        let is_listed = members.contains(node.id());
+        let is_unlisted = !members.is_empty() && !is_listed;
         let members_as_of = node.membership_as_of().index;
         let is_joining = node.is_joining();
         let removed = (is_unlisted && !is_joining) || node.is_removed();
-        let is_member = !removed && members.contains(node.id());
+        let is_member = !removed && is_listed;
         // Only voters count here. A newly added learner has yet to hear from the leader that the
         // configuration refers to its data directory.
         let is_replacement = !node.is_own_member() && members.is_voter(node.id());

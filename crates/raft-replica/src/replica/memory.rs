@@ -106,6 +106,13 @@ struct FrozenState {
     extra_items: u64,
 }
 
+/// The size of some log entries.
+#[derive(Clone, Copy)]
+struct LogSize {
+    entries: u64,
+    bytes: u64,
+}
+
 /// The memory for an entry's slot in the log, on top of [`raft_core::Entry::size`].
 const ENTRY_OVERHEAD: u64 = 64;
 
@@ -129,9 +136,6 @@ const SHORTENED_LOG_BUDGET_DIVISOR: u64 = 16;
 /// The history may use 1/4 of the memory that the state leaves unused.
 pub const HISTORY_DIVISOR: u64 = 4;
 
-/// A snapshot is loaded while it arrives only if it is at most 1/4 of the memory budget.
-const PRELOAD_BUDGET_DIVISOR: u64 = 4;
-
 /// The default limit for the in-memory history.
 const HISTORY_DEFAULT: u64 = 64 << 20;
 
@@ -153,6 +157,20 @@ impl MachineLimits {
     pub(crate) fn for_loading_beside(budget: u64, log: u64) -> Self {
         let limits = Self::for_loading(budget);
         Self { retained_bytes: limits.retained_bytes.min(budget.saturating_sub(log)), ..limits }
+    }
+}
+
+impl LogSize {
+    /// The size with `overhead` extra bytes per entry.
+    fn with(self, overhead: u64) -> u64 {
+        self.bytes + self.entries * overhead
+    }
+
+    /// Converts a limit for entries with the overhead `from` to one for the same entries with the
+    /// overhead `to`, assuming that they resemble these.
+    fn convert(self, limit: u64, from: u64, to: u64) -> u64 {
+        let fitting = u128::from(limit) * u128::from(self.with(to).max(1));
+        u64::try_from(fitting / u128::from(self.with(from).max(1))).unwrap_or(u64::MAX)
     }
 }
 
@@ -228,13 +246,14 @@ impl<S: StateMachine> Replica<S> {
             // Each byte written since the freeze has either grown the state, or replaced old data
             // that the snapshot still pins.
             let copied = COPIED_ITEMS * self.state.machine.item_overhead();
-            let added = self.log_bytes_with(frozen.applied, copied) + frozen.extra_items * copied;
+            let added =
+                self.log_size_after(frozen.applied).with(copied) + frozen.extra_items * copied;
             let replaced = (frozen.bytes + added).saturating_sub(state);
             let dropped = dropped.saturating_sub(frozen.history_dropped);
             replaced.min(frozen.bytes) + dropped.min(frozen.history)
         });
         let last_evicted = self.node.evicted_index();
-        let log = self.log_bytes_with(last_evicted, ENTRY_OVERHEAD)
+        let log = self.log_size_after(last_evicted).with(ENTRY_OVERHEAD)
             + EVICTED_ENTRY_BYTES * (last_evicted.next().0 - self.node.first_index().0);
         let evicted = self.budgeted_log_bytes() - log;
         MemoryUse { data, state, history, log, snapshot, evicted }
@@ -359,14 +378,17 @@ impl<S: StateMachine> Replica<S> {
 
     /// The memory for the whole log, including evicted entries.
     pub(super) fn budgeted_log_bytes(&self) -> u64 {
-        self.log_bytes_with(Index(0), ENTRY_OVERHEAD)
+        self.log_size().with(ENTRY_OVERHEAD)
     }
 
-    /// The size of the log entries after `index`, plus `overhead` bytes each.
-    fn log_bytes_with(&self, index: Index, overhead: u64) -> u64 {
+    fn log_size(&self) -> LogSize {
+        self.log_size_after(Index(0))
+    }
+
+    fn log_size_after(&self, index: Index) -> LogSize {
         let after = index.max(self.node.first_index().prev());
         let entries = self.node.last().index.0.saturating_sub(after.0);
-        self.node.log_bytes_after(after) + entries * overhead
+        LogSize { entries, bytes: self.node.log_bytes_after(after) }
     }
 
     /// The limit for the log, which must fit both in memory and on the disk.
@@ -376,21 +398,13 @@ impl<S: StateMachine> Replica<S> {
         if in_memory <= on_disk / (WAL_ENTRY_OVERHEAD / ENTRY_OVERHEAD) {
             return in_memory;
         }
-        // Convert the disk space to the memory that the same entries take.
-        let size = u128::from(self.budgeted_log_bytes().max(1));
-        let fitting = u128::from(on_disk) * size / u128::from(self.wal_bytes_max().max(1));
-        in_memory.min(u64::try_from(fitting).unwrap_or(u64::MAX))
-    }
-
-    /// The most space that the log can take in the WAL.
-    fn wal_bytes_max(&self) -> u64 {
-        self.log_bytes_with(Index(0), WAL_ENTRY_OVERHEAD)
+        in_memory.min(self.log_size().convert(on_disk, WAL_ENTRY_OVERHEAD, ENTRY_OVERHEAD))
     }
 
     /// Whether the log has nearly used up its share of the disk, and no snapshot can compact it.
     pub(super) fn is_log_out_of_space(&self) -> bool {
         self.failed_snapshots.any()
-            && self.memory.disk.log_bytes_max() / 4 * 3 <= self.wal_bytes_max()
+            && self.memory.disk.log_bytes_max() / 4 * 3 <= self.log_size().with(WAL_ENTRY_OVERHEAD)
     }
 
     /// The memory for the log, and for the old data that a snapshot needs. A state that is being
@@ -419,10 +433,7 @@ impl<S: StateMachine> Replica<S> {
     /// The total size of the entries that fit in `limit`, assuming that they resemble those in the
     /// log and need `overhead` extra bytes each.
     pub(super) fn entry_bytes_within(&self, limit: u64, overhead: u64) -> u64 {
-        let bytes = self.node.log_bytes_after(Index(0)).max(1);
-        let cost = self.log_bytes_with(Index(0), overhead).max(1);
-        let fitting = u128::from(limit) * u128::from(bytes) / u128::from(cost);
-        u64::try_from(fitting).unwrap_or(u64::MAX)
+        self.log_size().convert(limit, overhead, 0)
     }
 
     /// Frees the state, because a snapshot will replace it.
@@ -438,16 +449,13 @@ impl<S: StateMachine> Replica<S> {
         self.turn.snapshots.push(SnapshotJob(Job::Discard(Box::new(machine))));
     }
 
-    /// Whether the state of a snapshot of this size is unlikely to bring the node near its limit.
-    pub(super) fn has_spare_memory(&self, snapshot_bytes: u64) -> bool {
-        self.memory.pressure == PressureLevel::None
-            && snapshot_bytes <= self.memory.budget / PRELOAD_BUDGET_DIVISOR
+    pub(super) fn is_under_pressure(&self) -> bool {
+        self.memory.pressure != PressureLevel::None
     }
 
     /// The limits for loading a snapshot.
     pub(super) fn loading_limits(&self) -> MachineLimits {
-        let Memory { budget, pressure, .. } = self.memory;
-        let budget = if pressure == PressureLevel::None { budget } else { 0 };
+        let budget = if self.is_under_pressure() { 0 } else { self.memory.budget };
         MachineLimits::for_loading_beside(budget, self.memory_use().log)
     }
 

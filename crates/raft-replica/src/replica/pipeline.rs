@@ -48,7 +48,9 @@ impl<S: StateMachine> Replica<S> {
         for command in commands {
             let preloaded = match &command {
                 SnapshotCommand::Stage { meta, offset: 0, data, .. }
-                    if !data.is_empty() && self.should_preload(meta) =>
+                    if !data.is_empty()
+                        && self.has_several_chunks(meta.size)
+                        && self.may_preload() =>
                 {
                     Some(meta.clone())
                 }
@@ -60,20 +62,14 @@ impl<S: StateMachine> Replica<S> {
                 self.pipeline.is_preloading = true;
             }
         }
-        if self.pipeline.is_preloading && !(self.has_no_state() && self.has_spare_memory(0)) {
+        if self.pipeline.is_preloading && !self.may_preload() {
             self.turn.snapshots.push(SnapshotJob(Job::CancelPreload));
             self.pipeline.is_preloading = false;
         }
     }
 
-    fn should_preload(&self, meta: &SnapshotMeta) -> bool {
-        self.has_no_state()
-            && self.has_several_chunks(meta.size)
-            && self.has_spare_memory(meta.size)
-    }
-
-    fn has_no_state(&self) -> bool {
-        self.state.applied.index == Index(0) && !self.is_loading()
+    fn may_preload(&self) -> bool {
+        self.state.applied.index == Index(0) && !self.is_loading() && !self.is_under_pressure()
     }
 
     fn has_several_chunks(&self, bytes: u64) -> bool {

@@ -205,22 +205,35 @@ impl<S: StateMachine> Replica<S> {
         self.backups.need_snapshot() || self.node.peer_needs_new_snapshot()
     }
 
-    fn is_snapshot_due(&self) -> bool {
+    fn is_snapshot_due(&mut self) -> bool {
         // Only a retry shows that the disk has space again.
         if self.is_snapshot_requested() || self.must_reload() || self.failed_snapshots.any() {
             return true;
         }
+        let waits_for_transfer = self.catch_up.log_limit().is_some();
+        !waits_for_transfer && (self.has_interval_passed() || self.needs_compaction())
+    }
+
+    /// Whether the log has grown by the snapshot interval. Most turns apply nothing, and skip the
+    /// computation.
+    fn has_interval_passed(&mut self) -> bool {
+        let applied = self.state.applied.index;
+        if self.within_snapshot_interval == applied {
+            return false;
+        }
         let (last, size) = self.newest_snapshot();
         let (distance, bytes) = self.snapshot_distance(last, size);
+        let has_passed = |factor| {
+            distance.saturating_mul(factor) <= applied.0.saturating_sub(last.0)
+                || bytes.saturating_mul(factor) <= self.node.log_bytes_after(last)
+        };
+        if !has_passed(1) {
+            self.within_snapshot_interval = applied;
+            return false;
+        }
         // Reading and sending a snapshot competes with writing the next one. The peer also needs
         // the log since its snapshot, so a new snapshot would not make the log shorter yet.
-        let factor = if self.node.sends_snapshot() { 2 } else { 1 };
-        let new_entries = self.state.applied.index.0.saturating_sub(last.0);
-        let waits_for_transfer = self.catch_up.log_limit().is_some();
-        !waits_for_transfer
-            && (distance.saturating_mul(factor) <= new_entries
-                || bytes.saturating_mul(factor) <= self.node.log_bytes_after(last)
-                || self.needs_compaction())
+        !self.node.sends_snapshot() || has_passed(2)
     }
 
     /// Builds a snapshot if enough entries were applied since the last snapshot. Every turn checks
