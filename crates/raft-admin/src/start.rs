@@ -119,10 +119,9 @@ fn find_returning_node(config: &ClusterSpec, id: NodeId) -> Option<NodeConfig> {
 /// caps it, because tests that use etcd's flags or the default cluster have no file in which to set
 /// it.
 pub fn segment_bytes(config: &ClusterSpec, node: &NodeConfig) -> u64 {
-    const MIN: u64 = 64 << 10;
     const SMALL: u64 = 1 << 20;
-    let disk = crate::memory::disk::NodeDisk::new(config, node).budget();
-    let configured = config.storage.segment_bytes.min(disk.segment_bytes_max().max(MIN));
+    let disk = crate::memory::disk::NodeDisk::new(config, node).measure();
+    let configured = config.storage.segment_bytes.min(disk.size.segment_bytes_max());
     if cfg!(debug_assertions) && std::env::var_os("RAFT_TEST_SMALL_SEGMENTS").is_some() {
         return configured.min(SMALL);
     }

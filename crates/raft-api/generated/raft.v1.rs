@@ -3688,9 +3688,18 @@ pub struct PeerExtension {
     pub check: ::core::option::Option<u64>,
     #[prost(message, optional, tag = "7")]
     pub report: ::core::option::Option<PeerReport>,
-    /// The follower's disk space in bytes, which limits the leader's quota.
-    #[prost(uint64, optional, tag = "8")]
-    pub disk_size: ::core::option::Option<u64>,
+    #[prost(message, optional, tag = "8")]
+    pub disk_space: ::core::option::Option<PeerDiskSpace>,
+}
+/// The follower's disk space in bytes, which limits the leader's quota.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PeerDiskSpace {
+    /// The space without any other files.
+    #[prost(uint64, tag = "1")]
+    pub size: u64,
+    /// The space that other files leave.
+    #[prost(uint64, tag = "2")]
+    pub available: u64,
 }
 /// The sender's state after applying an index.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

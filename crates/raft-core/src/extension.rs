@@ -47,7 +47,12 @@ pub enum ExtensionBody {
     /// The sender's fingerprint after applying this index. It is valid in any term.
     Report(Index, Fingerprint),
     /// The follower's disk space in bytes, which limits the leader's quota. The core ignores this.
-    DiskSize(u64),
+    DiskSpace {
+        /// The space without any other files.
+        size: u64,
+        /// The space that other files leave.
+        available: u64,
+    },
 }
 
 /// A summary of a member's state. Members that have applied the same entries have equal ones.
@@ -97,7 +102,7 @@ impl Node {
             | ExtensionBody::RequestCheck
             | ExtensionBody::Check(_)
             | ExtensionBody::Report(..)
-            | ExtensionBody::DiskSize(_) => (),
+            | ExtensionBody::DiskSpace { .. } => (),
         }
     }
 
@@ -121,7 +126,9 @@ impl fmt::Display for Extension {
             ExtensionBody::RequestCheck => f.write_str("RequestCheck"),
             ExtensionBody::Check(index) => write!(f, "Check {index}"),
             ExtensionBody::Report(index, state) => write!(f, "Report {index} {:016x}", state.hash),
-            ExtensionBody::DiskSize(bytes) => write!(f, "DiskSize {bytes}"),
+            ExtensionBody::DiskSpace { size, available } => {
+                write!(f, "DiskSpace {available} of {size}")
+            }
         }
     }
 }

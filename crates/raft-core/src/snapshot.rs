@@ -96,8 +96,8 @@ impl Node {
         })
     }
 
-    /// Whether a peer has responded within an election timeout.
-    fn is_alive(&self, id: NodeId) -> bool {
+    /// Whether a peer has responded to this leader within an election timeout.
+    pub fn is_alive(&self, id: NodeId) -> bool {
         let Role::Leader(leader) = &self.role else { return false };
         let timeout = self.config.election_timeout;
         leader.peers.get(id).is_some_and(|peer| self.now < peer.heard.after(timeout))

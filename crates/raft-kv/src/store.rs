@@ -56,7 +56,7 @@ use crate::auth::{Auth, AuthChange};
 use crate::command::{Command, CommandRef, InvalidCommand, Reply};
 use crate::key::Key;
 use crate::query::{Answer, Query};
-use crate::request::{NO_LEASE, Request, Response, StoreError};
+use crate::request::{NO_LEASE, Outline, Request, Response, StoreError};
 use crate::tree::Tree;
 use crate::{KeyRange, RANGE_BYTES_MAX, RANGE_PAIRS_MAX, VALUE_BYTES_MAX};
 
@@ -228,6 +228,25 @@ impl Store {
         match self.get(key) {
             Some(value) => len.saturating_sub(value.len()) as u64,
             None => (key.len() + len) as u64 + overhead,
+        }
+    }
+
+    /// Whether a command only deletes keys or history. A lease expiry does not count: a node that
+    /// accepts nothing else also rejects the renewals.
+    pub fn frees_space(&self, command: &Bytes) -> bool {
+        let payload = self.strip_identity(command);
+        if !self.is_request(payload) {
+            let command = CommandRef::parse(payload);
+            return matches!(
+                command,
+                Ok(CommandRef::Delete { .. } | CommandRef::Cas { value: None, .. })
+            );
+        }
+        match Request::decode(&command.slice_ref(payload)) {
+            Ok(Request::DeleteRange(_) | Request::Compact(_)) => true,
+            Ok(Request::Txn(_)) => Outline::of(payload).items_written_max == 0,
+            Ok(Request::Revoke(revoke)) => revoke.serial.is_none(),
+            Ok(Request::Put(_) | Request::Grant(_) | Request::Renew(_)) | Err(_) => false,
         }
     }
 

@@ -272,6 +272,15 @@ pub(crate) fn list_current(disk: &dyn Disk, dir: &Path) -> io::Result<Vec<String
     Ok(names)
 }
 
+/// The segments and snapshots in a data directory, including unfinished ones. The node frees their
+/// space by itself.
+pub fn data_files(disk: &dyn Disk, root: &Path) -> impl Iterator<Item = PathBuf> {
+    ["wal", "snapshots"].map(|name| root.join(name)).into_iter().flat_map(|dir| {
+        let names = list_current(disk, &dir).unwrap_or_default();
+        names.into_iter().map(move |name| dir.join(name))
+    })
+}
+
 /// Durably creates a directory and its missing parents.
 ///
 /// Also syncs the entry of the deepest existing directory: an earlier process may have been killed

@@ -13,9 +13,29 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct DiskBudget(pub u64);
 
+/// A node's share of its file system.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct DiskShare {
+    /// The space without any other files.
+    pub size: DiskBudget,
+    /// The space that other files leave: the node's own files, and the free space.
+    pub available: DiskBudget,
+}
+
+const SEGMENT_BYTES_MIN: u64 = 64 << 10;
+
 impl Default for DiskBudget {
     fn default() -> Self {
         Self::UNLIMITED
+    }
+}
+
+impl DiskShare {
+    pub const UNLIMITED: Self = Self::dedicated(DiskBudget::UNLIMITED);
+
+    /// A file system without other files.
+    pub const fn dedicated(size: DiskBudget) -> Self {
+        Self { size, available: size }
     }
 }
 
@@ -40,6 +60,6 @@ impl DiskBudget {
 
     /// The limit for a WAL segment. It is a power of two, so that it rarely changes.
     pub fn segment_bytes_max(self) -> u64 {
-        1 << (self.0 / 16).max(1).ilog2()
+        1 << (self.0 / 16).max(SEGMENT_BYTES_MIN).ilog2()
     }
 }

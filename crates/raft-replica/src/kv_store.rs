@@ -132,6 +132,10 @@ impl StateMachine for KvStore {
         self.store.growth(command, KEY_OVERHEAD)
     }
 
+    fn frees_space(&self, command: &Bytes) -> bool {
+        self.store.frees_space(command)
+    }
+
     fn items_in_memory(&self) -> u64 {
         self.store.items() as u64
     }

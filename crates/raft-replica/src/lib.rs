@@ -63,7 +63,7 @@ pub use applying::take_unfinished_entry;
 pub use backup::{Backup, BackupFile};
 pub use check::Divergence;
 pub use disk::{Disk, DiskFile, ReadOnlyDisk, RealDisk};
-pub use disk_budget::DiskBudget;
+pub use disk_budget::{DiskBudget, DiskShare};
 pub use error::{Damage, DiskError, LockError, StorageError};
 pub use force_new_cluster::{
     ForceNewClusterError, ForcedNewCluster, NewCluster, REVISION_BUMP, force_new_cluster,

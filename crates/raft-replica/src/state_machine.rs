@@ -173,6 +173,13 @@ pub trait StateMachine: Sized + Send + 'static {
         false
     }
 
+    /// Whether a client's command can only make a snapshot smaller.
+    #[doc(hidden)]
+    fn frees_space(&self, command: &Bytes) -> bool {
+        let _ = command;
+        false
+    }
+
     /// The item count for memory accounting, including items that [`StateMachine::len`] omits.
     #[doc(hidden)]
     fn items_in_memory(&self) -> u64 {

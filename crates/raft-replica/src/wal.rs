@@ -142,6 +142,8 @@ pub struct Wal {
     dir: PathBuf,
     owner: LogOwner,
     segment_bytes: u64,
+    /// The length of a new file. It is lower while other files leave little space.
+    new_segment_bytes: u64,
     /// Summary of the log, including the last frame.
     log_metadata: LogMetadata,
     active: ActiveSegment,
@@ -240,6 +242,7 @@ impl Wal {
             dir,
             owner: options.owner(),
             segment_bytes: segment_len(options.segment_bytes),
+            new_segment_bytes: segment_len(options.segment_bytes),
             log_metadata: recovery.log_metadata,
             active: recovery.active,
             sealed: recovery.sealed,

@@ -283,7 +283,8 @@ impl ServiceContext {
         let reason = match error {
             RequestError::Denied(reason, _) => reason,
             RequestError::Replica(Refused::DiskFull)
-                if self.node.stats.space() == Space::Enough =>
+                if self.node.stats.space() == Space::Enough
+                    && !self.node.snapshot_worker.needs_space() =>
             {
                 self.node.budget.raise_quota_alarm();
                 Reason::OverQuota

@@ -16,6 +16,14 @@
       find: threshold <= disk_wait
       replace: Duration::MAX == disk_wait
 
+- name: a lagging node keeps its clients
+  found_by:
+    - test raft-replica driver::health::tests::only_a_long_lag_of_a_running_node_is_trouble
+  places:
+    - file: crates/raft-replica/src/driver/health.rs
+      find: threshold <= lag
+      replace: Duration::MAX == lag
+
 - name: a node takes clients again as soon as its disk works
   found_by:
     - simulation
@@ -29,7 +37,7 @@
     - simulation
   places:
     - file: crates/raft-replica/src/driver/disk_sizes.rs
-      find: limits.quota.min(disk.quota())
+      find: limits.quota.min(cluster.quota())
       replace: limits.quota
 
 - name: a leader ignores the size of its followers' disks
@@ -37,8 +45,56 @@
     - simulation
   places:
     - file: crates/raft-replica/src/driver/disk_sizes.rs
-      find: smallest.min(*disk)
-      replace: smallest.max(*disk)
+      find: self.disk_sizes.followers.insert(extension.from, disk);
+      replace: let _ = disk;
+
+- name: the quota ignores other files on the disk
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/driver/disk_sizes.rs
+      find: sizes.chain(self.available_to_quorum())
+      replace: sizes
+
+- name: other files on one disk lower the whole cluster's quota
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/driver/disk_sizes.rs
+      find: node.is_quorum(|id| has(id, space))).max()
+      replace: node.is_quorum(|id| has(id, space))).min()
+
+- name: the quota relies on the disk of a dead voter
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/driver/disk_sizes.rs
+      find: id == node.id() || node.is_alive(id)
+      replace: id == node.id() || node.membership().contains(id)
+
+- name: a leader without space for a snapshot rejects deletions
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/replica/space.rs
+      find: self.space.is_low && self.rejects_for_disk_full()
+      replace: self.rejects_for_disk_full()
+
+- name: deletions wait for a snapshot that does not fit
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/replica/memory.rs
+      find: None if self.failed_snapshots.any() => self.log_memory_budget(),
+      replace: ''
+
+- name: the saved history ignores the size of the disk
+  found_by:
+    - test raft-replica driver::the_saved_history_fits_on_the_disk
+  places:
+    - file: crates/raft-replica/src/replica/memory.rs
+      find: history_saved.min(snapshot_bytes_max.saturating_sub(state))
+      replace: history_saved.max(snapshot_bytes_max.saturating_sub(state))
 
 - name: the log ignores the size of the disk
   found_by:

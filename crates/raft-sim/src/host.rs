@@ -21,7 +21,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use raft_core::{ClusterId, Incarnation, Index, Instant, Membership, Node, NodeId, RoleName, Term};
-use raft_replica::{Disk, DiskBudget, Opened, Replica, open_at_format_version};
+use raft_replica::{Disk, DiskShare, Opened, Replica, open_at_format_version};
 
 use crate::agenda::{Arrival, Env, Event, Life, Party, Sender};
 use crate::disk::SimDisk;
@@ -70,7 +70,7 @@ pub struct Host {
     stalled_until: u64,
     /// A quota that a drill has set, which also applies outside the fault phase.
     quota_max: u64,
-    disk_budget: DiskBudget,
+    disk_share: DiskShare,
     /// The last known leader.
     last_leader: Option<NodeId>,
     /// The last log index before the latest truncation. Cleared once the log grows past it.
@@ -143,7 +143,7 @@ impl Host {
             slowdown_min: scenario.disk_slowdown(id),
             stalled_until: 0,
             quota_max: u64::MAX,
-            disk_budget: DiskBudget::UNLIMITED,
+            disk_share: DiskShare::UNLIMITED,
             last_leader: None,
             end_before_truncation: None,
             paused_as_leader_in: None,

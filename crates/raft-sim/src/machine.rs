@@ -188,6 +188,10 @@ impl StateMachine for SimStore {
         self.store.growth(command)
     }
 
+    fn frees_space(&self, command: &Bytes) -> bool {
+        self.store.frees_space(command)
+    }
+
     fn items_in_memory(&self) -> u64 {
         self.store.items_in_memory()
     }

@@ -3,7 +3,7 @@
 use raft_config::{ClusterSpec, NodeConfig};
 use raft_console::units::ByteSize;
 use raft_core::NodeId;
-use raft_replica::DiskBudget;
+use raft_replica::DiskShare;
 
 use super::available::SystemMemory;
 use super::disk::NodeDisk;
@@ -15,11 +15,11 @@ pub struct ResolvedLimits {
     pub process: u64,
     /// The limit for the replica.
     pub budget: u64,
-    /// The limit for the state.
+    /// The limit for the state, if there are no other files on the disk.
     pub quota: u64,
-    pub disk: DiskBudget,
-    /// The configured or default quota, which may not fit in memory or on the disk.
-    requested_quota: u64,
+    pub disk: DiskShare,
+    /// The configured quota, which may not fit in memory or on the disk.
+    requested_quota: Option<u64>,
 }
 
 /// The settings that determine the [`ResolvedLimits`].
@@ -60,36 +60,42 @@ impl LimitPolicy {
 
     /// Returns the limits for the memory that the process may use now.
     pub fn resolve(&self, node: NodeId) -> ResolvedLimits {
-        let limits = self.apply(SystemMemory::read_or_host_total(), self.disk.budget());
+        let limits = self.apply(SystemMemory::read_or_host_total(), self.disk.measure());
         limits.warn_about_quota(node);
         limits
     }
 
-    pub fn apply(&self, available: SystemMemory, disk: DiskBudget) -> ResolvedLimits {
+    pub fn apply(&self, available: SystemMemory, disk: DiskShare) -> ResolvedLimits {
         let default_budget = available.per_process(self.nodes_on_host) / 2;
         let budget = self.memory.unwrap_or(default_budget);
         // Round the quota to whole MiB, so that it prints compactly.
-        let default_quota = (budget / 3 * 2).next_multiple_of(1 << 20).min(disk.quota());
-        let requested_quota = self.quota.unwrap_or(default_quota);
+        let default_quota = (budget / 3 * 2).next_multiple_of(1 << 20);
         let quota_in_memory = (budget.max(default_budget) / 4 * 3).next_multiple_of(1 << 20);
-        let quota = requested_quota.min(quota_in_memory).min(disk.quota());
-        ResolvedLimits { process: available.per_process(1), budget, quota, disk, requested_quota }
+        let quota = self.quota.unwrap_or(default_quota).min(quota_in_memory).min(disk.size.quota());
+        let process = available.per_process(1);
+        ResolvedLimits { process, budget, quota, disk, requested_quota: self.quota }
     }
 }
 
 impl ResolvedLimits {
+    /// The quota that also fits beside the other files on this node's disk.
+    pub fn available_quota(self) -> u64 {
+        self.quota.min(self.disk.available.quota())
+    }
+
     /// Logs a warning if the quota does not fit in memory or on the disk.
     pub fn warn_about_quota(self, node: NodeId) {
         let memory = ByteSize(self.budget);
-        let quota = ByteSize(self.quota);
-        let requested = ByteSize(self.requested_quota);
-        let disk = ByteSize(self.disk.0 >> 20 << 20);
-        if self.quota == self.disk.quota() && self.quota == self.requested_quota {
-            tracing::info!(%node, %quota, %disk, "the size of the disk limits the quota");
-        } else if self.quota == self.disk.quota() {
-            tracing::warn!(%node, wanted = %requested, %quota, %disk, "using a lower quota to fit the disk: a node needs six times its quota");
-        } else if self.quota < self.requested_quota {
-            tracing::warn!(%node, wanted = %requested, %quota, "using a lower quota to fit the available memory");
+        let quota = ByteSize(self.available_quota());
+        let wanted = ByteSize(self.requested_quota.unwrap_or(0));
+        let disk = ByteSize(self.disk.available.0 >> 20 << 20);
+        let is_limited_by_disk = quota.0 == self.disk.available.quota();
+        if is_limited_by_disk && quota.0 < wanted.0 {
+            tracing::warn!(%node, %wanted, %quota, %disk, "using a lower quota to fit the available disk space: a node needs six times its quota");
+        } else if is_limited_by_disk {
+            tracing::info!(%node, %quota, %disk, "the available disk space limits the quota");
+        } else if quota.0 < wanted.0 {
+            tracing::warn!(%node, %wanted, %quota, "using a lower quota to fit the available memory");
         } else if self.budget / 4 * 3 < self.quota {
             tracing::warn!(%node, %memory, %quota, "storage.quota leaves too little memory for the log: writes will be slow, and the node can exceed storage.memory");
         }

@@ -5,7 +5,7 @@ use raft_core::{
     ReadId, Term,
 };
 
-use crate::pb::{self, PeerDelegation, PeerExtension, PeerReport};
+use crate::pb::{self, PeerDelegation, PeerDiskSpace, PeerExtension, PeerReport};
 
 impl PeerExtension {
     /// Converts an extension, without the header that its frame provides.
@@ -24,7 +24,9 @@ impl PeerExtension {
             ExtensionBody::Report(index, Fingerprint { hash, digest }) => {
                 Self { report: Some(PeerReport { index: index.0, hash, digest }), ..empty }
             }
-            ExtensionBody::DiskSize(bytes) => Self { disk_size: Some(bytes), ..empty },
+            ExtensionBody::DiskSpace { size, available } => {
+                Self { disk_space: Some(PeerDiskSpace { size, available }), ..empty }
+            }
         }
     }
 
@@ -41,8 +43,8 @@ impl PeerExtension {
             Some(ExtensionBody::Check(Index(index)))
         } else if let Some(PeerReport { index, hash, digest }) = self.report {
             Some(ExtensionBody::Report(Index(index), Fingerprint { hash, digest }))
-        } else if let Some(bytes) = self.disk_size {
-            Some(ExtensionBody::DiskSize(bytes))
+        } else if let Some(PeerDiskSpace { size, available }) = self.disk_space {
+            Some(ExtensionBody::DiskSpace { size, available })
         } else if self.request_check {
             Some(ExtensionBody::RequestCheck)
         } else {
@@ -94,7 +96,7 @@ mod tests {
             ExtensionBody::Delegate(Delegation { read: None, ..delegation }),
             ExtensionBody::Subscribe,
             ExtensionBody::RequestCheck,
-            ExtensionBody::DiskSize(6),
+            ExtensionBody::DiskSpace { size: 6, available: 5 },
             ExtensionBody::Check(Index(6)),
             ExtensionBody::Report(Index(6), Fingerprint { hash: 7, digest: Some(0) }),
         ] {

@@ -17,7 +17,7 @@ const REQUEST_CHECK: u64 = 4;
 const CHECK: u64 = 5;
 const REPORT: u64 = 6;
 const REPORT_DIGEST: u64 = 7;
-const DISK_SIZE: u64 = 8;
+const DISK_SPACE: u64 = 8;
 
 pub(super) fn put_extension(out: &mut Vec<u8>, extension: &Extension) {
     let Extension { cluster, from, incarnation, to, term, body } = *extension;
@@ -39,7 +39,9 @@ pub(super) fn put_extension(out: &mut Vec<u8>, extension: &Extension) {
         ExtensionBody::Report(index, Fingerprint { hash, digest: Some(digest) }) => {
             put_numbers(out, &[REPORT_DIGEST, index.0, hash, digest]);
         }
-        ExtensionBody::DiskSize(bytes) => put_numbers(out, &[DISK_SIZE, bytes]),
+        ExtensionBody::DiskSpace { size, available } => {
+            put_numbers(out, &[DISK_SPACE, size, available]);
+        }
     }
 }
 
@@ -70,7 +72,9 @@ pub(super) fn take_extension(from: &mut Bytes) -> Option<Extension> {
                 let digest = if kind == REPORT_DIGEST { Some(take_u64(from)?) } else { None };
                 ExtensionBody::Report(index, Fingerprint { hash, digest })
             }
-            DISK_SIZE => ExtensionBody::DiskSize(take_u64(from)?),
+            DISK_SPACE => {
+                ExtensionBody::DiskSpace { size: take_u64(from)?, available: take_u64(from)? }
+            }
             _ => return None,
         },
     })

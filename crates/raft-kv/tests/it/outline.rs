@@ -4,9 +4,10 @@ use bytes::Bytes;
 use proptest::prelude::*;
 use raft_kv::messages::request_op::Request as Op;
 use raft_kv::messages::{
-    Compare, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest,
+    CompactionRequest, Compare, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest,
 };
-use raft_kv::request::{Outline, Request};
+use raft_kv::request::{Outline, Request, Revoke};
+use raft_kv::{Command, MACHINE_VERSION_MAX, Store};
 
 use crate::{keys, values};
 
@@ -102,5 +103,34 @@ proptest! {
                 prop_assert!(items <= outline.items_written_max && (outline.may_take_long || !is_long));
             }
         }
+    }
+}
+
+#[test]
+fn only_deletions_and_compactions_free_space() {
+    let mut store = Store::new();
+    store.use_version(MACHINE_VERSION_MAX);
+    let put = PutRequest { key: "key".into(), ..PutRequest::default() };
+    let delete = DeleteRangeRequest { key: "key".into(), ..DeleteRangeRequest::default() };
+    let txn = |otherwise| {
+        let [success, failure] = [Op::RequestDeleteRange(delete.clone()), otherwise]
+            .map(|op| vec![RequestOp { request: Some(op) }]);
+        Request::Txn(TxnRequest { compare: Vec::new(), success, failure }).encode()
+    };
+    let cas = |value| Command::Cas { key: "key".into(), expected: None, value }.encode();
+    let cases = [
+        (Command::Delete { key: "key".into() }.encode(), true),
+        (cas(None), true),
+        (cas(Some(Bytes::new())), false),
+        (Request::DeleteRange(delete.clone()).encode(), true),
+        (Request::Compact(CompactionRequest::default()).encode(), true),
+        (txn(Op::RequestRange(RangeRequest::default())), true),
+        (txn(Op::RequestPut(put.clone())), false),
+        (Request::Put(put).encode(), false),
+        (Request::Revoke(Revoke::new(1)).encode(), true),
+        (Request::Revoke(Revoke { serial: Some(1), ..Revoke::new(1) }).encode(), false),
+    ];
+    for (command, frees_space) in cases {
+        assert_eq!(store.frees_space(&command), frees_space, "{command:?}");
     }
 }

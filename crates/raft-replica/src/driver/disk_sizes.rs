@@ -1,19 +1,26 @@
-//! Limits the leader to what the smallest voter's disk can hold.
+//! Limits the leader to what the voters' disks can hold.
 //!
 //! Only the leader enforces the quota, and its snapshots also go to the others. Each follower
-//! therefore reports its disk's size, and repeats that while the log grows, in case it was lost.
+//! therefore reports its disk space, and repeats that while the log grows, in case it was lost.
+//!
+//! The data must fit on the smallest disk, because nothing else could be deleted there. Other files
+//! count only if no quorum has more space: a minority that they fill must not block the cluster.
 
 use std::collections::BTreeMap;
 
 use raft_core::{Extension, ExtensionBody, Index, Instant, NodeId, Term};
 
 use super::Driver;
-use crate::{DiskBudget, StateMachine};
+use crate::{DiskBudget, DiskShare, StateMachine};
 
 #[derive(Debug, Default)]
 pub(super) struct DiskSizes {
     /// Empty unless this node is the leader.
-    followers: BTreeMap<NodeId, DiskBudget>,
+    followers: BTreeMap<NodeId, DiskShare>,
+    /// The space that limits the quota.
+    pub(super) cluster: DiskBudget,
+    /// When to look for changes of the membership, and for failed followers.
+    review_at: Instant,
     /// This node's last report.
     reported: Option<Report>,
 }
@@ -23,37 +30,51 @@ struct Report {
     at: Instant,
     term: Term,
     last: Index,
-    disk: DiskBudget,
+    disk: DiskShare,
 }
 
 impl<S: StateMachine> Driver<S> {
-    pub(super) fn on_disk_size(&mut self, extension: &Extension, bytes: u64) {
+    pub(super) fn on_disk_space(&mut self, extension: &Extension, disk: DiskShare) {
         if self.replica.node().accepts_extension(extension) {
-            self.disk_sizes.followers.insert(extension.from, DiskBudget(bytes));
+            self.disk_sizes.followers.insert(extension.from, disk);
             self.limit_to_disk();
         }
     }
 
-    /// The smallest disk among this node's and, on a leader, those of the voters.
-    pub(super) fn smallest_disk(&self) -> DiskBudget {
-        let membership = self.replica.node().membership();
-        let voters = self.disk_sizes.followers.iter().filter(|(id, _)| membership.is_voter(**id));
-        voters.fold(self.memory_limits.disk, |smallest, (_, disk)| smallest.min(*disk))
+    /// This node's disk and, on a leader, those of the other voters.
+    fn disks(&self) -> impl Iterator<Item = (NodeId, DiskShare)> + Clone {
+        let node = self.replica.node();
+        let followers = self.disk_sizes.followers.iter().map(|(&id, &disk)| (id, disk));
+        let voters = followers.filter(|&(id, _)| node.membership().is_voter(id));
+        voters.chain([(node.id(), self.memory_limits.disk)])
+    }
+
+    /// The most space that a quorum of live voters has available, if enough have reported it.
+    fn available_to_quorum(&self) -> Option<DiskBudget> {
+        let node = self.replica.node();
+        let live = self.disks().filter(|&(id, _)| id == node.id() || node.is_alive(id));
+        let has = |id, space| live.clone().any(|(of, disk)| of == id && space <= disk.available);
+        let spaces = live.clone().map(|(_, disk)| disk.available);
+        spaces.filter(|&space| node.is_quorum(|id| has(id, space))).max()
     }
 
     /// Passes the limits that depend on the disks to the replica and the pacer.
     pub(super) fn limit_to_disk(&mut self) {
         let limits = self.memory_limits;
-        let disk = self.smallest_disk();
-        self.replica.set_disk_budget(disk);
-        self.replica.set_quota(limits.quota.min(disk.quota()));
-        self.pacer.set_budget(limits.replica.min(disk.log_bytes_max()));
+        let sizes = self.disks().map(|(_, disk)| disk.size);
+        let cluster = sizes.chain(self.available_to_quorum()).min().unwrap_or_default();
+        let own = cluster.min(limits.disk.available);
+        self.disk_sizes.cluster = cluster;
+        self.replica.set_quota(limits.quota.min(cluster.quota()));
+        self.replica.set_disk_budget(own);
+        self.pacer.set_budget(limits.replica.min(own.log_bytes_max()));
     }
 
     /// Follows changes of leadership and membership. On a follower, returns its report if that is
     /// due.
     pub(super) fn exchange_disk_sizes(&mut self, now: Instant) -> Option<Extension> {
-        if !self.disk_sizes.followers.is_empty() {
+        if self.disk_sizes.review_at <= now {
+            self.disk_sizes.review_at = now.after(self.replica.node().config().heartbeat);
             if !self.replica.is_leader() {
                 self.disk_sizes.followers.clear();
             }
@@ -61,8 +82,7 @@ impl<S: StateMachine> Driver<S> {
         }
         let node = self.replica.node();
         let disk = self.memory_limits.disk;
-        let leader =
-            node.leader().filter(|&id| id != node.id() && disk != DiskBudget::UNLIMITED)?;
+        let leader = node.leader().filter(|&id| id != node.id() && disk != DiskShare::UNLIMITED)?;
         let report = Report { at: now, term: node.term(), last: node.last().index, disk };
         let is_due = self.disk_sizes.reported.is_none_or(|before| {
             let has_news = (before.last, before.disk) != (report.last, disk);
@@ -71,7 +91,8 @@ impl<S: StateMachine> Driver<S> {
         });
         is_due.then(|| {
             self.disk_sizes.reported = Some(report);
-            node.extension(leader, ExtensionBody::DiskSize(disk.0))
+            let body = ExtensionBody::DiskSpace { size: disk.size.0, available: disk.available.0 };
+            node.extension(leader, body)
         })
     }
 }

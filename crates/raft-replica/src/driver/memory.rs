@@ -8,7 +8,7 @@ use raft_core::Instant;
 use super::gauge::ProcessLimit;
 use super::pressure::Activity;
 use super::{Driver, Environment};
-use crate::{DiskBudget, MemoryUse, PressureLevel, StateMachine};
+use crate::{DiskBudget, DiskShare, MemoryUse, PressureLevel, StateMachine};
 
 /// A node's memory limits, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,7 +18,7 @@ pub struct MemoryLimits {
     /// The limit for the state.
     pub quota: u64,
     /// The disk space, which further limits the state, the saved history and the log.
-    pub disk: DiskBudget,
+    pub disk: DiskShare,
     /// The limit for in-flight large writes, and for held appends.
     pub buffer: usize,
     /// The limit at which the kernel kills the process. `None` if other code shares the process:
@@ -31,7 +31,7 @@ pub struct MemoryLimits {
 #[expect(clippy::struct_excessive_bools, reason = "the conditions are independent")]
 pub struct MemoryReport {
     pub usage: MemoryUse,
-    /// The smallest disk that limits this node's quota.
+    /// The disk space that limits this node's quota. On a leader, it depends on all voters.
     pub disk: DiskBudget,
     pub level: PressureLevel,
     /// Whether the snapshot worker must stop pausing, because writes or a peer are waiting for it.
@@ -59,7 +59,7 @@ impl MemoryLimits {
     pub const UNLIMITED: Self = Self {
         replica: u64::MAX,
         quota: u64::MAX,
-        disk: DiskBudget::UNLIMITED,
+        disk: DiskShare::UNLIMITED,
         buffer: usize::MAX,
         process: None,
     };
@@ -118,7 +118,7 @@ impl<S: StateMachine> Driver<S> {
         let blocks_peer = self.pacer.is_building() && self.replica.node().peer_needs_new_snapshot();
         MemoryReport {
             usage,
-            disk: self.smallest_disk(),
+            disk: self.disk_sizes.cluster,
             level,
             is_snapshot_urgent: blocks_peer || self.pacer.is_snapshot_urgent(),
             replaces_state: is_loading || reloads_soon,

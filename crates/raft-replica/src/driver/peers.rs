@@ -12,7 +12,7 @@ use std::time::Duration;
 use raft_core::{Body, Extension, ExtensionBody, Instant, Message, NodeId};
 
 use super::Driver;
-use crate::StateMachine;
+use crate::{DiskBudget, DiskShare, StateMachine};
 
 /// How long a follower may reconsider a PreVote request. Followers detect the leader's exit within
 /// this time of each other.
@@ -61,7 +61,10 @@ impl<S: StateMachine> Driver<S> {
     pub fn receive_extension(&mut self, now: Instant, extension: Extension) {
         match extension.body {
             ExtensionBody::Subscribe => self.on_subscribe(now, &extension),
-            ExtensionBody::DiskSize(bytes) => self.on_disk_size(&extension, bytes),
+            ExtensionBody::DiskSpace { size, available } => {
+                let disk = DiskShare { size: DiskBudget(size), available: DiskBudget(available) };
+                self.on_disk_space(&extension, disk);
+            }
             _ => self.replica.receive_extension(extension),
         }
     }

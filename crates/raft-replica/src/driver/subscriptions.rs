@@ -1,9 +1,9 @@
 //! Decides when a leader delegates commits to a follower.
 //!
 //! A delegation costs a message, and makes later reads wait for its entries. A follower therefore
-//! subscribes only while its clients are waiting for commits, and while its disk is healthy. It
-//! renews the subscription periodically, so a restart or a lost message needs no handling. The
-//! leader delegates only while it could commit the same entries with either follower.
+//! subscribes only while its clients are waiting for commits. It renews the subscription
+//! periodically, so a restart or a lost message needs no handling. The leader delegates only while
+//! it could commit the same entries with either follower.
 
 use std::collections::BTreeMap;
 
@@ -88,8 +88,7 @@ impl<S: StateMachine> Driver<S> {
         };
         let is_due = (self.replica.has_forwarded_writes() || env.has_local_watchers())
             && !self.subscriptions.renewed.is_some_and(is_current)
-            && node.forms_quorum_with(leader)
-            && self.replica.has_healthy_disk();
+            && node.forms_quorum_with(leader);
         is_due.then(|| {
             self.subscriptions.renewed = Some((node.term(), now));
             node.extension(leader, ExtensionBody::Subscribe)

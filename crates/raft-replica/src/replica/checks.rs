@@ -119,7 +119,7 @@ impl<S: StateMachine> Replica<S> {
             ExtensionBody::Evict(_)
             | ExtensionBody::Delegate(_)
             | ExtensionBody::Subscribe
-            | ExtensionBody::DiskSize(_) => (),
+            | ExtensionBody::DiskSpace { .. } => (),
         }
     }
 

@@ -285,7 +285,13 @@ impl<S: StateMachine> Replica<S> {
             return 0;
         }
         // While the leader is waiting for a snapshot transfer, the log only grows in step with it.
-        let limit = self.catch_up.log_limit().unwrap_or_else(|| self.log_budget());
+        let limit = match self.catch_up.log_limit() {
+            Some(limit) => limit,
+            // Only deletions can make a snapshot fit, so they may exceed the log's share of the
+            // disk. The leader rejects other writes by then.
+            None if self.failed_snapshots.any() => self.log_memory_budget(),
+            None => self.log_budget(),
+        };
         match limit.saturating_sub(log + evicted + snapshot) {
             // If a snapshot cannot free anything, the log may be full of uncommitted entries, which
             // only a new entry can commit or replace. Report one free byte, so that the driver
@@ -325,9 +331,11 @@ impl<S: StateMachine> Replica<S> {
         let history = self.history_bytes_beside(state);
         let is_short_of_memory = PressureLevel::RefuseGrowth <= pressure;
         let MachineLimits { retained_bytes, .. } = MachineLimits::for_loading(budget);
+        let snapshot_bytes_max =
+            if self.failed_snapshots.any() { 0 } else { disk.snapshot_bytes_max() };
         self.state.machine.limit_memory(MachineLimits {
             history,
-            history_saved: history_saved.min(disk.snapshot_bytes_max().saturating_sub(state)),
+            history_saved: history_saved.min(snapshot_bytes_max.saturating_sub(state)),
             unread_from,
             retained_bytes: if is_short_of_memory { 0 } else { retained_bytes },
             is_short: is_short_of_memory,

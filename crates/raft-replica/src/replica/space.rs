@@ -1,6 +1,7 @@
 //! Handling of a full disk. A leader rejects new entries and transfers leadership, because the
-//! remaining WAL space is reserved for votes and other hard state. A leader whose snapshots stall
-//! also transfers leadership.
+//! remaining WAL space is reserved for votes and other hard state. If only its snapshot has no
+//! space, it still accepts deletions, which make that snapshot smaller. A leader whose snapshots
+//! stall also transfers leadership.
 
 use std::time::Duration;
 
@@ -48,15 +49,15 @@ impl<S: StateMachine> Replica<S> {
         self.is_short_of_space() || self.space.have_snapshots_stalled
     }
 
-    /// Whether the WAL is neither slow nor short of space.
-    pub(crate) fn has_healthy_disk(&self) -> bool {
-        !self.is_short_of_space() && !self.node.is_disk_slow()
-    }
-
     /// Whether to reject a new entry because the disk is full. Followers, and leaders that are
     /// transferring leadership, redirect to the leader instead.
     pub(super) fn rejects_for_disk_full(&self) -> bool {
         self.is_short_of_space() && self.is_leader() && self.node.successor().is_none()
+    }
+
+    /// Like [`Replica::rejects_for_disk_full`], for an entry that frees space.
+    pub(super) fn rejects_deletions(&self) -> bool {
+        self.space.is_low && self.rejects_for_disk_full()
     }
 
     /// Transfers leadership if this replica's disk prevents it from leading, and a voter has

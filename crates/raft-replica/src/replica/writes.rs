@@ -58,7 +58,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// The reason to reject all requests right now, if there is one.
     fn reason_to_reject_all(&self) -> Option<Refused> {
-        if self.rejects_for_disk_full() {
+        if self.rejects_deletions() {
             Some(Refused::DiskFull)
         } else if self.is_loading() && self.is_leader() {
             // While a snapshot is loading, the leader can check neither the commands nor the quota.
@@ -106,7 +106,9 @@ impl<S: StateMachine> Replica<S> {
             Refused::Invalid(text)
         } else if self.exceeds_memory(command) {
             Refused::Overloaded
-        } else if growth.is_some_and(|growth| self.exceeds_quota(command, growth)) {
+        } else if (self.rejects_for_disk_full() && !self.state.machine.frees_space(command))
+            || growth.is_some_and(|growth| self.exceeds_quota(command, growth))
+        {
             Refused::DiskFull
         } else {
             return None;

@@ -44,9 +44,9 @@ impl Wal {
             disk: Arc::clone(&self.disk),
             retired,
             spare,
-            len: self.segment_bytes,
+            len: self.new_segment_bytes,
             len_max: self.segment_bytes,
-            skip_zero_fill: self.writes_large_frames(),
+            reserved_len: self.reserved_len(),
         })
     }
 
@@ -66,12 +66,13 @@ impl Wal {
     fn is_spare_due(&self) -> bool {
         let SegmentInfo { len, .. } = self.active.segment_info;
         let is_urgent =
-            self.full || len < self.segment_bytes || frame_capacity(len) / 2 <= self.active.end;
+            self.full || len < self.new_segment_bytes || frame_capacity(len) / 2 <= self.active.end;
         is_urgent || !self.retired.is_empty() || self.is_corrupt(&self.active.segment_info)
     }
 
-    pub(super) fn writes_large_frames(&self) -> bool {
-        self.frame.len() >= LARGE_FRAME_BYTES
+    /// See [`PrepareJob::reserved_len`].
+    pub(super) fn reserved_len(&self) -> Option<u64> {
+        (self.frame.len() >= LARGE_FRAME_BYTES).then_some(self.new_segment_bytes)
     }
 
     /// Takes the result of the job that [`Wal::prepare`] returned.

@@ -14,6 +14,7 @@ use super::format::{FIRST_FRAME, padded};
 use super::spare::{PrepareJob, Prepared, RetiredSegment, Spare};
 use super::trailer::{frame_capacity, len_with_trailer};
 use super::{SMALL_SEGMENT_BYTES, Wal, record};
+use crate::DiskBudget;
 use crate::error::DiskError;
 
 /// If there is no space for another segment, this fraction (1/4) of the current segment is reserved
@@ -25,6 +26,12 @@ const RESERVE_DIVISOR: u64 = 4;
 pub const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
 impl Wal {
+    /// Fits new segments to the available space. Longer ones are still recycled, because other
+    /// files could take the space that their removal frees.
+    pub fn limit_segments(&mut self, available: DiskBudget) {
+        self.new_segment_bytes = self.segment_bytes.min(available.segment_bytes_max());
+    }
+
     /// Ensures that there is space for these jobs before [`Wal::run`] writes them. If [the disk is
     /// full](DiskError::is_full), nothing has been written, the WAL remains valid, and the caller
     /// can retry.
@@ -111,9 +118,9 @@ impl Wal {
             disk: Arc::clone(&self.disk),
             retired: self.retired.drain(..retired_count).collect(),
             spare: Some(self.next_spare_path()),
-            len: needed.max(self.segment_bytes.min(SMALL_SEGMENT_BYTES)),
+            len: needed.max(self.new_segment_bytes.min(SMALL_SEGMENT_BYTES)),
             len_max: self.segment_bytes,
-            skip_zero_fill: self.writes_large_frames(),
+            reserved_len: self.reserved_len(),
         }
     }
 }

@@ -46,9 +46,9 @@ pub struct PrepareJob {
     pub(super) len: u64,
     /// Maximum length of an old segment that may become the spare.
     pub(super) len_max: u64,
-    /// Whether to reserve a new spare's space without zero-filling it, because the WAL is writing
-    /// large frames. The spare then has the maximum length, if there is enough space.
-    pub(super) skip_zero_fill: bool,
+    /// While the WAL is writing large frames: the length to reserve for a new spare, instead of
+    /// zero-filling it.
+    pub(super) reserved_len: Option<u64>,
 }
 
 /// The result of a [`PrepareJob`].
@@ -85,7 +85,7 @@ impl PrepareJob {
 
     /// Removes the retired segments, and prepares a spare if one is needed.
     pub(super) fn execute(self, mut pause: impl FnMut(u64)) -> Result<Option<Spare>, DiskError> {
-        let Self { disk, retired, spare: spare_path, len, len_max, skip_zero_fill } = self;
+        let Self { disk, retired, spare: spare_path, len, len_max, reserved_len } = self;
         let mut spare = None;
         // Make each removal durable before the next. Otherwise a crash could leave a gap in the
         // numbers, and recovery would report a lost segment.
@@ -104,8 +104,8 @@ impl PrepareJob {
         if spare.is_none()
             && let Some(path) = &spare_path
         {
-            if skip_zero_fill {
-                spare = reserve(&*disk, path, len.max(len_max))?;
+            if let Some(reserved_len) = reserved_len {
+                spare = reserve(&*disk, path, len.max(reserved_len))?;
             }
             if spare.is_none() {
                 spare = Some(create(&*disk, path, len)?);

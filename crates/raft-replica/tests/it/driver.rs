@@ -16,8 +16,8 @@ use raft_replica::driver::{
     STALL_THRESHOLD,
 };
 use raft_replica::{
-    Consistency, Disk, FORMAT_VERSION_MAX, KvStore, Opened, Options, Outcome, Owner, Refused,
-    RequestKind, SessionHeader, Wal,
+    Consistency, Disk, DiskBudget, DiskShare, FORMAT_VERSION_MAX, KvStore, Opened, Options,
+    Outcome, Owner, Refused, RequestKind, SessionHeader, StateMachine as _, Wal,
 };
 
 use crate::machine::options;
@@ -212,7 +212,11 @@ impl Node {
 }
 
 fn put() -> Operation {
-    let command = raft_kv::Command::Put { key: "key".into(), value: "x".into() }.encode();
+    put_value("x")
+}
+
+fn put_value(value: impl Into<Bytes>) -> Operation {
+    let command = raft_kv::Command::Put { key: "key".into(), value: value.into() }.encode();
     Operation::write(RequestKind::Command { session: None, command }, Owner::ANONYMOUS)
 }
 
@@ -250,6 +254,24 @@ fn new_leader_applies_its_log_before_rejecting_a_write() {
         let result = &node.results[&write];
         assert_matches!(result, Ok(Outcome::Applied { .. }), "quota {quota}: {result:?}");
     }
+}
+
+/// The state and the saved history together get a sixth of the available space.
+#[test]
+fn the_saved_history_fits_on_the_disk() {
+    const MIB: u64 = 1 << 20;
+    let mut node = Node::new_leader(&MemDisk::new());
+    for _ in 0..10 {
+        assert_matches!(node.commit(put_value(vec![0; 1 << 20])), Ok(Outcome::Applied { .. }));
+    }
+    let mut saved_with = |available| {
+        let disk = DiskShare { size: DiskBudget::UNLIMITED, available: DiskBudget(available) };
+        node.driver.set_memory_limits(MemoryLimits { disk, ..MemoryLimits::UNLIMITED });
+        node.run();
+        node.driver.replica().machine().history().saved
+    };
+    assert!(saved_with(600 * MIB) >= 9 * MIB);
+    assert!((3 * MIB..4 * MIB).contains(&saved_with(30 * MIB)));
 }
 
 /// A follower rejects a PreVote while it has a leader. If it then learns that the leader has

@@ -1,10 +1,12 @@
 //! The WAL on a disk without space for another segment.
 
+use std::sync::Arc;
+
 use raft_core::{Entry, Persist};
-use raft_replica::Wal;
+use raft_replica::{DiskBudget, Wal, WalOptions};
 
 use crate::mem_disk::MemDisk;
-use crate::support::{create, entry, open, term};
+use crate::support::{create, entry, open, options, root, segment, term};
 
 fn job(seq: u64, entries: Vec<Entry>) -> Vec<Persist> {
     let hard_state = (seq == 1).then(|| term(1));
@@ -94,7 +96,22 @@ fn make_room_reserves_space_for_any_batch() {
     }
     prepare(&mut wal);
     drop(wal);
-    let names = raft_replica::Disk::list(&disk, &crate::support::root().join("wal")).unwrap();
+    let names = raft_replica::Disk::list(&disk, &root().join("wal")).unwrap();
     assert_eq!(names.iter().filter(|name| name.starts_with("spare")).count(), 1, "{names:?}");
     assert_eq!(open(&disk).unwrap().1.entries.len() as u64, index);
+}
+
+/// Other files have left little space since the WAL was opened.
+#[test]
+fn new_segments_fit_the_available_space() {
+    let disk = MemDisk::new();
+    let options = WalOptions { segment_bytes: 8 << 20, ..options() };
+    Wal::create(&disk, root(), &options).unwrap();
+    let (mut wal, ..) = Wal::open(Arc::new(disk.clone()), root(), &options).unwrap();
+    wal.limit_segments(DiskBudget(32 << 20));
+    for index in 1..=9 {
+        wal.run(job(index, vec![entry(index, 1, 1 << 19)])).unwrap();
+        prepare(&mut wal);
+    }
+    assert_eq!(disk.bytes(&segment(2)).len(), 2 << 20);
 }

@@ -11,12 +11,12 @@ use std::time::Duration;
 
 use raft_admin::memory::allowance::{LimitPolicy, ResolvedLimits};
 use raft_admin::memory::available::SystemMemory;
+use raft_admin::memory::disk::SmoothedShare;
 use raft_config::{ClusterSpec, NodeConfig};
 use raft_console::units::ByteSize;
 use raft_core::NodeId;
-use raft_replica::DiskBudget;
-use raft_replica::MemoryUse;
 use raft_replica::driver::{MemoryLimits, MemoryReport};
+use raft_replica::{DiskBudget, DiskShare, MemoryUse};
 use raft_rpc::Limit;
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
@@ -44,10 +44,11 @@ pub(crate) struct MemoryBudget {
     process_max: AtomicU64,
     bytes: AtomicU64,
     quota: AtomicU64,
-    /// The disk budget, or 0 if there is none.
-    disk: AtomicU64,
+    /// The disk budgets, or 0 if there are none.
+    disk_size: AtomicU64,
+    disk_available: AtomicU64,
     /// Likewise, [`MemoryReport::disk`].
-    smallest_disk: AtomicU64,
+    cluster_disk: AtomicU64,
     pub(crate) gauge: MemoryGauge,
     /// Whether the node and its store account for all of the process's memory.
     owns_process: bool,
@@ -98,26 +99,26 @@ impl MemoryBudget {
         Self { owns_process, ..self }
     }
 
-    /// Tracks changes to the process's memory limit and to the disk's size. Never returns.
+    /// Tracks changes to the process's memory limit and to the disk space. Never returns.
     pub(crate) async fn watch_limit(self: Arc<Self>, node: NodeId) {
+        let mut share = SmoothedShare::new(self.disk());
         loop {
             sleep(LIMIT_POLL_INTERVAL).await;
             // These reads block while the kernel is modifying any cgroup.
             let disk = self.rule.disk.clone();
-            let measure = move || (SystemMemory::read(), disk.budget());
+            let measure = move || (SystemMemory::read(), disk.measure());
             if let Ok((Ok(available), disk)) = spawn_blocking(measure).await {
-                self.update_available(node, available, disk);
+                self.update_available(node, available, share.update(disk));
             }
         }
     }
 
-    fn update_available(&self, node: NodeId, available: SystemMemory, disk: DiskBudget) {
+    fn update_available(&self, node: NodeId, available: SystemMemory, disk: DiskShare) {
         let allowance = self.rule.apply(available, disk);
         let has_new_memory =
             (allowance.process, allowance.budget) != (get(&self.process_max), self.bytes());
-        // The size of a pooled file system changes all the time.
-        let quota = get(&self.quota);
-        let has_new_quota = quota / QUOTA_MARGIN_DIVISOR < quota.abs_diff(allowance.quota);
+        let quota = get(&self.quota).min(self.disk().available.quota());
+        let has_new_quota = quota != allowance.available_quota();
         self.set_allowance(allowance);
         if !has_new_memory && !has_new_quota {
             return;
@@ -125,11 +126,11 @@ impl MemoryBudget {
         let in_whole_kib = |bytes: u64| ByteSize(bytes >> 10 << 10);
         let limit = in_whole_kib(allowance.process);
         let memory = in_whole_kib(allowance.budget);
-        let quota = in_whole_kib(allowance.quota);
+        let quota = in_whole_kib(allowance.available_quota());
         if has_new_memory {
             tracing::info!(%node, %limit, %memory, %quota, "the process memory limit has changed");
         } else {
-            tracing::info!(%node, %quota, "the size of the disk has changed");
+            tracing::info!(%node, %quota, "the available disk space has changed");
         }
         allowance.warn_about_quota(node);
     }
@@ -138,7 +139,16 @@ impl MemoryBudget {
         set(&self.process_max, allowance.process);
         set(&self.bytes, allowance.budget);
         set(&self.quota, allowance.quota);
-        set(&self.disk, allowance.disk.0);
+        set(&self.disk_size, allowance.disk.size.0);
+        set(&self.disk_available, allowance.disk.available.0);
+    }
+
+    /// This node's disk space.
+    pub(crate) fn disk(&self) -> DiskShare {
+        DiskShare {
+            size: disk_budget(&self.disk_size),
+            available: disk_budget(&self.disk_available),
+        }
     }
 
     /// The replica's memory limit, in bytes.
@@ -148,7 +158,7 @@ impl MemoryBudget {
 
     /// The maximum state size, in bytes. A leader's also fits on the other voters' disks.
     pub(crate) fn quota(&self) -> u64 {
-        get(&self.quota).min(disk_budget(&self.smallest_disk).quota())
+        get(&self.quota).min(disk_budget(&self.cluster_disk).quota())
     }
 
     /// The current limit for each type of client buffer.
@@ -172,7 +182,7 @@ impl MemoryBudget {
         MemoryLimits {
             replica: self.bytes(),
             quota: get(&self.quota),
-            disk: disk_budget(&self.disk),
+            disk: self.disk(),
             buffer: self.buffer_bytes_max(),
             process: self.owns_process.then(|| get(&self.process_max)),
         }
@@ -181,7 +191,7 @@ impl MemoryBudget {
     /// Publishes the driver's report, and executes its actions.
     pub(crate) fn record_turn(&self, report: &MemoryReport) {
         self.publish(&report.usage);
-        set(&self.smallest_disk, report.disk.0);
+        set(&self.cluster_disk, report.disk.0);
         self.replaces_state.store(report.replaces_state, Ordering::Relaxed);
         self.gauge.record_turn(report);
     }
@@ -273,7 +283,7 @@ mod tests {
         budget.update_available(
             NodeId(1),
             SystemMemory { machine: 1 << 40, group: Some(limit * MIB) },
-            DiskBudget::UNLIMITED,
+            DiskShare::UNLIMITED,
         );
         [budget.bytes() / MIB, budget.quota() / MIB]
     }
@@ -316,7 +326,11 @@ mod tests {
             [(None, 600, 100), (None, 60_000, 2048), (Some(50), 600, 50), (Some(500), 600, 100)]
         {
             budget.rule.quota = quota.map(|quota| quota * MIB);
-            budget.update_available(NodeId(1), memory, DiskBudget(disk * MIB));
+            budget.update_available(
+                NodeId(1),
+                memory,
+                DiskShare::dedicated(DiskBudget(disk * MIB)),
+            );
             assert_eq!(budget.limits().quota, expected * MIB, "{quota:?} on {disk} MiB");
         }
     }

@@ -13,6 +13,7 @@ use tokio_util::task::TaskTracker;
 use super::{ServerBuilder, origin};
 use crate::error::ServerError;
 use crate::latency::WriteLatency;
+use crate::memory::budget::MemoryBudget;
 use crate::storage::queue::Queue;
 use crate::storage::writer::{self, Writer};
 use crate::storage::{Completion, scrub, snapshots};
@@ -53,6 +54,7 @@ impl<S: StateMachine> DiskThreads<S> {
         lock: Box<dyn DirLock>,
         store: SnapshotStore,
         write_latency: &Arc<WriteLatency>,
+        budget: Arc<MemoryBudget>,
         options: &ServerBuilder,
         node: &NodeConfig,
     ) -> Result<Self, ServerError> {
@@ -84,7 +86,7 @@ impl<S: StateMachine> DiskThreads<S> {
         let stopped_dir = node.data_dir.clone();
         let to_prepare = Arc::clone(&preparations);
         spawn("log", tracker, move || {
-            writer.run();
+            writer.run(|| budget.disk().available);
             // Somebody may have restored a backup while the node was running.
             if !origin::is_copy(&stopped_dir) {
                 record_origin();

@@ -122,7 +122,8 @@ impl Running {
         // The disk threads and the event loop's channels.
         replica.set_random(rand::random);
         let stages = Arc::new(WriteLatency::default());
-        let disk = DiskThreads::start(wal, lock, snapshots, &stages, options, &node)?;
+        let disk =
+            DiskThreads::start(wal, lock, snapshots, &stages, Arc::clone(&budget), options, &node)?;
         let view = NodeView::from_node(replica.node());
         let (handle, channels) = Handle::new(view, command_bytes_max, Arc::clone(&stages));
         let inbox = Inbox {

@@ -20,8 +20,8 @@ use std::time::Duration;
 use raft_core::{Entry, Persist};
 pub(crate) use raft_replica::driver::Space;
 use raft_replica::{
-    Corruption, DiskError, Durable, PrepareJob, Prepared, RETRY_INTERVAL, ScrubJob, StateMachine,
-    TRAILER_DELAY, Wal,
+    Corruption, DiskBudget, DiskError, Durable, PrepareJob, Prepared, RETRY_INTERVAL, ScrubJob,
+    StateMachine, TRAILER_DELAY, Wal,
 };
 use tokio::sync::{mpsc, oneshot};
 
@@ -120,10 +120,12 @@ impl<S: StateMachine> Writer<S> {
     }
 
     /// The thread's main loop. Runs until the queue is closed, and is either drained or blocked by
-    /// a full disk.
-    pub(crate) fn run(mut self) {
+    /// a full disk. `available` returns the current disk space.
+    pub(crate) fn run(mut self, available: impl Fn() -> DiskBudget) {
+        self.wal.limit_segments(available());
         self.prepare();
         while let Some(jobs) = self.next_jobs() {
+            self.wal.limit_segments(available());
             if jobs.is_empty() && TRAILER_DELAY <= self.written_at.elapsed() {
                 self.wal.write_trailer().unwrap_or_else(|error| fail(&error));
             }

@@ -2,11 +2,12 @@
 
 use futures_util::stream::{self, StreamExt as _};
 use raft_api::etcd::kv_client::KvClient;
+use raft_api::etcd::lock_client::LockClient;
 use raft_api::etcd::maintenance_client::MaintenanceClient;
 use raft_api::etcd::watch_client::WatchClient;
 use raft_api::etcd::watch_request::RequestUnion;
 use raft_api::etcd::{
-    AlarmRequest, DeleteRangeRequest, PutRequest, WatchCreateRequest, WatchRequest,
+    AlarmRequest, DeleteRangeRequest, LockRequest, PutRequest, WatchCreateRequest, WatchRequest,
 };
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_api::pb::{self, DiskSpace};
@@ -90,8 +91,15 @@ async fn a_follower_turns_its_clients_away_until_it_has_space() {
     let mut watch = client.watch(requests).await.unwrap().into_inner();
     assert!(watch.message().await.unwrap().unwrap().created);
 
+    let lock = LockRequest { name: "lock".into(), lease: 0 };
+    LockClient::new(dial(&cluster, leader).await).lock(lock.clone()).await.unwrap();
+    let mut contender = LockClient::new(dial(&cluster, full).await);
+    let mut waiting = JoinSet::from_iter([async move { contender.lock(lock).await }]);
+
     disk_of(&disks, full).fill();
     exhaust(&cluster, leader, &[full]).await;
+    let ended = timeout(TIME_LIMIT, waiting.join_next()).await.unwrap().unwrap().unwrap();
+    assert_eq!(ended.unwrap_err().code(), Code::Unavailable);
     let ended = timeout(TIME_LIMIT, watch.message()).await.unwrap();
     assert_eq!(ended.unwrap_err().code(), Code::Unavailable);
     assert_eq!(health(&cluster, full).await, ServingStatus::NotServing);
@@ -122,8 +130,25 @@ async fn a_sole_node_without_space_serves_reads_and_backups() {
 #[tokio::test]
 async fn a_store_stops_growing_before_its_disk_is_full() {
     let Some((cluster, _disks)) = start(1) else { return };
+    grow_and_shrink(&cluster).await;
+}
+
+#[tokio::test]
+async fn a_store_stops_growing_in_the_space_that_other_files_leave() {
+    let mut cluster = Cluster::new(1);
+    let Some(_disk) = SmallDisk::mount(&cluster.data_dir(1), "size=128m") else { return };
+    cluster.start_all();
     cluster.put("first", b"value").await;
-    let channel = dial(&cluster, 1).await;
+    std::fs::write(cluster.data_dir(1).join("other"), vec![1; 96 << 20]).unwrap();
+    let has_noticed = async || cluster.log(1).contains("the available disk space has changed");
+    until("the node to notice the other file", has_noticed).await;
+    grow_and_shrink(&cluster).await;
+}
+
+/// Fills a sole node that has 32 MiB of space, and makes it writable again.
+async fn grow_and_shrink(cluster: &Cluster) {
+    cluster.put("first", b"value").await;
+    let channel = dial(cluster, 1).await;
     // Together, the log and the history of these writes would take twice the disk.
     for _ in 0..350 {
         put(channel.clone(), "key".to_owned()).await.unwrap();

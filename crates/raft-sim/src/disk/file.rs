@@ -242,6 +242,7 @@ impl DiskFile for OpenFile {
         disk.io_faults.change()?;
         let mut file = lock_inode(&self.inode);
         disk.io_faults.grow(len.saturating_sub(file.live.len()))?;
+        disk.io_faults.shrink(file.live.len().saturating_sub(len));
         file.change(Change::SetLen(len));
         Ok(())
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use raft_core::{NodeId, Token};
-use raft_replica::DiskBudget;
+use raft_replica::DiskShare;
 use raft_replica::driver::{Operation, STALL_THRESHOLD, Trouble};
 
 use super::process::{Input, Process};
@@ -44,9 +44,9 @@ impl Host {
         self.quota_max = bytes;
     }
 
-    /// Tells the node the size of its disk, from the next turn on.
-    pub(crate) fn set_disk_budget(&mut self, budget: DiskBudget) {
-        self.disk_budget = budget;
+    /// Tells the node its disk space, from the next turn on.
+    pub(crate) fn set_disk_share(&mut self, share: DiskShare) {
+        self.disk_share = share;
     }
 
     /// The process's memory. A change does not wake the driver.

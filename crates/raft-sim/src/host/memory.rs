@@ -1,7 +1,7 @@
 //! The memory of a simulated process, as the kernel would report it.
 
 use raft_core::Instant;
-use raft_replica::DiskBudget;
+use raft_replica::DiskShare;
 use raft_replica::driver::{Gauge, MemoryAction, MemoryLimits, MemoryReport};
 
 use crate::agenda::Env;
@@ -41,7 +41,7 @@ pub(super) struct Memory {
 }
 
 /// The current limits. After the fault phase, writes of any size must be possible.
-pub(super) fn limits(env: &Env, quota_max: u64, disk: DiskBudget) -> MemoryLimits {
+pub(super) fn limits(env: &Env, quota_max: u64, disk: DiskShare) -> MemoryLimits {
     MemoryLimits {
         replica: env.scenario.quota.saturating_mul(BUDGET_IN_QUOTAS),
         quota: if env.faulty { env.scenario.quota } else { quota_max },

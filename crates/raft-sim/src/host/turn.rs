@@ -70,7 +70,8 @@ impl Host {
         let Some(process) = &mut self.process else { return Ok(()) };
         let has_late_reads = self.paused_as_leader_in.take().is_some() && process.has_reads();
         env.witness.sometimes.add(Mark::ReadsAfterPause, u64::from(has_late_reads));
-        process.driver.set_memory_limits(memory::limits(env, self.quota_max, self.disk_budget));
+        process.driver.set_memory_limits(memory::limits(env, self.quota_max, self.disk_share));
+        process.wal.limit_segments(self.disk_share.available);
         if env.scenario.has_memory_peaks {
             process.memory.draw_peak(env);
         }
@@ -175,7 +176,7 @@ impl Host {
         let Some(process) = &mut self.process else { return Ok(()) };
         let replica = process.driver.replica();
         let data = replica.memory_use().state;
-        let quota = memory::limits(env, self.quota_max, self.disk_budget).quota;
+        let quota = memory::limits(env, self.quota_max, self.disk_share).quota;
         if quota < data {
             let description = format!("{} has {data} bytes of data, more than {quota}", self.id);
             return Err(Violation::named("the data stays within its quota")(description));

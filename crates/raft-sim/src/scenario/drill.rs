@@ -47,6 +47,8 @@ pub(crate) enum Drill {
     FreedQuota,
     SickFollower,
     SmallDisks,
+    CrowdedMinority,
+    LostReserve,
 }
 
 impl Drill {
@@ -83,6 +85,8 @@ impl Drill {
         Self::FreedQuota,
         Self::SickFollower,
         Self::SmallDisks,
+        Self::CrowdedMinority,
+        Self::LostReserve,
     ];
 
     /// The drill for a seed. Consecutive seeds cycle through all drills.
@@ -102,6 +106,7 @@ impl Drill {
             | Self::StalledSubscriber
             | Self::FailingFollowers
             | Self::FreedQuota
+            | Self::CrowdedMinority
             | Self::StaleCopy
             | Self::QuorumInDoubt
             | Self::DivergedMember => scenario.nodes = 3,
@@ -132,7 +137,7 @@ impl Drill {
                 scenario.template.core.trailing_entries = rng.pick(&[0, 0, 100]);
                 scenario.learners = rng.pick(&[0, 2]);
             }
-            Self::SmallDisks => {
+            Self::SmallDisks | Self::LostReserve => {
                 scenario.nodes = rng.pick(&[1, 3]);
                 scenario.template.segment_bytes = SMALL_DISK.segment_bytes_max();
                 scenario.template.snapshot_bytes = SMALL_DISK.0;

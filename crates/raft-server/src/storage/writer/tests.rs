@@ -70,7 +70,7 @@ fn a_busy_writer_looks_for_free_space() {
     assert!(writer.jobs.push(Job::Scrub(oneshot::channel().0)).is_ok());
     writer.jobs.close();
     let preparations = Arc::clone(&writer.preparations);
-    writer.run();
+    writer.run(DiskBudget::default);
     assert_eq!(preparations.take_all_timeout(Duration::ZERO).unwrap().len(), 1);
 }
 
@@ -84,7 +84,7 @@ fn jobs_keep_their_order_on_a_full_disk() {
     for seq in 1..=5 {
         assert!(jobs.push(job(seq)).is_ok());
     }
-    let thread = std::thread::spawn(|| writer.run());
+    let thread = std::thread::spawn(|| writer.run(DiskBudget::default));
     assert!(matches!(completed.blocking_recv(), Some(Completion::Space(Space::Out))));
     assert!(jobs.push(job(6)).is_ok());
     has_room.store(true, Ordering::Relaxed);

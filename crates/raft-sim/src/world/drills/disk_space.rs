@@ -1,13 +1,20 @@
 //! Drills with full, stalled and small disks.
 
+use std::ops::Range;
+
 use raft_core::NodeId;
 use raft_kv::Command;
 use raft_replica::driver::{RECOVERY_TIME, STALL_THRESHOLD, Trouble, Write};
-use raft_replica::{Consistency, Outcome, Refused, RequestKind};
+use raft_replica::{Consistency, DiskBudget, DiskShare, Outcome, Refused, RequestKind};
 
 use super::{COMMIT_US, Checked, Cluster, MS, SECOND, get, micros, put};
 use crate::scenario::drill::SMALL_DISK;
 use crate::sometimes::Mark;
+
+/// The size of the smallest value. Each larger size has its own key.
+const VALUE_BYTES: usize = 32 << 10;
+
+const LARGE_DISK: DiskBudget = DiskBudget(100 * SMALL_DISK.0);
 
 /// A follower with a full or stalled disk reports that, and delays no request on another node. Once
 /// the disk works again, it recovers by itself, but not at once.
@@ -39,13 +46,14 @@ pub(super) fn sick_follower(cluster: &mut Cluster<'_>) -> Checked {
 }
 
 /// Clients overwrite and add keys until the quota is full. No disk runs out of space, and deleting
-/// the keys makes the cluster writable again. The leader's disk may be larger than the others.
+/// the keys makes the cluster writable again. The disks are small, or other files take most of
+/// them. The leader may have more space than the others.
 pub(super) fn small_disks(cluster: &mut Cluster<'_>) -> Checked {
-    const VALUE_BYTES: usize = 32 << 10;
+    let size = cluster.rng.pick(&[SMALL_DISK, LARGE_DISK]);
     let has_large_disk = !cluster.followers.is_empty() && cluster.rng.chance(500);
     let large_disk = has_large_disk.then_some(cluster.leader);
     for host in cluster.world.hosts.values_mut().filter(|host| Some(host.at) != large_disk) {
-        host.set_disk_budget(SMALL_DISK);
+        host.set_disk_share(DiskShare { size, available: SMALL_DISK });
         // The first segment and its spare exist already.
         host.disk().limit(Some(SMALL_DISK.0 - 2 * SMALL_DISK.segment_bytes_max()));
     }
@@ -58,7 +66,6 @@ pub(super) fn small_disks(cluster: &mut Cluster<'_>) -> Checked {
     // The followers report their disks in their next turn.
     cluster.sleep(100 * MS)?;
 
-    // Each size has its own key.
     let mut size = VALUE_BYTES;
     loop {
         let write = cluster.send(cluster.leader, put(size));
@@ -72,15 +79,77 @@ pub(super) fn small_disks(cluster: &mut Cluster<'_>) -> Checked {
         let overwrite = cluster.send(cluster.leader, put(VALUE_BYTES));
         cluster.expect_success(overwrite, SECOND)?;
     }
-    for size in VALUE_BYTES..size {
+    delete_keys(cluster, VALUE_BYTES..size)?;
+    let write = cluster.send(cluster.leader, put(size));
+    cluster.expect_success(write, SECOND)?;
+    cluster.ensure(count_full(cluster) == before, "a node has filled its own disk")
+}
+
+/// Other files take most of one voter's disk. That lowers the quota only while the cluster cannot
+/// do without this voter.
+pub(super) fn crowded_minority(cluster: &mut Cluster<'_>) -> Checked {
+    let [other, follower] = cluster.shuffled_followers();
+    let crowded = cluster.rng.pick(&[cluster.leader, follower]);
+    for host in cluster.world.hosts.values_mut() {
+        let available = if host.at == crowded { SMALL_DISK } else { LARGE_DISK };
+        host.set_disk_share(DiskShare { size: LARGE_DISK, available });
+    }
+    cluster.sleep(100 * MS)?;
+    let sizes = add_keys(cluster, SMALL_DISK.quota() + VALUE_BYTES as u64)?;
+
+    cluster.kill(other);
+    cluster.sleep(SECOND)?;
+    let write = cluster.send(cluster.leader, put(sizes.end));
+    cluster.expect_rejection(write, SECOND, Refused::DiskFull)?;
+    cluster.start(other)?;
+    cluster.sleep(SECOND)?;
+    let write = cluster.send(cluster.leader, put(sizes.end));
+    cluster.expect_success(write, SECOND).map(drop)
+}
+
+/// Other files take so much of every disk that no snapshot fits. The leader then accepts only
+/// deletions, and they make the cluster writable again.
+pub(super) fn lost_reserve(cluster: &mut Cluster<'_>) -> Checked {
+    const STATE_BYTES: u64 = SMALL_DISK.0 / 6;
+    let sizes = add_keys(cluster, STATE_BYTES)?;
+    let free = STATE_BYTES / 2;
+    for host in cluster.world.hosts.values_mut() {
+        let available = DiskBudget(STATE_BYTES + 2 * SMALL_DISK.segment_bytes_max() + free);
+        host.set_disk_share(DiskShare { size: LARGE_DISK, available });
+        host.disk().limit(Some(free));
+    }
+    cluster.sleep(2 * SECOND)?;
+    cluster.await_leader(SECOND)?;
+    let overwrite = cluster.send(cluster.leader, put(VALUE_BYTES));
+    cluster.expect_rejection(overwrite, SECOND, Refused::DiskFull)?;
+
+    delete_keys(cluster, sizes)?;
+    // The nodes retry their snapshots.
+    cluster.sleep(3 * SECOND)?;
+    cluster.await_leader(SECOND)?;
+    let write = cluster.send(cluster.leader, put(VALUE_BYTES));
+    cluster.expect_success(write, SECOND).map(drop)
+}
+
+/// Writes about this many bytes to new keys, and returns the sizes of their values.
+fn add_keys(cluster: &mut Cluster<'_>, bytes: u64) -> Checked<Range<usize>> {
+    let count = usize::try_from(bytes).expect("the drills are small") / VALUE_BYTES;
+    let sizes = VALUE_BYTES..VALUE_BYTES + count;
+    for size in sizes.clone() {
+        let write = cluster.send(cluster.leader, put(size));
+        cluster.expect_success(write, SECOND)?;
+    }
+    Ok(sizes)
+}
+
+fn delete_keys(cluster: &mut Cluster<'_>, sizes: Range<usize>) -> Checked {
+    for size in sizes {
         let command = Command::Delete { key: size.to_string().into() }.encode();
         let kind = RequestKind::Command { session: None, command };
         let deletion = cluster.send(cluster.leader, Write { kind, ..put(0) });
         cluster.expect_success(deletion, SECOND)?;
     }
-    let write = cluster.send(cluster.leader, put(size));
-    cluster.expect_success(write, SECOND)?;
-    cluster.ensure(count_full(cluster) == before, "a node has filled its own disk")
+    Ok(())
 }
 
 fn expect_trouble(cluster: &mut Cluster<'_>, id: NodeId, expected: Option<Trouble>) -> Checked {
