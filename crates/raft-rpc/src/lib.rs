@@ -50,7 +50,7 @@ pub use headers::header;
 pub use keepalive::KeepAlive;
 pub use limit::{Limit, LimitedSemaphore};
 pub use message_check::MessageCheck;
-pub use pace::Pace;
+pub use pace::{CHUNK_BYTES, Pace, PacedWriter};
 pub use response_budget::{Reservation, ResponseBudget};
 pub use stream::{BidiStream, StreamHandler};
 pub use timeout::{Received, timeout_of};

@@ -1,7 +1,13 @@
 //! The pace of bulk work, such as snapshots and backups: it yields to clients, and to nothing else.
 
+use std::io::{self, Write};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+
+/// The size of the chunks in which a client receives a file.
+pub const CHUNK_BYTES: usize = 256 << 10;
 
 /// Clients count as active for this long after the node has worked for one.
 const ACTIVE_FOR: Duration = Duration::from_millis(50);
@@ -20,6 +26,14 @@ pub struct Pace {
     epoch: Instant,
     /// In microseconds since the epoch, or `u64::MAX` during a WAL write.
     active_until: AtomicU64,
+}
+
+/// Splits a file into chunks for `send`. Producing a chunk is a step, and waiting for `send` is not.
+pub struct PacedWriter<'a, F> {
+    pace: &'a Pace,
+    started_at: Instant,
+    chunk: Vec<u8>,
+    send: F,
 }
 
 impl Default for Pace {
@@ -61,9 +75,36 @@ impl Pace {
         std::thread::sleep(self.pause_after(now - started_at, now));
     }
 
+    /// Returns a writer that keeps this pace. It must be flushed.
+    pub fn writer<F: FnMut(Bytes) -> io::Result<()>>(&self, send: F) -> PacedWriter<'_, F> {
+        PacedWriter { pace: self, started_at: Instant::now(), chunk: Vec::new(), send }
+    }
+
     #[inline]
     fn micros(&self, time: Instant) -> u64 {
         u64::try_from((time - self.epoch).as_micros()).unwrap_or(u64::MAX)
+    }
+}
+
+impl<F: FnMut(Bytes) -> io::Result<()>> Write for PacedWriter<'_, F> {
+    fn write(&mut self, data: &[u8]) -> io::Result<usize> {
+        if self.chunk.len() == CHUNK_BYTES {
+            self.flush()?;
+        }
+        let count = data.len().min(CHUNK_BYTES - self.chunk.len());
+        self.chunk.extend_from_slice(&data[..count]);
+        Ok(count)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        if self.chunk.is_empty() {
+            return Ok(());
+        }
+        let chunk = std::mem::replace(&mut self.chunk, Vec::with_capacity(CHUNK_BYTES));
+        self.pace.end_step(self.started_at);
+        (self.send)(chunk.into())?;
+        self.started_at = Instant::now();
+        Ok(())
     }
 }
 

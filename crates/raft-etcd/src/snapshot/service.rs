@@ -4,7 +4,7 @@
 //! copy-on-write clone of the store keeps overwritten values in memory. A node therefore sends one
 //! snapshot at a time, and aborts the transfer if the client is slow.
 
-use std::io::{self, Write};
+use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -22,9 +22,6 @@ use crate::admin::MINOR_VERSION;
 use crate::errors::status_of;
 use crate::responses::{PinningSender, Responses};
 use crate::{Backend, Freshness, NodeError, check_admin};
-
-/// The chunk size.
-const CHUNK_BYTES: usize = 256 << 10;
 
 /// The time allowed per chunk, which requires the client to read 1 MiB/s.
 const TIME_PER_CHUNK: Duration = Duration::from_millis(250);
@@ -47,17 +44,6 @@ pub(crate) type SnapshotChunks = Responses<SnapshotResponse>;
 pub(crate) struct SnapshotSender {
     running: Arc<Semaphore>,
     pub(super) delay_max: Duration,
-}
-
-/// Splits the file into chunks.
-struct ChunkWriter {
-    pace: Arc<Pace>,
-    /// When the work on this chunk started.
-    started_at: std::time::Instant,
-    chunks: mpsc::Sender<SnapshotResponse>,
-    chunk: Vec<u8>,
-    /// The database bytes still to be written.
-    remaining: u64,
 }
 
 impl SnapshotSender {
@@ -84,7 +70,7 @@ impl SnapshotSender {
             let pace = Arc::clone(&shared.settings().pace);
             // If the task has exited, the thread exits at its next chunk.
             let writing = spawn_blocking(move || {
-                let result = write(store, chunks, pace);
+                let result = write(store, &chunks, &pace);
                 drop(permit);
                 result
             });
@@ -118,19 +104,21 @@ impl SnapshotSender {
     }
 }
 
-fn write(
-    mut store: Store,
-    chunks: mpsc::Sender<SnapshotResponse>,
-    pace: Arc<Pace>,
-) -> io::Result<()> {
+fn write(mut store: Store, chunks: &mpsc::Sender<SnapshotResponse>, pace: &Pace) -> io::Result<()> {
     store.drop_older_history();
     let export = Export::new(&store);
     let layout = export.layout();
-    let started_at = std::time::Instant::now();
-    let mut out =
-        ChunkWriter { pace, started_at, chunks, chunk: Vec::new(), remaining: layout.bytes() };
-    let checksum = export.write(layout, &mut out)?;
-    out.send(checksum)
+    let send = |blob, remaining_bytes| {
+        let version = MINOR_VERSION.to_owned();
+        let chunk = SnapshotResponse { header: None, remaining_bytes, blob, version };
+        chunks.blocking_send(chunk).or(Err(io::ErrorKind::BrokenPipe.into()))
+    };
+    let mut remaining = layout.bytes();
+    let mut out = pace.writer(|chunk| {
+        remaining -= chunk.len() as u64;
+        send(chunk, remaining)
+    });
+    send(export.write(layout, &mut out)?, 0)
 }
 
 async fn forward(
@@ -149,36 +137,4 @@ async fn forward(
             (delay_budget.saturating_sub(started_at.elapsed()) + TIME_PER_CHUNK).min(delay_max);
     }
     Ok(())
-}
-
-impl ChunkWriter {
-    fn send(&self, blob: bytes::Bytes) -> io::Result<()> {
-        let chunk = SnapshotResponse {
-            header: None,
-            remaining_bytes: self.remaining,
-            blob,
-            version: MINOR_VERSION.to_owned(),
-        };
-        self.chunks.blocking_send(chunk).or(Err(io::ErrorKind::BrokenPipe.into()))
-    }
-}
-
-impl Write for ChunkWriter {
-    fn write(&mut self, data: &[u8]) -> io::Result<usize> {
-        if self.chunk.len() == CHUNK_BYTES {
-            self.flush()?;
-        }
-        let count = data.len().min(CHUNK_BYTES - self.chunk.len());
-        self.chunk.extend_from_slice(&data[..count]);
-        self.remaining -= count as u64;
-        Ok(count)
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        let chunk = std::mem::replace(&mut self.chunk, Vec::with_capacity(CHUNK_BYTES));
-        self.pace.end_step(self.started_at);
-        self.send(chunk.into())?;
-        self.started_at = std::time::Instant::now();
-        Ok(())
-    }
 }

@@ -12,7 +12,7 @@ use futures_util::stream;
 use raft_api::pb;
 use raft_kv::auth::Identity;
 use raft_replica::{Backup, BackupFile, Refused, StorageError};
-use raft_rpc::Pace;
+use raft_rpc::{CHUNK_BYTES, Pace};
 use tokio::sync::{Semaphore, mpsc};
 use tokio::task::{JoinSet, spawn_blocking};
 use tokio::time::{Instant, timeout};
@@ -22,9 +22,6 @@ use tonic::codegen::BoxStream;
 
 use super::ServiceContext;
 use crate::handle::RequestError;
-
-/// The chunk size.
-const CHUNK_BYTES: usize = 256 << 10;
 
 /// The maximum number of buffered chunks.
 const CHUNKS_MAX: usize = 2;

@@ -3,9 +3,9 @@
 //! The transfer keeps overwritten values in memory, so it is aborted under memory pressure. That is
 //! why a healthy node uses a file.
 
-use std::io::{self, BufWriter, Write};
+use std::io::{self, Write as _};
+use std::sync::Arc;
 
-use bytes::Bytes;
 use raft_api::pb;
 use raft_kv::auth::Identity;
 use tokio::sync::mpsc;
@@ -13,13 +13,10 @@ use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 use tonic::Status;
 
-use super::{CHUNK_BYTES, Chunks, KEEPALIVE_INTERVAL, TransferError, check_admin, send};
+use super::{Chunks, KEEPALIVE_INTERVAL, TransferError, check_admin, send};
 use crate::service::ServiceContext;
 
 const THREAD_SUCCEEDS: &str = "a panic aborts the process";
-
-/// Passes chunks to the task that sends them.
-struct ChunkWriter(mpsc::Sender<Bytes>);
 
 pub(super) async fn send_state(
     context: &ServiceContext,
@@ -45,9 +42,11 @@ pub(super) async fn send_state(
     send(chunks, first).await?;
 
     let (sender, mut received) = mpsc::channel(1);
+    let pace = Arc::clone(&context.node.snapshot_worker.pace);
     // If this task has exited, the thread exits at its next chunk.
     let writing = spawn_blocking(move || {
-        let mut out = BufWriter::with_capacity(CHUNK_BYTES, ChunkWriter(sender));
+        let mut out = pace
+            .writer(|chunk| sender.blocking_send(chunk).or(Err(io::ErrorKind::BrokenPipe.into())));
         snapshot.write_to(&mut out).and_then(|()| out.flush())
     });
     let mut checksum = 0;
@@ -61,16 +60,4 @@ pub(super) async fn send_state(
     }
     writing.await.expect(THREAD_SUCCEEDS).map_err(unwritable)?;
     send(chunks, pb::BackupResponse { checksum: Some(checksum), ..Default::default() }).await
-}
-
-impl Write for ChunkWriter {
-    fn write(&mut self, data: &[u8]) -> io::Result<usize> {
-        let chunk = &data[..data.len().min(CHUNK_BYTES)];
-        self.0.blocking_send(Bytes::copy_from_slice(chunk)).or(Err(io::ErrorKind::BrokenPipe))?;
-        Ok(chunk.len())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
-    }
 }
