@@ -17,6 +17,8 @@ pub(crate) struct CompletionQueue<E> {
     closed: AtomicBool,
     /// Whether the connection must close once its calls complete.
     draining: AtomicBool,
+    /// Whether the connection is about to close, even if calls are waiting.
+    aborting: AtomicBool,
     /// Whether the connection must check that its client is alive.
     needs_ping: AtomicBool,
     /// The slots of pending calls that the client has cancelled.
@@ -41,6 +43,7 @@ impl<E> Default for CompletionQueue<E> {
             waker: AtomicWaker::new(),
             closed: AtomicBool::new(false),
             draining: AtomicBool::new(false),
+            aborting: AtomicBool::new(false),
             needs_ping: AtomicBool::new(false),
             cancelled: Mutex::default(),
             any_cancelled: AtomicBool::new(false),
@@ -100,6 +103,16 @@ impl<E> CompletionQueue<E> {
 
     pub(super) fn is_draining(&self) -> bool {
         self.draining.load(Ordering::Acquire)
+    }
+
+    /// Makes a draining connection fail the calls of its unary handlers.
+    pub(super) fn start_aborting(&self) {
+        self.aborting.store(true, Ordering::Release);
+        self.waker.wake();
+    }
+
+    pub(super) fn is_aborting(&self) -> bool {
+        self.aborting.load(Ordering::Acquire)
     }
 
     /// Requests a keepalive ping ahead of its interval.

@@ -143,6 +143,10 @@ pub(super) const HEADERS_MAX: u32 = 16 << 10;
 /// client acknowledges the shutdown, so a client could keep using revoked permissions.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
 
+/// How long before a revoked connection closes its waiting calls fail, so that their statuses are
+/// still sent.
+const ABORT_LEAD_TIME: Duration = Duration::from_millis(100);
+
 /// What h2 charges for a queued DATA frame, at most.
 const FRAME_OVERHEAD: usize = 256;
 
@@ -237,6 +241,9 @@ where
 
         self.send_results();
         self.poll_in_flight(context);
+        if self.draining_since.is_some() && self.queue.is_aborting() {
+            self.in_flight.drain().for_each(PendingCall::abort);
+        }
         for completed in self.completed.drain(..RESPONSES_PER_TURN.min(self.completed.len())) {
             if let Some(sending) = completed.send(&self.memory, self.response_eviction.as_ref()) {
                 self.deferred.push(Box::pin(sending.map(|()| None)));
@@ -495,7 +502,9 @@ pub(super) async fn until_revoked<E>(
     let revoked = async {
         revocation.await;
         queue.start_draining();
-        tokio::time::sleep(DRAIN_TIMEOUT).await;
+        tokio::time::sleep(DRAIN_TIMEOUT.saturating_sub(ABORT_LEAD_TIME)).await;
+        queue.start_aborting();
+        tokio::time::sleep(ABORT_LEAD_TIME).await;
     };
     tokio::select! {
         biased;

@@ -93,6 +93,15 @@ impl UnaryHandler {
     }
 }
 
+impl PendingCall {
+    /// Fails the call as most gRPC libraries do if the connection breaks. It may have taken effect.
+    pub(super) fn abort(self) {
+        if let Some(respond) = self.respond {
+            reject(respond, Status::unavailable("the server is closing the connection"));
+        }
+    }
+}
+
 impl Future for PendingCall {
     type Output = Option<ReadyResponse>;
 

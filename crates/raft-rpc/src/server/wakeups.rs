@@ -80,6 +80,17 @@ impl<F: Future> FutureSet<F> {
         self.0.len() == 1 // Only the dummy future.
     }
 
+    /// Removes all futures.
+    pub(super) fn drain(&mut self) -> impl Iterator<Item = F>
+    where
+        F: Unpin,
+    {
+        std::mem::replace(self, Self::new()).0.into_iter().filter_map(|future| match future {
+            Either::Left(future) => Some(future),
+            Either::Right(_dummy) => None,
+        })
+    }
+
     /// Returns the output of a completed future.
     pub(super) fn poll_next(&mut self, context: &mut Context<'_>) -> Poll<F::Output> {
         self.0.poll_next_unpin(context).map(|next| next.expect("the dummy future never completes"))

@@ -11,7 +11,7 @@ use tonic_health::pb::health_client::HealthClient;
 
 use tokio::task::JoinSet;
 
-use crate::support::{self, ECHO, HOLD, MISSING, Rig, Text, socket_pair, text};
+use crate::support::{self, ECHO, HOLD, MISSING, Rig, Text, WAIT, socket_pair, text};
 
 const MESSAGE_MAX: usize = 4 << 20;
 
@@ -47,6 +47,17 @@ async fn slow_call_delays_no_other_call() {
     assert!(held.try_join_next().is_none());
     rig.release();
     assert_eq!(held.join_next().await.unwrap().unwrap().unwrap(), text("held"));
+}
+
+/// If the connection merely closed, tonic would report `UNKNOWN` or `CANCELLED`.
+#[tokio::test(start_paused = true)]
+async fn revocation_ends_a_waiting_call_with_unavailable() {
+    let rig = Rig::start();
+    let mut client = tonic::client::Grpc::new(rig.connect_with_tonic().await);
+    client.ready().await.unwrap();
+    let codec = tonic_prost::ProstCodec::<Text, Text>::default();
+    let status = client.unary(tonic::Request::new(text("")), WAIT, codec).await.unwrap_err();
+    assert_eq!(status.code(), Code::Unavailable, "{status:?}");
 }
 
 /// Rejected calls, calls without a result, and messages that are too large each have the right

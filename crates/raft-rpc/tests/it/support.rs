@@ -8,7 +8,9 @@ use std::time::Duration;
 use bytes::{Bytes, BytesMut};
 use prost::Message as _;
 use raft_rpc::client::{self, Channel};
-use raft_rpc::server::{self, Admission, Callbacks, Dispatch, Handler, Responder, Server, Target};
+use raft_rpc::server::{
+    self, Admission, Callbacks, Dispatch, Handler, Responder, Server, Target, UnaryHandler,
+};
 use raft_rpc::{
     BidiStream, Disconnected, KeepAlive, Overloaded, Permit, RequestBudget, StreamHandler,
 };
@@ -29,6 +31,7 @@ use tonic_health::server::HealthReporter;
 
 pub(crate) const ECHO: PathAndQuery = PathAndQuery::from_static("/test.Echo/Echo");
 pub(crate) const HOLD: PathAndQuery = PathAndQuery::from_static("/test.Echo/Hold");
+pub(crate) const WAIT: PathAndQuery = PathAndQuery::from_static("/test.Echo/Wait");
 pub(crate) const TALK: PathAndQuery = PathAndQuery::from_static("/test.Echo/Talk");
 pub(crate) const MISSING: PathAndQuery = PathAndQuery::from_static("/test.Echo/Missing");
 
@@ -52,6 +55,8 @@ struct Echo {
     held: Arc<Mutex<Vec<Held>>>,
     /// The number of open bidirectional streams.
     open_streams: Arc<AtomicUsize>,
+    /// Revokes all connections. A call to [`WAIT`] cancels it.
+    revoked: CancellationToken,
 }
 
 #[derive(Clone, Copy)]
@@ -63,6 +68,7 @@ enum Method {
 #[derive(Clone, Copy)]
 enum Route {
     Method(Method),
+    Wait,
     Talk,
     Tonic,
 }
@@ -76,6 +82,7 @@ impl Handler for Echo {
         let route = match path {
             "/test.Echo/Echo" => Route::Method(Method::Echo),
             "/test.Echo/Hold" => Route::Method(Method::Hold),
+            "/test.Echo/Wait" => Route::Wait,
             "/test.Echo/Talk" => Route::Talk,
             "/grpc.health.v1.Health/Check" | "/grpc.health.v1.Health/Watch" => Route::Tonic,
             _ => return Err(Status::unimplemented("unknown method")),
@@ -87,6 +94,13 @@ impl Handler for Echo {
         Dispatch::from(match route {
             Route::Method(method) => {
                 Target::Method { method, is_read: matches!(method, Method::Echo) }
+            }
+            Route::Wait => {
+                let revoked = self.revoked.clone();
+                Target::Unary(UnaryHandler::new(move |_, _, _| {
+                    revoked.cancel();
+                    std::future::pending()
+                }))
             }
             Route::Talk => {
                 let guard = InFlight::new(Arc::clone(&self.open_streams));
@@ -219,7 +233,10 @@ impl Rig {
         };
         let accepted = ReceiverStream::new(accepted).map(io::Result::Ok);
         let echo = handler.clone();
-        let connect = move |_: &DuplexStream| (echo.clone(), Callbacks::default());
+        let connect = move |_: &DuplexStream| {
+            let revocation = Box::pin(echo.revoked.clone().cancelled_owned());
+            (echo.clone(), Callbacks { revocation: Some(revocation), ..Callbacks::default() })
+        };
         let mut server = JoinSet::new();
         server.spawn(server::serve(shared, accepted, connect));
         Self { sockets, handler, health, stop, server: tokio::sync::Mutex::new(server) }
