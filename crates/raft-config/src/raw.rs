@@ -179,7 +179,7 @@ pub(super) struct Storage {
     /// The maximum total size of all keys and values, including per-key overhead. The leader
     /// rejects writes that would exceed it. The quota is capped at three quarters of `memory`. If
     /// `memory` is set below its default, the quota is calculated from that default instead. It is
-    /// also capped at a sixth of the disk. Default: two thirds of `memory`.
+    /// also capped at a sixth of the available disk space. Default: two thirds of `memory`.
     #[cfg_attr(test, schemars(transform = &settings::QUOTA))]
     pub(super) quota: Option<ByteSize>,
     /// The maximum size of the in-memory revision history. The history is also limited to a quarter
