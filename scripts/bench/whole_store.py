@@ -51,6 +51,10 @@ def seconds(action: Callable[[], object]) -> float:
     return time.monotonic() - started
 
 
+def disk_usage(directory: Path) -> int:
+    return sum(512 * path.lstat().st_blocks for path in directory.rglob("*"))
+
+
 class Trial:
     """The operations on one cluster, with each system's own tools."""
 
@@ -126,6 +130,7 @@ class Trial:
         self.remove_follower()
         found["a new member serves reads, s"] = self.timed(self.start_follower)
         found["peak memory of a member, MiB"] = Cluster.memory(self.cluster, "VmHWM") / MIB
+        found["disk usage of the leader, MiB"] = disk_usage(place / f"n{self.leader}") / MIB
 
         Cluster.settle(self.cluster)
         found["p99 at 1 000 writes/s, ms"] = self.p99_ms(partial(time.sleep, CALM_S))
