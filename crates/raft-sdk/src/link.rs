@@ -221,8 +221,12 @@ impl Link {
     }
 
     /// Converts a gRPC status from this node. If the service does not speak HTTP/2, the fault
-    /// reports that rather than the broken connection.
+    /// reports that rather than the broken connection. Also discards the closed connections, so
+    /// that a retry reconnects.
     pub(crate) fn fault(&self, status: &Status) -> Fault {
+        for slot in 0..self.slots.len() {
+            self.lock(slot).discard_if_closed();
+        }
         self.dialer.fault(status)
     }
 

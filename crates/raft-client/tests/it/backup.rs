@@ -306,3 +306,16 @@ async fn without_a_quorum_the_backup_says_that_it_may_lack_writes() {
     assert_eq!(file_names(&dir).len(), 2, "--keep deletes no complete backup");
     assert!(cluster.run_server(&["inspect", stale["file"].as_str().unwrap()]).status.success());
 }
+
+#[tokio::test]
+async fn a_backup_reconnects_to_a_restarted_node() {
+    let mut cluster = Cluster::started(1);
+    cluster.put("key", b"value").await;
+    let client = Client::new(Options::new([cluster.client_address(1)]));
+    for _ in 0..2 {
+        let mut backup = client.backup(Duration::from_secs(20)).await.unwrap();
+        while backup.next().await.unwrap().is_some() {}
+        cluster.kill(1);
+        cluster.start(1);
+    }
+}

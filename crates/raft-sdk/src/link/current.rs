@@ -96,6 +96,12 @@ impl CurrentConnection {
         }
     }
 
+    pub(super) fn discard_if_closed(&mut self) {
+        if self.channel.as_ref().is_some_and(|channel| channel.is_closed()) {
+            self.discard(self.generation);
+        }
+    }
+
     /// Discards a connection of at least this age, unless `addr` is its node's advertised address.
     pub(super) fn discard_if_indirect(&mut self, addr: &str, age: Duration) {
         let is_old = self.identified_at.is_some_and(|at| age <= at.elapsed());
