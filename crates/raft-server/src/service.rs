@@ -273,8 +273,13 @@ impl ServiceContext {
             return format!("the disk of {} is full: nothing was written", self.node.id);
         }
         let quota = ByteSize(self.node.budget.quota());
+        let origin = if self.node.budget.is_quota_limited_by_disk() {
+            "a sixth of the available disk space"
+        } else {
+            "`storage.quota`"
+        };
         format!(
-            "the write would exceed the quota of {quota} for all keys, values and their overhead (`storage.quota`): nothing was written"
+            "the write would exceed the quota of {quota} for all keys, values and their overhead ({origin}): nothing was written"
         )
     }
 

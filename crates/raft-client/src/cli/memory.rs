@@ -16,8 +16,9 @@ use super::{CommandOutput, Context, Failure};
 /// The quota usage, in percent, at which `status` starts to mention it.
 const QUOTA_WARN_PERCENT: u64 = 90;
 
-pub(super) const QUOTA_HINT: &str = "delete data, or raise `storage.quota` and `storage.memory` and restart the \
-     nodes. Each disk must be six times the quota";
+pub(super) const QUOTA_HINT: &str = "delete keys, or make room for a larger quota. It is at most a sixth of \
+     the available disk space, so remove other files or grow the disks. Otherwise raise \
+     `storage.quota` and `storage.memory`, and restart the nodes";
 
 const COLUMNS: [&str; 9] =
     ["NODE", "PROCESS", "STATE", "HISTORY", "LOG", "SNAPSHOT", "BUDGET", "REQUESTS", "QUOTA"];
@@ -56,7 +57,7 @@ impl Memory {
     pub(super) fn over_quota(&self, id: u64, addr: &str) -> Option<String> {
         let memory = self.0.get(addr).filter(|memory| memory.quota < memory.state)?;
         let used = used_quota(memory);
-        Some(format!("n{id} may run out of memory: the state uses {used}; {QUOTA_HINT}"))
+        Some(format!("n{id} exceeds its quota: the state uses {used}; {QUOTA_HINT}"))
     }
 
     /// Whether the node at this address has no space for its next snapshot.
@@ -170,7 +171,7 @@ mod tests {
         let memory = Memory([(String::new(), memory)].into());
         let message = memory.over_quota(2, "").unwrap();
         assert!(
-            message.starts_with("n2 may run out of memory") && message.contains("1500 %"),
+            message.starts_with("n2 exceeds its quota") && message.contains("1500 %"),
             "{message}"
         );
         assert_eq!(memory.note(), None);

@@ -444,7 +444,7 @@ mod tests {
         // The other nodes lost their directories, and this node has the remaining log.
         follower.last_index = 22;
         let refused = "n2 responds, but is at index 0 of 4006: the other nodes reject it, but its log has \
-             entries, so keep its data directory";
+             entries, so do not delete its data directory";
         assert_eq!(messages(&follower).as_deref(), Some(refused));
         follower.commit_index = 22;
         follower.applied_index = 22;

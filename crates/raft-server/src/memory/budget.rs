@@ -161,6 +161,10 @@ impl MemoryBudget {
         get(&self.quota).min(disk_budget(&self.cluster_disk).quota())
     }
 
+    pub(crate) fn is_quota_limited_by_disk(&self) -> bool {
+        disk_budget(&self.cluster_disk).quota() <= get(&self.quota)
+    }
+
     /// The current limit for each type of client buffer.
     pub(crate) fn buffer_bytes_max(&self) -> usize {
         usize::try_from(self.bytes() / BUFFER_DIVISOR).unwrap_or(usize::MAX)

@@ -42,7 +42,7 @@ pub(super) fn snapshot_space_message(report: &StatusResponse) -> Option<String> 
     (report.disk_space() == DiskSpace::Enough && !report.removed).then(|| {
         format!(
             "n{node_id} has no space for a snapshot. Without snapshots, its WAL fills the disk, \
-             and it may fall behind; free some space in {data_dir} so that it can continue"
+             and it may fall behind; delete keys, or free some space on the disk of {data_dir}"
         )
     })
 }

@@ -195,7 +195,7 @@ impl fmt::Display for Cause {
             Self::Unknown | Self::NoConnection => "",
             Self::DirectoryReplaced => ": its data directory may have been replaced",
             Self::DirectoryRefused => {
-                ": the other nodes reject it, but its log has entries, so keep its data directory"
+                ": the other nodes reject it, but its log has entries, so do not delete its data directory"
             }
             Self::ReceivesSnapshot => " while it is receiving a snapshot from the leader",
         })
