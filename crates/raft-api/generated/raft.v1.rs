@@ -3700,6 +3700,9 @@ pub struct PeerDiskSpace {
     /// The space that other files leave.
     #[prost(uint64, tag = "2")]
     pub available: u64,
+    /// Whether only deletions can keep the follower's disk from filling up.
+    #[prost(bool, tag = "3")]
+    pub is_short: bool,
 }
 /// The sender's state after applying an index.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -52,6 +52,8 @@ pub enum ExtensionBody {
         size: u64,
         /// The space that other files leave.
         available: u64,
+        /// Whether only deletions can keep the follower's disk from filling up.
+        is_short: bool,
     },
 }
 
@@ -126,8 +128,8 @@ impl fmt::Display for Extension {
             ExtensionBody::RequestCheck => f.write_str("RequestCheck"),
             ExtensionBody::Check(index) => write!(f, "Check {index}"),
             ExtensionBody::Report(index, state) => write!(f, "Report {index} {:016x}", state.hash),
-            ExtensionBody::DiskSpace { size, available } => {
-                write!(f, "DiskSpace {available} of {size}")
+            ExtensionBody::DiskSpace { size, available, is_short } => {
+                write!(f, "DiskSpace {available} of {size} short={is_short}")
             }
         }
     }

@@ -266,19 +266,10 @@ fn dangling_symlink_error(path: &Path) -> Option<io::Error> {
 
 /// Lists a directory without the files that were [set aside](crate::set_aside), and without
 /// `lost+found`, which every new file system contains: the directory may be a mount point.
-pub(crate) fn list_current(disk: &dyn Disk, dir: &Path) -> io::Result<Vec<String>> {
+pub fn list_current(disk: &dyn Disk, dir: &Path) -> io::Result<Vec<String>> {
     let mut names = disk.list(dir)?;
     names.retain(|name| name != "lost+found" && crate::set_aside::generation_of(name).is_none());
     Ok(names)
-}
-
-/// The segments and snapshots in a data directory, including unfinished ones. The node frees their
-/// space by itself.
-pub fn data_files(disk: &dyn Disk, root: &Path) -> impl Iterator<Item = PathBuf> {
-    ["wal", "snapshots"].map(|name| root.join(name)).into_iter().flat_map(|dir| {
-        let names = list_current(disk, &dir).unwrap_or_default();
-        names.into_iter().map(move |name| dir.join(name))
-    })
 }
 
 /// Durably creates a directory and its missing parents.

@@ -42,6 +42,13 @@ impl DiskShare {
 impl DiskBudget {
     pub const UNLIMITED: Self = Self(u64::MAX);
 
+    /// The budget of a node whose files have these sizes. Segments from a time with more space can
+    /// exceed the WAL's 7/16, and a snapshot cannot use that excess.
+    pub fn available(free: u64, snapshots: u64, wal: u64) -> Self {
+        let for_snapshots = free.saturating_add(snapshots);
+        Self(for_snapshots.saturating_add(wal.min(for_snapshots / 9 * 7)))
+    }
+
     /// The limit for the state and its saved history together.
     pub(crate) const fn snapshot_bytes_max(self) -> u64 {
         self.0 / 6
@@ -61,5 +68,17 @@ impl DiskBudget {
     /// The limit for a WAL segment. It is a power of two, so that it rarely changes.
     pub fn segment_bytes_max(self) -> u64 {
         1 << (self.0 / 16).max(SEGMENT_BYTES_MIN).ilog2()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_wal_counts_only_up_to_its_share() {
+        assert_eq!(DiskBudget::available(500, 400, 100), DiskBudget(1000));
+        assert_eq!(DiskBudget::available(500, 400, 700), DiskBudget(1600));
+        assert_eq!(DiskBudget::available(500, 400, 5000), DiskBudget(1600));
     }
 }

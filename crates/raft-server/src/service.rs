@@ -270,7 +270,11 @@ impl ServiceContext {
     /// because all client versions understand it.
     fn no_space_message(&self, reason: Reason) -> String {
         if reason != Reason::OverQuota {
-            return format!("the disk of {} is full: nothing was written", self.node.id);
+            let node = &self.node;
+            let has_space =
+                node.stats.space() == Space::Enough && !node.snapshot_worker.needs_space();
+            let owner = if has_space { "a follower".to_owned() } else { node.id.to_string() };
+            return format!("the disk of {owner} is full: nothing was written");
         }
         let quota = ByteSize(self.node.budget.quota());
         let origin = if self.node.budget.is_quota_limited_by_disk() {
@@ -287,10 +291,7 @@ impl ServiceContext {
     pub(crate) fn error_header_with_reason(&self, error: RequestError) -> (pb::Header, Reason) {
         let reason = match error {
             RequestError::Denied(reason, _) => reason,
-            RequestError::Replica(Refused::DiskFull)
-                if self.node.stats.space() == Space::Enough
-                    && !self.node.snapshot_worker.needs_space() =>
-            {
+            RequestError::Replica(Refused::DiskFull) if !self.node.budget.is_out_of_space() => {
                 self.node.budget.raise_quota_alarm();
                 Reason::OverQuota
             }

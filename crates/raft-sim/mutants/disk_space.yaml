@@ -45,8 +45,8 @@
     - simulation
   places:
     - file: crates/raft-replica/src/driver/disk_sizes.rs
-      find: self.disk_sizes.followers.insert(extension.from, disk);
-      replace: let _ = disk;
+      find: self.disk_sizes.followers.insert(extension.from, report);
+      replace: let _ = report;
 
 - name: the quota ignores other files on the disk
   found_by:
@@ -69,8 +69,16 @@
     - simulation
   places:
     - file: crates/raft-replica/src/driver/disk_sizes.rs
-      find: id == node.id() || node.is_alive(id)
-      replace: id == node.id() || node.membership().contains(id)
+      find: self.replica.node().is_alive(id)
+      replace: self.replica.node().membership().contains(id)
+
+- name: a leader fills the disks of its followers with overwrites
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/replica/space.rs
+      find: self.space.is_quorum_short || self.rejects_for_disk_full()
+      replace: self.rejects_for_disk_full()
 
 - name: a leader without space for a snapshot rejects deletions
   found_by:

@@ -5,7 +5,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use raft_config::{ClusterSpec, NodeConfig};
-use raft_replica::disk::data_files;
+use raft_replica::disk::list_current;
 use raft_replica::{DiskBudget, DiskShare, RealDisk};
 use rustix::fs::statvfs;
 
@@ -56,15 +56,20 @@ impl NodeDisk {
         let share = |bytes| DiskBudget(bytes / (self.others.len() as u64 + 1));
         let reserved_for_root = space.f_bfree.saturating_sub(space.f_bavail);
         let size = share(bytes(space.f_blocks.saturating_sub(reserved_for_root)));
-        let available = share(bytes(space.f_bavail).saturating_add(self.used_bytes()));
-        DiskShare { size, available: available.max(AVAILABLE_MIN).min(size) }
+        let free = bytes(space.f_bavail);
+        let available = DiskBudget::available(free, self.usage("snapshots"), self.usage("wal"));
+        DiskShare { size, available: share(available.0).max(AVAILABLE_MIN).min(size) }
     }
 
-    /// The space that the nodes' segments and snapshots take on this file system.
-    fn used_bytes(&self) -> u64 {
+    /// The space that this subdirectory of each node takes on this file system, apart from the
+    /// files that were set aside.
+    fn usage(&self, subdirectory: &str) -> u64 {
         let device = device(&self.data_dir);
         let dirs = self.others.iter().chain([&self.data_dir]);
-        let paths = dirs.flat_map(|dir| data_files(&RealDisk, dir));
+        let paths = dirs.map(|dir| dir.join(subdirectory)).flat_map(|dir| {
+            let names = list_current(&RealDisk, &dir).unwrap_or_default();
+            names.into_iter().map(move |name| dir.join(name))
+        });
         let files = paths.filter_map(|path| fs::metadata(path).ok());
         let here = files.filter(|file| Some(file.dev()) == device);
         here.map(|file| file.blocks() * BLOCK_BYTES).sum()
@@ -127,13 +132,15 @@ mod tests {
     #[test]
     fn files_that_were_set_aside_are_other_files() {
         let dir = tempfile::tempdir().unwrap();
-        for name in ["wal/1.log", "snapshots/1.snap", "snapshots/1.snap.set-aside-1", "backup"] {
-            let path = dir.path().join(name);
-            fs::create_dir_all(path.parent().unwrap()).unwrap();
-            fs::write(path, "data").unwrap();
-        }
-        let mut names: Vec<_> = data_files(&RealDisk, dir.path()).collect();
-        names.sort();
-        assert_eq!(names, ["snapshots/1.snap", "wal/1.log"].map(|name| dir.path().join(name)));
+        let disk = NodeDisk { data_dir: dir.path().to_owned(), others: Vec::new() };
+        fs::create_dir(dir.path().join("wal")).unwrap();
+        let add = |name| {
+            let path = dir.path().join("wal").join(name);
+            fs::write(&path, vec![1; 100_000]).unwrap();
+            fs::File::open(path).unwrap().sync_all().unwrap();
+            disk.usage("wal")
+        };
+        assert_eq!(add("1.log.set-aside-1"), 0);
+        assert_ne!(add("1.log"), 0);
     }
 }

@@ -24,8 +24,8 @@ impl PeerExtension {
             ExtensionBody::Report(index, Fingerprint { hash, digest }) => {
                 Self { report: Some(PeerReport { index: index.0, hash, digest }), ..empty }
             }
-            ExtensionBody::DiskSpace { size, available } => {
-                Self { disk_space: Some(PeerDiskSpace { size, available }), ..empty }
+            ExtensionBody::DiskSpace { size, available, is_short } => {
+                Self { disk_space: Some(PeerDiskSpace { size, available, is_short }), ..empty }
             }
         }
     }
@@ -43,8 +43,8 @@ impl PeerExtension {
             Some(ExtensionBody::Check(Index(index)))
         } else if let Some(PeerReport { index, hash, digest }) = self.report {
             Some(ExtensionBody::Report(Index(index), Fingerprint { hash, digest }))
-        } else if let Some(PeerDiskSpace { size, available }) = self.disk_space {
-            Some(ExtensionBody::DiskSpace { size, available })
+        } else if let Some(PeerDiskSpace { size, available, is_short }) = self.disk_space {
+            Some(ExtensionBody::DiskSpace { size, available, is_short })
         } else if self.request_check {
             Some(ExtensionBody::RequestCheck)
         } else {
@@ -96,7 +96,7 @@ mod tests {
             ExtensionBody::Delegate(Delegation { read: None, ..delegation }),
             ExtensionBody::Subscribe,
             ExtensionBody::RequestCheck,
-            ExtensionBody::DiskSpace { size: 6, available: 5 },
+            ExtensionBody::DiskSpace { size: 6, available: 5, is_short: true },
             ExtensionBody::Check(Index(6)),
             ExtensionBody::Report(Index(6), Fingerprint { hash: 7, digest: Some(0) }),
         ] {

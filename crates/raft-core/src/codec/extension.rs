@@ -39,8 +39,8 @@ pub(super) fn put_extension(out: &mut Vec<u8>, extension: &Extension) {
         ExtensionBody::Report(index, Fingerprint { hash, digest: Some(digest) }) => {
             put_numbers(out, &[REPORT_DIGEST, index.0, hash, digest]);
         }
-        ExtensionBody::DiskSpace { size, available } => {
-            put_numbers(out, &[DISK_SPACE, size, available]);
+        ExtensionBody::DiskSpace { size, available, is_short } => {
+            put_numbers(out, &[DISK_SPACE, size, available, is_short.into()]);
         }
     }
 }
@@ -72,9 +72,11 @@ pub(super) fn take_extension(from: &mut Bytes) -> Option<Extension> {
                 let digest = if kind == REPORT_DIGEST { Some(take_u64(from)?) } else { None };
                 ExtensionBody::Report(index, Fingerprint { hash, digest })
             }
-            DISK_SPACE => {
-                ExtensionBody::DiskSpace { size: take_u64(from)?, available: take_u64(from)? }
-            }
+            DISK_SPACE => ExtensionBody::DiskSpace {
+                size: take_u64(from)?,
+                available: take_u64(from)?,
+                is_short: take_u64(from)? != 0,
+            },
             _ => return None,
         },
     })

@@ -154,8 +154,9 @@ fn extensions() -> impl Strategy<Value = Extension> {
         delegation.prop_map(ExtensionBody::Delegate),
         Just(ExtensionBody::Subscribe),
         Just(ExtensionBody::RequestCheck),
-        any::<[u64; 2]>()
-            .prop_map(|[size, available]| ExtensionBody::DiskSpace { size, available }),
+        any::<(u64, u64, bool)>().prop_map(|(size, available, is_short)| {
+            ExtensionBody::DiskSpace { size, available, is_short }
+        }),
         any::<u64>().prop_map(|index| ExtensionBody::Check(Index(index))),
         any::<(u64, u64, Option<u64>)>().prop_map(|(index, hash, digest)| {
             ExtensionBody::Report(Index(index), Fingerprint { hash, digest })

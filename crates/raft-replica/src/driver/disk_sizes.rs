@@ -1,14 +1,14 @@
 //! Limits the leader to what the voters' disks can hold.
 //!
 //! Only the leader enforces the quota, and its snapshots also go to the others. Each follower
-//! therefore reports its disk space, and repeats that while the log grows, in case it was lost.
+//! therefore reports its disk space, and repeats that periodically, in case it was lost.
 //!
 //! The data must fit on the smallest disk, because nothing else could be deleted there. Other files
 //! count only if no quorum has more space: a minority that they fill must not block the cluster.
 
 use std::collections::BTreeMap;
 
-use raft_core::{Extension, ExtensionBody, Index, Instant, NodeId, Term};
+use raft_core::{Extension, ExtensionBody, Instant, NodeId, Term};
 
 use super::Driver;
 use crate::{DiskBudget, DiskShare, StateMachine};
@@ -16,27 +16,26 @@ use crate::{DiskBudget, DiskShare, StateMachine};
 #[derive(Debug, Default)]
 pub(super) struct DiskSizes {
     /// Empty unless this node is the leader.
-    followers: BTreeMap<NodeId, DiskShare>,
+    followers: BTreeMap<NodeId, Report>,
     /// The space that limits the quota.
     pub(super) cluster: DiskBudget,
     /// When to look for changes of the membership, and for failed followers.
     review_at: Instant,
-    /// This node's last report.
-    reported: Option<Report>,
+    /// This node's last report, with its term and its time.
+    reported: Option<(Report, Term, Instant)>,
 }
 
-#[derive(Clone, Copy, Debug)]
-struct Report {
-    at: Instant,
-    term: Term,
-    last: Index,
-    disk: DiskShare,
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Report {
+    pub(super) disk: DiskShare,
+    /// Whether only deletions can keep the disk from filling up.
+    pub(super) is_short: bool,
 }
 
 impl<S: StateMachine> Driver<S> {
-    pub(super) fn on_disk_space(&mut self, extension: &Extension, disk: DiskShare) {
+    pub(super) fn on_disk_space(&mut self, extension: &Extension, report: Report) {
         if self.replica.node().accepts_extension(extension) {
-            self.disk_sizes.followers.insert(extension.from, disk);
+            self.disk_sizes.followers.insert(extension.from, report);
             self.limit_to_disk();
         }
     }
@@ -44,18 +43,30 @@ impl<S: StateMachine> Driver<S> {
     /// This node's disk and, on a leader, those of the other voters.
     fn disks(&self) -> impl Iterator<Item = (NodeId, DiskShare)> + Clone {
         let node = self.replica.node();
-        let followers = self.disk_sizes.followers.iter().map(|(&id, &disk)| (id, disk));
+        let followers = self.disk_sizes.followers.iter().map(|(&id, report)| (id, report.disk));
         let voters = followers.filter(|&(id, _)| node.membership().is_voter(id));
         voters.chain([(node.id(), self.memory_limits.disk)])
+    }
+
+    fn is_live(&self, id: NodeId) -> bool {
+        id == self.replica.node().id() || self.replica.node().is_alive(id)
     }
 
     /// The most space that a quorum of live voters has available, if enough have reported it.
     fn available_to_quorum(&self) -> Option<DiskBudget> {
         let node = self.replica.node();
-        let live = self.disks().filter(|&(id, _)| id == node.id() || node.is_alive(id));
+        let live = self.disks().filter(|&(id, _)| self.is_live(id));
         let has = |id, space| live.clone().any(|(of, disk)| of == id && space <= disk.available);
         let spaces = live.clone().map(|(_, disk)| disk.available);
         spaces.filter(|&space| node.is_quorum(|id| has(id, space))).max()
+    }
+
+    /// Whether every quorum of live voters needs a follower that is short of space.
+    fn is_quorum_short(&self) -> bool {
+        let node = self.replica.node();
+        let is_short = |id| self.disk_sizes.followers.get(&id).is_some_and(|it| it.is_short);
+        node.is_quorum(|id| self.is_live(id))
+            && !node.is_quorum(|id| self.is_live(id) && !is_short(id))
     }
 
     /// Passes the limits that depend on the disks to the replica and the pacer.
@@ -66,6 +77,7 @@ impl<S: StateMachine> Driver<S> {
         let own = cluster.min(limits.disk.available);
         self.disk_sizes.cluster = cluster;
         self.replica.set_quota(limits.quota.min(cluster.quota()));
+        self.replica.set_quorum_short_of_space(self.is_quorum_short());
         self.replica.set_disk_budget(own);
         self.pacer.set_budget(limits.replica.min(own.log_bytes_max()));
     }
@@ -83,16 +95,16 @@ impl<S: StateMachine> Driver<S> {
         let node = self.replica.node();
         let disk = self.memory_limits.disk;
         let leader = node.leader().filter(|&id| id != node.id() && disk != DiskShare::UNLIMITED)?;
-        let report = Report { at: now, term: node.term(), last: node.last().index, disk };
-        let is_due = self.disk_sizes.reported.is_none_or(|before| {
-            let has_news = (before.last, before.disk) != (report.last, disk);
-            before.term != report.term
-                || (has_news && node.config().election_timeout <= now.since(before.at))
-        });
-        is_due.then(|| {
-            self.disk_sizes.reported = Some(report);
-            let body = ExtensionBody::DiskSpace { size: disk.size.0, available: disk.available.0 };
-            node.extension(leader, body)
-        })
+        let is_short = self.replica.is_short_of_space();
+        let report = Report { disk, is_short };
+        let is_current = |(last, term, at): (Report, Term, Instant)| {
+            (last, term) == (report, node.term()) && now.since(at) < node.config().election_timeout
+        };
+        if self.disk_sizes.reported.is_some_and(is_current) {
+            return None;
+        }
+        self.disk_sizes.reported = Some((report, node.term(), now));
+        let DiskShare { size: DiskBudget(size), available: DiskBudget(available) } = disk;
+        Some(node.extension(leader, ExtensionBody::DiskSpace { size, available, is_short }))
     }
 }

@@ -33,6 +33,8 @@ pub struct MemoryReport {
     pub usage: MemoryUse,
     /// The disk space that limits this node's quota. On a leader, it depends on all voters.
     pub disk: DiskBudget,
+    /// Whether this leader rejects writes because a disk is full, regardless of the quota.
+    pub is_out_of_space: bool,
     pub level: PressureLevel,
     /// Whether the snapshot worker must stop pausing, because writes or a peer are waiting for it.
     pub is_snapshot_urgent: bool,
@@ -119,6 +121,7 @@ impl<S: StateMachine> Driver<S> {
         MemoryReport {
             usage,
             disk: self.disk_sizes.cluster,
+            is_out_of_space: self.replica.accepts_only_deletions(),
             level,
             is_snapshot_urgent: blocks_peer || self.pacer.is_snapshot_urgent(),
             replaces_state: is_loading || reloads_soon,

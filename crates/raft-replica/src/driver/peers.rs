@@ -12,6 +12,7 @@ use std::time::Duration;
 use raft_core::{Body, Extension, ExtensionBody, Instant, Message, NodeId};
 
 use super::Driver;
+use super::disk_sizes::Report;
 use crate::{DiskBudget, DiskShare, StateMachine};
 
 /// How long a follower may reconsider a PreVote request. Followers detect the leader's exit within
@@ -61,9 +62,9 @@ impl<S: StateMachine> Driver<S> {
     pub fn receive_extension(&mut self, now: Instant, extension: Extension) {
         match extension.body {
             ExtensionBody::Subscribe => self.on_subscribe(now, &extension),
-            ExtensionBody::DiskSpace { size, available } => {
+            ExtensionBody::DiskSpace { size, available, is_short } => {
                 let disk = DiskShare { size: DiskBudget(size), available: DiskBudget(available) };
-                self.on_disk_space(&extension, disk);
+                self.on_disk_space(&extension, Report { disk, is_short });
             }
             _ => self.replica.receive_extension(extension),
         }

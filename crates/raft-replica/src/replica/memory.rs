@@ -199,7 +199,9 @@ impl<S: StateMachine> Replica<S> {
 
     /// Limits the log and the saved history to this disk space.
     pub(crate) fn set_disk_budget(&mut self, disk: DiskBudget) {
-        self.memory.disk = disk;
+        if std::mem::replace(&mut self.memory.disk, disk) < disk {
+            self.failed_snapshots.clear_backoff();
+        }
     }
 
     /// Sets the maximum history size in memory and in snapshots. The in-memory history also shrinks

@@ -17,6 +17,7 @@ const TRANSFER_RETRY_INTERVAL: Duration = Duration::from_millis(100);
 #[derive(Debug, Default)]
 pub(super) struct Space {
     is_low: bool,
+    is_quorum_short: bool,
     have_snapshots_stalled: bool,
     /// Earliest time of the next attempt to transfer leadership.
     transfer_at: Instant,
@@ -41,7 +42,13 @@ impl<S: StateMachine> Replica<S> {
         self.space.have_snapshots_stalled = have_stalled;
     }
 
-    fn is_short_of_space(&self) -> bool {
+    /// Sets whether this leader cannot commit without a follower that is short of space. It then
+    /// accepts only deletions, for which that follower's WAL still has room.
+    pub(crate) fn set_quorum_short_of_space(&mut self, is_short: bool) {
+        self.space.is_quorum_short = is_short;
+    }
+
+    pub(crate) fn is_short_of_space(&self) -> bool {
         self.space.is_low || self.is_log_out_of_space()
     }
 
@@ -53,6 +60,11 @@ impl<S: StateMachine> Replica<S> {
     /// transferring leadership, redirect to the leader instead.
     pub(super) fn rejects_for_disk_full(&self) -> bool {
         self.is_short_of_space() && self.is_leader() && self.node.successor().is_none()
+    }
+
+    /// Whether to reject a command unless it frees space.
+    pub(crate) fn accepts_only_deletions(&self) -> bool {
+        self.space.is_quorum_short || self.rejects_for_disk_full()
     }
 
     /// Like [`Replica::rejects_for_disk_full`], for an entry that frees space.

@@ -106,7 +106,7 @@ impl<S: StateMachine> Replica<S> {
             Refused::Invalid(text)
         } else if self.exceeds_memory(command) {
             Refused::Overloaded
-        } else if (self.rejects_for_disk_full() && !self.state.machine.frees_space(command))
+        } else if (self.accepts_only_deletions() && !self.state.machine.frees_space(command))
             || growth.is_some_and(|growth| self.exceeds_quota(command, growth))
         {
             Refused::DiskFull

@@ -62,6 +62,7 @@ pub(crate) struct MemoryBudget {
     log: AtomicU64,
     snapshot: AtomicU64,
     replaces_state: AtomicBool,
+    is_out_of_space: AtomicBool,
 }
 
 fn get(number: &AtomicU64) -> u64 {
@@ -197,6 +198,7 @@ impl MemoryBudget {
         self.publish(&report.usage);
         set(&self.cluster_disk, report.disk.0);
         self.replaces_state.store(report.replaces_state, Ordering::Relaxed);
+        self.is_out_of_space.store(report.is_out_of_space, Ordering::Relaxed);
         self.gauge.record_turn(report);
     }
 
@@ -217,6 +219,11 @@ impl MemoryBudget {
     /// See [`MemoryReport::replaces_state`].
     pub(crate) fn replaces_state(&self) -> bool {
         self.replaces_state.load(Ordering::Relaxed)
+    }
+
+    /// See [`MemoryReport::is_out_of_space`].
+    pub(crate) fn is_out_of_space(&self) -> bool {
+        self.is_out_of_space.load(Ordering::Relaxed)
     }
 
     /// Raises or clears the quota alarm. Log replay passes through stale states, so the alarm is

@@ -50,8 +50,7 @@ pub(super) fn sick_follower(cluster: &mut Cluster<'_>) -> Checked {
 /// them. The leader may have more space than the others.
 pub(super) fn small_disks(cluster: &mut Cluster<'_>) -> Checked {
     let size = cluster.rng.pick(&[SMALL_DISK, LARGE_DISK]);
-    let has_large_disk = !cluster.followers.is_empty() && cluster.rng.chance(500);
-    let large_disk = has_large_disk.then_some(cluster.leader);
+    let large_disk = spared_leader(cluster);
     for host in cluster.world.hosts.values_mut().filter(|host| Some(host.at) != large_disk) {
         host.set_disk_share(DiskShare { size, available: SMALL_DISK });
         // The first segment and its spare exist already.
@@ -107,13 +106,14 @@ pub(super) fn crowded_minority(cluster: &mut Cluster<'_>) -> Checked {
     cluster.expect_success(write, SECOND).map(drop)
 }
 
-/// Other files take so much of every disk that no snapshot fits. The leader then accepts only
-/// deletions, and they make the cluster writable again.
+/// Other files take so much of every disk, or of the followers', that no snapshot fits. The leader
+/// then accepts only deletions, and they make the cluster writable again.
 pub(super) fn lost_reserve(cluster: &mut Cluster<'_>) -> Checked {
     const STATE_BYTES: u64 = SMALL_DISK.0 / 6;
     let sizes = add_keys(cluster, STATE_BYTES)?;
     let free = STATE_BYTES / 2;
-    for host in cluster.world.hosts.values_mut() {
+    let spared = spared_leader(cluster);
+    for host in cluster.world.hosts.values_mut().filter(|host| Some(host.at) != spared) {
         let available = DiskBudget(STATE_BYTES + 2 * SMALL_DISK.segment_bytes_max() + free);
         host.set_disk_share(DiskShare { size: LARGE_DISK, available });
         host.disk().limit(Some(free));
@@ -129,6 +129,11 @@ pub(super) fn lost_reserve(cluster: &mut Cluster<'_>) -> Checked {
     cluster.await_leader(SECOND)?;
     let write = cluster.send(cluster.leader, put(VALUE_BYTES));
     cluster.expect_success(write, SECOND).map(drop)
+}
+
+/// The leader in half of the runs, unless it is alone.
+fn spared_leader(cluster: &mut Cluster<'_>) -> Option<NodeId> {
+    (!cluster.followers.is_empty() && cluster.rng.chance(500)).then_some(cluster.leader)
 }
 
 /// Writes about this many bytes to new keys, and returns the sizes of their values.
