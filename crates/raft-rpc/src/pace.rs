@@ -28,7 +28,7 @@ pub struct Pace {
     active_until: AtomicU64,
 }
 
-/// Splits a file into chunks for `send`. Producing a chunk is a step, and waiting for `send` is not.
+/// Splits a file into chunks for `send`. Each chunk is a step, without the time that `send` takes.
 pub struct PacedWriter<'a, F> {
     pace: &'a Pace,
     started_at: Instant,
