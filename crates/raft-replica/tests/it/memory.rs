@@ -85,12 +85,12 @@ fn replay_time_shortens_the_log() {
     let options = Options { segment_bytes: 16 << 20, ..limits };
     let mut node = SingleNode::open_with(&MemDisk::new(), root(), options).unwrap().lead();
     node.request_all(vec![command(Bytes::from(vec![b'x'; 1 << 20])); 24], vec![]);
-    let newest = |node: &SingleNode| node.replica.node().snapshot().unwrap().last.index.0;
+    let newest = |node: &SingleNode| node.replica.node().snapshot().map(|meta| meta.last.index.0);
     let mut indexes = Vec::new();
     for _ in 0..500 {
         node.request_all(vec![command(Bytes::from(NOOP)); 1000], vec![]);
         node.answers.clear();
-        indexes.push(newest(&node));
+        indexes.extend(newest(&node));
     }
     indexes.dedup();
     indexes.retain(|&index| index > 24); // Earlier snapshots predate the large state.
