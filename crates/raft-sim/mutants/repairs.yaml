@@ -174,10 +174,10 @@
     - script restart/stale_disk_copy_is_detected
   places:
     - file: crates/raft-core/src/replication/follower.rs
-      find: let received = self.record_received(heartbeat.commit);
+      find: let received = self.record_received(self.verified_commit(heartbeat));
       replace: |
         self.hard_state.in_doubt = false;
-        let received = self.record_received(heartbeat.commit);
+        let received = self.record_received(self.verified_commit(heartbeat));
 
 - name: evicted entries are never read from the WAL
   found_by:

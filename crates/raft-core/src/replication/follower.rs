@@ -131,10 +131,8 @@ impl Node {
             self.report_lost_entries(from, heartbeat);
             return;
         }
-        // A heartbeat's commit index never exceeds what this node has acknowledged in this term,
-        // possibly before a restart. The logs therefore match up to it.
-        let received = self.record_received(heartbeat.commit);
-        self.commit = self.commit.max(heartbeat.commit);
+        let received = self.record_received(self.verified_commit(heartbeat));
+        self.commit = self.commit.max(received.min(heartbeat.commit));
         if let Some(clearance) = heartbeat.clearance {
             self.on_clearance(from, clearance, received);
         }
@@ -145,6 +143,16 @@ impl Node {
         // durable. It also implies that this node has not moved past the term, which holds even if
         // the term is lost in a crash.
         self.send(from, Body::HeartbeatReply(reply));
+    }
+
+    /// The heartbeat's commit index if the logs are known to match up to it, and otherwise 0. This
+    /// member has acknowledged that index, but a reverted disk can hold an overwritten entry there.
+    /// A leader that has compacted the entry cannot name its term.
+    fn verified_commit(&self, heartbeat: &Heartbeat) -> Index {
+        let is_verified = heartbeat.commit_term.is_some()
+            || heartbeat.commit <= self.commit
+            || self.log.term_at(heartbeat.commit) == Some(self.hard_state.term);
+        if is_verified { heartbeat.commit } else { Index(0) }
     }
 
     /// Responds to a leader that expects an entry which this member once held durably. The response
