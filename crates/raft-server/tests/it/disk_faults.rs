@@ -145,11 +145,13 @@ async fn a_snapshot_without_space_is_reported() {
     let mut cluster = Cluster::with(1, "raft: {snapshot: {entries: 400, trailing: 10}}\n");
     let Some(disk) = SmallDisk::mount(&cluster.data_dir(1), "size=64m") else { return };
     cluster.start(1);
+    // The state and the log stay below the limits that a full disk implies.
     for number in 0..300 {
-        cluster.put(&format!("key {number}"), &[7; 10_000]).await;
+        cluster.put(&format!("key {number}"), &[7; 500]).await;
     }
     assert!(!cluster.memory(1).await.snapshot_needs_space);
     disk.fill();
+    cluster.wait_for_log(1, "the available disk space has changed");
     let needs_space_after_writes = async || {
         for _ in 0..20 {
             cluster.put("small", b"value").await;

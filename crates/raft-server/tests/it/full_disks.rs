@@ -140,8 +140,8 @@ async fn a_store_stops_growing_in_the_space_that_other_files_leave() {
     cluster.start_all();
     cluster.put("first", b"value").await;
     std::fs::write(cluster.data_dir(1).join("other"), vec![1; 96 << 20]).unwrap();
-    let has_noticed = async || cluster.log(1).contains("the available disk space has changed");
-    until("the node to notice the other file", has_noticed).await;
+    let has_noticed = async || cluster.memory(1).await.quota_bytes == 5 << 20;
+    until("the node to notice the whole file", has_noticed).await;
     grow_and_shrink(&cluster).await;
 }
 
