@@ -1,19 +1,12 @@
 //! Escapes control characters and invalid UTF-8 as Rust does in a byte string.
 //!
-//! Binary values would mispredict a branch at every other byte. Each block therefore takes two
-//! nearly branch-free passes: one finds its multi-byte characters, and one looks up each byte in a
-//! table.
-
-use std::hint::select_unpredictable;
+//! A lookup table avoids most branches, which binary values would mispredict at every other byte.
 
 /// The longest replacement: `\xff`, or a character in UTF-8.
 const TEXT_BYTES_MAX: usize = 4;
 
 /// The input is processed in blocks of this size. A block of plain ASCII is copied as a whole.
 const BLOCK_BYTES: usize = 64;
-
-/// A block is extended to the end of its last character.
-const EXTENDED_BLOCK_BYTES_MAX: usize = BLOCK_BYTES + TEXT_BYTES_MAX - 1;
 
 /// The replacement of each byte that is not part of a printable multi-byte character.
 pub(crate) struct Escapes([Text; 256]);
@@ -27,16 +20,6 @@ struct Text {
 impl Escapes {
     pub(crate) const UNAMBIGUOUS: &Self = &Self::except(b"");
     pub(crate) const FOR_TERMINAL: &Self = &Self::except(b"\\\n\t");
-
-    const VERBATIM: &Self = &{
-        let mut table = [Text::of(u8::MAX); 256];
-        let mut byte = 0;
-        while byte < u8::MAX {
-            table[byte as usize] = Text::of(byte);
-            byte += 1;
-        }
-        Self(table)
-    };
 
     const fn except(mut unescaped: &[u8]) -> Self {
         let mut table = [Text::escaped(u8::MAX); 256];
@@ -74,30 +57,24 @@ impl Escapes {
     }
 
     /// Writes the characters that start before `end`, and returns their length in `bytes`.
-    fn write_block(&self, bytes: &[u8], mut end: usize, out: &mut Vec<u8>) -> usize {
-        let mut starts = [0; BLOCK_BYTES];
-        let mut count = 0;
-        for (start, &pair) in bytes.array_windows().take(end).enumerate() {
-            starts[count] = start;
-            count += usize::from(may_start_character(pair));
-        }
-        let mut is_verbatim = [false; EXTENDED_BLOCK_BYTES_MAX];
-        for &start in &starts[..count] {
-            let len = printable_len(&bytes[start..]);
-            is_verbatim[start..start + len].fill(true);
-            end = end.max(start + len);
-        }
-
-        let mut buffer = [0; EXTENDED_BLOCK_BYTES_MAX * TEXT_BYTES_MAX];
+    fn write_block(&self, bytes: &[u8], end: usize, out: &mut Vec<u8>) -> usize {
+        let mut buffer = [0; BLOCK_BYTES * TEXT_BYTES_MAX];
         let mut written = 0;
-        for (&byte, is_verbatim) in bytes[..end].iter().zip(is_verbatim) {
-            let table = select_unpredictable(is_verbatim, Self::VERBATIM, self);
-            let text = &table.0[usize::from(byte)];
-            buffer[written..][..TEXT_BYTES_MAX].copy_from_slice(&text.bytes);
-            written += usize::from(text.len);
+        let mut read = 0;
+        while read < end {
+            if let Some(character) = multi_byte_character(&bytes[read..]) {
+                buffer[written..][..character.len()].copy_from_slice(character);
+                written += character.len();
+                read += character.len();
+            } else {
+                let text = &self.0[usize::from(bytes[read])];
+                buffer[written..][..TEXT_BYTES_MAX].copy_from_slice(&text.bytes);
+                written += usize::from(text.len);
+                read += 1;
+            }
         }
         out.extend_from_slice(&buffer[..written]);
-        end
+        read
     }
 }
 
@@ -127,19 +104,16 @@ const fn is_plain(byte: u8) -> bool {
     matches!(byte, b' '..=b'~') && byte != b'\\'
 }
 
-/// Whether this is a lead byte (`11xxxxxx`) and a continuation byte (`10xxxxxx`).
-const fn may_start_character(pair: [u8; 2]) -> bool {
-    u16::from_be_bytes(pair) & 0xc0c0 == 0xc080
-}
-
-/// The length of the multi-byte character at the start, or 0 if it is invalid or a control
-/// character.
-fn printable_len(bytes: &[u8]) -> usize {
-    let character = bytes.get(..bytes[0].leading_ones() as usize);
-    match character.map(str::from_utf8) {
-        Some(Ok(character)) if !character.starts_with(char::is_control) => character.len(),
-        _ => 0,
+/// The first character, if it has several bytes and is not a control character.
+#[inline]
+fn multi_byte_character(bytes: &[u8]) -> Option<&[u8]> {
+    // A lead byte is `11xxxxxx`, and a continuation byte is `10xxxxxx`.
+    if u16::from_be_bytes(*bytes.first_chunk()?) & 0xc0c0 != 0xc080 {
+        return None;
     }
+    let character = bytes.get(..bytes[0].leading_ones() as usize)?;
+    let is_control = str::from_utf8(character).ok()?.starts_with(char::is_control);
+    (!is_control).then_some(character)
 }
 
 #[cfg(test)]
