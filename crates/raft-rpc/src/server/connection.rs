@@ -143,8 +143,8 @@ pub(super) const HEADERS_MAX: u32 = 16 << 10;
 /// client acknowledges the shutdown, so a client could keep using revoked permissions.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// How long before a revoked connection closes its waiting calls fail, so that their statuses are
-/// still sent.
+/// A revoked connection fails its waiting calls this long before it closes, so that it can still
+/// send their statuses.
 const ABORT_LEAD_TIME: Duration = Duration::from_millis(100);
 
 /// What h2 charges for a queued DATA frame, at most.
