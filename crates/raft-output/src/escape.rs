@@ -99,9 +99,10 @@ impl Text {
     }
 }
 
-/// Whether a byte is never escaped.
+/// Whether a byte is never escaped. A range pattern or `&&` would compile to branches, even in a
+/// loop that could be vectorised.
 const fn is_plain(byte: u8) -> bool {
-    matches!(byte, b' '..=b'~') && byte != b'\\'
+    (byte.wrapping_sub(b' ') <= b'~' - b' ') & (byte != b'\\')
 }
 
 /// The first character, if it has several bytes and is not a control character.

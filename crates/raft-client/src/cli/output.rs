@@ -64,10 +64,13 @@ pub(crate) fn emit(data: &[u8]) -> Result<bool, Failure> {
     }
 }
 
-/// Like [`emit`], but the runtime keeps the connections alive while the reader is slow.
-pub(crate) async fn emit_in_background(data: Vec<u8>) -> Result<bool, Failure> {
-    let written = tokio::task::spawn_blocking(move || emit(&data)).await;
-    written.map_err(|error| Failure::internal(format!("the output thread failed: {error}")))?
+/// Prints on another thread, so that the runtime keeps serving the connections, even while the
+/// reader is slow.
+pub(crate) async fn in_background<T: Send + 'static>(
+    print: impl FnOnce() -> Result<T, Failure> + Send + 'static,
+) -> Result<T, Failure> {
+    let printed = tokio::task::spawn_blocking(print).await;
+    printed.map_err(|error| Failure::internal(format!("the output thread failed: {error}")))?
 }
 
 /// Non-blocking standard error. A separate thread does the writing, so that a stalled reader blocks

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::bytes::verbatim;
 use super::format::{Format, line, object};
-use super::output::emit_in_background;
+use super::output::in_background;
 use super::{CommandOutput, Context, Failure, emit, into_bytes};
 
 #[derive(Debug, clap::Args)]
@@ -91,12 +91,14 @@ impl Selection {
         loop {
             match next {
                 Ok(Some(page)) => {
-                    let printing = emit_in_background(printer.page(&page));
-                    let is_open;
-                    (is_open, next) = tokio::join!(printing, pages.next());
-                    if !is_open? {
-                        return Ok(CommandOutput::default());
-                    }
+                    let printing = in_background(move || {
+                        let is_open = emit(&printer.page(&page))?;
+                        Ok(is_open.then_some(printer))
+                    });
+                    let printed;
+                    (printed, next) = tokio::join!(printing, pages.next());
+                    let Some(open) = printed? else { return Ok(CommandOutput::default()) };
+                    printer = open;
                 }
                 Ok(None) => return Ok(CommandOutput::from_data(printer.finish())),
                 Err(error) => {

@@ -8,7 +8,7 @@ use raft_sdk::{Event, KeyValue, StoreError};
 use serde_json::json;
 
 use super::format::{Format, line, object};
-use super::output::emit_in_background;
+use super::output::{emit, in_background};
 use super::range::keys_to_read;
 use super::{CommandOutput, Context, Failure, into_bytes, print_message, quoted};
 
@@ -46,7 +46,7 @@ impl WatchCommand {
                 data.extend(event_line(event, context.format));
                 remaining -= 1;
             }
-            emit_in_background(data).await.map(|is_open| is_open && remaining > 0)
+            in_background(move || emit(&data)).await.map(|is_open| is_open && remaining > 0)
         };
 
         let mut from = self.from;
