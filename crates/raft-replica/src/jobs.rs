@@ -46,6 +46,12 @@ impl<S: StateMachine> SnapshotJob<S> {
         matches!(self.0, Job::Load(..))
     }
 
+    /// Number of snapshot bytes that this job reads for a peer, at most.
+    pub fn requested_bytes(&self) -> Option<usize> {
+        let Job::Core(SnapshotCommand::Read { len, .. }) = &self.0 else { return None };
+        Some(*len)
+    }
+
     /// Number of snapshot bytes from the leader that this job writes.
     pub fn received_bytes(&self) -> usize {
         match &self.0 {

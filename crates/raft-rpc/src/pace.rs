@@ -16,6 +16,10 @@ const ACTIVE_FOR: Duration = Duration::from_millis(50);
 /// the disk or the CPU is busy, the steps take longer, and so do the pauses.
 const PAUSE_FACTOR: u32 = 3;
 
+/// The time that other threads need to send a byte. Reading it from the page cache takes a fraction
+/// of that.
+const SEND_TIME_PER_BYTE: Duration = Duration::from_nanos(2);
+
 /// The longest pause. Without this limit, a disk that hangs for a moment would delay the work by
 /// minutes.
 const PAUSE_MAX: Duration = Duration::from_millis(100);
@@ -68,11 +72,17 @@ impl Pace {
         step.saturating_mul(PAUSE_FACTOR).min(PAUSE_MAX)
     }
 
-    /// Blocks for the pause after a step that started at this time.
+    /// Like [`Pace::pause_after`], for a step that has produced `bytes` to send.
+    fn pause_after_chunk(&self, step: Duration, bytes: usize, now: Instant) -> Duration {
+        let sending = SEND_TIME_PER_BYTE * u32::try_from(bytes).unwrap_or(u32::MAX);
+        self.pause_after(step.max(sending), now)
+    }
+
+    /// Blocks for the pause after a step that started at this time, and produced `bytes` to send.
     #[expect(clippy::disallowed_methods, reason = "the pause is the purpose")]
-    pub fn end_step(&self, started_at: Instant) {
+    pub fn end_step(&self, started_at: Instant, bytes: usize) {
         let now = Instant::now();
-        std::thread::sleep(self.pause_after(now - started_at, now));
+        std::thread::sleep(self.pause_after_chunk(now - started_at, bytes, now));
     }
 
     /// Returns a writer that keeps this pace. It must be flushed.
@@ -101,7 +111,7 @@ impl<F: FnMut(Bytes) -> io::Result<()>> Write for PacedWriter<'_, F> {
             return Ok(());
         }
         let chunk = std::mem::replace(&mut self.chunk, Vec::with_capacity(CHUNK_BYTES));
-        self.pace.end_step(self.started_at);
+        self.pace.end_step(self.started_at, chunk.len());
         (self.send)(chunk.into())?;
         self.started_at = Instant::now();
         Ok(())
@@ -128,5 +138,14 @@ mod tests {
         assert_eq!(pause(2, 5000), 6, "a write is waiting for a slow disk");
         pace.record_turn(at(5000), false, false);
         assert_eq!([pause(2, 5049), pause(2, 5050)], [6, 0]);
+    }
+
+    #[test]
+    fn a_chunk_from_the_page_cache_counts_the_time_to_send_it() {
+        let pace = Pace::default();
+        let pause = |step| pace.pause_after_chunk(Duration::from_millis(step), 1 << 20, pace.epoch);
+        assert_eq!(pause(0), Duration::ZERO, "an idle node works at full speed");
+        pace.record_turn(pace.epoch, true, false);
+        assert_eq!([pause(0).as_millis(), pause(10).as_millis()], [6, 30]);
     }
 }

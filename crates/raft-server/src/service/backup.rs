@@ -196,7 +196,7 @@ async fn read(
         file.wait_for(CHUNK_BYTES);
         let started_at = std::time::Instant::now();
         let read = file.read(CHUNK_BYTES);
-        pace.end_step(started_at);
+        pace.end_step(started_at, CHUNK_BYTES);
         (read, file)
     });
     reading.await.expect("a panic aborts the process")

@@ -116,6 +116,7 @@ pub(crate) fn run<S: StateMachine>(
             worker.set_building(job.builds().is_some());
             let resumed_before = store.resumed_bytes();
             let received = job.received_bytes();
+            let requested = job.requested_bytes();
             let started_at = Instant::now();
             store.set_pace(throttle(Arc::clone(jobs), Arc::clone(worker), job.builds()));
             // Keep the state image alive until the result is sent, so that freeing it does not
@@ -163,6 +164,11 @@ pub(crate) fn run<S: StateMachine>(
                 // directory.
                 Err(_) if jobs.is_closed() => return,
                 Err(error) => fatal::exit(&error, format_args!("snapshot I/O failed: {error}")),
+            }
+            if let Some(bytes) = requested
+                && !worker.is_urgent.load(Ordering::Relaxed)
+            {
+                worker.pace.end_step(started_at, bytes);
             }
         }
     }
