@@ -119,6 +119,14 @@
       find: self.halt_on_contradiction(&events);
       replace: ''
 
+- name: a heartbeat without a term commits an unverified entry
+  found_by:
+    - script doubt/heartbeat_for_a_compacted_entry
+  places:
+    - file: crates/raft-core/src/replication/follower.rs
+      find: let is_verified = heartbeat.commit_term.is_some()
+      replace: let is_verified = true
+
 - name: a new disk gets entries before its readmission is committed
   found_by:
     - script doubt/replaced_disk_stays_empty_until_readmitted
