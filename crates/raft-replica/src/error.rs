@@ -138,7 +138,8 @@ impl DiskError {
         let is_os_error = self.source.raw_os_error().is_some();
         let hint = match self.source.kind() {
             _ if self.is_full() => {
-                "free some space and restart the node: no acknowledged write is lost"
+                "free some space, starting with any `*.set-aside-*` files, and restart the node: \
+                 no acknowledged write is lost"
             }
             _ if self.is_failure() => {
                 "the disk failed, but the files may be intact: check the system log, and restart \

@@ -273,8 +273,10 @@ impl ServiceContext {
             let node = &self.node;
             let has_space =
                 node.stats.space() == Space::Enough && !node.snapshot_worker.needs_space();
-            let owner = if has_space { "a follower".to_owned() } else { node.id.to_string() };
-            return format!("the disk of {owner} is full: nothing was written");
+            if has_space {
+                return "too few followers have disk space: nothing was written".to_owned();
+            }
+            return format!("the disk of {} is full: nothing was written", node.id);
         }
         let quota = ByteSize(self.node.budget.quota());
         let origin = if self.node.budget.is_quota_limited_by_disk() {

@@ -78,6 +78,10 @@ impl Damage {
             (_, Self::Files(error @ OpenError::Storage(StorageError::NotOurs { .. }))) => {
                 return error.into();
             }
+            (obstacle @ Obstacle::UnknownFile(_), _) => format!(
+                "the files were not set aside: {obstacle}. Move it elsewhere, and start the node \
+                 again"
+            ),
             (obstacle, _) => format!(
                 "the files were not set aside: {obstacle}. If the other members have a quorum, \
                  start the node with an empty data directory"

@@ -365,9 +365,10 @@ impl Reporter {
         if self.logged_wrong_incarnations.insert((by, known)) {
             tracing::warn!(
                 node = %self.me, %by, %known,
-                "a peer expects a different data directory for this node (incarnation {known}). If \
-                 this directory is empty, a leader readmits the node as a new member. That needs a \
-                 quorum of the other nodes. Without one, restore the old directory"
+                "a peer expects a different data directory for this node (incarnation {known}). A \
+                 leader readmits an empty directory as a new member. If this one has data, stop \
+                 the node, move the directory elsewhere, and start the node without it. If the \
+                 other nodes have no quorum, bring back the expected directory"
             );
         }
     }

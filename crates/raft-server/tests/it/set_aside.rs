@@ -187,7 +187,7 @@ async fn a_quorum_does_not_justify_touching_foreign_files_or_filling_the_disk() 
     let notes = dir.join("wal/notes");
     fs::write(&notes, "mine").unwrap();
     let hint = rejected(&mut cluster).await;
-    assert!(hint.contains("wal/notes is not one of the node's files"), "{hint}");
+    assert!(hint.contains("wal/notes is not one of the node's files. Move it"), "{hint}");
     fs::remove_file(notes).unwrap();
 
     for generation in 1..=3 {
