@@ -99,8 +99,8 @@ impl Text {
     }
 }
 
-/// Whether a byte is never escaped. A range pattern or `&&` would compile to branches, even in a
-/// loop that could be vectorised.
+/// Whether a byte is never escaped.
+#[expect(clippy::needless_bitwise_bool, reason = "a branch prevents vectorisation")]
 const fn is_plain(byte: u8) -> bool {
     (byte.wrapping_sub(b' ') <= b'~' - b' ') & (byte != b'\\')
 }

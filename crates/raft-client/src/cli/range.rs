@@ -95,9 +95,9 @@ impl Selection {
                         let is_open = emit(&printer.page(&page))?;
                         Ok(is_open.then_some(printer))
                     });
-                    let printed;
-                    (printed, next) = tokio::join!(printing, pages.next());
-                    let Some(open) = printed? else { return Ok(CommandOutput::default()) };
+                    let outcome;
+                    (outcome, next) = tokio::join!(printing, pages.next());
+                    let Some(open) = outcome? else { return Ok(CommandOutput::default()) };
                     printer = open;
                 }
                 Ok(None) => return Ok(CommandOutput::from_data(printer.finish())),
