@@ -18,11 +18,11 @@ async fn a_transfer_resumes_after_the_receiver_was_killed() {
     cluster.start(behind);
     staged_some(&cluster, behind).await;
     cluster.kill(behind);
-    let before = staged_bytes(&cluster, behind);
+    let before = recorded_bytes(&cluster, behind);
+    assert!(3 * MIB <= before, "only the last chunk may lack its record, but {before} have one");
     cluster.start(behind);
     let after_restart = received_all(&cluster, behind).await;
-    // The chunk that the node was writing at the SIGKILL may be sent again.
-    assert!(after_restart < size - before + MIB, "{before} and then {after_restart} of {size}");
+    assert!(before + after_restart < size, "{before} and then {after_restart} of {size}");
 }
 
 /// The sender of a snapshot is killed. If the next leader has the same snapshot, the node requests
@@ -88,6 +88,14 @@ fn snapshot_size(cluster: &Cluster, id: u64) -> u64 {
 fn staged_bytes(cluster: &Cluster, id: u64) -> u64 {
     let path = cluster.data_dir(id).join("snapshots/incoming.part");
     path.metadata().map_or(0, |file| file.len())
+}
+
+/// The number of staged bytes whose checksum records are written. A SIGKILL between a chunk and its
+/// record leaves a whole chunk that must be sent again.
+fn recorded_bytes(cluster: &Cluster, id: u64) -> u64 {
+    const RECORD_BYTES: u64 = 24;
+    let path = cluster.data_dir(id).join("snapshots/incoming.pieces");
+    path.metadata().unwrap().len() / RECORD_BYTES * MIB
 }
 
 /// Waits until the node has written a part of the snapshot, and returns the number of bytes.
