@@ -21,6 +21,7 @@ mod commands;
 mod cost;
 mod custom;
 mod data_loss;
+mod directory_copy;
 mod disks;
 pub(crate) mod effect;
 mod guards;
@@ -34,8 +35,8 @@ mod node_limits;
 mod power;
 mod processes;
 pub(crate) mod proxies;
-pub(crate) mod record;
 mod removed_nodes;
+mod scripts;
 mod simulated_disks;
 
 use std::collections::BTreeSet;
@@ -51,13 +52,13 @@ use self::capabilities::Capabilities;
 use self::commands::ManualState;
 use self::effect::Extension;
 use self::list::FaultList;
-use self::record::FaultRecord;
 use self::removed_nodes::RemovedNode;
 use self::simulated_disks::SimulatedDisks;
 use crate::NodeId;
 use crate::events::{Event, monotonic_us};
 use crate::exit::{Failure, ProgramExit};
 use crate::plan::{Draw, MaxDown};
+use crate::record::FaultRecord;
 use crate::supervisor::{EndReason, FaultTimer, Recovery, Supervisor, Turn};
 
 /// A running cluster and its faults.

@@ -19,6 +19,7 @@ mod observe;
 mod output;
 mod plan;
 pub mod process;
+mod record;
 mod scenario;
 mod store_load;
 mod supervisor;

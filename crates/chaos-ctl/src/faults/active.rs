@@ -18,13 +18,13 @@ use super::effect::AwaitedEffect;
 use super::links::LinkFaults;
 use super::membership::{ClusterRequest, TRANSFER_TIMEOUT};
 use super::power::PowerLoss;
-use super::record::FaultRecord;
 use crate::NodeId;
 use crate::control::DiskEffect;
 use crate::events::{HumanMicros, monotonic_us};
 use crate::exit::Failure;
 use crate::observe::View;
 use crate::plan::{Condition, Draw, Fault, Requirement, Shape};
+use crate::record::FaultRecord;
 
 /// The planned duration of a membership change. The change's own timeout normally expires first.
 const CHANGE_TIMEOUT: Duration = Duration::from_mins(5);

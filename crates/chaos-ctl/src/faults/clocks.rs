@@ -14,12 +14,12 @@ use tokio::time::Instant;
 use super::FaultInjector;
 use super::active::Undo;
 use super::processes::with_roles;
-use super::record::FaultRecord;
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::observe::View;
 use crate::plan::Clock;
 use crate::process::procfs;
+use crate::record::FaultRecord;
 
 /// The interval between offset updates.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(10);

@@ -17,13 +17,13 @@ use super::active::{ActiveFault, Undo};
 use super::bench_listener::BenchListener;
 use super::cost::MeasuredFault;
 use super::manual_numbers::ManualNumbers;
-use super::record::{FaultRecord, names};
 use crate::NodeId;
 use crate::control::{CommandSocket, ControlCommand, ControlResponse, PendingCommand};
 use crate::events::{Event, HumanMicros, micros, with_role};
 use crate::exit::Failure;
 use crate::observe::View;
 use crate::plan::{Choice, Target};
+use crate::record::{FaultRecord, names};
 use crate::supervisor::{ExitCause, ExitedNode, Shutdown, Supervisor};
 
 /// How long a command waits for a leader.

@@ -3,22 +3,20 @@
 //! A fault goes through the phases of [`Phase`], and skips those that it does not need. Its scripts
 //! run in the background, so that other faults still start and end on time.
 
-mod scripts;
-
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use tokio::time::{Instant, timeout};
 
-use self::scripts::Scripts;
 use super::FaultInjector;
 use super::active::{ActiveFault, Undo};
 use super::processes::{count_kill, with_roles};
-use super::record::FaultRecord;
+use super::scripts::Scripts;
 use crate::NodeId;
 use crate::exit::{Failure, ProgramExit};
 use crate::observe::View;
 use crate::plan::Custom;
+use crate::record::FaultRecord;
 use crate::supervisor::{ExpectedExit, Shutdown};
 
 /// How long `undo` may continue after a further signal. A search kills a run after 15 s.

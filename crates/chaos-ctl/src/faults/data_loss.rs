@@ -1,23 +1,21 @@
 //! Restarts nodes without their latest data: wiped, or reverted to an earlier copy. They must
 //! rejoin by themselves.
 
-mod directory_copy;
-
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-use self::directory_copy::DirectoryCopy;
 use super::FaultInjector;
 use super::active::Undo;
+use super::directory_copy::DirectoryCopy;
 use super::processes::{count_kill, with_roles};
-use super::record::FaultRecord;
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::observe::{LeaderLog, View};
 use crate::plan::LossMode;
 use crate::process::ownership::OwnedFiles;
+use crate::record::FaultRecord;
 use crate::supervisor::{Shutdown, Supervisor};
 use crate::system::node_config;
 use crate::system::status::NodeReport;

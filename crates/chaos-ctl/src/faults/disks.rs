@@ -12,12 +12,12 @@ use super::FaultInjector;
 use super::active::{ActiveFault, Undo};
 use super::power::PowerLoss;
 use super::processes::with_roles;
-use super::record::FaultRecord;
 use super::simulated_disks::{HANG_TIMEOUT, SimulatedDisks};
 use crate::NodeId;
 use crate::control::DiskEffect;
 use crate::exit::Failure;
 use crate::observe::View;
+use crate::record::FaultRecord;
 use crate::supervisor::{Shutdown, Supervisor};
 
 /// How long to wait for the nodes to notice that a disk fault was healed.

@@ -12,9 +12,9 @@ use tokio::time::Instant;
 
 use super::FaultInjector;
 use super::active::{ActiveFault, Undo, fault_duration};
-use super::record::FaultRecord;
 use crate::events::counted;
 use crate::plan::{Condition, Draw, Fault, Shape};
+use crate::record::FaultRecord;
 use crate::supervisor::Supervisor;
 
 /// Faults shorter than this are never extended: they are meant to end before the other nodes notice

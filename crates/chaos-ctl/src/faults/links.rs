@@ -13,12 +13,12 @@ use super::FaultInjector;
 use super::active::Undo;
 use super::processes::with_roles;
 use super::proxies::LinkState;
-use super::record::FaultRecord;
 use crate::NodeId;
 use crate::events::id_list;
 use crate::exit::Failure;
 use crate::observe::View;
 use crate::plan::{self, Links, LinksOf, Mode, Partition, down_max};
+use crate::record::FaultRecord;
 
 /// Link faults that are injected and healed together.
 #[derive(Debug, Default)]

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::active::{ActiveFault, Undo};
-use super::record::FaultRecord;
 use crate::NodeId;
+use crate::record::FaultRecord;
 
 /// The faults of a run.
 ///

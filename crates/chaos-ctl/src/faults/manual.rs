@@ -16,13 +16,13 @@ use super::disks::describe;
 use super::links::{between, describe_links, links_cut_by, shape_of};
 use super::manual_numbers::ManualNumbers;
 use super::processes::with_roles;
-use super::record::{FaultRecord, names};
 use crate::NodeId;
 use crate::control::{ControlCommand, Direction, DiskEffect, LinkEffect, Scope};
 use crate::events::{HumanMicros, counted, monotonic_us};
 use crate::exit::Failure;
 use crate::observe::View;
 use crate::plan::{self, Links, LinksOf, Scenario, Target};
+use crate::record::{FaultRecord, names};
 use crate::supervisor::Supervisor;
 
 /// How long to collect evidence of a new fault before responding.

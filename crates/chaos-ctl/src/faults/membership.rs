@@ -10,12 +10,12 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::FaultInjector;
 use super::active::Undo;
-use super::record::{FaultRecord, names};
 use crate::NodeId;
 use crate::events::micros;
 use crate::exit::{Failure, ProgramExit};
 use crate::observe::View;
 use crate::plan::MembershipChange;
+use crate::record::{FaultRecord, names};
 use crate::system::{channel, node_config};
 
 /// How long a membership change may take, allowing for node kills.

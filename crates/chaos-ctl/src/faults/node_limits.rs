@@ -8,11 +8,11 @@ use tokio::time::Instant;
 use super::FaultInjector;
 use super::active::Undo;
 use super::processes::with_roles;
-use super::record::FaultRecord;
 use crate::NodeId;
 use crate::observe::View;
 use crate::process::exit_report::ExitKind;
 use crate::process::procfs;
+use crate::record::FaultRecord;
 use crate::supervisor::ExpectedExit;
 
 impl FaultInjector {

@@ -12,13 +12,13 @@ use super::FaultInjector;
 use super::active::{ActiveFault, Undo};
 use super::commands::Lines;
 use super::processes::{count_kill, with_roles};
-use super::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord, TIMED};
 use super::simulated_disks::HANG_TIMEOUT;
 use crate::NodeId;
 use crate::events::{Event, counted, grouped, micros, monotonic_us, with_role};
 use crate::exit::{Failure, ProgramExit};
 use crate::observe::View;
 use crate::plan::Draw;
+use crate::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord, TIMED};
 
 /// How long a scenario tries to catch a node with unsynced data.
 const UNSYNCED_DATA_TIMEOUT: Duration = Duration::from_secs(2);

@@ -8,11 +8,11 @@ use nix::sys::signal::Signal;
 
 use super::FaultInjector;
 use super::active::Undo;
-use super::record::FaultRecord;
 use crate::NodeId;
 use crate::events::{HumanMicros, micros, with_role};
 use crate::exit::{Failure, ProgramExit};
 use crate::observe::View;
+use crate::record::FaultRecord;
 use crate::supervisor::{ExitCause, Shutdown, Supervisor};
 
 /// How long the kernel may take to report a node as stopped.

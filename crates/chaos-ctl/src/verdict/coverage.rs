@@ -10,8 +10,8 @@ use super::checks::not_exercised;
 use super::findings::{Evidence, Findings, NO_FAULTS};
 use crate::events::{counted, grouped};
 use crate::exit::{Failure, ProgramExit};
-use crate::faults::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord, TIMED};
 use crate::plan::{Fault, Target};
+use crate::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord, TIMED};
 
 /// A quorum that acknowledges fewer than this many writes during a fault is considered stalled
 /// rather than slow.

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use chaos_files::fault::FaultResult;
 use chaos_files::outage::{FaultCost, FaultSpan, Pauses, SHORT_PAUSE_US, Spread, Window};
 
-use crate::faults::record::{FaultRecord, RecoveryTime};
+use crate::record::{FaultRecord, RecoveryTime};
 
 /// The fault results, in injection order. Without the list client's write gaps, the outages are
 /// unknown.

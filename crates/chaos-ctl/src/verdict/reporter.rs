@@ -5,7 +5,7 @@ use chaos_files::fault::{FaultOutcome, FaultResult};
 
 use super::fault_results;
 use crate::events::cost::CostTracker;
-use crate::faults::record::{FaultRecord, RecoveryTime};
+use crate::record::{FaultRecord, RecoveryTime};
 
 /// How many earlier faults a fault can share its outage with. Older faults and their gaps are
 /// dropped, which bounds the work per fault in a long run.

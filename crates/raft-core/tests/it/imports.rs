@@ -22,8 +22,8 @@ const LAYERS: [(&str, &str); 4] = [
     ("raft-bench", "load < measure < target < check < run"),
     (
         "chaos-ctl",
-        "exit < output < process, plan, events < system, control < observe, store_load < supervisor < faults \
-         < verdict, dashboard < scenario < cli",
+        "exit < output < process, plan, events < record, system, control < observe, store_load \
+         < supervisor < faults, verdict < dashboard < scenario < cli",
     ),
 ];
 

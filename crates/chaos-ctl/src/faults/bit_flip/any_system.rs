@@ -18,8 +18,8 @@ use crate::exit::Failure;
 use crate::faults::FaultInjector;
 use crate::faults::active::Undo;
 use crate::faults::processes::{count_kill, with_roles};
-use crate::faults::record::FaultRecord;
 use crate::observe::View;
+use crate::record::FaultRecord;
 use crate::supervisor::{ExpectedExit, Shutdown};
 
 /// The flipped bits that may still make a node exit.

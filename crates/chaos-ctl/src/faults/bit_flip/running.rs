@@ -14,9 +14,9 @@ use crate::NodeId;
 use crate::exit::Failure;
 use crate::faults::FaultInjector;
 use crate::faults::active::Undo;
-use crate::faults::record::FaultRecord;
 use crate::observe::View;
 use crate::plan::Flip;
+use crate::record::FaultRecord;
 
 /// How long a node may take to find and repair a corrupt file.
 const REPAIR_TIMEOUT: Duration = Duration::from_secs(20);
