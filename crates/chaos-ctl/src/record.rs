@@ -1,22 +1,87 @@
 //! Fault records: each fault's type, its nodes, and the evidence that it took effect.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::time::Duration;
 
 use chaos_files::fault::{Elections, FaultKind, FaultOutcome};
+use raft_console::units::HumanDuration;
 
 use crate::NodeId;
-use crate::events::{Event, HumanMicros, grouped, micros, monotonic_us};
+use crate::events::{Event, HumanMicros, counted, grouped, micros, monotonic_us};
 
-/// The evidence counter for a power loss.
-pub(crate) const BYTES_DROPPED: &str = "unsynced bytes dropped";
+/// What a counter of evidence counts. Displays as its name in `results.json`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Evidence {
+    /// Processes that died of the supervisor's SIGKILL.
+    Killed,
+    /// Nodes that exited because of the fault.
+    Exited,
+    /// Unsynced bytes that a power loss dropped.
+    BytesDropped,
+    /// Disks that had nothing to lose despite recent writes. A file opened with `O_SYNC` never has
+    /// unsynced data.
+    AllDurable,
+    /// Power losses that were timed by a sequence, with or without unsynced data.
+    TimedPowerLoss,
+    /// A counter of one fault type. The verdict only needs it to be positive.
+    Observed(&'static str),
+}
 
-/// The counter for disks that had nothing to lose despite recent writes. A file opened with
-/// `O_SYNC` never has unsynced data.
-pub(crate) const ALL_DURABLE: &str = "disks whose new data was all durable";
+impl fmt::Display for Evidence {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Killed => "killed by SIGKILL",
+            Self::Exited => "nodes that exited",
+            Self::BytesDropped => "unsynced bytes dropped",
+            Self::AllDurable => "disks whose new data was all durable",
+            Self::TimedPowerLoss => "power losses in a sequence",
+            Self::Observed(name) => name,
+        })
+    }
+}
 
-/// The counter for a power loss that was timed by a sequence, with or without unsynced data.
-pub(crate) const TIMED: &str = "power losses in a sequence";
+/// Why a fault proves nothing, regardless of its evidence. Displays as a clause.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Doubt {
+    /// The remaining nodes did not take over.
+    NoTakeover {
+        /// The writes that they acknowledged. `None` if none of them became leader.
+        writes: Option<u64>,
+        /// How long the fault was extended.
+        waited: Duration,
+        /// Whether the fault left a quorum entirely alone, which must therefore keep serving.
+        must_serve: bool,
+    },
+    /// The fault did not do what it was meant to do.
+    Incomplete(String),
+}
+
+impl fmt::Display for Doubt {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::NoTakeover { writes: None, waited, .. } => {
+                write!(f, "no other node became leader within {}", HumanDuration(*waited))
+            }
+            Self::NoTakeover { writes: Some(writes), waited, .. } => {
+                let writes = counted(*writes, "write");
+                write!(f, "the other nodes acknowledged {writes} within {}", HumanDuration(*waited))
+            }
+            Self::Incomplete(reason) => f.write_str(reason),
+        }
+    }
+}
+
+/// What a power loss did to the files of third-party nodes.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct FileDamage {
+    /// The files that lost unsynced data.
+    pub(crate) lost_files: Vec<String>,
+    /// What survived in each torn file, which lost only part of its unsynced changes.
+    pub(crate) torn: Vec<String>,
+    /// The files whose creation, rename or removal was undone.
+    pub(crate) undone_names: Vec<String>,
+}
 
 /// When the cluster was healthy again after a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,21 +125,12 @@ pub(crate) struct FaultRecord {
     pub(crate) reason: String,
     /// Whether the fault was skipped even though the system supports it. Such a run cannot pass.
     pub(crate) is_blocked: bool,
-    /// Why the fault proves nothing, regardless of its evidence.
-    pub(crate) inconclusive_reason: Option<String>,
-    /// The number of writes that the remaining quorum acknowledged during the fault. Set only if
-    /// there were too few to show its effect.
-    pub(crate) too_few_writes: Option<u64>,
-    /// The files that lost unsynced data.
-    pub(crate) lost_files: Vec<String>,
-    /// What survived in each torn file, which lost only part of its unsynced changes.
-    pub(crate) torn: Vec<String>,
-    /// The files whose creation, rename or removal was undone by a power loss.
-    pub(crate) undone_names: Vec<String>,
+    pub(crate) doubt: Option<Doubt>,
+    pub(crate) damage: FileDamage,
     /// Whether the terms were reported by the nodes, and may be displayed.
     pub(crate) has_terms: bool,
-    /// Named counters that prove that the fault took effect.
-    pub(crate) evidence: BTreeMap<&'static str, u64>,
+    /// The counters that prove that the fault took effect.
+    pub(crate) evidence: BTreeMap<Evidence, u64>,
     /// How long a node took to exit, or a membership change to complete, in microseconds.
     pub(crate) took_us: Option<u64>,
 }
@@ -99,11 +155,8 @@ impl FaultRecord {
             outcome: FaultOutcome::Indeterminate,
             reason: String::new(),
             is_blocked: false,
-            inconclusive_reason: None,
-            too_few_writes: None,
-            lost_files: Vec::new(),
-            torn: Vec::new(),
-            undone_names: Vec::new(),
+            doubt: None,
+            damage: FileDamage::default(),
             has_terms: true,
             evidence: BTreeMap::new(),
             took_us: None,
@@ -125,10 +178,20 @@ impl FaultRecord {
     }
 
     /// Adds to an evidence counter. Zero is ignored.
-    pub(crate) fn count(&mut self, name: &'static str, more: u64) {
+    pub(crate) fn count(&mut self, evidence: Evidence, more: u64) {
         if more > 0 {
-            *self.evidence.entry(name).or_default() += more;
+            *self.evidence.entry(evidence).or_default() += more;
         }
+    }
+
+    /// Records that the fault did not do what it was meant to do.
+    pub(crate) fn mark_incomplete(&mut self, reason: impl Into<String>) {
+        self.doubt = Some(Doubt::Incomplete(reason.into()));
+    }
+
+    /// The evidence by name.
+    pub(crate) fn counters(&self) -> BTreeMap<String, u64> {
+        self.evidence.iter().map(|(evidence, count)| (evidence.to_string(), *count)).collect()
     }
 
     /// Decides the outcome: the fault took effect if there is evidence. If not, the outcome is
@@ -137,9 +200,9 @@ impl FaultRecord {
         if self.outcome == FaultOutcome::Skipped {
             return;
         }
-        if let Some(caveat) = &self.inconclusive_reason {
+        if let Some(doubt) = &self.doubt {
             self.outcome = FaultOutcome::Indeterminate;
-            self.reason = caveat.clone();
+            self.reason = doubt.to_string();
         } else if self.evidence.is_empty() {
             self.outcome = FaultOutcome::Indeterminate;
             if self.reason.is_empty() {
@@ -156,7 +219,7 @@ impl FaultRecord {
             return self.reason.clone();
         }
         let counters =
-            self.evidence.iter().map(|(name, count)| format!("{name}: {}", grouped(*count)));
+            self.counters().into_iter().map(|(name, count)| format!("{name}: {}", grouped(count)));
         counters.collect::<Vec<_>>().join(", ")
     }
 

@@ -24,7 +24,7 @@ use crate::events::{HumanMicros, monotonic_us};
 use crate::exit::Failure;
 use crate::observe::View;
 use crate::plan::{Condition, Draw, Fault, Requirement, Shape};
-use crate::record::FaultRecord;
+use crate::record::{Evidence, FaultRecord};
 
 /// The planned duration of a membership change. The change's own timeout normally expires first.
 const CHANGE_TIMEOUT: Duration = Duration::from_mins(5);
@@ -331,8 +331,10 @@ impl FaultInjector {
         {
             let active = &mut self.list.active_mut()[index];
             match until {
-                Condition::SnapshotNeeded => active.record.count("snapshots needed", 1),
-                Condition::NewLeader => active.record.count("new leaders", 1),
+                Condition::SnapshotNeeded => {
+                    active.record.count(Evidence::Observed("snapshots needed"), 1)
+                }
+                Condition::NewLeader => active.record.count(Evidence::Observed("new leaders"), 1),
                 Condition::NextStep | Condition::LastStep => (),
             }
             active.record_duration();

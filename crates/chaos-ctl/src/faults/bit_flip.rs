@@ -22,7 +22,7 @@ use crate::NodeId;
 use crate::exit::Failure;
 use crate::observe::{REQUEST_TIMEOUT, View};
 use crate::plan::{DataFile, Flip};
-use crate::record::FaultRecord;
+use crate::record::{Evidence, FaultRecord};
 use crate::supervisor::Shutdown;
 use crate::system::node_config;
 use crate::system::status::NodeReport;
@@ -72,13 +72,13 @@ impl FaultInjector {
             let is_replaced = before.zip(current).is_some_and(|(before, now)| before != now);
             let problem = match self.storage_repairs(id).await {
                 Some(repairs) if is_replaced || repairs > 0 => {
-                    record.count("damage found at the start", 1);
+                    record.count(Evidence::Observed("damage found at the start"), 1);
                     continue;
                 }
                 Some(_) => "started without detecting the corruption",
                 None => "did not respond",
             };
-            record.inconclusive_reason = Some(format!("{id} {problem}"));
+            record.mark_incomplete(format!("{id} {problem}"));
         }
     }
 
@@ -102,13 +102,13 @@ impl FaultInjector {
             Failure::usage(format!("could not flip a bit in {}: {error}", dir.display()))
         })?;
         let Some(bit) = flipped else {
-            record.inconclusive_reason = Some(format!("{id} had no file to corrupt"));
+            record.mark_incomplete(format!("{id} had no file to corrupt"));
             return Ok(None);
         };
         if record.nodes.len() == 1 {
             record.title = format!("{} ({bit})", record.title);
         }
-        record.count("bits flipped", 1);
+        record.count(Evidence::Observed("bits flipped"), 1);
         Ok(Some(bit))
     }
 }

@@ -19,7 +19,7 @@ use crate::exit::Failure;
 use crate::observe::View;
 use crate::plan::Clock;
 use crate::process::procfs;
-use crate::record::FaultRecord;
+use crate::record::{Evidence, FaultRecord};
 
 /// The interval between offset updates.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(10);
@@ -63,7 +63,7 @@ impl FaultInjector {
             let pid = self.supervisor.cluster().pid(id);
             let maps = pid.and_then(|pid| procfs::read(&format!("/proc/{pid}/maps")));
             if maps.is_some_and(|maps| maps.contains("libfaketime")) {
-                record.count("clocks read through libfaketime", 1);
+                record.count(Evidence::Observed("clocks read through libfaketime"), 1);
             }
             self.set_clock(id, "+0")?;
         }

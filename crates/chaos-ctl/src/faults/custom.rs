@@ -16,7 +16,7 @@ use crate::NodeId;
 use crate::exit::{Failure, ProgramExit};
 use crate::observe::View;
 use crate::plan::Custom;
-use crate::record::FaultRecord;
+use crate::record::{Evidence, FaultRecord};
 use crate::supervisor::{ExpectedExit, Shutdown};
 
 /// How long `undo` may continue after a further signal. A search kills a run after 15 s.
@@ -90,7 +90,7 @@ impl FaultInjector {
         let custom = fault.custom.clone();
         let current = fault.phase;
         if matches!(current, Phase::Injecting | Phase::Undoing) {
-            active.record.count("successful scripts", nodes.len() as u64);
+            active.record.count(Evidence::Observed("successful scripts"), nodes.len() as u64);
         }
         let (phase, duration) = match current {
             Phase::Injecting => (Phase::Down, Duration::ZERO),
@@ -107,7 +107,7 @@ impl FaultInjector {
                 let exited = nodes.iter().filter(|id| self.supervisor.is_down(**id)).count();
                 let scripts = self.start_undo(&custom, &nodes).await?;
                 let active = &mut self.list.active_mut()[index];
-                active.record.count("nodes that exited", exited as u64);
+                active.record.count(Evidence::Exited, exited as u64);
                 active.custom().scripts = scripts;
                 (Phase::Undoing, Duration::ZERO)
             }
@@ -159,7 +159,7 @@ impl FaultInjector {
         let CustomFault { custom, phase, mut scripts } = fault;
         let mut results = Vec::new();
         if matches!(phase, Phase::Injecting | Phase::Down) {
-            record.inconclusive_reason = Some("it did not complete".to_owned());
+            record.mark_incomplete("it did not complete");
             if self.is_interrupted {
                 scripts.kill().await;
                 let message = format!("interrupted during the fault {}", custom.name);

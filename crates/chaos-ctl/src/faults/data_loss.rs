@@ -15,7 +15,7 @@ use crate::exit::Failure;
 use crate::observe::{LeaderLog, View};
 use crate::plan::LossMode;
 use crate::process::ownership::OwnedFiles;
-use crate::record::FaultRecord;
+use crate::record::{Evidence, FaultRecord};
 use crate::supervisor::{Shutdown, Supervisor};
 use crate::system::node_config;
 use crate::system::status::NodeReport;
@@ -163,20 +163,20 @@ impl FaultInjector {
     ) -> Result<(), Failure> {
         for (&id, victim) in &loss.victims {
             if self.supervisor.is_running(id) {
-                record.inconclusive_reason = Some(format!("{id} was started too early"));
+                record.mark_incomplete(format!("{id} was started too early"));
                 continue;
             }
             if loss.is_safe {
                 let dir = node_config(self.supervisor.cluster().config(), id)?.data_dir;
                 let current = OwnedFiles::of_node(&dir, &self.supervisor.cluster().config().name)?;
                 victim.copy.restore(&dir, current, loss.mode)?;
-                record.count("durable entries lost", victim.lost_entries());
+                record.count(Evidence::Observed("durable entries lost"), victim.lost_entries());
                 if victim.lost_entries() == 0 {
-                    record.inconclusive_reason = Some(format!("{id} reported no entry to lose"));
+                    record.mark_incomplete(format!("{id} reported no entry to lose"));
                 }
             } else {
                 let reason = format!("{id} kept its data, because the others had not taken over");
-                record.inconclusive_reason = Some(reason);
+                record.mark_incomplete(reason);
             }
             self.supervisor.start_now(id).await?;
         }

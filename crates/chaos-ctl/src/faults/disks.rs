@@ -17,7 +17,7 @@ use crate::NodeId;
 use crate::control::DiskEffect;
 use crate::exit::Failure;
 use crate::observe::View;
-use crate::record::FaultRecord;
+use crate::record::{Evidence, FaultRecord};
 use crate::supervisor::{Shutdown, Supervisor};
 
 /// How long to wait for the nodes to notice that a disk fault was healed.
@@ -89,7 +89,8 @@ impl DiskFaults {
             DiskEffect::Full => "writes refused",
             DiskEffect::IoError => "syncs failed",
         };
-        record.count(name, self.effects.values().map(|count| count.total).sum());
+        record
+            .count(Evidence::Observed(name), self.effects.values().map(|count| count.total).sum());
         if self.effect == DiskEffect::Full && record.evidence.is_empty() {
             let reason = "no node needed more space: the WAL fills its existing segments first";
             reason.clone_into(&mut record.reason);
@@ -259,8 +260,9 @@ impl FaultInjector {
                 self.supervisor.wait_until(SYNC_RETRY_WINDOW, are_down).await?;
                 self.cut_power_briefly(&record.nodes).await?;
             }
-            record.inconclusive_reason =
-                record.evidence.is_empty().then(|| "no fsync failed".to_owned());
+            if record.evidence.is_empty() {
+                record.mark_incomplete("no fsync failed");
+            }
             record.title.push_str(", followed by a power loss");
             self.drop_unsynced(record, PowerLoss::now())?;
         }

@@ -12,9 +12,8 @@ use tokio::time::Instant;
 
 use super::FaultInjector;
 use super::active::{ActiveFault, Undo, fault_duration};
-use crate::events::counted;
 use crate::plan::{Condition, Draw, Fault, Shape};
-use crate::record::FaultRecord;
+use crate::record::{Doubt, FaultRecord};
 use crate::supervisor::Supervisor;
 
 /// Faults shorter than this are never extended: they are meant to end before the other nodes notice
@@ -93,15 +92,11 @@ impl AwaitedEffect {
 
     /// Records that the fault proves nothing, because it never had its effect.
     fn record_miss(&self, record: &mut FaultRecord, limit: Duration) {
-        let description = match self.writes_before {
-            None => "no other node became leader".to_owned(),
-            Some(_) => {
-                format!("the other nodes acknowledged {}", counted(self.writes_since, "write"))
-            }
-        };
-        record.inconclusive_reason = Some(format!("{description} within {}", HumanDuration(limit)));
-        // Only a quorum that the fault leaves entirely alone is required to keep serving.
-        record.too_few_writes = (self.writes_min == WRITES_MIN).then_some(self.writes_since);
+        record.doubt = Some(Doubt::NoTakeover {
+            writes: self.writes_before.map(|_| self.writes_since),
+            waited: limit,
+            must_serve: self.writes_min == WRITES_MIN,
+        });
     }
 }
 

@@ -18,7 +18,7 @@ use crate::events::id_list;
 use crate::exit::Failure;
 use crate::observe::View;
 use crate::plan::{self, Links, LinksOf, Mode, Partition, down_max};
-use crate::record::FaultRecord;
+use crate::record::{Evidence, FaultRecord};
 
 /// Link faults that are injected and healed together.
 #[derive(Debug, Default)]
@@ -213,7 +213,7 @@ impl FaultInjector {
             let Some(now) = self.capabilities.nets[*index].counters(*link) else { continue };
             for ((counter, then), (_, now)) in before.rows().iter().zip(now.rows()) {
                 if let Some(description) = evidence(counter) {
-                    record.count(description, now.saturating_sub(*then));
+                    record.count(Evidence::Observed(description), now.saturating_sub(*then));
                 }
             }
         }

@@ -15,7 +15,7 @@ use crate::events::micros;
 use crate::exit::{Failure, ProgramExit};
 use crate::observe::View;
 use crate::plan::MembershipChange;
-use crate::record::{FaultRecord, names};
+use crate::record::{Evidence, FaultRecord, names};
 use crate::system::{channel, node_config};
 
 /// How long a membership change may take, allowing for node kills.
@@ -145,7 +145,7 @@ impl FaultInjector {
 
     pub(super) fn finish_transfer(record: &mut FaultRecord, transfer: ClusterRequest) {
         match transfer.outcome() {
-            Ok(_took) => record.count("hand-overs confirmed", 1),
+            Ok(_took) => record.count(Evidence::Observed("hand-overs confirmed"), 1),
             Err(reason) => record.reason = reason,
         }
     }
@@ -164,7 +164,7 @@ impl FaultInjector {
         self.supervisor.set_members(members, took);
         self.watch_removed(&removed);
         record.took_us = Some(micros(took));
-        record.count("members changed", 1);
+        record.count(Evidence::Observed("members changed"), 1);
         Ok(())
     }
 }

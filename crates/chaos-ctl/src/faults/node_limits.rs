@@ -12,7 +12,7 @@ use crate::NodeId;
 use crate::observe::View;
 use crate::process::exit_report::ExitKind;
 use crate::process::procfs;
-use crate::record::FaultRecord;
+use crate::record::{Evidence, FaultRecord};
 use crate::supervisor::ExpectedExit;
 
 impl FaultInjector {
@@ -71,13 +71,13 @@ impl FaultInjector {
         for (id, (soft, hard)) in limits {
             // The node exited because of the limit. It may already have restarted without it.
             if self.supervisor.expected_exits(id).end(record.kind, Instant::now()) {
-                record.count("nodes that ended for want of files", 1);
+                record.count(Evidence::Observed("nodes that ended for want of files"), 1);
                 continue;
             }
             let Some(pid) = self.server_pid(id) else { continue };
             let now = procfs::file_limit(pid);
             if now.is_some_and(|(now, _)| now < soft) {
-                record.count("limits seen in force", 1);
+                record.count(Evidence::Observed("limits seen in force"), 1);
             }
             if procfs::set_file_limit(pid, (soft, hard)).is_none() {
                 tracing::warn!(node = %id, "could not restore the open file limit");
@@ -107,7 +107,8 @@ impl FaultInjector {
             let process = self.supervisor.cluster().process(id);
             let before = process.block_log(true).unwrap_or(0);
             let after = process.block_log(false).unwrap_or(0);
-            record.count("bytes stuck in the pipe", after.saturating_sub(before));
+            record
+                .count(Evidence::Observed("bytes stuck in the pipe"), after.saturating_sub(before));
         }
     }
 }

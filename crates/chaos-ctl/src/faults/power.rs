@@ -18,7 +18,7 @@ use crate::events::{Event, counted, grouped, micros, monotonic_us, with_role};
 use crate::exit::{Failure, ProgramExit};
 use crate::observe::View;
 use crate::plan::Draw;
-use crate::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord, TIMED};
+use crate::record::{Evidence, FaultRecord};
 
 /// How long a scenario tries to catch a node with unsynced data.
 const UNSYNCED_DATA_TIMEOUT: Duration = Duration::from_secs(2);
@@ -58,7 +58,7 @@ impl FaultInjector {
         let timeout = if self.has_dropped_data { Duration::ZERO } else { UNSYNCED_DATA_TIMEOUT };
         // In a sequence, the power must fail immediately. A correct node may have no unsynced data
         // at this moment, so the fault is considered effective even if it drops nothing.
-        record.count(TIMED, self.is_in_sequence.into());
+        record.count(Evidence::TimedPowerLoss, self.is_in_sequence.into());
 
         // The first power loss that finds unsynced data drops all of it, as do a quarter of the
         // later ones. The rest may simulate torn writes.
@@ -169,24 +169,23 @@ impl FaultInjector {
                     let is_durable =
                         lost.bytes == 0 && lost.last_synchronous_write.is_some_and(is_recent);
                     self.has_dropped_data |= lost.bytes > 0 || is_durable;
-                    record.count(ALL_DURABLE, is_durable.into());
-                    record.count(BYTES_DROPPED, lost.bytes);
-                    record.lost_files.extend(lost.files.iter().map(|(path, bytes)| {
+                    record.count(Evidence::AllDurable, is_durable.into());
+                    record.count(Evidence::BytesDropped, lost.bytes);
+                    record.damage.lost_files.extend(lost.files.iter().map(|(path, bytes)| {
                         format!("{id}: $DATA/{} lost {}", path.display(), counted(*bytes, "byte"))
                     }));
-                    record.count("unsynced names dropped", lost.names);
+                    record.count(Evidence::Observed("unsynced names dropped"), lost.names);
                     let names =
                         lost.paths.iter().map(|name| format!("{id}: $DATA/{}", name.display()));
-                    record.undone_names.extend(names);
-                    record.count("disks that held back what was not synced", 1);
-                    record.torn.extend(lost.torn.iter().map(|file| format!("{id}: {file}")));
-                    record.inconclusive_reason = record
-                        .inconclusive_reason
-                        .take()
-                        .or(lost.doubt.map(|doubt| format!("{id}: {doubt}")));
+                    record.damage.undone_names.extend(names);
+                    record.count(Evidence::Observed("disks that held back what was not synced"), 1);
+                    record.damage.torn.extend(lost.torn.iter().map(|file| format!("{id}: {file}")));
+                    if let Some(doubt) = lost.doubt.filter(|_| record.doubt.is_none()) {
+                        record.mark_incomplete(format!("{id}: {doubt}"));
+                    }
                 }
                 Err(PowerLossError::Refused(reason)) => {
-                    record.inconclusive_reason = Some(format!("{id} was only killed: {reason}"));
+                    record.mark_incomplete(format!("{id} was only killed: {reason}"));
                 }
                 Err(error) => {
                     // No real power loss could leave the files in this state, so the node must not

@@ -12,7 +12,7 @@ use crate::NodeId;
 use crate::events::{HumanMicros, micros, with_role};
 use crate::exit::{Failure, ProgramExit};
 use crate::observe::View;
-use crate::record::FaultRecord;
+use crate::record::{Evidence, FaultRecord};
 use crate::supervisor::{ExitCause, Shutdown, Supervisor};
 
 /// How long the kernel may take to report a node as stopped.
@@ -52,7 +52,9 @@ impl FaultInjector {
             let exited = self.supervisor.terminate_nodes(&[id].into(), shutdown, view).await?;
             let Some(exited) = exited.first() else { continue };
             match exited.cause {
-                ExitCause::Requested => record.count("clean ends after SIGTERM", 1),
+                ExitCause::Requested => {
+                    record.count(Evidence::Observed("clean ends after SIGTERM"), 1)
+                }
                 ExitCause::Fault => continue,
                 ExitCause::Timeout | ExitCause::Crash => {
                     let message = format!("{id} did not exit cleanly after SIGTERM");
@@ -78,7 +80,7 @@ impl FaultInjector {
         self.suspend(&record.nodes, view).await?;
         let seen =
             record.nodes.iter().filter(|id| self.supervisor.is_pause_confirmed(**id)).count();
-        record.count("nodes seen stopped", u64::try_from(seen).unwrap_or(0));
+        record.count(Evidence::Observed("nodes seen stopped"), u64::try_from(seen).unwrap_or(0));
         Ok(Undo::Pause)
     }
 
@@ -116,7 +118,7 @@ pub(super) fn count_kill(
     cause: ExitCause,
 ) -> Result<(), Failure> {
     match cause {
-        ExitCause::Requested | ExitCause::Timeout => record.count("killed by SIGKILL", 1),
+        ExitCause::Requested | ExitCause::Timeout => record.count(Evidence::Killed, 1),
         ExitCause::Fault => (),
         ExitCause::Crash => {
             return Err(Failure::new(ProgramExit::Crashed, format!("{id} exited unexpectedly")));

@@ -432,8 +432,7 @@ impl Engine {
         record.before = leader;
         record.has_terms = self.faults.supervisor.has_terms();
         if wants_snapshot && draw.until.is_none() {
-            record.inconclusive_reason =
-                Some("the nodes do not report whether one needs a snapshot".to_owned());
+            record.mark_incomplete("the nodes do not report whether one needs a snapshot");
         }
         self.fault_count += 1;
         if !allowed {

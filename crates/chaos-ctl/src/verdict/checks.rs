@@ -30,7 +30,7 @@ pub(super) fn all(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Vec<Check> {
         logs_agree(evidence),
         no_crash(&evidence.findings.summary),
         recovered(evidence),
-        coverage::faults_took_effect(evidence),
+        coverage::faults_took_effect(evidence.findings),
         load::enough_load(evidence),
     ];
     checks.extend(no_panic(evidence));

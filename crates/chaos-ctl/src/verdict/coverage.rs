@@ -7,11 +7,12 @@ use chaos_files::fault::{FaultKind, FaultOutcome, OutcomeCounts};
 use chaos_files::results::Coverage;
 
 use super::checks::not_exercised;
-use super::findings::{Evidence, Findings, NO_FAULTS};
+use super::findings::{Findings, NO_FAULTS};
+use crate::NodeId;
 use crate::events::{counted, grouped};
 use crate::exit::{Failure, ProgramExit};
 use crate::plan::{Fault, Target};
-use crate::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord, TIMED};
+use crate::record::{Doubt, Evidence, FaultRecord};
 
 /// A quorum that acknowledges fewer than this many writes during a fault is considered stalled
 /// rather than slow.
@@ -26,10 +27,10 @@ pub(super) fn compute(findings: &Findings) -> Coverage {
         .into_iter()
         .filter(|kind| kinds.get(kind).is_none_or(|counts| counts.installed == 0));
     let reason = |kind: FaultKind| (kind.name(), why_not_exercised(kind, records));
-    let mut reasons: Vec<(&str, &str)> = without_effect.map(reason).collect();
+    let mut reasons: Vec<(&str, String)> = without_effect.map(reason).collect();
     for (part, cause) in missing {
         if reasons.iter().all(|(_, listed)| listed != cause) {
-            reasons.push((part, cause));
+            reasons.push((part, cause.clone()));
         }
     }
     let lines = reasons.into_iter().map(|(message, cause)| format!("{message}: {cause}"));
@@ -40,16 +41,14 @@ pub(super) fn compute(findings: &Findings) -> Coverage {
 }
 
 /// Why no fault of this type is known to have taken effect.
-fn why_not_exercised(kind: FaultKind, records: &[FaultRecord]) -> &str {
+fn why_not_exercised(kind: FaultKind, records: &[FaultRecord]) -> String {
     let find =
         |outcome| records.iter().find(|record| record.kind == kind && record.outcome == outcome);
     match (find(FaultOutcome::Skipped), find(FaultOutcome::Indeterminate)) {
-        (Some(skipped), _) => &skipped.reason,
-        (None, Some(injected)) => injected
-            .inconclusive_reason
-            .as_deref()
-            .unwrap_or("injected, but without evidence of an effect"),
-        (None, None) => "not injected",
+        (Some(skipped), _) => skipped.reason.clone(),
+        (None, Some(FaultRecord { doubt: Some(doubt), .. })) => doubt.to_string(),
+        (None, Some(_)) => "injected, but without evidence of an effect".to_owned(),
+        (None, None) => "not injected".to_owned(),
     }
 }
 
@@ -68,15 +67,16 @@ fn count(records: &[FaultRecord]) -> BTreeMap<FaultKind, OutcomeCounts> {
 
 /// Reports a quorum that stopped serving during several faults. A single occurrence may be a fluke.
 pub(super) fn stalled_majority(records: &[FaultRecord]) -> Option<Failure> {
-    let is_stalled = |record: &&FaultRecord| {
-        record.too_few_writes.is_some_and(|writes| writes < STALL_WRITE_THRESHOLD)
+    let is_stall = |doubt: &&Doubt| {
+        matches!(doubt, Doubt::NoTakeover { writes, must_serve: true, .. }
+            if writes.unwrap_or(0) < STALL_WRITE_THRESHOLD)
     };
-    let stalled: Vec<&FaultRecord> = records.iter().filter(is_stalled).collect();
-    let [first, _, ..] = stalled[..] else { return None };
-    let count = stalled.len();
+    let doubts = records.iter().filter_map(|record| record.doubt.as_ref());
+    let stalls: Vec<&Doubt> = doubts.filter(is_stall).collect();
+    let [first, _, ..] = stalls[..] else { return None };
+    let count = stalls.len();
     let message = format!(
-        "the majority stopped serving during {count} faults that affected only a minority: {}",
-        first.inconclusive_reason.as_ref()?
+        "the majority stopped serving during {count} faults that affected only a minority: {first}"
     );
     Some(Failure::new(ProgramExit::NotRecovered, message))
 }
@@ -97,26 +97,49 @@ pub(super) fn require_checks(needed: &[CheckId], checks: &mut Vec<Check>) {
 }
 
 /// Checks that every required fault type took effect.
-pub(super) fn faults_took_effect(evidence: &Evidence<'_>) -> Check {
+pub(super) fn faults_took_effect(findings: &Findings) -> Check {
     let id = CheckId::FaultsTookEffect;
     let method = "each fault needs evidence, such as the signal in the exit status, bytes that a \
          proxy held back, or failed fsyncs";
-    let (verdict, evidence) = if evidence.is_fault_free() {
-        (CheckResult::NotExercised, NO_FAULTS.to_owned())
-    } else {
-        let findings = evidence.findings;
-        let result = evaluate(&findings.records, &findings.run.scenario.needs.faults);
-        match spared_leader(findings) {
-            Some(reason) if result.0 == CheckResult::Pass => (CheckResult::Unknown, reason),
-            _ => result,
-        }
-    };
-    Check::new(id, verdict, method, evidence)
+    let Findings { run, records, .. } = findings;
+    if run.scenario.is_fault_free() {
+        return Check::new(id, CheckResult::NotExercised, method, NO_FAULTS.to_owned());
+    }
+    let decision = evaluate(records, &run.scenario.needs.faults)
+        .and_then(|proof| spared_leader(findings).map_or(Ok(proof), Err));
+    let verdict = if decision.is_ok() { CheckResult::Pass } else { CheckResult::Unknown };
+    Check::new(id, verdict, method, describe(&decision, records))
 }
 
-/// Why a scenario that attacks only the leader may never have hit it. Without `status`, the nodes
-/// take turns as the target, so the leader has been hit only once every node has.
-fn spared_leader(findings: &Findings) -> Option<String> {
+/// What the faults of a run have shown beyond their own counters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Proof {
+    /// No power loss had to drop data.
+    Counters,
+    /// The power losses found all new data durable.
+    AllDurable,
+    /// The power losses dropped this many unsynced bytes.
+    Dropped(u64),
+}
+
+/// Why the faults of a run do not test its scenario.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Shortfall {
+    /// At least half of the faults of this type were active, but prove nothing.
+    Doubtful(FaultKind, Doubt),
+    NoEffect,
+    MostlyWithoutEvidence(FaultKind),
+    /// Every fault of this type was skipped, for this reason.
+    Skipped(FaultKind, String),
+    NeverDrawn(FaultKind),
+    NothingDropped,
+    /// This node was never hit, and may have been the leader of that many nodes.
+    SparedLeader(NodeId, usize),
+}
+
+/// Whether a scenario that attacks only the leader may never have hit it. Without `status`, the
+/// nodes take turns as the target, so the leader has been hit only once every node has.
+fn spared_leader(findings: &Findings) -> Option<Shortfall> {
     let Findings { run, records, nodes, .. } = findings;
     let leader = Target::Leader.into();
     let is_about_leader = run.scenario.faults().all(|fault| fault.target() == Some(&leader));
@@ -126,77 +149,106 @@ fn spared_leader(findings: &Findings) -> Option<String> {
     let effective = records.iter().filter(|record| record.outcome == FaultOutcome::Installed);
     let targets: BTreeSet<_> = effective.flat_map(|record| &record.nodes).collect();
     let spared = nodes.iter().find(|id| !targets.contains(id))?;
-    Some(format!(
-        "no fault hit {spared}, which may have been the leader; run at least {} rounds, or add \
-         `status` to the client",
-        nodes.len()
-    ))
+    Some(Shortfall::SparedLeader(*spared, nodes.len()))
 }
 
 /// If `needed` is empty, every type selected for this run is required.
-fn evaluate(records: &[FaultRecord], needed: &[FaultKind]) -> (CheckResult, String) {
+fn evaluate(records: &[FaultRecord], needed: &[FaultKind]) -> Result<Proof, Shortfall> {
     let kinds = count(records);
-    let description = kinds.iter().map(|(kind, counts)| {
-        let count_suffix = |count: u64, word: &str| match count {
-            0 => String::new(),
-            _ => format!(" ({count} {word})"),
-        };
-        let skipped = count_suffix(counts.skipped, "skipped");
-        let unconfirmed = count_suffix(counts.indeterminate, "without evidence");
+    for record in records {
+        let OutcomeCounts { installed, indeterminate, .. } = kinds[&record.kind];
+        if let Some(doubt) = record.doubt.as_ref().filter(|_| installed <= indeterminate) {
+            return Err(Shortfall::Doubtful(record.kind, doubt.clone()));
+        }
+    }
+    if kinds.values().all(|counts| counts.installed == 0) {
+        return Err(Shortfall::NoEffect);
+    }
+    // Skipped faults count as neither effective nor uncertain.
+    let mut counted = kinds.iter();
+    if let Some((kind, _)) = counted.find(|(_, counts)| counts.installed < counts.indeterminate) {
+        return Err(Shortfall::MostlyWithoutEvidence(*kind));
+    }
+    for record in records {
+        let OutcomeCounts { installed, indeterminate, .. } = kinds[&record.kind];
+        let is_needed = record.is_blocked || needed.is_empty() || needed.contains(&record.kind);
+        if is_needed && installed + indeterminate == 0 {
+            return Err(Shortfall::Skipped(record.kind, record.reason.clone()));
+        }
+    }
+    if let Some(kind) = needed.iter().find(|kind| !kinds.contains_key(kind)) {
+        return Err(Shortfall::NeverDrawn(*kind));
+    }
+    match kinds.get(&FaultKind::PowerLoss) {
+        Some(counts) if counts.installed > 0 => evaluate_power_losses(records),
+        _ => Ok(Proof::Counters),
+    }
+}
+
+/// A power loss tests more than a kill only if it has reached the data of a node.
+fn evaluate_power_losses(records: &[FaultRecord]) -> Result<Proof, Shortfall> {
+    let total = |evidence| -> u64 {
+        records.iter().filter_map(|record| record.evidence.get(&evidence)).sum()
+    };
+    match total(Evidence::BytesDropped) {
+        0 if total(Evidence::TimedPowerLoss) > 0 => Ok(Proof::Counters),
+        0 if total(Evidence::AllDurable) > 0 => Ok(Proof::AllDurable),
+        0 => Err(Shortfall::NothingDropped),
+        bytes => Ok(Proof::Dropped(bytes)),
+    }
+}
+
+fn describe(decision: &Result<Proof, Shortfall>, records: &[FaultRecord]) -> String {
+    let kinds = count(records);
+    let totals = describe_counts(&kinds);
+    let caveat = match decision {
+        Ok(Proof::Counters) => return totals,
+        Ok(Proof::AllDurable) => return format!("{totals}; all new data was already durable"),
+        Ok(Proof::Dropped(bytes)) => {
+            return format!("{totals}; {} {}", grouped(*bytes), Evidence::BytesDropped);
+        }
+        Err(Shortfall::Doubtful(kind, doubt)) => {
+            let OutcomeCounts { installed, indeterminate, .. } = kinds[kind];
+            let faults = counted(installed + indeterminate, &format!("{kind} fault"));
+            return format!("in {indeterminate} of {faults}, {doubt}");
+        }
+        Err(Shortfall::SparedLeader(spared, nodes)) => {
+            return format!(
+                "no fault hit {spared}, which may have been the leader; run at least {nodes} \
+                 rounds, or add `status` to the client"
+            );
+        }
+        Err(Shortfall::NoEffect) => "no fault took effect".to_owned(),
+        Err(Shortfall::MostlyWithoutEvidence(kind)) => {
+            format!("most {kind} faults left no evidence")
+        }
+        Err(Shortfall::Skipped(kind, reason)) => format!("no {kind} fault was injected: {reason}"),
+        Err(Shortfall::NeverDrawn(kind)) => {
+            format!("the scenario needs at least one {kind} fault, but the run was too short")
+        }
+        Err(Shortfall::NothingDropped) => "no disk dropped unsynced data".to_owned(),
+    };
+    if totals.is_empty() { caveat } else { format!("{caveat}; in total: {totals}") }
+}
+
+/// Formats the number of effective faults of each type: `2 kill, 0 partition (1 skipped)`.
+fn describe_counts(kinds: &BTreeMap<FaultKind, OutcomeCounts>) -> String {
+    let suffix = |count: u64, word: &str| match count {
+        0 => String::new(),
+        _ => format!(" ({count} {word})"),
+    };
+    let parts = kinds.iter().map(|(kind, counts)| {
+        let skipped = suffix(counts.skipped, "skipped");
+        let unconfirmed = suffix(counts.indeterminate, "without evidence");
         format!("{} {kind}{skipped}{unconfirmed}", counts.installed)
     });
-    let description = description.collect::<Vec<_>>().join(", ");
-
-    let never_attempted =
-        |kind| kinds.get(kind).is_some_and(|counts| counts.installed + counts.indeterminate == 0);
-    let is_needed = |record: &FaultRecord| {
-        record.is_blocked || needed.is_empty() || needed.contains(&record.kind)
-    };
-    let blocked = records.iter().find(|record| is_needed(record) && never_attempted(&record.kind));
-    // Skipped faults count as neither effective nor uncertain.
-    let in_doubt = kinds.iter().find(|(_, counts)| counts.installed < counts.indeterminate);
-    // A fault with an `inconclusive_reason` was active, but is inconclusive. Its type passes only
-    // if effective faults outnumber uncertain ones.
-    let unproven = records
-        .iter()
-        .filter_map(|record| Some((record.kind, record.inconclusive_reason.as_ref()?)));
-    let mut unproven =
-        unproven.filter(|(kind, _)| kinds[kind].installed <= kinds[kind].indeterminate);
-    let dropped: u64 = records.iter().filter_map(|record| record.evidence.get(BYTES_DROPPED)).sum();
-    let lost_power = kinds.get(&FaultKind::PowerLoss).is_some_and(|counts| counts.installed > 0);
-
-    let has_evidence =
-        |counter: &str| records.iter().any(|record| record.evidence.contains_key(counter));
-    let is_proven_by_timing = dropped == 0 && has_evidence(TIMED);
-    let caveat = if let Some((kind, reason)) = unproven.next() {
-        let OutcomeCounts { installed, indeterminate, .. } = kinds[&kind];
-        let faults = counted(installed + indeterminate, &format!("{kind} fault"));
-        return (CheckResult::Unknown, format!("in {indeterminate} of {faults}, {reason}"));
-    } else if kinds.values().all(|counts| counts.installed == 0) {
-        "no fault took effect".to_owned()
-    } else if let Some((kind, _)) = in_doubt {
-        format!("most {kind} faults left no evidence")
-    } else if let Some(record) = blocked {
-        format!("no {} fault was injected: {}", record.kind, record.reason)
-    } else if let Some(kind) = needed.iter().find(|kind| !kinds.contains_key(kind)) {
-        format!("the scenario needs at least one {kind} fault, but the run was too short")
-    } else if !lost_power || is_proven_by_timing {
-        return (CheckResult::Pass, description);
-    } else if dropped == 0 && has_evidence(ALL_DURABLE) {
-        return (CheckResult::Pass, format!("{description}; all new data was already durable"));
-    } else if dropped == 0 {
-        "no disk dropped unsynced data".to_owned()
-    } else {
-        return (CheckResult::Pass, format!("{description}; {} {BYTES_DROPPED}", grouped(dropped)));
-    };
-    (
-        CheckResult::Unknown,
-        if description.is_empty() { caveat } else { format!("{caveat}; in total: {description}") },
-    )
+    parts.collect::<Vec<_>>().join(", ")
 }
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use FaultKind::{Clock, Kill, Partition, Pause};
     use FaultOutcome::{Indeterminate, Installed, Skipped};
 
@@ -222,17 +274,16 @@ mod tests {
 
     #[test]
     fn a_majority_that_stalls_twice_is_a_finding() {
-        let is_finding = |writes: [Option<u64>; 2]| {
-            let caveat = Some("too few writes".to_owned());
-            let fault = |too_few_writes| FaultRecord {
-                too_few_writes,
-                inconclusive_reason: caveat.clone(),
+        let is_finding = |doubts: [(Option<u64>, bool); 2]| {
+            let fault = |(writes, must_serve)| FaultRecord {
+                doubt: Some(Doubt::NoTakeover { writes, waited: Duration::ZERO, must_serve }),
                 ..record(Partition, Indeterminate)
             };
-            stalled_majority(&writes.map(fault)).is_some()
+            stalled_majority(&doubts.map(fault)).is_some()
         };
-        assert!(is_finding([Some(0), Some(3)]));
-        assert!(!is_finding([Some(0), None]) && !is_finding([Some(0), Some(30)]));
+        assert!(is_finding([(None, true), (Some(3), true)]));
+        assert!(!is_finding([(Some(0), true), (Some(0), false)]));
+        assert!(!is_finding([(Some(0), true), (Some(30), true)]));
     }
 
     #[test]
@@ -240,33 +291,42 @@ mod tests {
         let with = |evidence| {
             let mut record = record(FaultKind::PowerLoss, Installed);
             record.count(evidence, 1);
-            evaluate(&[record], &[]).0
+            evaluate(&[record], &[])
         };
-        assert_eq!(with("killed by SIGKILL"), CheckResult::Unknown);
-        assert_eq!([BYTES_DROPPED, ALL_DURABLE].map(with), [CheckResult::Pass; 2]);
+        assert_eq!(with(Evidence::Killed), Err(Shortfall::NothingDropped));
+        assert_eq!(with(Evidence::BytesDropped), Ok(Proof::Dropped(1)));
+        assert_eq!(with(Evidence::AllDurable), Ok(Proof::AllDurable));
     }
 
     #[test]
     fn coverage_needs_an_effect_of_each_needed_kind() {
         let with_kill = |other| evaluate(&[record(Kill, Installed), other], &[Kill]);
-        let expected =
-            "no partition fault was injected: no room; in total: 1 kill, 0 partition (1 skipped)";
-        assert_eq!(with_kill(blocked(Partition)), (CheckResult::Unknown, expected.to_owned()));
-        assert_eq!(with_kill(blocked(Kill)).0, CheckResult::Pass, "another kill took effect");
-        assert_eq!(with_kill(record(Clock, Skipped)).0, CheckResult::Pass, "not needed");
+        let no_room = Shortfall::Skipped(Partition, "no room".to_owned());
+        assert_eq!(with_kill(blocked(Partition)), Err(no_room));
+        assert_eq!(with_kill(blocked(Kill)), Ok(Proof::Counters), "another kill took effect");
+        assert_eq!(with_kill(record(Clock, Skipped)), Ok(Proof::Counters), "not needed");
         let skipped = [record(Kill, Installed), record(Clock, Skipped)];
-        for needed in [&[][..], &[Clock], &[Kill, Pause]] {
-            assert_eq!(evaluate(&skipped, needed).0, CheckResult::Unknown, "{needed:?}");
+        for needed in [&[][..], &[Clock]] {
+            assert_eq!(evaluate(&skipped, needed), Err(Shortfall::Skipped(Clock, String::new())));
         }
-        assert_eq!(with_kill(record(Pause, Indeterminate)).0, CheckResult::Unknown);
-        let unproven = FaultRecord {
-            inconclusive_reason: Some("no leader".to_owned()),
-            ..record(Kill, Indeterminate)
-        };
-        assert_eq!(with_kill(unproven).0, CheckResult::Unknown, "only half took effect");
-        assert_eq!(evaluate(&[], &[]), (CheckResult::Unknown, "no fault took effect".to_owned()));
+        assert_eq!(evaluate(&skipped, &[Kill, Pause]), Err(Shortfall::NeverDrawn(Pause)));
+        let without_evidence = Shortfall::MostlyWithoutEvidence;
+        assert_eq!(with_kill(record(Pause, Indeterminate)), Err(without_evidence(Pause)));
+        let doubt = Doubt::Incomplete("no leader".to_owned());
+        let unproven = FaultRecord { doubt: Some(doubt.clone()), ..record(Kill, Indeterminate) };
+        assert_eq!(with_kill(unproven), Err(Shortfall::Doubtful(Kill, doubt)), "only half");
+        assert_eq!(evaluate(&[], &[]), Err(Shortfall::NoEffect));
         let mut limit = vec![record(Kill, Installed), blocked(Kill)];
         limit.extend((0..9).map(|_| record(Kill, Indeterminate)));
-        assert_eq!(evaluate(&limit, &[]).0, CheckResult::Unknown, "nine of ten left no evidence");
+        assert_eq!(evaluate(&limit, &[]), Err(without_evidence(Kill)), "nine of ten");
+    }
+
+    #[test]
+    fn shortfall_is_described_with_the_totals() {
+        let records = [record(Kill, Installed), blocked(Partition)];
+        assert_eq!(
+            describe(&evaluate(&records, &[Kill]), &records),
+            "no partition fault was injected: no room; in total: 1 kill, 0 partition (1 skipped)"
+        );
     }
 }

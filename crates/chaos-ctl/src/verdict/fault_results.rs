@@ -126,14 +126,10 @@ fn without_outages(record: &FaultRecord) -> FaultResult {
         overtaken: record.recovery == RecoveryTime::Preempted,
         outcome: record.outcome,
         reason: record.reason.clone(),
-        lost_files: record.lost_files.clone(),
-        torn: record.torn.clone(),
-        undone_names: record.undone_names.clone(),
-        evidence: record
-            .evidence
-            .iter()
-            .map(|(name, count)| ((*name).to_owned(), (*count).into()))
-            .collect(),
+        lost_files: record.damage.lost_files.clone(),
+        torn: record.damage.torn.clone(),
+        undone_names: record.damage.undone_names.clone(),
+        evidence: record.counters().into_iter().map(|(name, count)| (name, count.into())).collect(),
     }
 }
 

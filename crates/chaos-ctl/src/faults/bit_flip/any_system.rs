@@ -19,7 +19,7 @@ use crate::faults::FaultInjector;
 use crate::faults::active::Undo;
 use crate::faults::processes::{count_kill, with_roles};
 use crate::observe::View;
-use crate::record::FaultRecord;
+use crate::record::{Evidence, FaultRecord};
 use crate::supervisor::{ExpectedExit, Shutdown};
 
 /// The flipped bits that may still make a node exit.
@@ -50,7 +50,7 @@ impl FaultInjector {
         self.flipped.faults += 1;
 
         let mut positions = Vec::new();
-        for &id in &record.nodes {
+        for id in record.nodes.clone() {
             let dir = self.capabilities.system.layouts()[&id.0].data.clone();
             let flip = move || {
                 let bit = flip_in(&dir, damage, random_bits.wrapping_add(id.0))?;
@@ -58,7 +58,7 @@ impl FaultInjector {
             };
             let flipped = tokio::task::spawn_blocking(flip).await.map_err(anyhow::Error::from)?;
             let Some((position, bit)) = flipped.map_err(|error| file_error(id, &error))? else {
-                record.inconclusive_reason = Some(format!("{id} had no data in $DATA"));
+                record.mark_incomplete(format!("{id} had no data in $DATA"));
                 continue;
             };
             positions.push(position);
@@ -66,7 +66,7 @@ impl FaultInjector {
             let exit = ExpectedExit::new(Duration::MAX, |_any_exit| true);
             self.supervisor.expected_exits(id).insert(record.kind, exit);
         }
-        record.count("bits flipped", positions.len() as u64);
+        record.count(Evidence::Observed("bits flipped"), positions.len() as u64);
         if !positions.is_empty() {
             record.title = format!("{} ({})", record.title, positions.join("; "));
         }
@@ -92,7 +92,7 @@ impl FaultInjector {
                     record.kind == FaultKind::BitFlip && record.nodes.contains(&id)
                 });
                 if let Some(latest) = flips.max_by_key(|record| record.number) {
-                    latest.count("nodes that exited", 1);
+                    latest.count(Evidence::Exited, 1);
                 }
                 if is_restored && self.supervisor.is_down(id) {
                     self.supervisor.start_now(id).await?;

@@ -16,7 +16,7 @@ use crate::faults::FaultInjector;
 use crate::faults::active::Undo;
 use crate::observe::View;
 use crate::plan::Flip;
-use crate::record::FaultRecord;
+use crate::record::{Evidence, FaultRecord};
 
 /// How long a node may take to find and repair a corrupt file.
 const REPAIR_TIMEOUT: Duration = Duration::from_secs(20);
@@ -72,7 +72,7 @@ impl FaultInjector {
         let mut files = BTreeMap::new();
         for id in record.nodes.clone() {
             let Some(repairs_before) = self.storage_repairs(id).await else {
-                record.inconclusive_reason = Some(format!("{id} did not respond"));
+                record.mark_incomplete(format!("{id} did not respond"));
                 continue;
             };
             if let Some(bit) = self.flip_bit(record, id, flip, random_bits)? {
@@ -93,7 +93,7 @@ impl FaultInjector {
             let repairs = self.storage_repairs(id).await;
             let problem = match repairs.map(|repairs| file.repairs_before < repairs) {
                 Some(true) if file.bit.is_gone() => {
-                    record.count("files repaired", 1);
+                    record.count(Evidence::Observed("files repaired"), 1);
                     continue;
                 }
                 Some(true) => "did not complete its repair in time",
@@ -101,7 +101,7 @@ impl FaultInjector {
                 Some(false) => "did not find the corruption in time",
                 None => "did not respond",
             };
-            record.inconclusive_reason = Some(format!("{id} {problem}"));
+            record.mark_incomplete(format!("{id} {problem}"));
         }
     }
 }
