@@ -8,9 +8,11 @@ mod check;
 mod custom;
 mod draw;
 mod fault;
+mod percent;
 mod scenario;
 #[cfg(test)]
 mod schema;
+pub(crate) mod spec;
 mod step;
 mod target;
 mod timing;
@@ -18,11 +20,13 @@ mod timing;
 pub(crate) use builtin::{BUILTINS, builtin};
 pub(crate) use custom::{Custom, FaultDefinition};
 pub(crate) use draw::{Draw, Plan, RandomFaults};
-pub(crate) use fault::{
-    Clock, DataFile, Fault, Flip, Kill, Links, LinksOf, LossMode, MembershipChange, Mode,
-    Partition, Pause, Percent, Requirement, Shape,
-};
+pub(crate) use fault::{Fault, FaultType, Requirement};
+pub(crate) use percent::Percent;
 pub(crate) use scenario::{Expect, LoadPlan, MaxDown, NO_SNAPSHOTS, Scenario, default_snapshot};
+pub(crate) use spec::{
+    Clock, DataFile, Flip, Kill, Links, LinksOf, LossMode, MembershipChange, Mode, Partition,
+    Pause, Shape,
+};
 pub(crate) use step::{Condition, Step, Trigger};
 pub(crate) use target::{Choice, Target, down_max};
 pub(crate) use timing::Timing;

@@ -2,7 +2,6 @@
 
 use std::path::{Path, PathBuf};
 
-use chaos_files::fault::FaultKind;
 use clap::Args;
 use raft_console::units::HumanDuration;
 
@@ -11,7 +10,7 @@ use crate::events::Format;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::machine::MachineLimits;
 use crate::output::{Output, invoked_name, quoted};
-use crate::plan::BUILTINS;
+use crate::plan::{BUILTINS, FaultType};
 use crate::scenario::search::Search;
 use crate::scenario::{self, check_system};
 use crate::system::SystemFile;
@@ -123,7 +122,7 @@ impl SearchArgs {
 /// Checks that a value of `--skip` names a scenario or a fault type.
 fn check_skipped(name: &str, system: &SystemFile) -> Result<(), Failure> {
     let custom = system.faults.keys().map(String::as_str);
-    let faults: Vec<&str> = FaultKind::ALL.iter().map(|kind| kind.name()).chain(custom).collect();
+    let faults: Vec<&str> = FaultType::built_in().map(|fault| fault.name).chain(custom).collect();
     if faults.contains(&name) || BUILTINS.iter().any(|(scenario, _)| *scenario == name) {
         return Ok(());
     }

@@ -62,7 +62,6 @@ impl FaultDefinition {
     }
 }
 
-/// See [`Fault::Custom`](super::Fault::Custom).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: name, target, for")]

@@ -14,8 +14,9 @@ use raft_console::units::DurationRange;
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng as _, RngExt as _, SeedableRng as _};
 
-use super::fault::{Fault, Kill};
+use super::fault::Fault;
 use super::scenario::Scenario;
+use super::spec::Kill;
 use super::step::{Condition, Step, Trigger};
 use super::target::weighted;
 

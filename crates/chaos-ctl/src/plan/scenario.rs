@@ -11,7 +11,8 @@ use raft_console::yaml::{ConfigError, Source};
 use serde::{Deserialize, Serialize};
 
 use super::check::ScenarioError;
-use super::fault::{Fault, Percent, Requirement};
+use super::fault::{Fault, Requirement};
+use super::percent::Percent;
 use super::step::{Step, Trigger};
 
 /// A snapshot threshold that no run reaches. It fits into a signed 32-bit integer.

@@ -8,8 +8,10 @@ use schemars::generate::Contract;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::{Map, Value, json};
 
-use super::fault::{Fault, Percent, Shape};
+use super::fault::Fault;
+use super::percent::Percent;
 use super::scenario::Scenario;
+use super::spec::Shape;
 use super::step::{Entry, Step};
 use super::target::TargetSelector;
 
@@ -84,14 +86,6 @@ impl JsonSchema for Step {
             }
         }
         schema.insert("anyOf".to_owned(), required.into());
-        // The parameter structs' doc comments only link to the faults.
-        for definition in generator.definitions_mut().values_mut().filter_map(Value::as_object_mut)
-        {
-            let refers = |text: &Value| text.as_str().is_some_and(|text| text.starts_with("See ["));
-            if definition.get("description").is_some_and(refers) {
-                definition.remove("description");
-            }
-        }
         schema
     }
 }

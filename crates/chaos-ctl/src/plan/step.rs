@@ -6,11 +6,8 @@ use std::time::Duration;
 use raft_console::units::{DurationRange, HumanDuration};
 use serde::{Deserialize, Serialize};
 
-use super::custom::Custom;
-use super::fault::{
-    Clock, DataLoss, Fault, FileFault, Flip, Kill, Links, LogPipe, Membership, Partition, Pause,
-    Restart, SlowDisk, Swizzle, Transfer,
-};
+use super::fault::Fault;
+use super::spec::{self, with_fault_types};
 
 /// A fault with its time or its weight.
 #[derive(Clone, Debug, PartialEq)]
@@ -77,7 +74,7 @@ pub(crate) enum Condition {
 
 /// Defines [`Entry`], with a key and a variant of [`Fault`] for each fault type.
 macro_rules! entry {
-    ($($key:ident: $variant:ident($parameters:ty),)*) => {
+    ($($(#[$attribute:meta])* $key:ident: $variant:ident($spec:ident $_fields:tt) $_type:tt)*) => {
         /// A step as written in the file. Exactly one fault must be present.
         #[derive(Default, Serialize, Deserialize)]
         #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -102,7 +99,7 @@ macro_rules! entry {
             wait: Option<DurationRange>,
             $(
                 #[serde(default, skip_serializing_if = "Option::is_none")]
-                $key: Option<$parameters>,
+                $key: Option<spec::$spec>,
             )*
             /// Steps that start in sequence, once this step has started.
             #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -125,26 +122,7 @@ macro_rules! entry {
     };
 }
 
-entry! {
-    kill: Kill(Kill),
-    power_loss: PowerLoss(Kill),
-    restart: Restart(Restart),
-    pause: Pause(Pause),
-    partition: Partition(Partition),
-    link: Link(Links),
-    swizzle: Swizzle(Swizzle),
-    slow_disk: SlowDisk(SlowDisk),
-    disk_error: DiskError(FileFault),
-    disk_full: DiskFull(FileFault),
-    bit_flip: BitFlip(Flip),
-    data_loss: DataLoss(DataLoss),
-    clock: Clock(Clock),
-    fds: FileDescriptors(FileFault),
-    block_log: BlockLog(LogPipe),
-    transfer: Transfer(Transfer),
-    membership: Membership(Membership),
-    custom: Custom(Custom),
-}
+with_fault_types!(entry);
 
 impl Serialize for Step {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {

@@ -86,7 +86,7 @@ pub(crate) trait Adapter: Sync {
 
     /// Why this fault cannot be injected. `None` if it can be.
     fn unsupported_reason(&self, fault: &Fault) -> Option<&'static str> {
-        needs_raft_server(fault)
+        fault.needs_raft_server()
     }
 
     /// Why a fault cannot last until its node needs a snapshot. `None` if it can.
@@ -367,29 +367,4 @@ pub(crate) enum Hashes {
         /// Whether each status has a hash too.
         is_in_status: bool,
     },
-}
-
-/// Why only `raft-server` supports this fault. `None` if other servers do too.
-pub(super) fn needs_raft_server(fault: &Fault) -> Option<&'static str> {
-    Some(match fault {
-        Fault::BitFlip(flip) if flip.running => "only raft-server reports the repair of a file",
-        Fault::DataLoss(_) => "only raft-server promises to rejoin without its data",
-        Fault::Transfer(_) => "the client does not support leadership transfer",
-        Fault::Membership(_) => "the client does not support membership changes",
-        Fault::DiskFull(_) => "only raft-server can simulate a full disk",
-        Fault::Clock(_) => "a clock change can be confirmed only for raft-server",
-        Fault::BlockLog(_) => "only raft-server can be made to log enough to fill a pipe",
-        Fault::Kill(_)
-        | Fault::PowerLoss(_)
-        | Fault::Restart(_)
-        | Fault::Pause(_)
-        | Fault::Partition(_)
-        | Fault::Link(_)
-        | Fault::Swizzle(_)
-        | Fault::SlowDisk(_)
-        | Fault::DiskError(_)
-        | Fault::BitFlip(_)
-        | Fault::FileDescriptors(_)
-        | Fault::Custom(_) => return None,
-    })
 }

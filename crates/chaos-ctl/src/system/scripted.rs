@@ -15,7 +15,7 @@ use raft_console::numbers::counted;
 use tokio::time::Instant;
 
 use self::probes::{ClientScripts, ProbePhase, Probes};
-use super::adapter::{Adapter, Change, Hashes, Observer, WarmUp, needs_raft_server};
+use super::adapter::{Adapter, Change, Hashes, Observer, WarmUp};
 use super::benches::{Benches, WRITE_ONCE, WRITE_ONCE_AND_DELETE, shared_text};
 use super::limits::limit_rate;
 use super::status::NodeReport;
@@ -34,7 +34,7 @@ impl Adapter for ScriptedSystem {
         if matches!(fault, Fault::FileDescriptors(_)) {
             return Some("chaos-ctl cannot tell which of a node's processes to limit");
         }
-        needs_raft_server(fault)
+        fault.needs_raft_server()
     }
 
     fn search_skip_reason(&self, fault: &Fault, nodes: u16) -> Option<&'static str> {

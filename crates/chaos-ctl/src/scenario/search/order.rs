@@ -181,19 +181,7 @@ fn loses_data(fault: &Fault, system: &SystemFile, restarts_majority: bool) -> bo
         Fault::PowerLoss(_) | Fault::DiskError(_) => true,
         Fault::Kill(_) | Fault::Restart(_) => restarts_majority,
         Fault::Custom(custom) => system.faults[&custom.name].stopped && restarts_majority,
-        Fault::Pause(_)
-        | Fault::Partition(_)
-        | Fault::Link(_)
-        | Fault::Swizzle(_)
-        | Fault::SlowDisk(_)
-        | Fault::DiskFull(_)
-        | Fault::BitFlip(_)
-        | Fault::DataLoss(_)
-        | Fault::Clock(_)
-        | Fault::FileDescriptors(_)
-        | Fault::BlockLog(_)
-        | Fault::Transfer(_)
-        | Fault::Membership(_) => false,
+        _ => false,
     }
 }
 

@@ -2,14 +2,13 @@
 
 use std::fmt;
 
-use chaos_files::fault::FaultKind;
 use raft_console::yaml::Part::Key;
 use raft_console::yaml::{ConfigError, Source};
 use serde::de::Visitor;
 use serde::{Deserialize, Deserializer};
 
 use super::{Document, NODES_MAX, check_name};
-use crate::plan::{BUILTINS, FaultDefinition};
+use crate::plan::{BUILTINS, FaultDefinition, FaultType};
 
 /// The names of fault types are interned, and their number is limited.
 const FAULTS_MAX: usize = 100;
@@ -51,7 +50,7 @@ pub(crate) struct FaultName(pub(crate) String);
 impl FaultName {
     fn check(name: &str) -> Result<(), String> {
         check_name(name)?;
-        let faults = FaultKind::ALL.iter().map(|kind| kind.name());
+        let faults = FaultType::built_in().map(|fault| fault.name);
         let mut taken = faults.chain(BUILTINS.map(|(scenario, _)| scenario));
         if taken.any(|taken| taken == name) {
             return Err("a built-in fault or scenario has this name".to_owned());
