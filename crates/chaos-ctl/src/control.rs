@@ -125,6 +125,13 @@ impl KillSignal {
     }
 }
 
+impl ControlCommand {
+    /// Whether the command injects a fault, rather than ending one.
+    pub(crate) fn is_fault(&self) -> bool {
+        !matches!(self, Self::Start { .. } | Self::Resume { .. } | Self::Heal { .. })
+    }
+}
+
 /// Formats the command as a user would type it.
 impl fmt::Display for ControlCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -24,8 +24,7 @@ pub(crate) use fault::{Fault, FaultType, Requirement};
 pub(crate) use percent::Percent;
 pub(crate) use scenario::{Expect, LoadPlan, MaxDown, NO_SNAPSHOTS, Scenario, default_snapshot};
 pub(crate) use spec::{
-    Clock, DataFile, Flip, Kill, Links, LinksOf, LossMode, MembershipChange, Mode, Partition,
-    Pause, Shape,
+    DataFile, Flip, Kill, Links, LinksOf, LossMode, MembershipChange, Mode, Pause, Shape,
 };
 pub(crate) use step::{Condition, Step, Trigger};
 pub(crate) use target::{Choice, Target, down_max};

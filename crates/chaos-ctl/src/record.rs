@@ -184,6 +184,13 @@ impl FaultRecord {
         }
     }
 
+    /// Records that the fault was not injected.
+    pub(crate) fn skip(&mut self, reason: String) {
+        self.outcome = FaultOutcome::Skipped;
+        self.reason = reason;
+        self.until_us = Some(self.at_us);
+    }
+
     /// Records that the fault did not do what it was meant to do.
     pub(crate) fn mark_incomplete(&mut self, reason: impl Into<String>) {
         self.doubt = Some(Doubt::Incomplete(reason.into()));

@@ -278,7 +278,7 @@ impl Run {
             is_responsive,
             errors,
             full_disk,
-            script_failure: engine.faults.script_failure.take(),
+            script_failure: engine.faults.take_script_failure(),
             has_flipped_bits: engine.faults.has_flipped_bits(),
             hashes,
             summary: engine.faults.supervisor.journal().summary().clone(),

@@ -33,7 +33,6 @@ use raft_sdk::internal::health::StateHashes;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use self::cluster::{Cluster, ClusterSetup};
-use self::expected_exit::ExpectedExits;
 use crate::NodeId;
 use crate::events::{Event, EventSink, Format, Journal};
 use crate::exit::{Failure, ProgramExit};
@@ -41,7 +40,7 @@ use crate::observe::{CatchUp, REQUEST_TIMEOUT, SILENT_NODE_TIMEOUT, StatusPoller
 use crate::output::Output;
 use crate::process::signals::Signals;
 
-pub(crate) use expected_exit::ExpectedExit;
+pub(crate) use expected_exit::{ExpectedExit, ExpectedExits};
 pub(crate) use fault_timer::FaultTimer;
 pub(crate) use nodes::{ExitCause, ExitedNode, Shutdown};
 pub(crate) use shutdown::{COMPARE_TIMEOUT, HashComparison, Recovery, describe_leftovers};
@@ -331,15 +330,22 @@ impl Supervisor {
         condition: impl Fn(&Self) -> bool,
     ) -> Result<(), Failure> {
         let deadline = Instant::now() + timeout;
-        while !condition(self) && Instant::now() < deadline && !self.signals.has_arrived() {
-            let remaining = deadline.saturating_duration_since(Instant::now());
-            self.run_due_actions(remaining.clamp(SILENT_NODE_TIMEOUT, REQUEST_TIMEOUT)).await?;
-            tokio::select! { biased;
-                exit = self.cluster.next_exit() => self.on_exit(exit?),
-                () = sleep(Duration::from_millis(2)) => (),
-            }
-        }
+        while !condition(self) && self.wait_briefly(deadline).await? {}
         Ok(())
+    }
+
+    /// One iteration of [`Self::wait_until`]. Returns false if the wait must end.
+    pub(crate) async fn wait_briefly(&mut self, deadline: Instant) -> Result<bool, Failure> {
+        let remaining = deadline.saturating_duration_since(Instant::now());
+        if remaining.is_zero() || self.signals.has_arrived() {
+            return Ok(false);
+        }
+        self.run_due_actions(remaining.clamp(SILENT_NODE_TIMEOUT, REQUEST_TIMEOUT)).await?;
+        tokio::select! { biased;
+            exit = self.cluster.next_exit() => self.on_exit(exit?),
+            () = sleep(Duration::from_millis(2)) => (),
+        }
+        Ok(true)
     }
 
     /// Waits until a signal is pending. [`Supervisor::turn`] then reports it.

@@ -5,19 +5,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use anyhow::Context as _;
+use chaos_files::disk::Ledger;
 use chaos_intercept::Disk;
 use chaos_net::Net;
 use raft_config::ClusterSpec;
 
 use super::machine::MachineLimits;
+use super::network::Network;
 use super::proxies::{Proxies, RedirectedNet};
 use super::simulated_disks::SimulatedDisks;
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::plan::{Requirement, Scenario};
+use crate::plan::{Fault, Requirement, Scenario};
 use crate::process::shell::{LauncherShell, Shell};
 use crate::supervisor::cluster::ExtraLaunchOptions;
 use crate::system::adapter::Injection;
@@ -36,8 +38,8 @@ pub(crate) struct Capabilities {
     /// and fsyncs. Such a node may send in either direction over a connection, and may leave some
     /// links unused.
     pub(super) is_intercepted: bool,
-    /// The base delay on every link, even without a fault.
-    pub(crate) delay: Duration,
+    /// The faults that the proxies apply.
+    pub(super) network: Network,
     /// The simulated disks, if the nodes have them.
     pub(crate) disks: Option<SimulatedDisks>,
     /// The directory that holds the clock offset files, if the clocks are adjustable.
@@ -116,6 +118,29 @@ impl Capabilities {
         {
             self.missing.insert("other files", reason);
         }
+    }
+
+    /// Why this run cannot inject a fault, and whether the run therefore cannot pass. `None` if it
+    /// can inject the fault.
+    pub(super) fn skip_reason(&self, fault: &Fault) -> Option<(&str, bool)> {
+        if let Some(reason) = self.system.file.adapter().unsupported_reason(fault) {
+            return Some((reason, false));
+        }
+        // libfaketime is optional: a scenario that depends on clock faults lists them in `needs`.
+        if let Some(reason) = self.machine.unsupported_reason(fault) {
+            return Some((reason, fault.needs() != Requirement::Clock));
+        }
+        match fault.needs() {
+            Requirement::Net if self.nets.is_empty() => Some(("no proxies", false)),
+            Requirement::Disk if self.disks.is_none() => Some(("no simulated disks", false)),
+            _ => None,
+        }
+    }
+
+    /// The disk counters of those nodes that have published them.
+    pub(crate) fn ledgers(&self, nodes: &BTreeSet<NodeId>) -> BTreeMap<NodeId, Ledger> {
+        let Some(disks) = &self.disks else { return BTreeMap::new() };
+        nodes.iter().filter_map(|id| Some((*id, disks.ledger(*id)?))).collect()
     }
 
     fn extra(&mut self, id: u64) -> &mut ExtraLaunchOptions {

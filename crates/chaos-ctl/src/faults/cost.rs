@@ -11,13 +11,14 @@ use parking_lot::Mutex;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use super::FaultInjector;
 use super::bench_listener::BenchListener;
-use crate::control::{ControlCommand, ControlResponse, PendingCommand};
+use super::command_server::CommandServer;
+use crate::control::{ControlResponse, PendingCommand};
 use crate::events::cost::{PauseSource, SourceKind};
 use crate::events::{Event, monotonic_us};
 use crate::exit::Failure;
 use crate::observe::StatusPoller;
+use crate::supervisor::Supervisor;
 
 /// How long the commit index is observed before the fault.
 const OBSERVATION_PERIOD: Duration = Duration::from_millis(100);
@@ -91,7 +92,7 @@ pub(super) struct StateBefore {
 #[derive(Debug)]
 pub(super) struct MeasuredFault {
     /// The pending command and its response so far. `None` if no user is waiting.
-    command: Option<(PendingCommand, Vec<String>)>,
+    pub(super) command: Option<(PendingCommand, Vec<String>)>,
     /// The window in which the fault was injected.
     injection: Window,
     _before: StateBefore,
@@ -111,63 +112,40 @@ impl MeasuredFault {
     }
 }
 
-impl FaultInjector {
-    /// Starts receiving write gap reports from load generators.
-    pub(crate) fn listen_to_benches(&mut self) {
-        let path = self.supervisor.cluster().run_dir().load_socket();
-        let health = self.supervisor.watch_health();
-        let journal = self.supervisor.journal();
-        match BenchListener::start(&path, journal.costs.clone(), health, journal.sink.clone()) {
-            Ok(listener) => self.manual.benches = Some(listener),
-            Err(error) => tracing::warn!(%error, "load generators cannot report to the supervisor"),
-        }
-    }
+/// The measurements in progress.
+#[derive(Debug, Default)]
+pub(super) struct CostReports {
+    /// Receives write-stall reports from load generators.
+    benches: Option<BenchListener>,
+    measured: Vec<MeasuredFault>,
+}
 
-    /// Executes a manual command and responds. If it injects a fault while clients are writing, the
-    /// response is deferred, and its last line reports the cost:
-    /// `n2 killed; writes stopped for 48 ms; n1 leads`.
-    pub(super) async fn execute_and_respond(
-        &mut self,
-        command: &ControlCommand,
-        pending: PendingCommand,
-    ) {
-        if !is_fault(command) {
-            let lines = self.execute(command).await;
-            self.respond(pending, ControlResponse::from_result(lines)).await;
-            return;
-        }
-        let before = match self.observe_writes().await {
-            Ok(before) => before,
-            Err(failure) => {
-                self.respond(pending, ControlResponse::from_result(Err(failure))).await;
-                return;
-            }
-        };
-        let lines = match self.execute(command).await {
-            Ok(lines) => lines,
-            failed => {
-                self.respond(pending, ControlResponse::from_result(failed)).await;
-                return;
-            }
-        };
-        match self.measure(before) {
-            Some(fault) => fault.command = Some((pending, lines)),
-            None => self.respond(pending, ControlResponse::Done { lines }).await,
+impl CostReports {
+    /// Starts receiving write gap reports from load generators.
+    pub(super) fn listen_to_benches(&mut self, supervisor: &mut Supervisor) {
+        let path = supervisor.cluster().run_dir().load_socket();
+        let health = supervisor.watch_health();
+        let journal = supervisor.journal();
+        match BenchListener::start(&path, journal.costs.clone(), health, journal.sink.clone()) {
+            Ok(listener) => self.benches = Some(listener),
+            Err(error) => tracing::warn!(%error, "load generators cannot report to the supervisor"),
         }
     }
 
     /// Prepares the measurement. Unless a benchmark is reporting, briefly observes the commit index
     /// to distinguish an outage from a normal pause.
-    pub(super) async fn observe_writes(&mut self) -> Result<StateBefore, Failure> {
-        let costs = self.supervisor.journal().costs.clone();
+    pub(super) async fn observe_writes(
+        supervisor: &mut Supervisor,
+    ) -> Result<StateBefore, Failure> {
+        let costs = supervisor.journal().costs.clone();
         let mut observer = None;
         if !costs.has_bench(monotonic_us()) {
             let source = costs.add_source(SourceKind::CommitIndex);
-            let started = CommitObserver::start(self.supervisor.poller(), source);
-            self.supervisor.wait_until(OBSERVATION_PERIOD, |_| false).await?;
+            let started = CommitObserver::start(supervisor.poller(), source);
+            supervisor.wait_until(OBSERVATION_PERIOD, |_| false).await?;
             // Stop observing if the index is idle or advancing quickly.
             let is_clear = |_: &_| !(1..STEPS_MIN).contains(&started.steps());
-            self.supervisor.wait_until(EXTRA_OBSERVATION_PERIOD, is_clear).await?;
+            supervisor.wait_until(EXTRA_OBSERVATION_PERIOD, is_clear).await?;
             if started.steps() >= STEPS_MIN {
                 observer = Some(started);
             }
@@ -176,42 +154,51 @@ impl FaultInjector {
     }
 
     /// Starts measuring the cost of a fault. Returns `None` if no workload was observed.
-    pub(super) fn measure(&mut self, before: StateBefore) -> Option<&mut MeasuredFault> {
+    pub(super) fn measure(
+        &mut self,
+        supervisor: &mut Supervisor,
+        before: StateBefore,
+    ) -> Option<&mut MeasuredFault> {
         let injection = Window { from_us: before.at_us, to_us: monotonic_us() };
-        if self.supervisor.journal().costs.effect(injection) == WriteEffect::Unknown {
+        if supervisor.journal().costs.effect(injection) == WriteEffect::Unknown {
             return None;
         }
         let fault =
             MeasuredFault { command: None, injection, _before: before, is_announced: false };
-        self.manual.measured.push(fault);
-        self.manual.measured.last_mut()
+        self.measured.push(fault);
+        self.measured.last_mut()
     }
 
     /// When to poll the pending cost measurements next.
-    pub(super) fn next_cost_poll(&self) -> Option<Instant> {
-        (!self.manual.measured.is_empty()).then(|| Instant::now() + POLL_INTERVAL)
+    pub(super) fn next_poll(&self) -> Option<Instant> {
+        (!self.measured.is_empty()).then(|| Instant::now() + POLL_INTERVAL)
     }
 
     /// Responds to the commands whose cost is known, or to all of them if the run is about to end.
-    pub(super) async fn report_costs(&mut self, is_stopping: bool) {
-        let can_elect = self.supervisor.has_quorum();
-        let has_leader = !self.supervisor.is_leaderless();
-        for mut fault in std::mem::take(&mut self.manual.measured) {
-            let effect = self.supervisor.journal().costs.effect(fault.injection);
+    pub(super) async fn report(
+        &mut self,
+        supervisor: &mut Supervisor,
+        server: &CommandServer,
+        is_stopping: bool,
+    ) {
+        let can_elect = supervisor.has_quorum();
+        let has_leader = !supervisor.is_leaderless();
+        for mut fault in std::mem::take(&mut self.measured) {
+            let effect = supervisor.journal().costs.effect(fault.injection);
             let is_due = fault.is_due(effect, can_elect, has_leader);
             let would_stay_unreported = is_stopping && !fault.is_announced;
             if is_due || would_stay_unreported {
                 if effect.is_final() {
                     // The leader may have changed since the last poll.
-                    self.supervisor.observe().await;
+                    supervisor.observe().await;
                 }
-                let text = self.supervisor.journal().costs.cost(fault.injection).to_string();
-                self.supervisor
-                    .journal()
-                    .record(&Event::Note { text: text.clone(), is_cost: true });
+                let text = supervisor.journal().costs.cost(fault.injection).to_string();
+                supervisor.journal().record(&Event::Note { text: text.clone(), is_cost: true });
                 if let Some((command, mut lines)) = fault.command.take() {
                     lines.push(text);
-                    self.respond(command, ControlResponse::Done { lines }).await;
+                    server
+                        .respond(supervisor.journal(), command, ControlResponse::Done { lines })
+                        .await;
                 }
                 fault.is_announced = true;
                 let can_commit = can_elect && has_leader;
@@ -220,15 +207,8 @@ impl FaultInjector {
                 }
             }
             if !is_stopping {
-                self.manual.measured.push(fault);
+                self.measured.push(fault);
             }
         }
     }
-}
-
-fn is_fault(command: &ControlCommand) -> bool {
-    !matches!(
-        command,
-        ControlCommand::Start { .. } | ControlCommand::Resume { .. } | ControlCommand::Heal { .. }
-    )
 }

@@ -3,28 +3,38 @@
 
 use std::collections::BTreeSet;
 
-use super::FaultInjector;
+use super::list::FaultList;
 use crate::NodeId;
 use crate::plan::{Choice, Draw, Fault, MaxDown, Target, down_max};
+use crate::supervisor::Supervisor;
 
-impl FaultInjector {
+/// What the guards know: the state of the nodes, and the faults so far.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Guards<'a> {
+    pub(super) nodes: &'a Supervisor,
+    pub(super) list: &'a FaultList,
+    /// The nodes whose data a fault has destroyed. Some may have caught up again.
+    pub(super) data_losses: &'a BTreeSet<NodeId>,
+}
+
+impl Guards<'_> {
     /// The nodes that a fault would hit now. Empty if no node is eligible.
     pub(crate) fn victims(&self, draw: &Draw, leader: Option<NodeId>) -> BTreeSet<NodeId> {
         // Planning has already narrowed the selector to one target, so the random number passed to
         // `pick` is irrelevant. A swizzle has no selector, and hits any node.
         let target = draw.fault.target().map_or(Target::Any, |selector| selector.pick(0));
         let missing = self.missing();
-        let mut nodes = self.supervisor.members();
+        let mut nodes = self.nodes.members();
         // A later step of a sequence may target the leader even if an earlier step has made it
         // unavailable.
-        let hits_again = target == Target::Leader && self.is_in_sequence;
+        let hits_again = target == Target::Leader && self.list.is_in_sequence;
         if !hits_again && !matches!(target, Target::All | Target::Nodes(_) | Target::Next) {
             nodes.retain(|id| !missing.contains(id));
         }
         // If the system does not report its leader, pick a stand-in by round-robin.
         let round_robin = nodes.iter().cycle().nth(draw.number as usize).copied();
         let leader =
-            if self.capabilities.system.file.reports_leader() { leader } else { round_robin };
+            if self.nodes.cluster().system().file.reports_leader() { leader } else { round_robin };
         let choice = Choice {
             nodes: &nodes,
             leader,
@@ -33,7 +43,7 @@ impl FaultInjector {
         };
         let mut victims = target.resolve(&choice);
         if draw.fault.takes_down() {
-            victims.retain(|id| self.supervisor.cluster().process(*id).is_running());
+            victims.retain(|id| self.nodes.cluster().process(*id).is_running());
         }
         victims
     }
@@ -41,19 +51,8 @@ impl FaultInjector {
     /// Members that are down, paused, partitioned or without their data.
     fn missing(&self) -> BTreeSet<NodeId> {
         let cut_off = self.list.active().iter().flat_map(|active| &active.missing_members);
-        let absent = self.supervisor.absent().into_iter();
+        let absent = self.nodes.absent().into_iter();
         absent.chain(cut_off.copied()).chain(self.lacking_data()).collect()
-    }
-
-    /// Whether a fault's nodes must recover their data from the other nodes.
-    pub(super) fn destroys_data(&self, fault: &Fault) -> bool {
-        match fault {
-            Fault::Custom(custom) => custom.definition.destroys_data,
-            // A node may discard a damaged file, but only if other nodes can replace it.
-            Fault::BitFlip(flip) => !flip.running && down_max(self.supervisor.members().len()) > 0,
-            Fault::DataLoss(_) => true,
-            _ => false,
-        }
     }
 
     /// The nodes that have lost their data, and have not rejoined since.
@@ -62,7 +61,7 @@ impl FaultInjector {
         let is_hit =
             |id: &NodeId| self.list.active().iter().any(|fault| fault.missing_members.contains(id));
         let nodes = self.data_losses.iter().copied();
-        nodes.filter(|id| is_hit(id) || !self.supervisor.has_rejoined(*id)).collect()
+        nodes.filter(|id| is_hit(id) || !self.nodes.has_rejoined(*id)).collect()
     }
 
     /// Whether a fault on these nodes may start now.
@@ -79,31 +78,32 @@ impl FaultInjector {
             return false;
         }
         // A node that is still starting would find the corrupt file and exit.
-        if fault.needs_repair() && !self.supervisor.is_healthy() {
+        if fault.needs_repair() && !self.nodes.is_healthy() {
             return false;
         }
         // A node must make progress after its files are copied, or it has nothing to lose.
-        if fault.reverts() && !(self.supervisor.is_healthy() && self.missing().is_empty()) {
+        if fault.reverts() && !(self.nodes.is_healthy() && self.missing().is_empty()) {
             return false;
         }
         // A script expects its node to serve, or to have been stopped for the script alone.
         if let Fault::Custom(custom) = fault {
-            let is_starting = victims.iter().any(|id| !self.supervisor.has_rejoined(*id));
-            let is_absent = !self.supervisor.absent().is_disjoint(victims);
+            let is_starting = victims.iter().any(|id| !self.nodes.has_rejoined(*id));
+            let is_absent = !self.nodes.absent().is_disjoint(victims);
             if is_absent || (is_starting && !custom.definition.stopped) {
                 return false;
             }
         }
         // No system can survive the loss of a node's data unless a majority remains.
-        let risks_data = self.destroys_data(fault) || !self.lacking_data().is_empty();
+        let risks_data =
+            fault.destroys_data(self.nodes.members().len()) || !self.lacking_data().is_empty();
         if max_down == MaxDown::All && !risks_data {
             return true;
         }
         let mut missing = self.missing();
         if risks_data {
             // A node that is still catching up does not have a complete copy.
-            let members = self.supervisor.members().into_iter();
-            missing.extend(members.filter(|id| !self.supervisor.has_rejoined(*id)));
+            let members = self.nodes.members().into_iter();
+            missing.extend(members.filter(|id| !self.nodes.has_rejoined(*id)));
         }
         match fault {
             // A halves, ring or bridge partition leaves a quorum only if all members are available.
@@ -112,6 +112,6 @@ impl FaultInjector {
             _ if fault.takes_down() => missing.extend(victims),
             _ => (),
         }
-        missing.len() <= down_max(self.supervisor.members().len())
+        missing.len() <= down_max(self.nodes.members().len())
     }
 }

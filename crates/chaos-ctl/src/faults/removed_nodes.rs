@@ -6,14 +6,18 @@ use std::time::Duration;
 use raft_api::pb::{GetConfigurationRequest, StatusResponse};
 use tokio::time::Instant;
 
-use super::FaultInjector;
 use crate::NodeId;
 use crate::events::{Event, micros};
 use crate::exit::{Failure, ProgramExit};
+use crate::supervisor::Supervisor;
+
+/// The nodes that were removed from the cluster, but are still running.
+#[derive(Debug, Default)]
+pub(super) struct RemovedNodes(Vec<RemovedNode>);
 
 /// A removed node that is still running.
 #[derive(Clone, Debug)]
-pub(super) struct RemovedNode {
+struct RemovedNode {
     node: NodeId,
     since: Instant,
     /// `None` until the node has learnt of its removal.
@@ -48,44 +52,41 @@ const LOG_CHECK_DELAY: Duration = Duration::from_secs(3);
 /// How long the node is watched after it has learnt of its removal: several election timeouts.
 const QUIET_PERIOD: Duration = Duration::from_secs(2);
 
-impl FaultInjector {
-    pub(super) fn watch_removed(&mut self, nodes: &[NodeId]) {
+impl RemovedNodes {
+    pub(super) fn watch(&mut self, nodes: &[NodeId]) {
         let since = Instant::now();
         let new = nodes.iter().map(|&node| RemovedNode { node, since, quiet_period: None });
-        self.removed.extend(new);
+        self.0.extend(new);
     }
 
-    /// Whether any removed node is still running.
-    pub(crate) fn has_removed_nodes(&self) -> bool {
-        !self.removed.is_empty()
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
     /// Checks the removed nodes. A node that has learnt of its removal and has not campaigned for a
     /// while is stopped permanently.
-    pub(crate) async fn check_removed_nodes(&mut self) -> Result<(), Failure> {
-        if self.removed.is_empty() {
+    pub(super) async fn check(&mut self, supervisor: &mut Supervisor) -> Result<(), Failure> {
+        if self.0.is_empty() {
             return Ok(());
         }
-        let view = self.supervisor.poll_removed_nodes().await;
+        let view = supervisor.poll_removed_nodes().await;
         let mut index = 0;
-        while index < self.removed.len() {
-            let removed = self.removed[index].clone();
+        while index < self.0.len() {
+            let removed = self.0[index].clone();
             let id = removed.node;
-            if !self.supervisor.cluster().process(id).is_running()
-                && !self.supervisor.will_restart(id)
-            {
+            if !supervisor.cluster().process(id).is_running() && !supervisor.will_restart(id) {
                 // The node is permanently down, so it cannot learn of its removal.
-                self.supervisor.retire(id).await?;
-                self.removed.remove(index);
+                supervisor.retire(id).await?;
+                self.0.remove(index);
                 continue;
             }
             let status = view.status(removed.node).and_then(|status| status.details.as_ref());
             match (removed.quiet_period, status) {
-                (None, Some(status)) if self.is_aware_of_removal(&removed, status).await => {
+                (None, Some(status)) if removed.is_aware(supervisor, status).await => {
                     let after_us = micros(removed.since.elapsed());
                     let node = removed.node.0;
-                    self.supervisor.journal().record(&Event::Told { node, after_us });
-                    self.removed[index].quiet_period = Some(QuietPeriod::start(status));
+                    supervisor.journal().record(&Event::Told { node, after_us });
+                    self.0[index].quiet_period = Some(QuietPeriod::start(status));
                 }
                 (None, _) if removed.since.elapsed() > REMOVAL_NOTICE_TIMEOUT => {
                     let message = format!(
@@ -102,11 +103,11 @@ impl FaultInjector {
                         );
                         return Err(Failure::new(ProgramExit::NotRecovered, message));
                     }
-                    self.removed[index].quiet_period = Some(QuietPeriod::start(status));
+                    self.0[index].quiet_period = Some(QuietPeriod::start(status));
                 }
                 (Some(quiet_period), Some(_)) if quiet_period.since.elapsed() > QUIET_PERIOD => {
-                    self.supervisor.retire(removed.node).await?;
-                    self.removed.remove(index);
+                    supervisor.retire(removed.node).await?;
+                    self.0.remove(index);
                     continue;
                 }
                 (Some(quiet_period), None)
@@ -121,23 +122,25 @@ impl FaultInjector {
         }
         Ok(())
     }
+}
 
-    /// Whether a removed node is aware of its removal. If it was killed during the removal, its log
+impl RemovedNode {
+    /// Whether the node is aware of its removal. If it was killed during the removal, its log
     /// may contain the new configuration. Such a node sends no messages, so no member ever notifies
     /// it. After a while, this falls back to the node's own configuration.
-    async fn is_aware_of_removal(&self, removed: &RemovedNode, status: &StatusResponse) -> bool {
+    async fn is_aware(&self, supervisor: &Supervisor, status: &StatusResponse) -> bool {
         if status.removed
-            || !(LOG_CHECK_DELAY..REMOVAL_NOTICE_TIMEOUT).contains(&removed.since.elapsed())
+            || !(LOG_CHECK_DELAY..REMOVAL_NOTICE_TIMEOUT).contains(&self.since.elapsed())
         {
             return status.removed;
         }
-        let Ok(mut api) = self.supervisor.client_for(removed.node) else { return false };
+        let Ok(mut api) = supervisor.client_for(self.node) else { return false };
         let request = api.get_configuration(GetConfigurationRequest {});
         let Ok(Ok(response)) = tokio::time::timeout(Duration::from_secs(1), request).await else {
             return false;
         };
         let members = response.into_inner().members;
-        !members.is_empty() && members.iter().all(|member| member.id != removed.node.0)
+        !members.is_empty() && members.iter().all(|member| member.id != self.node.0)
     }
 }
 

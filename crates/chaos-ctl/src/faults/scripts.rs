@@ -10,9 +10,9 @@ use tokio::task::JoinSet;
 
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::faults::FaultInjector;
 use crate::output::printable;
-use crate::process::shell::Completion;
+use crate::process::shell::{Completion, Shell};
+use crate::supervisor::Supervisor;
 use crate::system::{fault_log, node_config};
 
 /// An error quotes at most this much of the end of a script's output.
@@ -26,6 +26,28 @@ pub(super) struct Scripts {
 }
 
 impl Scripts {
+    /// Starts a script for each node. `title` names it in errors.
+    pub(super) fn start(
+        shell: &dyn Shell,
+        supervisor: &Supervisor,
+        title: &str,
+        body: &str,
+        nodes: &BTreeSet<NodeId>,
+    ) -> Result<Self, Failure> {
+        let cluster = supervisor.cluster();
+        let mut scripts = Self::default();
+        for &id in nodes {
+            let node = node_config(cluster.config(), id)?;
+            let script =
+                cluster.system().node_script(cluster.program(), cluster.config(), &node, body)?;
+            let completion = shell.run(script, supervisor.timeout());
+            let title = format!("on {id}, {title}");
+            let log = fault_log(cluster.config());
+            scripts.running.spawn(async move { report(&title, completion.await, &log) });
+        }
+        Ok(scripts)
+    }
+
     /// Whether all scripts have succeeded. Each failure is returned once.
     pub(super) fn have_succeeded(&mut self) -> Result<bool, Failure> {
         while let Some(result) = self.running.try_join_next() {
@@ -46,30 +68,6 @@ impl Scripts {
 
     pub(super) async fn kill(&mut self) {
         self.running.shutdown().await;
-    }
-}
-
-impl FaultInjector {
-    /// Starts a script for each node. `title` names it in errors, as in "`run` of the fault wipe".
-    pub(super) fn start_scripts(
-        &self,
-        title: &str,
-        body: &str,
-        nodes: &BTreeSet<NodeId>,
-    ) -> Result<Scripts, Failure> {
-        let shell = self.capabilities.shell.as_ref().expect("a system with faults has a shell");
-        let cluster = self.supervisor.cluster();
-        let mut scripts = Scripts::default();
-        for &id in nodes {
-            let node = node_config(cluster.config(), id)?;
-            let script =
-                cluster.system().node_script(cluster.program(), cluster.config(), &node, body)?;
-            let completion = shell.run(script, self.supervisor.timeout());
-            let title = format!("on {id}, {title}");
-            let log = fault_log(cluster.config());
-            scripts.running.spawn(async move { report(&title, completion.await, &log) });
-        }
-        Ok(scripts)
     }
 }
 

@@ -105,6 +105,15 @@ impl SimulatedDisks {
         self.dir.join(node.to_string())
     }
 
+    /// Updates the faults of these disks, and returns the generations of their new control files.
+    pub(super) fn change_controls(
+        &mut self,
+        nodes: &BTreeSet<NodeId>,
+        change: impl Fn(&mut Control),
+    ) -> Result<BTreeMap<NodeId, u64>, Failure> {
+        nodes.iter().map(|id| Ok((*id, self.change_control(*id, &change)?))).collect()
+    }
+
     /// Updates a disk's faults and returns the generation of the new control file.
     pub(crate) fn change_control(
         &mut self,

@@ -43,6 +43,13 @@ pub(crate) struct Draw {
     pub(crate) then: Vec<Self>,
 }
 
+impl Draw {
+    /// The planned duration or downtime. Drawing has narrowed its range to a single value.
+    pub(crate) fn duration(&self) -> Duration {
+        self.fault.duration().map_or(Duration::ZERO, DurationRange::max)
+    }
+}
+
 /// The fault schedule for a seed. The random faults may be unbounded.
 #[derive(Debug)]
 pub(crate) struct Plan {

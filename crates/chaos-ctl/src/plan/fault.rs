@@ -6,7 +6,7 @@ use chaos_files::fault::FaultKind;
 use raft_console::units::DurationRange;
 
 use super::spec::{self, LossMode, MembershipChange, with_fault_types};
-use super::target::TargetSelector;
+use super::target::{TargetSelector, down_max};
 
 /// The properties that all faults of one type share.
 #[derive(Clone, Copy, Debug)]
@@ -71,6 +71,7 @@ macro_rules! define_faults {
             $($(#[$attribute])* $variant(spec::$spec),)*
         }
 
+        #[expect(clippy::needless_update, reason = "a row may set every property")]
         const FAULT_TYPES: &[FaultType] = &[
             $(FaultType { name: stringify!($key), $($property: $value,)* ..FaultType::DEFAULT },)*
         ];
@@ -174,6 +175,17 @@ impl Fault {
     /// Whether the fault corrupts a file that the running node must repair.
     pub(crate) fn needs_repair(&self) -> bool {
         matches!(self, Self::BitFlip(flip) if flip.running)
+    }
+
+    /// Whether the fault's nodes must recover their data from the other members.
+    pub(crate) fn destroys_data(&self, members: usize) -> bool {
+        match self {
+            Self::Custom(custom) => custom.definition.destroys_data,
+            // A node may discard a damaged file, but only if other nodes can replace it.
+            Self::BitFlip(flip) => !flip.running && down_max(members) > 0,
+            Self::DataLoss(_) => true,
+            _ => false,
+        }
     }
 
     /// Whether the fault reverts its nodes to an earlier state.

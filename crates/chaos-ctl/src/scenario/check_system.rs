@@ -16,6 +16,7 @@ use crate::NodeId;
 use crate::events::{HumanMicros, counted, micros, monotonic_us};
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
+use crate::faults::effect::Extension;
 use crate::output::{Output, TextWidth};
 use crate::plan::{Custom, Draw, Fault, Plan, Scenario, Step};
 use crate::process::run_dir::check_space;
@@ -181,9 +182,9 @@ fn operations(faults: &FaultInjector) -> String {
 /// Injects a fault, and waits until it has ended and the cluster is healthy.
 async fn inject(faults: &mut FaultInjector, draw: &Draw) -> Result<FaultRecord, Failure> {
     let view = faults.supervisor.observe().await;
-    let nodes = faults.victims(draw, faults.supervisor.leader().map(|(leader, _)| leader));
+    let nodes = faults.guards().victims(draw, faults.supervisor.leader().map(|(leader, _)| leader));
     let record = FaultRecord::new(Some(draw.number), draw.fault.kind(), nodes);
-    faults.begin(draw, record, &view).await?;
+    faults.begin(draw, record, &view, Extension::Nothing).await?;
     let mut end_reason = EndReason::Done;
     while end_reason == EndReason::Done && !faults.is_idle() {
         end_reason = faults.drive(sleep(Duration::from_millis(20))).await?;

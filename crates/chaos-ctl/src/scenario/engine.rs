@@ -19,7 +19,7 @@ use super::workload::Workload;
 use crate::events::monotonic_us;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
-use crate::faults::effect::Extension;
+use crate::faults::effect::{Extension, stretch};
 use crate::output::TextWidth;
 use crate::plan::{Condition, Draw, Plan, Scenario, Step, Target, Timing, Trigger};
 use crate::process::run_dir::check_space;
@@ -47,6 +47,7 @@ pub(crate) struct Engine {
     scenario: Scenario,
     /// Whether the cluster may fail over more slowly than the scenarios assume.
     may_be_slow: bool,
+    extension: Extension,
     plan: Plan,
     scheduled: VecDeque<Draw>,
     /// The next random fault, and when it is due.
@@ -95,7 +96,7 @@ impl Engine {
         let scheduled = plan.schedule().into();
         let may_be_slow = timing_in_use(&faults.supervisor).is_none_or(Timing::is_slow);
         let awaits_writes = may_be_slow && scenario.guards.healthy_first;
-        faults.extension =
+        let extension =
             if awaits_writes { Extension::FailoverAndWrites } else { Extension::Failover };
         let costs = faults.supervisor.journal().costs.clone();
         Self {
@@ -109,6 +110,7 @@ impl Engine {
             dir,
             scenario,
             may_be_slow,
+            extension,
             plan,
             scheduled,
             next: None,
@@ -329,8 +331,8 @@ impl Engine {
     /// The next random fault. A second crash is dropped unless it is possible right now.
     fn draw(&mut self) -> Option<Draw> {
         let crash = self.second_crash.take().filter(|crash| {
-            let nodes = self.faults.victims(crash, None);
-            self.faults.is_allowed(&crash.fault, &nodes, self.scenario.guards.max_down)
+            let nodes = self.faults.guards().victims(crash, None);
+            self.faults.guards().is_allowed(&crash.fault, &nodes, self.scenario.guards.max_down)
         });
         self.is_second_crash = crash.is_some();
         crash.or_else(|| self.plan.draw())
@@ -402,7 +404,9 @@ impl Engine {
             .iter()
             .any(|step| matches!(step.after, Some(Trigger::NewLeader | Trigger::FirstCommit)));
         self.sequence = Sequence::new(steps.into(), &self.faults);
-        self.faults.is_in_sequence = self.sequence.is_some();
+        if self.sequence.is_none() {
+            self.faults.end_sequence();
+        }
         self.faults.supervisor.poller().observer.notify(Change::AwaitsElection(awaits_election));
     }
 
@@ -413,14 +417,16 @@ impl Engine {
         let leader = view.leader().map(|(leader, claim)| (leader, claim.term));
         let wants_snapshot = draw.until == Some(Condition::SnapshotNeeded);
         let draw = self.faults.capabilities.system.adapt_fault(draw.clone());
-        let draw = &if self.may_be_slow { self.faults.stretch(draw) } else { draw };
-        let nodes = self.faults.victims(draw, leader.map(|(leader, _)| leader));
-        let allowed = self.faults.is_allowed(&draw.fault, &nodes, self.scenario.guards.max_down);
+        let limit = self.faults.supervisor.wait_limit();
+        let draw = &if self.may_be_slow { stretch(draw, limit) } else { draw };
+        let nodes = self.faults.guards().victims(draw, leader.map(|(leader, _)| leader));
+        let allowed =
+            self.faults.guards().is_allowed(&draw.fault, &nodes, self.scenario.guards.max_down);
         if self.faults.is_extending() {
             self.extended_at = Instant::now();
         }
         let blocked_for = due.max(self.extended_at).elapsed();
-        if !allowed && blocked_for <= self.faults.supervisor.wait_limit() {
+        if !allowed && blocked_for <= limit {
             return Ok(false);
         }
 
@@ -449,8 +455,7 @@ impl Engine {
         if !self.is_second_crash && self.second_crash.is_none() {
             self.second_crash = self.plan.second_crash(&executed);
         }
-        self.faults.is_in_sequence |= !draw.then.is_empty();
-        self.faults.begin(&executed, record, &view).await?;
+        self.faults.begin(&executed, record, &view, self.extension).await?;
         if self.sequence.is_some() && executed.then.is_empty() {
             self.completion = Some(Ok(()));
         }

@@ -106,7 +106,7 @@ impl Sequence {
             Trigger::FirstCommit => self.applied < applied(faults) || self.applied == 0,
             Trigger::Sync => {
                 let now = syncs(faults);
-                let nodes = faults.victims(draw, view.leader().map(|(leader, _)| leader));
+                let nodes = faults.guards().victims(draw, view.leader().map(|(leader, _)| leader));
                 nodes.iter().any(|id| self.syncs.get(id) < now.get(id))
             }
         }
@@ -123,6 +123,6 @@ fn applied(faults: &FaultInjector) -> u64 {
 }
 
 fn syncs(faults: &FaultInjector) -> BTreeMap<NodeId, u64> {
-    let ledgers = faults.ledgers(&faults.supervisor.members().into_iter().collect());
+    let ledgers = faults.capabilities.ledgers(&faults.supervisor.members().into_iter().collect());
     ledgers.into_iter().map(|(id, ledger)| (id, ledger.syncs)).collect()
 }

@@ -19,7 +19,7 @@ pub(crate) struct FaultTimer {
     /// When the random faults stop, if known. A fault that is due later is not injected.
     end: Option<Instant>,
     /// Whether another fault is active. Until it has ended, no fault is drawn.
-    pub(crate) is_blocked: bool,
+    is_blocked: bool,
 }
 
 impl FaultTimer {
@@ -37,6 +37,11 @@ impl FaultTimer {
         {
             self.next = Some((Instant::now() + draw.delay, draw));
         }
+    }
+
+    /// Stops or resumes drawing faults. Another fault must end before the next one is drawn.
+    pub(crate) fn defer(&mut self, is_deferred: bool) {
+        self.is_blocked = is_deferred;
     }
 
     /// When the next fault is due.

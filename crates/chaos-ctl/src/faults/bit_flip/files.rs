@@ -14,7 +14,7 @@ const BLOCK_BYTES: usize = 4096;
 
 /// The position of a flipped bit.
 #[derive(Debug)]
-pub(super) struct FlippedBit {
+pub(in crate::faults) struct FlippedBit {
     path: PathBuf,
     offset: u64,
     bit: u64,
@@ -24,7 +24,7 @@ pub(super) struct FlippedBit {
 
 impl FlippedBit {
     /// Flips a bit in a file, and syncs it.
-    pub(super) fn flip(path: PathBuf, offset: u64, bit: u64) -> io::Result<Self> {
+    pub(in crate::faults) fn flip(path: PathBuf, offset: u64, bit: u64) -> io::Result<Self> {
         let file = OpenOptions::new().read(true).write(true).open(&path)?;
         let mut byte = [0];
         file.read_exact_at(&mut byte, offset)?;
@@ -35,7 +35,7 @@ impl FlippedBit {
     }
 
     /// Flips the bit back. Returns false if it is gone.
-    pub(super) fn restore(&self) -> io::Result<bool> {
+    pub(in crate::faults) fn restore(&self) -> io::Result<bool> {
         if self.is_gone() {
             return Ok(false);
         }
@@ -43,13 +43,13 @@ impl FlippedBit {
     }
 
     /// The position, with the file's path relative to `dir`.
-    pub(super) fn describe(&self, dir: &Path) -> String {
+    pub(in crate::faults) fn describe(&self, dir: &Path) -> String {
         let name = self.path.strip_prefix(dir).unwrap_or(&self.path).display();
         format!("{name}, byte {}, bit {}", self.offset, self.bit)
     }
 
     /// Whether the file has been removed or rewritten.
-    pub(super) fn is_gone(&self) -> bool {
+    pub(in crate::faults) fn is_gone(&self) -> bool {
         let mut byte = [0];
         match File::open(&self.path).and_then(|file| file.read_exact_at(&mut byte, self.offset)) {
             Ok(()) => byte != [self.corrupt_byte],
@@ -68,7 +68,11 @@ impl fmt::Display for FlippedBit {
 
 /// Flips a bit in the newest WAL segment or snapshot of a data directory. Older files may be
 /// retired, and a node does not read those. Returns `None` if there is no suitable file.
-pub(super) fn flip_in(dir: &Path, flip: &Flip, random_bits: u64) -> io::Result<Option<FlippedBit>> {
+pub(in crate::faults) fn flip_in(
+    dir: &Path,
+    flip: &Flip,
+    random_bits: u64,
+) -> io::Result<Option<FlippedBit>> {
     let newest = match flip.file {
         DataFile::Wal => newest_file(&dir.join("wal"), "log")?,
         DataFile::Snapshot => newest_file(&dir.join("snapshots"), "snap")?,

@@ -38,7 +38,7 @@ static TARGETS: LazyLock<[Regex; 3]> = LazyLock::new(|| {
 
 /// Which part of the data is damaged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Damage {
+pub(in crate::faults) enum Damage {
     /// A digit becomes another digit, so that only a checksum reveals the damage.
     Content,
     /// Any bit of a non-zero byte in the same files, which may be part of a length or an index.
@@ -46,7 +46,11 @@ pub(super) enum Damage {
 }
 
 /// Flips a bit in a stopped node's data directory. Returns `None` if it has no data.
-pub(super) fn flip_in(dir: &Path, damage: Damage, seed: u64) -> io::Result<Option<FlippedBit>> {
+pub(in crate::faults) fn flip_in(
+    dir: &Path,
+    damage: Damage,
+    seed: u64,
+) -> io::Result<Option<FlippedBit>> {
     let mut random = ChaCha8Rng::seed_from_u64(seed);
     // The bit is drawn first, so that it does not depend on the data.
     let any_bit = random.random_range(0..8);

@@ -8,82 +8,78 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use async_trait::async_trait;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use super::FaultInjector;
-use super::active::Undo;
-use super::processes::with_roles;
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::observe::View;
-use crate::plan::Clock;
+use crate::faults::cluster::Cluster;
+use crate::faults::lifecycle::{Injected, InjectedFault, Lines, Request};
+use crate::plan::spec;
 use crate::process::procfs;
 use crate::record::{Evidence, FaultRecord};
 
 /// The interval between offset updates.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(10);
 
-impl FaultInjector {
-    pub(super) fn inject_clock_skew(
-        &mut self,
-        record: &mut FaultRecord,
-        clock: &Clock,
-        view: &View,
-    ) -> Result<Undo, Failure> {
-        let jump = clock.jump_s.map(|jump| format!("jumps by {jump:+} s"));
-        let rate = clock.rate_percent;
-        let faster = rate.map(|rate| format!("runs {} times as fast", f64::from(rate) / 100.0));
-        let effects: Vec<String> = jump.into_iter().chain(faster).collect();
-        let description = effects.join(" and ");
-        record.title =
-            format!("the wall clock of {} {description}", with_roles(&record.nodes, view));
-        record.set_length(clock.duration.max());
-        self.announce(record);
-        let jump_s = clock.jump_s.unwrap_or(0);
-        for &id in &record.nodes {
-            self.set_clock(id, &format!("{jump_s:+}"))?;
-        }
-        let mut updates = JoinSet::new();
-        if let Some(rate) = rate {
-            let files = record.nodes.iter().map(|id| self.clock_file(*id)).collect();
-            updates.spawn(run_clock(jump_s, rate, files));
-        }
-        Ok(Undo::Clocks(updates))
-    }
+/// Skewed wall clocks. The task updates the drifting ones.
+#[derive(Debug)]
+struct ClockSkew(JoinSet<()>);
 
-    pub(super) async fn reset_clocks(
-        &mut self,
+pub(super) fn inject(
+    clock: &spec::Clock,
+    mut request: Request<'_>,
+    cluster: &mut Cluster<'_>,
+) -> Injected {
+    let jump = clock.jump_s.map(|jump| format!("jumps by {jump:+} s"));
+    let rate = clock.rate_percent;
+    let faster = rate.map(|rate| format!("runs {} times as fast", f64::from(rate) / 100.0));
+    let effects: Vec<String> = jump.into_iter().chain(faster).collect();
+    let description = effects.join(" and ");
+    request.announce(cluster, format!("the wall clock of {} {description}", request.targets()));
+    let jump_s = clock.jump_s.unwrap_or(0);
+    for &id in &request.record.nodes {
+        set_clock(cluster, id, &format!("{jump_s:+}"))?;
+    }
+    let mut updates = JoinSet::new();
+    if let Some(rate) = rate {
+        let files = request.record.nodes.iter().map(|id| clock_file(cluster, *id)).collect();
+        updates.spawn(run_clock(jump_s, rate, files));
+    }
+    Ok(Some(Box::new(ClockSkew(updates))))
+}
+
+#[async_trait(?Send)]
+impl InjectedFault for ClockSkew {
+    async fn heal(
+        mut self: Box<Self>,
+        cluster: &mut Cluster<'_>,
         record: &mut FaultRecord,
-        mut updates: JoinSet<()>,
-    ) -> Result<(), Failure> {
+    ) -> Lines {
         // The task must not overwrite the reset below.
-        updates.shutdown().await;
+        self.0.shutdown().await;
         for id in record.nodes.clone() {
-            let pid = self.supervisor.cluster().pid(id);
+            let pid = cluster.pid(id);
             let maps = pid.and_then(|pid| procfs::read(&format!("/proc/{pid}/maps")));
             if maps.is_some_and(|maps| maps.contains("libfaketime")) {
                 record.count(Evidence::Observed("clocks read through libfaketime"), 1);
             }
-            self.set_clock(id, "+0")?;
+            set_clock(cluster, id, "+0")?;
         }
-        Ok(())
+        Ok(Vec::new())
     }
+}
 
-    fn clock_file(&self, id: NodeId) -> PathBuf {
-        let dir = self
-            .capabilities
-            .clocks
-            .as_ref()
-            .expect("clock faults are skipped without adjustable clocks");
-        dir.join(id.to_string())
-    }
+fn clock_file(cluster: &Cluster<'_>, id: NodeId) -> PathBuf {
+    let dir = cluster.capabilities().clocks.as_ref();
+    dir.expect("clock faults are skipped without adjustable clocks").join(id.to_string())
+}
 
-    fn set_clock(&self, id: NodeId, offset: &str) -> Result<(), Failure> {
-        let file = self.clock_file(id);
-        write_offset(&file, offset)
-            .map_err(|error| Failure::usage(format!("could not write {}: {error}", file.display())))
-    }
+fn set_clock(cluster: &Cluster<'_>, id: NodeId, offset: &str) -> Result<(), Failure> {
+    let file = clock_file(cluster, id);
+    write_offset(&file, offset)
+        .map_err(|error| Failure::usage(format!("could not write {}: {error}", file.display())))
 }
 
 /// Makes clocks jump, and then run at this rate.
