@@ -54,8 +54,11 @@ use crate::verdict::{fault_text, logs};
 
 /// The options of a run.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent options")]
 pub(crate) struct Run {
     pub(crate) scenario: Scenario,
+    /// Whether the limits in the scenario are not the user's. Debug builds need not meet those.
+    pub(crate) has_builtin_limits: bool,
     pub(crate) seed: u64,
     /// The run directory.
     pub(crate) dir: PathBuf,
@@ -124,6 +127,7 @@ impl Run {
         Self {
             seed: scenario.seed.unwrap_or(1),
             scenario,
+            has_builtin_limits: false,
             dir,
             settings: None,
             ignored_config: None,
@@ -303,6 +307,7 @@ impl Run {
         let observer = supervisor.poller().observer;
         RunDescription {
             scenario: self.scenario.clone(),
+            has_builtin_limits: self.has_builtin_limits,
             seed: self.seed,
             repro: self.repro.clone(),
             wall: humantime::format_rfc3339_seconds(SystemTime::now()).to_string(),

@@ -176,8 +176,18 @@ impl ScenarioArgs {
         let (mut scenario, seed) = self.scenario(system).map_err(|failure| {
             if has_few_nodes && is_valid { failure.hint(hint) } else { failure }
         })?;
-        system::adapt_load(system, &mut scenario);
+        if self.is_builtin(system) {
+            system::adapt_builtin(system, &mut scenario);
+        } else {
+            system::adapt_defaults(system, &mut scenario)?;
+        }
         Ok((scenario, seed))
+    }
+
+    /// Whether the scenario is not a file of the user.
+    fn is_builtin(&self, system: &SystemFile) -> bool {
+        let name = self.scenario.as_deref().unwrap_or_default();
+        builtin(name).is_some() || system.scenario(name).is_some()
     }
 
     fn scenario(&self, system: &SystemFile) -> Result<(Scenario, u64), Failure> {
@@ -332,6 +342,7 @@ impl RunArgs {
         }
         let mut run = scenario::Run {
             scenario,
+            has_builtin_limits: self.selection.is_builtin(&system),
             seed,
             machine: MachineLimits::probe(&system, &dir)?,
             dir,
@@ -393,7 +404,7 @@ impl RunArgs {
         let mut selection = self.selection.clone();
         let Some(file) = file else { return selection.scenario_for(system) };
         selection.nodes = selection.nodes.or(u16::try_from(file.nodes.len()).ok());
-        let is_builtin = selection.scenario.as_deref().and_then(builtin).is_some();
+        let is_builtin = selection.is_builtin(system);
         let (mut scenario, seed) = selection.scenario_for(system)?;
         // The limits in a user's scenario are meant for the user's cluster.
         if is_builtin {

@@ -226,6 +226,14 @@ pub(crate) struct Expect {
     pub(crate) answers_within: Option<HumanDuration>,
 }
 
+impl Expect {
+    /// Removes the limits on outages and recovery times. The clients of `answers_within` are part
+    /// of the workload, so they stay.
+    pub(crate) fn without_limits(self) -> Self {
+        Self { answers_within: self.answers_within, ..Self::default() }
+    }
+}
+
 fn three() -> u16 {
     3
 }
@@ -318,8 +326,7 @@ impl Scenario {
             random: None,
             schedule: Vec::new(),
             needs: Needs::default(),
-            // This expectation adds clients, which are part of the workload.
-            expect: Expect { answers_within: self.expect.answers_within, ..Expect::default() },
+            expect: self.expect.without_limits(),
             ..self.clone()
         }
     }

@@ -10,6 +10,7 @@ mod fake_nodes;
 mod fake_raft;
 mod fake_shell;
 mod fake_workload;
+mod limits;
 mod recovery;
 mod schedule;
 mod shutdown;
@@ -83,7 +84,8 @@ impl Lab {
     }
 
     async fn run_builtin(&self, name: &str, rounds: u32) -> Outcome {
-        let scenario = builtin(name).unwrap();
+        let mut scenario = builtin(name).unwrap();
+        scenario.expect = scenario.expect.without_limits();
         let rounds = scenario.rounds.map(|_| rounds);
         Box::pin(self.run_scenario(Scenario { rounds, ..scenario })).await
     }

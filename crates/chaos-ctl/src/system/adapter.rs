@@ -141,7 +141,6 @@ pub(crate) trait Adapter: Sync {
         match check {
             CheckId::NoWriteTwice => Some("clients do not retry writes with an unknown outcome"),
             CheckId::LogsAgree => Some("the system's log format is unknown"),
-            CheckId::ShortOutages => Some("the outage limits apply only to raft-server"),
             _ => None,
         }
     }

@@ -26,6 +26,47 @@ pub(crate) fn adapt_load(file: &SystemFile, scenario: &mut Scenario) {
     file.adapter().adapt_load(file, &mut scenario.load);
 }
 
+/// Adapts a built-in scenario to a system. Its limits are meant for `raft-server`.
+pub(crate) fn adapt_builtin(file: &SystemFile, scenario: &mut Scenario) {
+    adapt_load(file, scenario);
+    if file.custom_timeout().is_some() {
+        scenario.expect = scenario.expect.without_limits();
+    }
+}
+
+/// Adapts the defaults in a user's scenario to a system. What the user has chosen is kept, within
+/// the limits of the system file, or rejected.
+pub(crate) fn adapt_defaults(file: &SystemFile, scenario: &mut Scenario) -> Result<(), Failure> {
+    let chosen = scenario.load.clone();
+    let default = LoadPlan::default();
+    adapt_load(file, scenario);
+    let load = &mut scenario.load;
+    if chosen.keys != default.keys {
+        load.keys = chosen.keys;
+    }
+    if chosen.rate.is_some() && file.load.rate.is_none() {
+        load.rate = chosen.rate;
+    }
+
+    let rejected = |reason: &str| {
+        let message =
+            format!("the scenario {} cannot run on {}: {reason}", scenario.name, file.name);
+        Err(Failure::usage(message))
+    };
+    if chosen.mix != default.mix && chosen.mix_text() != load.mix_text() {
+        return rejected("`load.mix` has `cas`, which the client does not support");
+    }
+    if chosen.rests && !load.rests {
+        return rejected("`load.rests` needs a client script");
+    }
+    if chosen.consistency != default.consistency
+        && file.adapter().check_consistency_option(file).is_err()
+    {
+        return rejected("`load.consistency` needs a built-in client");
+    }
+    Ok(())
+}
+
 /// Caps a workload's rate at the file's limit, which defaults to [`RATE_MAX`].
 pub(super) fn limit_rate(file: &SystemFile, load: &mut LoadPlan) {
     let limit = file.load.rate.map_or(RATE_MAX, |rate| rate.0);
@@ -117,5 +158,58 @@ impl System {
             );
         }
         parts.into_iter().map(str::to_owned).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::*;
+    use crate::plan::builtin;
+
+    fn scripted(more: &str) -> SystemFile {
+        let text = format!("version: 1\nname: x\nports: [A]\nstart: a\nclient: b\n{more}");
+        SystemFile::parse(Path::new("x"), &text).unwrap()
+    }
+
+    fn adapted(file: &SystemFile, load: &str) -> Result<LoadPlan, String> {
+        let yaml = format!("version: 1\nname: own\nshows: X.\nduration: 1s\nload: {load}");
+        let mut scenario = Scenario::parse(&yaml).unwrap();
+        adapt_defaults(file, &mut scenario).map_err(|failure| failure.error)?;
+        Ok(scenario.load)
+    }
+
+    #[test]
+    fn only_raft_server_keeps_the_limits_of_a_builtin_scenario() {
+        let etcd = SystemFile::load("etcd", &[]).unwrap();
+        for (file, keeps) in [(SystemFile::default(), true), (etcd, false), (scripted(""), false)] {
+            let mut scenario = builtin("kill-leader").unwrap();
+            adapt_builtin(&file, &mut scenario);
+            assert_eq!(scenario.expect.longest_gap.is_some(), keeps, "{}", file.name);
+        }
+    }
+
+    #[test]
+    fn the_workload_that_a_user_has_chosen_is_kept() {
+        let numbers = |file, load| {
+            let load = adapted(&scripted(file), load).unwrap();
+            (load.rate.unwrap().0, load.keys.0)
+        };
+        assert_eq!(numbers("", "{}"), (RATE_MAX, 8));
+        assert_eq!(numbers("", "{rate: 1500, keys: 100}"), (1500, 100));
+        assert_eq!(numbers("load: {rate: 50}", "{rate: 1500}"), (50, 8));
+    }
+
+    #[test]
+    fn a_workload_that_the_client_cannot_run_is_rejected() {
+        for (file, load, key) in [
+            (scripted(""), "{mix: {put: 1, cas: 1}}", "load.mix"),
+            (scripted(""), "{consistency: stale}", "load.consistency"),
+            (SystemFile::default(), "{rests: true}", "load.rests"),
+        ] {
+            assert!(adapted(&file, load).unwrap_err().contains(key), "{load}");
+        }
+        assert!(adapted(&scripted(""), "{mix: {put: 1, cas: 0}, rests: true}").is_ok());
     }
 }

@@ -378,9 +378,7 @@ fn recovered(evidence: &Evidence<'_>) -> Check {
     let late =
         evidence.findings.cluster == ProgramExit::NotRecovered || halted(ProgramExit::NotRecovered);
     let times: Vec<u64> = evidence.faults.iter().filter_map(|fault| fault.whole_us).collect();
-    let run = &evidence.findings.run;
-    let bound =
-        run.scenario.expect.recovered_within.filter(|_| run.system.file.custom_timeout().is_none());
+    let bound = evidence.findings.run.scenario.expect.recovered_within;
     let check = check_recovery_times(late, &times, bound);
     let mut errors = evidence.findings.errors.iter();
     if let Some(error) = errors.find(|error| error.code == ProgramExit::NotRecovered) {

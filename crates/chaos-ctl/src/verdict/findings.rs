@@ -56,8 +56,11 @@ impl ClientResults {
 
 /// The description of a run.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts about a run")]
 pub(crate) struct RunDescription {
     pub(crate) scenario: Scenario,
+    /// Whether the limits in the scenario are not the user's.
+    pub(crate) has_builtin_limits: bool,
     pub(crate) seed: u64,
     pub(crate) repro: String,
     /// When the run ended, on the wall clock.

@@ -6,7 +6,6 @@ use chaos_files::load_report::{LoadReport, Service};
 use chaos_files::outage::Window;
 use lin_check::{Operation, Outcome as Ending};
 
-use super::checks::not_exercised;
 use super::fault_results::PauseSpreads;
 use super::findings::{Evidence, NO_FAULTS};
 use super::history::CheckedHistory;
@@ -102,7 +101,7 @@ impl SuccessCounts {
     }
 }
 
-/// Checks the outages against the scenario's limits. Does not apply to debug builds.
+/// Checks the outages against the scenario's limits.
 pub(super) fn short_outages(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Option<Check> {
     let findings = evidence.findings;
     let expect = evidence.findings.run.scenario.expect;
@@ -112,22 +111,14 @@ pub(super) fn short_outages(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Op
     let id = CheckId::ShortOutages;
     let method = "the longest gaps between acknowledged writes, during each fault and between \
          faults, and between successful reads since the first fault";
-    if let Some(reason) = findings.run.system.adapter().check_skip_reason(id) {
-        let description = pauses.during_faults.map_or_else(String::new, |gaps| {
-            format!(
-                "; median {}, longest {}",
-                HumanMicros(gaps.median_us),
-                HumanMicros(gaps.max_us)
-            )
-        });
-        return Some(not_exercised(id, &format!("{reason}{description}")));
-    }
-
     let unmeasured = || {
         let evidence = "there are no measurements".to_owned();
         Some(Check::new(id, CheckResult::Unknown, method, evidence))
     };
-    let Some(registers) = &findings.clients.registers else { return unmeasured() };
+    // A system with one list has only this workload, which does not read.
+    let Some(registers) = findings.clients.recorder(&findings.run.system) else {
+        return unmeasured();
+    };
     let Some(lists) = &findings.clients.lists else { return unmeasured() };
     let (from_us, median, longest) = match (pauses.during_faults, evidence.faults.first()) {
         (Some(all), Some(first)) => {
@@ -157,7 +148,8 @@ pub(super) fn short_outages(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Op
         stalled,
         worst_case_median: pauses.worst_case_median_us,
     };
-    let (verdict, evidence) = seen.verdict(&expect, findings.run.debug_build);
+    let is_waived = findings.run.debug_build && findings.run.has_builtin_limits;
+    let (verdict, evidence) = seen.verdict(&expect, is_waived);
     Some(Check::new(id, verdict, method, evidence))
 }
 
@@ -181,12 +173,13 @@ struct MeasuredGaps {
 }
 
 impl MeasuredGaps {
-    fn verdict(self, expect: &Expect, debug_build: bool) -> (CheckResult, String) {
+    /// `is_waived` is true if debug builds ran a built-in scenario.
+    fn verdict(self, expect: &Expect, is_waived: bool) -> (CheckResult, String) {
         let Self { median, longest, reads, stalled, worst_case_median } = self;
         let first = median.map_or_default(|median| format!("median {}, ", HumanMicros(median)));
         let description =
             format!("{first}longest {}, for reads {}", HumanMicros(longest), HumanMicros(reads));
-        if debug_build {
+        if is_waived {
             let description = format!("{description}; not checked, because these are debug builds");
             return (CheckResult::NotExercised, description);
         }

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use chaos_files::check::CheckId;
+use chaos_files::check::{Check, CheckId, CheckResult};
 use chaos_files::results::Results;
 use clap::Args;
 use raft_config::{ClusterSpec, TlsMode};
@@ -38,7 +38,7 @@ impl ReplayArgs {
     pub(in crate::cli) async fn run(self) -> Result<ProgramExit, Failure> {
         let name = if self.executed { "executed.yaml" } else { "scenario.yaml" };
         let file = self.run.join(name);
-        let scenario = Scenario::load(&file).map_err(|error| {
+        let mut scenario = Scenario::load(&file).map_err(|error| {
             let is_not_found = error.is_not_found();
             let failure = Failure::from(error);
             if is_not_found { failure.hint("RUN_DIR is the directory of a run") } else { failure }
@@ -57,6 +57,12 @@ impl ReplayArgs {
         let set: Vec<(String, String)> = results.settings.clone().into_iter().collect();
         let system = SystemFile::load(&name, &set)?;
         let against_calm = results.checks.iter().any(|check| check.id == CheckId::Calm);
+        let is_waived = |check: &Check| {
+            check.id == CheckId::ShortOutages && check.verdict == CheckResult::NotExercised
+        };
+        if results.checks.iter().any(is_waived) {
+            scenario.expect = scenario.expect.without_limits();
+        }
         let mut cluster = ClusterSpec::load(&self.run.join("cluster.yaml")).ok();
         if let Some(cluster) = &mut cluster {
             // The run may come from another machine, so its files do not choose the binary.
@@ -64,6 +70,7 @@ impl ReplayArgs {
         }
         let mut run = scenario::Run {
             scenario,
+            has_builtin_limits: false,
             seed,
             machine: MachineLimits::probe(&system, &dir)?,
             dir,

@@ -3,7 +3,8 @@
 
 use std::time::Duration;
 
-use chaos_files::load_report::{LoadReport, OpReport, Verification, VerifyResult};
+use chaos_files::load_report::{GapSummary, LoadReport, OpReport, Verification, VerifyResult};
+use chaos_files::outage::Window;
 use chaos_files::progress::BenchProgress;
 use chaos_protocol::{Answer, Reply, Request};
 use futures_util::future::LocalBoxFuture;
@@ -38,6 +39,7 @@ impl FakeWorkload {
         let bench = |pid| FakeBench {
             source: costs.add_source(SourceKind::Bench { pid: Some(pid) }),
             acknowledged_us: monotonic_us(),
+            pauses: Vec::new(),
         };
         let clients = FakeClients {
             cluster,
@@ -92,12 +94,14 @@ impl Workload for FakeWorkload {
 struct FakeBench {
     source: PauseSource,
     acknowledged_us: u64,
+    pauses: Vec<Window>,
 }
 
 impl FakeBench {
     fn report(&mut self, is_acknowledged: bool) {
         let mono_us = monotonic_us();
         if is_acknowledged {
+            self.pauses.push(Window { from_us: self.acknowledged_us, to_us: mono_us });
             self.acknowledged_us = mono_us;
         }
         self.source.record(&BenchProgress {
@@ -141,7 +145,13 @@ impl FakeClients {
         self.history.save(self.setup.dir.join("history.jsonl")).unwrap();
         let ops = ["put", "get"].map(|op| OpReport { op: op.into(), ok: 1, ..OpReport::default() });
         let report = LoadReport { started_mono_us: self.started_us, ..LoadReport::default() };
-        [LoadReport { ops: ops.into(), ..report.clone() }, LoadReport { verify, ..report }]
+        let gaps = self.lists.pauses.iter().map(|pause| GapSummary {
+            at: Duration::from_micros(pause.from_us - self.started_us),
+            length: Duration::from_micros(pause.length_us()),
+            ..GapSummary::default()
+        });
+        let registers = LoadReport { ops: ops.into(), ..report.clone() };
+        [registers, LoadReport { verify, gaps: gaps.collect(), ..report }]
     }
 
     async fn read_back(&self) -> Option<Verification> {
