@@ -22,6 +22,7 @@ mod names;
 mod open;
 mod running;
 mod torn;
+mod writers;
 
 use std::collections::BTreeSet;
 use std::fs::{self, DirBuilder, File, Permissions};

@@ -19,6 +19,7 @@ use super::content::{self, BLOCK};
 use super::faults::{SyncFaults, UnsyncedData};
 use super::files::{FileId, Handle, Tree, fd_path, if_found};
 use super::open::{self, OpenOutcome};
+use super::writers::WriterWatch;
 use super::{Disk, Mark, mappings};
 use crate::attempts::OpenedFile;
 use crate::caller::{Caller, Reply};
@@ -50,6 +51,7 @@ pub(crate) struct RunningDisk {
     /// The blocks whose sync has failed. Linux marks such a block as clean, so a later sync does
     /// not write it.
     failed_blocks: Mutex<BlockHashes>,
+    writers: Mutex<WriterWatch>,
 }
 
 impl RunningDisk {
@@ -58,7 +60,13 @@ impl RunningDisk {
     pub(crate) fn open(disk: Disk) -> Self {
         disk.reset();
         let faults = SyncFaults::new(disk.dir.clone());
-        Self { faults, disk, tracked: Mutex::default(), failed_blocks: Mutex::default() }
+        Self {
+            faults,
+            disk,
+            tracked: Mutex::default(),
+            failed_blocks: Mutex::default(),
+            writers: Mutex::default(),
+        }
     }
 
     /// Starts the background threads, and changes the launcher's umask and resource limits. The
@@ -67,7 +75,10 @@ impl RunningDisk {
         umask(Mode::empty());
         let maximum = getrlimit(Resource::Nofile).maximum;
         setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }).ok();
-        self.spawn_periodic(UPDATE_INTERVAL, |this| this.faults.update())?;
+        self.spawn_periodic(UPDATE_INTERVAL, |this| {
+            this.faults.update();
+            this.mark_closed_writers();
+        })?;
         // On error, some copies remain until the next sweep.
         self.spawn_periodic(SWEEP_INTERVAL, |this| {
             this.mark_mixed().ok();
@@ -89,6 +100,7 @@ impl RunningDisk {
     /// Finalizes the copies and the ledger after the node has exited.
     pub(crate) fn close(&self) {
         self.faults.finish();
+        self.mark_closed_writers();
         if !self.disk.strict_names {
             return;
         }
@@ -212,7 +224,12 @@ impl RunningDisk {
     }
 
     fn mark_synchronous(&self, file: &OwnedFd) -> io::Result<()> {
-        let file = Arc::new(Handle::open(&fd_path(file))?);
+        let path = fd_path(file);
+        let file = Arc::new(Handle::open(&path)?);
+        // Without a watch, another writer cannot be ruled out.
+        if self.writers.lock().record_open(file.id(), &path).is_err() {
+            self.disk.set(Mark::Mixed, file.id())?;
+        }
         if self.disk.has_mark(Mark::Synchronous, file.id()) {
             return Ok(());
         }
@@ -244,6 +261,18 @@ impl RunningDisk {
         }
         let mut mixed = mappings::with_unsynced_writers(&files).into_iter();
         mixed.try_for_each(|id| self.disk.set(Mark::Mixed, id).map(drop))
+    }
+
+    /// Like [`Self::mark_mixed`], for descriptors that are already closed.
+    fn mark_closed_writers(&self) {
+        match self.writers.lock().take_mixed() {
+            Ok(files) => {
+                for id in files {
+                    self.record(|| self.disk.set(Mark::Mixed, id).map(drop));
+                }
+            }
+            Err(error) => self.disk.invalidate_after(&error),
+        }
     }
 
     /// Records the effect of a sync. The sync has no effect if the thread was killed during the

@@ -129,6 +129,24 @@ fn only_a_file_without_other_writers_counts_as_synchronous() {
 }
 
 #[test]
+fn short_lived_writer_of_a_synchronous_file_is_noticed() {
+    if !has_python_and_disks() {
+        return;
+    }
+    for (flags, is_mixed) in [("0", true), ("os.O_DSYNC", false)] {
+        let test = TestDisk::new();
+        test.run(&format!(
+            "os.close(file('db', b'', os.O_DSYNC))
+for _ in range(3): os.close(file('db', b'kept', {flags}))
+os.close(os.open('db', os.O_RDONLY))"
+        ));
+        let lost = test.disk.lose_power(None).unwrap();
+        assert_eq!(lost.doubt.is_some(), is_mixed, "{flags}");
+        assert_eq!(lost.last_synchronous_write.is_some(), !is_mixed, "{flags}");
+    }
+}
+
+#[test]
 fn sync_and_syncfs_keep_everything() {
     if !has_python_and_disks() {
         return;
