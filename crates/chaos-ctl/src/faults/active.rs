@@ -71,12 +71,9 @@ impl ActiveFault {
             Extension::Failover => destroys_data,
             Extension::FailoverAndWrites => destroys_data || draw.until.is_none(),
         };
-        let absent = cluster.nodes().unavailable();
-        let awaits_failover =
-            self.record().before.is_some_and(|(leader, _)| absent.contains(&leader));
-        if awaits_writes || awaits_failover {
-            let writes_min = if awaits_writes { takeover.writes() } else { 0 };
-            self.progress.effect = Some(AwaitedEffect::new(writes_min));
+        let writes_min = if awaits_writes { takeover.writes() } else { 0 };
+        self.progress.effect = AwaitedEffect::of(cluster, self.record(), writes_min);
+        if self.progress.effect.is_some() {
             self.fault.extend(cluster, &self.progress.record);
         }
     }

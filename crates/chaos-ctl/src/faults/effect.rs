@@ -2,6 +2,10 @@
 //!
 //! Scenario durations are tuned for `raft-server` with its default timing. Another cluster may take
 //! much longer to fail over, and a fault that is healed before then proves nothing.
+//!
+//! If the nodes do not report their leader, no failover can be observed. Acknowledged writes do not
+//! prove one either: they may have reached the old leader through a redirect, or another shard. The
+//! fault is then held for half of the system's timeout.
 
 use std::time::Duration;
 
@@ -64,19 +68,26 @@ pub(super) struct AwaitedEffect {
     /// The number of writes when an available node was first seen as leader.
     writes_before: Option<u64>,
     writes_since: u64,
+    /// The earliest end of a fault whose failover cannot be observed.
+    held_until: Option<Instant>,
     next_poll: Instant,
     is_announced: bool,
 }
 
 impl AwaitedEffect {
-    pub(super) fn new(writes_min: u64) -> Self {
-        Self {
+    /// The effect that a fault must wait for. `None` if the fault may end as planned.
+    pub(super) fn of(cluster: &Cluster<'_>, record: &FaultRecord, writes_min: u64) -> Option<Self> {
+        let absent = cluster.nodes().unavailable();
+        let hides_failover = !cluster.system().file.reports_leader() && !absent.is_empty();
+        let awaits_failover = record.before.is_some_and(|(leader, _)| absent.contains(&leader));
+        (writes_min > 0 || awaits_failover || hides_failover).then(|| Self {
+            held_until: hides_failover.then(|| Instant::now() + hold_time(cluster)),
             writes_min,
             writes_before: None,
             writes_since: 0,
             next_poll: Instant::now(),
             is_announced: false,
-        }
+        })
     }
 
     /// Whether a fault with this planned end must continue. If it gives up on the effect, the
@@ -93,11 +104,11 @@ impl AwaitedEffect {
             return now < ends_at;
         }
         self.update(cluster, ends_at <= now).await;
-        if now < ends_at || self.is_reached() {
+        if now < ends_at || (self.is_reached() && !self.is_held(now)) {
             return now < ends_at;
         }
         if ends_at + NOTICE_DELAY <= now {
-            self.announce(cluster);
+            self.announce(cluster, now);
         }
         let limit = cluster.nodes().wait_limit();
         if now < ends_at + limit {
@@ -113,6 +124,10 @@ impl AwaitedEffect {
 
     fn is_reached(&self) -> bool {
         self.writes_before.is_some() && self.writes_min <= self.writes_since
+    }
+
+    fn is_held(&self, now: Instant) -> bool {
+        self.held_until.is_some_and(|until| now < until)
     }
 
     async fn update(&mut self, cluster: &mut Cluster<'_>, is_overdue: bool) {
@@ -136,13 +151,25 @@ impl AwaitedEffect {
         }
     }
 
-    fn announce(&mut self, cluster: &mut Cluster<'_>) {
-        if !std::mem::replace(&mut self.is_announced, true) {
+    fn announce(&mut self, cluster: &mut Cluster<'_>, now: Instant) {
+        if std::mem::replace(&mut self.is_announced, true) {
+            return;
+        }
+        let text = if self.is_held(now) {
+            let time = HumanDuration(hold_time(cluster));
+            format!("without `status`, the fault allows {time} for a failover: half of `timeout`")
+        } else {
             let goal = if self.writes_before.is_none() { "a new leader" } else { "writes" };
             let limit = HumanDuration(cluster.nodes().wait_limit());
-            cluster.print(&format!("the fault waits up to {limit} for {goal}"));
-        }
+            format!("the fault waits up to {limit} for {goal}")
+        };
+        cluster.print(&text);
     }
+}
+
+/// How long a failover may take. A system's timeout must also cover the recovery.
+fn hold_time(cluster: &Cluster<'_>) -> Duration {
+    cluster.nodes().timeout() / 2
 }
 
 /// Lets a fault that lasts until a later step of its sequence outlast a slow failover.

@@ -134,6 +134,24 @@ async fn without_status_every_node_must_take_a_turn_as_the_leader() {
     lab.run_builtin("kill-leader", 3).await.assert_pass();
 }
 
+/// Like a sharded store, this cluster acknowledges writes long before it would fail over.
+#[tokio::test(start_paused = true)]
+async fn without_status_a_fault_lasts_half_of_the_timeout() {
+    let lab = Lab { system: "operations: [put, get]\ntimeout: 50s", ..failing_over_in(20) };
+    for fault in [
+        "kill: {target: 2, downtime: 1s}",
+        "pause: {target: 2, for: 1s}",
+        "partition: {target: 2, for: 1s}",
+    ] {
+        let outcome = lab.run_fault(fault).await;
+        outcome.assert_pass();
+        assert_eq!(outcome.fault_seconds(), [25], "{fault}");
+    }
+    for fault in ["kill: {target: all, downtime: 1s}", "pause: {target: 2, for: 200ms}"] {
+        assert!(lab.run_fault(fault).await.fault_seconds()[0] <= 1, "{fault}");
+    }
+}
+
 /// Raft itself does not promise progress if the leader can send but not receive.
 #[tokio::test(start_paused = true)]
 async fn cluster_that_a_one_way_partition_blocks_neither_passes_nor_fails() {
