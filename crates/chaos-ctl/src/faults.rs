@@ -36,6 +36,7 @@ mod removed_nodes;
 mod scripts;
 mod shaping;
 mod simulated_disks;
+mod uncut;
 
 use std::collections::BTreeSet;
 use std::future::Future;

@@ -14,5 +14,6 @@ pub(crate) mod run_dir;
 pub(crate) mod scratch_cluster;
 pub(crate) mod shell;
 pub(crate) mod signals;
+pub(crate) mod sockets;
 pub mod spawner;
 pub(crate) mod usage;

@@ -9,6 +9,7 @@ use raft_console::units::HumanDuration;
 
 use crate::NodeId;
 use crate::events::{Event, HumanMicros, counted, grouped, micros, monotonic_us};
+use crate::process::sockets::Protocol;
 
 /// What a counter of evidence counts. Displays as its name in `results.json`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -53,6 +54,8 @@ pub(crate) enum Doubt {
         /// Whether the fault left a quorum entirely alone, which must therefore keep serving.
         must_serve: bool,
     },
+    /// Traffic to these ports bypassed a partition.
+    UncutTraffic(BTreeSet<UncutPort>),
     /// The fault did not do what it was meant to do.
     Incomplete(String),
 }
@@ -67,8 +70,31 @@ impl fmt::Display for Doubt {
                 let writes = counted(*writes, "write");
                 write!(f, "the other nodes acknowledged {writes} within {}", HumanDuration(*waited))
             }
+            Self::UncutTraffic(ports) => {
+                let names: Vec<String> = ports.iter().map(ToString::to_string).collect();
+                write!(f, "the partition did not cut {}", names.join(", "))?;
+                if ports.iter().any(|uncut| uncut.protocol == Protocol::Udp) {
+                    f.write_str(": chaos-ctl cannot cut UDP")
+                } else {
+                    f.write_str(": add every peer port to `ports`")
+                }
+            }
             Self::Incomplete(reason) => f.write_str(reason),
         }
+    }
+}
+
+/// A port on which a node receives traffic from other nodes without a proxy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct UncutPort {
+    pub(crate) node: NodeId,
+    pub(crate) protocol: Protocol,
+    pub(crate) port: u16,
+}
+
+impl fmt::Display for UncutPort {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} port {} of {}", self.protocol, self.port, self.node)
     }
 }
 

@@ -19,6 +19,9 @@ pub struct Launcher {
     /// The directory in which the launcher counts the connections that a proxy refused. See
     /// [`count_refusals`](crate::count_refusals).
     pub refusals: Option<PathBuf>,
+    /// The directory in which the launcher counts the local connections that it did not redirect.
+    /// See [`count_direct_connections`](crate::count_direct_connections).
+    pub direct: Option<PathBuf>,
     /// The simulated disk.
     pub disk: Option<Disk>,
 }
@@ -32,6 +35,9 @@ impl Launcher {
         }
         if let Some(dir) = &self.refusals {
             args.extend(["--refusals".into(), dir.into()]);
+        }
+        if let Some(dir) = &self.direct {
+            args.extend(["--direct".into(), dir.into()]);
         }
         if let Some(Disk { data, dir, strict_names, .. }) = &self.disk {
             args.extend(["--disk".into(), data.into(), dir.into()]);
@@ -60,6 +66,7 @@ impl Launcher {
                     launcher.redirects.insert(port.parse().ok()?, proxy.parse().ok()?);
                 }
                 "--refusals" => launcher.refusals = Some(args.next()?.into()),
+                "--direct" => launcher.direct = Some(args.next()?.into()),
                 "--disk" => {
                     let data = args.next()?.into();
                     let dir = args.next()?.into();
@@ -87,6 +94,7 @@ mod tests {
         let data = OsString::from_vec(b"/not utf-8 \xff".to_vec()).into();
         let launcher = Launcher {
             refusals: Some("refusals".into()),
+            direct: Some("direct".into()),
             redirects: [(1, "127.0.0.1:2".parse().unwrap()), (3, "[::1]:4".parse().unwrap())]
                 .into(),
             disk: Some(Disk { data, dir: "--".into(), strict_names: true, keeps_new_files: false }),

@@ -26,16 +26,30 @@ use crate::print_error;
 pub(crate) struct Connections {
     pub(crate) redirects: BTreeMap<u16, SocketAddr>,
     pub(crate) refusals: Option<PathBuf>,
+    pub(crate) direct: Option<PathBuf>,
 }
 
 /// The number of connections that this proxy has refused, according to a launcher's directory.
 pub fn count_refusals(dir: &Path, proxy: SocketAddr) -> u64 {
-    refusals_file(dir, proxy).metadata().map_or(0, |file| file.len())
+    dir.join(proxy.port().to_string()).metadata().map_or(0, |file| file.len())
 }
 
-/// The file has one byte for each refusal.
-fn refusals_file(dir: &Path, proxy: SocketAddr) -> PathBuf {
-    dir.join(proxy.port().to_string())
+/// The number of connections to each local port that bypassed the proxies, according to a
+/// launcher's directory.
+pub fn count_direct_connections(dir: &Path) -> BTreeMap<u16, u64> {
+    let files = std::fs::read_dir(dir).into_iter().flatten().flatten();
+    let count = |file: std::fs::DirEntry| {
+        Some((file.file_name().to_str()?.parse().ok()?, file.metadata().ok()?.len()))
+    };
+    files.filter_map(count).collect()
+}
+
+/// Counts a connection. Each port has a file with one byte for each.
+fn record(dir: Option<&Path>, port: u16) {
+    let Some(dir) = dir else { return };
+    let file = File::options().append(true).create(true).open(dir.join(port.to_string()));
+    // A full disk makes the run inconclusive anyway.
+    file.and_then(|mut file| file.write_all(b".")).ok();
 }
 
 impl Connections {
@@ -66,7 +80,11 @@ impl Connections {
         }
         let Some(target) = parse_address(&address) else { return Ok(Reply::Continue) };
         let Some(real) = local_address(target) else { return Ok(Reply::Continue) };
-        let Some(&proxy) = self.redirects.get(&target.port()) else { return Ok(Reply::Continue) };
+        let bypass = || {
+            record(self.direct.as_deref(), target.port());
+            Ok(Reply::Continue)
+        };
+        let Some(&proxy) = self.redirects.get(&target.port()) else { return bypass() };
 
         let socket = match caller.duplicate(fd) {
             Ok(socket) => socket,
@@ -80,8 +98,11 @@ impl Connections {
                 ));
             }
         };
-        if sockopt::socket_type(&socket) != Ok(SocketType::STREAM) || !caller.is_waiting() {
+        if !caller.is_waiting() {
             return Ok(Reply::Continue);
+        }
+        if sockopt::socket_type(&socket) != Ok(SocketType::STREAM) {
+            return bypass();
         }
 
         // A second `connect` for the same call would fail with EALREADY or EISCONN.
@@ -101,21 +122,14 @@ impl Connections {
             return Ok(Reply::Fail(Errno::CONNREFUSED));
         }
         let result = connect(&socket, target, proxy);
-        // A non-blocking socket learns of the refusal only later.
+        // The kernel refuses connections to a closed port, so the proxy cannot count them itself. A
+        // non-blocking socket learns of the refusal only later.
         if result == Err(Errno::CONNREFUSED) || listeners == [Some(true), Some(false)] {
-            self.record_refusal(proxy);
+            record(self.refusals.as_deref(), proxy.port());
         }
         let reply = result.map_or_else(Reply::Fail, |()| Reply::Return(0));
         caller.progress.borrow_mut().connected = Some((inode, reply));
         Ok(reply)
-    }
-
-    /// The kernel refuses connections to a closed port, so the proxy cannot count them itself.
-    fn record_refusal(&self, proxy: SocketAddr) {
-        let Some(dir) = &self.refusals else { return };
-        let file = File::options().append(true).create(true).open(refusals_file(dir, proxy));
-        // Without the record, the fault only lacks evidence.
-        file.and_then(|mut file| file.write_all(b".")).ok();
     }
 }
 

@@ -88,7 +88,8 @@ fn start(
     if let Some(disk) = disk {
         disk.start().map_err(|error| spawn_error(&error))?;
     }
-    let connections = Connections { redirects: launcher.redirects, refusals: launcher.refusals };
+    let Launcher { redirects, refusals, direct, .. } = launcher;
+    let connections = Connections { redirects, refusals, direct };
     let interceptor = Interceptor::start(listener, connections, disk.cloned())
         .map_err(|error| spawn_error(&error))?;
     Ok((child, Some(interceptor)))

@@ -25,7 +25,7 @@ use std::process::ExitCode;
 
 pub use args::Launcher;
 pub use check::{check_disks, check_links, check_syncs};
-pub use connect::count_refusals;
+pub use connect::{count_direct_connections, count_refusals};
 pub use disk::{Disk, Lost, PowerLossError};
 pub use processes::signal;
 

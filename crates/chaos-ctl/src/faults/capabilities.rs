@@ -186,6 +186,13 @@ impl Capabilities {
         for port in 0..proxied_ports {
             self.add_redirects(port, ids, seed, dir.join("refusals")).await?;
         }
+        for &id in ids.iter().filter(|_| needs_net) {
+            let direct = dir.join("refusals").join(format!("direct-n{id}"));
+            std::fs::create_dir_all(&direct).map_err(|error| {
+                Failure::usage(format!("could not create {}: {error}", direct.display()))
+            })?;
+            self.extra(id).launcher.direct = Some(direct);
+        }
         if needs_disk {
             let mut disks = SimulatedDisks::prepare(&dir.join("disks"), ids, seed)?;
             for (id, layout) in self.system.layouts().clone() {

@@ -28,6 +28,15 @@ impl ProcessUsage {
         }
     }
 
+    /// The inodes of the sockets that the process has open.
+    pub(crate) fn sockets(&self) -> impl Iterator<Item = u64> + use<> {
+        let links = fs::read_dir(format!("/proc/{}/fd", self.pid)).into_iter().flatten().flatten();
+        links.filter_map(|link| {
+            let target = fs::read_link(link.path()).ok()?;
+            target.to_str()?.strip_prefix("socket:[")?.strip_suffix(']')?.parse().ok()
+        })
+    }
+
     /// The regular files that the process has open for writing.
     pub(crate) fn writable_files(&self) -> impl Iterator<Item = PathBuf> + use<> {
         let links = fs::read_dir(format!("/proc/{}/fd", self.pid)).into_iter().flatten().flatten();

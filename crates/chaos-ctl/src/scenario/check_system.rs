@@ -2,6 +2,7 @@
 //! cluster, tries each operation, runs the workload, restarts a node, cuts its links and runs each
 //! custom fault. It does not test the system's correctness.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use chaos_files::fault::FaultOutcome;
@@ -20,7 +21,8 @@ use crate::faults::effect::Extension;
 use crate::output::{Output, TextWidth};
 use crate::plan::{Custom, Draw, Fault, Plan, Scenario, Step};
 use crate::process::run_dir::check_space;
-use crate::record::FaultRecord;
+use crate::process::sockets::Protocol;
+use crate::record::{Doubt, FaultRecord, UncutPort};
 use crate::supervisor::{EndReason, Recovery};
 use crate::system::adapter::Change;
 use crate::system::{Promise, SystemFile, adapt_load, written_files};
@@ -99,6 +101,9 @@ impl Run {
                     print_text("not run", &format!("{}: {}", record.kind, record.reason));
                 }
                 Fault::SlowDisk(_) => check_data(faults, took_effect, since)?,
+                Fault::Partition(_) if let Some(Doubt::UncutTraffic(ports)) = &record.doubt => {
+                    report_uncut(ports)?;
+                }
                 Fault::Partition(_) if !took_effect => {
                     let message = "no peer connection used a port listed in `ports`, so \
                          partitions would have no effect";
@@ -162,6 +167,25 @@ impl Run {
         print_text("ok", &format!("the workload reached {rate:.0} ops/s with {bytes}-byte values"));
         Ok(())
     }
+}
+
+/// An unlisted TCP port is an error in the system file. UDP only limits what a run can prove.
+fn report_uncut(ports: &BTreeSet<UncutPort>) -> Result<(), Failure> {
+    let names = |protocol| {
+        let ports = ports.iter().filter(|uncut| uncut.protocol == protocol);
+        ports.map(ToString::to_string).collect::<Vec<_>>().join(", ")
+    };
+    let udp = names(Protocol::Udp);
+    if !udp.is_empty() {
+        let text = format!("chaos-ctl cannot cut {udp}, so no run with a partition can pass");
+        print_text("warning", &text);
+    }
+    let tcp = names(Protocol::Tcp);
+    if tcp.is_empty() {
+        return Ok(());
+    }
+    let hint = "add every peer port to `ports`, as in `{CLIENT: any, BUS: CLIENT + 1}`";
+    Err(Failure::usage(format!("n1 was cut off, but traffic still reached {tcp}")).hint(hint))
 }
 
 fn print_text(result: &str, text: &str) {

@@ -125,7 +125,7 @@ enum Proof {
 /// Why the faults of a run do not test its scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Shortfall {
-    /// At least half of the faults of this type were active, but prove nothing.
+    /// Too many faults of this type were active, but prove nothing.
     Doubtful(FaultKind, Doubt),
     NoEffect,
     MostlyWithoutEvidence(FaultKind),
@@ -157,7 +157,10 @@ fn evaluate(records: &[FaultRecord], needed: &[FaultKind]) -> Result<Proof, Shor
     let kinds = count(records);
     for record in records {
         let OutcomeCounts { installed, indeterminate, .. } = kinds[&record.kind];
-        if let Some(doubt) = record.doubt.as_ref().filter(|_| installed <= indeterminate) {
+        // Traffic that one partition has revealed may have bypassed the others too.
+        let is_decisive =
+            |doubt: &&Doubt| installed <= indeterminate || matches!(doubt, Doubt::UncutTraffic(_));
+        if let Some(doubt) = record.doubt.as_ref().filter(is_decisive) {
             return Err(Shortfall::Doubtful(record.kind, doubt.clone()));
         }
     }
@@ -319,6 +322,15 @@ mod tests {
         let mut limit = vec![record(Kill, Installed), blocked(Kill)];
         limit.extend((0..9).map(|_| record(Kill, Indeterminate)));
         assert_eq!(evaluate(&limit, &[]), Err(without_evidence(Kill)), "nine of ten");
+    }
+
+    #[test]
+    fn one_bypassed_partition_outweighs_the_others() {
+        let doubt = Doubt::UncutTraffic(BTreeSet::new());
+        let mut records = vec![record(Partition, Installed); 5];
+        records
+            .push(FaultRecord { doubt: Some(doubt.clone()), ..record(Partition, Indeterminate) });
+        assert_eq!(evaluate(&records, &[]), Err(Shortfall::Doubtful(Partition, doubt)));
     }
 
     #[test]

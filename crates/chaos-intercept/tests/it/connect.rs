@@ -160,7 +160,7 @@ fn connections_that_the_proxy_refuses_are_counted() {
     let proxy = SocketAddr::new(real.ip(), ports[0]);
     let dir = tempfile::tempdir().unwrap();
     let redirects = [(real.port(), proxy)].into();
-    let launcher = Launcher { redirects, refusals: Some(dir.path().into()), disk: None };
+    let launcher = Launcher { redirects, refusals: Some(dir.path().into()), ..Launcher::default() };
     let script = format!(
         "
 for timeout in None, 30:

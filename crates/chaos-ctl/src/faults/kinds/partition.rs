@@ -13,12 +13,14 @@ use crate::faults::effect::Takeover;
 use crate::faults::lifecycle::{Injected, InjectedFault, Lines, Request};
 use crate::faults::network::LinkFaults;
 use crate::faults::shaping::Shaping;
+use crate::faults::uncut::UncutWatch;
 use crate::plan::{Fault, down_max, spec};
 use crate::record::FaultRecord;
 
 #[derive(Debug)]
 struct Partition {
     shaping: Shaping,
+    watch: UncutWatch,
     takeover: Takeover,
     cut_off: BTreeSet<NodeId>,
 }
@@ -34,18 +36,20 @@ pub(super) async fn inject(
     let (links, description) = links_cut_by(shape, &nodes, victim, request.random_bits);
     let (cut, suffix) = cut_for(partition.mode);
     request.announce(cluster, format!("{description}{suffix}"));
-    let shaping = Shaping::start(cluster, LinkFaults::uniform(links, cut)).await?;
+    let shaping = Shaping::start(cluster, LinkFaults::uniform(links.clone(), cut)).await?;
+    let watch = UncutWatch::start(cluster, links);
     let takeover = match shape {
         spec::Shape::Isolate | spec::Shape::Halves => Takeover::Serves,
         _ => Takeover::IsNotBlocked,
     };
     let cut_off = cut_off(shape, &nodes, &request);
-    Ok(Some(Box::new(Partition { shaping, takeover, cut_off })))
+    Ok(Some(Box::new(Partition { shaping, watch, takeover, cut_off })))
 }
 
 #[async_trait(?Send)]
 impl InjectedFault for Partition {
     async fn heal(self: Box<Self>, cluster: &mut Cluster<'_>, record: &mut FaultRecord) -> Lines {
+        self.watch.finish(cluster, record);
         self.shaping.stop(cluster, record).await
     }
 

@@ -12,12 +12,14 @@ use crate::faults::cluster::Cluster;
 use crate::faults::lifecycle::{Injected, InjectedFault, Lines, Progress, Request};
 use crate::faults::network::LinkFaults;
 use crate::faults::shaping::Shaping;
+use crate::faults::uncut::UncutWatch;
 use crate::plan::Fault;
 use crate::record::FaultRecord;
 
 #[derive(Debug)]
 struct Swizzle {
     shaping: Shaping,
+    watch: UncutWatch,
     /// The remaining changes, in chronological order.
     steps: VecDeque<(Instant, Link, Shape)>,
 }
@@ -27,8 +29,9 @@ pub(super) async fn inject(mut request: Request<'_>, cluster: &mut Cluster<'_>) 
     let steps = schedule(&cluster.member_numbers(), victim, request.random_bits, request.duration);
     request.announce(cluster, format!("links of n{victim} cut and healed one by one"));
     let links = steps.iter().map(|(_, link, _)| *link);
+    let watch = UncutWatch::start(cluster, links.clone().collect());
     let shaping = Shaping::start(cluster, LinkFaults::uniform(links, Shape::clear())).await?;
-    Ok(Some(Box::new(Swizzle { shaping, steps })))
+    Ok(Some(Box::new(Swizzle { shaping, watch, steps })))
 }
 
 #[async_trait(?Send)]
@@ -50,6 +53,7 @@ impl InjectedFault for Swizzle {
     }
 
     async fn heal(self: Box<Self>, cluster: &mut Cluster<'_>, record: &mut FaultRecord) -> Lines {
+        self.watch.finish(cluster, record);
         self.shaping.stop(cluster, record).await
     }
 
