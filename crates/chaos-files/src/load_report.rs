@@ -254,11 +254,12 @@ impl LoadReport {
         Duration::from_micros(self.longest_gap_us)
     }
 
-    /// The leader and term changes that did not follow a quorum loss.
+    /// The leader and term changes that are known not to have followed a quorum loss.
     pub fn true_failovers(&self) -> Vec<&Failover> {
-        let losses = &self.phases.quorum_losses;
+        let PhaseReport { quorum_losses, unexplained_elections, .. } = &self.phases;
         let is_quorum_loss = |failover: &Failover| {
-            losses.iter().any(|loss| loss.is_same_wait(failover.at, failover.outage))
+            let mut losses = quorum_losses.iter().chain(unexplained_elections);
+            losses.any(|loss| loss.is_same_wait(failover.at, failover.outage))
         };
         self.failovers.iter().filter(|failover| !is_quorum_loss(failover)).collect()
     }

@@ -153,4 +153,8 @@ pub struct PhaseReport {
     /// term, it also has an entry in `failovers`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub quorum_losses: Vec<QuorumLoss>,
+    /// The first 50 000 outages that ended with a new term, while the benchmark could not tell
+    /// whether the cluster had a quorum. Each also has an entry in `failovers`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unexplained_elections: Vec<QuorumLoss>,
 }

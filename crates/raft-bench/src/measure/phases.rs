@@ -103,6 +103,9 @@ pub struct PhaseTracker {
     /// Whether the cluster has been without a quorum since the last success.
     has_lost_quorum: bool,
     quorum_losses: Vec<QuorumLoss>,
+    /// Whether only a supervisor could tell if the cluster has a quorum.
+    pub(crate) cannot_probe: bool,
+    unexplained_elections: Vec<QuorumLoss>,
 }
 
 impl PhaseTracker {
@@ -137,6 +140,19 @@ impl PhaseTracker {
     /// Whether a supervisor is reporting the cluster's health.
     pub(crate) fn is_supervised(&self) -> bool {
         !matches!(self.current, Phase::Before | Phase::After)
+    }
+
+    /// Whether a lost quorum would be noticed.
+    pub(crate) fn knows_quorum(&self) -> bool {
+        self.is_supervised() || !self.cannot_probe
+    }
+
+    /// Records an outage that ends now with a new term, and may have been a failover or a quorum
+    /// loss.
+    pub(crate) fn record_unexplained_election(&mut self, now: Duration, length: Duration) {
+        if self.unexplained_elections.len() < RECOVERIES_MAX {
+            self.unexplained_elections.push(QuorumLoss { at: now.saturating_sub(length), length });
+        }
     }
 
     /// Records that the client has found too few nodes for a quorum.
@@ -248,7 +264,7 @@ impl PhaseTracker {
 
         let is_fault = |phase: &Phase| match phase {
             Phase::Failover => true,
-            Phase::Outage => has_failed_attempts,
+            Phase::Outage => has_failed_attempts || !self.unexplained_elections.is_empty(),
             other => other.is_degraded(),
         };
         if !totals.keys().any(is_fault) && self.recoveries.is_empty() {
@@ -262,6 +278,7 @@ impl PhaseTracker {
             last_phase: Some(self.current),
             recoveries: self.recoveries.clone(),
             quorum_losses: self.quorum_losses.clone(),
+            unexplained_elections: self.unexplained_elections.clone(),
         }
     }
 }

@@ -240,7 +240,12 @@ impl Recorder {
 
         let is_primary = kind.is_read() == self.has_only_reads();
         if is_primary && (is_failover || self.primary().gap_min <= gap) {
-            self.phases.end_wait(at, gap, is_failover);
+            let is_unexplained =
+                is_failover && !self.phases.knows_quorum() && self.primary().is_outage(gap);
+            if is_unexplained {
+                self.phases.record_unexplained_election(at, gap);
+            }
+            self.phases.end_wait(at, gap, is_failover && !is_unexplained);
             if is_failover || self.primary().is_outage(gap) {
                 self.phases.record_interruption();
             }
@@ -444,6 +449,30 @@ mod tests {
         let settings =
             RecorderSettings { started, leader_term: None, mix, gap_min, interval, open_loop };
         (started, Recorder::new(settings))
+    }
+
+    #[test]
+    fn an_outage_with_a_new_term_is_a_failover_only_if_the_quorum_is_known() {
+        for (cannot_probe, wait_ms, is_failover) in
+            [(false, 3000, true), (true, 3000, false), (true, 20, true)]
+        {
+            let (mut now, mut recorder) = recorder(false);
+            recorder.phases.cannot_probe = cannot_probe;
+            for (term, wait_ms) in [(1, 1), (1, 1), (1, 1), (2, wait_ms)] {
+                let sent = now;
+                recorder.record_start(Kind::Put, sent, sent);
+                for _ in 0..wait_ms {
+                    now += ms(1);
+                    recorder.tick(now);
+                }
+                let leader_term = Some(LeaderTerm { leader: 0, term });
+                let success =
+                    Success { due_at: sent, sent, attempts: 1, leader_term, is_miss: false };
+                recorder.record_success(now, Kind::Put, &success);
+            }
+            let report = recorder.phases.report(ms(100), false);
+            assert_eq!(report.unexplained_elections.is_empty(), is_failover, "{wait_ms} ms");
+        }
     }
 
     /// An operation waiting for a free worker is late, but that is not a cluster outage.

@@ -21,7 +21,10 @@ pub fn query_leadership(client: Client) -> BoxFuture<'static, Leadership> {
 /// Queries the nodes during each outage, for as long as this future is polled. Over a WAN, an
 /// ordinary request outlasts the interval, and queries would add to the measured load.
 pub(super) async fn watch(run: &RunState) -> ! {
-    let Target::Raft(raft) = &run.target else { std::future::pending::<!>().await };
+    let Target::Raft(raft) = &run.target else {
+        run.recorder().phases.cannot_probe = true;
+        std::future::pending::<!>().await
+    };
     // The number of successes identifies a wait.
     let current_outage = || {
         let recorder = run.recorder();

@@ -4,7 +4,7 @@ use std::fmt::{self, Write as _};
 
 use chaos_files::load_report::{Latency, LoadReport, Service};
 use raft_bench::TimeSeries;
-use raft_console::numbers::{as_float, grouped, rounded, span, three_digits};
+use raft_console::numbers::{as_float, counted, grouped, rounded, span, three_digits};
 
 use super::expect::has_percentile;
 use super::{TAIL_SAMPLES_MIN, describe_outages};
@@ -56,6 +56,10 @@ pub(super) fn write(out: &mut String, summary: &LoadReport, series: &TimeSeries)
             count => format!("{count} leader changes; the longest took {}", span(longest)),
         };
         row("failovers", text)?;
+    }
+    if let elections @ 1.. = summary.phases.unexplained_elections.len() {
+        let outages = counted(elections, "outage");
+        row("new terms", format!("after {outages}, by a failover or a lost quorum"))?;
     }
     let losses = &summary.phases.quorum_losses;
     if let Some(longest) = losses.iter().map(|loss| loss.length).max() {

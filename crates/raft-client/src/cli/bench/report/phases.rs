@@ -157,6 +157,7 @@ mod tests {
             last_phase: Some(Phase::Healthy),
             recoveries: vec![Recovery { fault_at: MS(10_000), healthy_at: MS(13_000) }],
             quorum_losses: Vec::new(),
+            unexplained_elections: Vec::new(),
         }
     }
 
