@@ -349,6 +349,13 @@ impl FaultInjector {
     ) -> Result<(), Failure> {
         self.list.is_in_sequence |= !draw.then.is_empty();
         let had_quorum = self.supervisor.leadership() != Leadership::NoQuorum;
+        let were_unavailable = self.supervisor.unavailable();
+        // If followers reject writes, failures at one node say nothing about the others.
+        record.excused = if self.supervisor.poller().observer.only_leader_writes() {
+            self.supervisor.members().iter().map(|id| id.0).collect()
+        } else {
+            record.nodes.iter().map(|id| id.0).collect()
+        };
         let fault = match self.inject(draw, &mut record, view).await {
             Ok(Some(fault)) => fault,
             ended => {
@@ -357,6 +364,12 @@ impl FaultInjector {
             }
         };
         record.lost_quorum = had_quorum && self.supervisor.leadership() == Leadership::NoQuorum;
+        let unavailable = self.supervisor.unavailable();
+        let is_cut_off =
+            |(leader, _)| unavailable.contains(&leader) && !were_unavailable.contains(&leader);
+        record.leader_hit |=
+            record.kind == FaultKind::Partition && record.before.is_some_and(is_cut_off);
+        record.excused.extend(unavailable.iter().map(|id| id.0));
         if draw.fault.destroys_data(self.supervisor.members().len()) {
             self.data_losses.extend(&record.nodes);
         }

@@ -136,13 +136,17 @@ pub(crate) struct FaultRecord {
     /// `None` while the fault is active.
     pub(crate) at_us: u64,
     pub(crate) until_us: Option<u64>,
-    /// Whether the fault took down the leader.
+    /// The nodes whose own clients may fail during the fault.
+    pub(crate) excused: BTreeSet<u64>,
+    /// Whether the fault took down the leader, or cut it off from a quorum.
     pub(crate) leader_hit: bool,
     /// Whether the fault left a cluster of several nodes without a quorum.
     pub(crate) lost_quorum: bool,
     /// The leader and its term, if known: before the fault, and on recovery or at the next fault.
     pub(crate) before: Option<(NodeId, u64)>,
     pub(crate) after: Option<(NodeId, u64)>,
+    /// When a later term was first seen.
+    pub(crate) elected_us: Option<u64>,
     /// The causes of the elections after the fault.
     pub(crate) elections: Elections,
     pub(crate) recovery: RecoveryTime,
@@ -172,10 +176,12 @@ impl FaultRecord {
             nodes,
             at_us: monotonic_us(),
             until_us: None,
+            excused: BTreeSet::new(),
             leader_hit: false,
             lost_quorum: false,
             before: None,
             after: None,
+            elected_us: None,
             elections: Elections::default(),
             recovery: RecoveryTime::NotYet,
             outcome: FaultOutcome::Indeterminate,
@@ -257,12 +263,15 @@ impl FaultRecord {
     }
 
     /// Whether to record this leader: the cluster has not recovered from the fault, and the last
-    /// recorded leader differs. If the fault took down the leader, only a later term counts.
+    /// recorded leader differs. If the fault took down the leader, only a later term counts. A
+    /// leader can outlast a brief partition, however.
     pub(crate) fn expects(&self, leader: (NodeId, u64)) -> bool {
         let (_, term) = leader;
         let open =
             self.recovery == RecoveryTime::NotYet && (self.leader_hit || self.until_us.is_some());
-        open && self.after != Some(leader) && (self.is_later_term(term) || !self.leader_hit)
+        let is_healed = self.kind == FaultKind::Partition && self.until_us.is_some();
+        let may_be_same = !self.leader_hit || is_healed;
+        open && self.after != Some(leader) && (self.is_later_term(term) || may_be_same)
     }
 
     /// Records a leader after the fault, and the causes of all elections since its injection. If
@@ -279,6 +288,7 @@ impl FaultRecord {
         let (_, term) = leader;
         if self.is_later_term(term) {
             self.elections = causes;
+            self.elected_us.get_or_insert(monotonic_us());
         }
         self.after = Some(leader);
     }

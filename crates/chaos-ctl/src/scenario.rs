@@ -287,6 +287,7 @@ impl Run {
             hashes,
             summary: engine.faults.supervisor.journal().summary().clone(),
             records: engine.faults.take_records(),
+            outage_min_us: engine.reporter.outage_min_us,
             missing: engine.faults.capabilities.missing.clone(),
             clients,
             nodes: engine.faults.supervisor.cluster().ids(),

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::named::named_enum;
-use crate::outage::Window;
+use crate::outage::{PartialOutage, Window};
 
 named_enum! {
     /// A fault type. Scenarios use the same names.
@@ -72,8 +72,8 @@ pub struct OutcomeCounts {
     pub indeterminate: u64,
 }
 
-/// The number of elections that nodes started, by cause. Displays as
-/// `leader lost (2 elections), hand-over`.
+/// The number of campaigns that nodes started, by cause. Most never raise the term, so it displays
+/// only the causes: `leader lost, hand-over`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Elections {
@@ -99,11 +99,7 @@ impl fmt::Display for Elections {
             ("leader lost", self.leader_lost),
             ("hand-over", self.transfer),
         ];
-        let causes = causes.into_iter().filter_map(|(cause, count)| match count {
-            0 => None,
-            1 => Some(cause.to_owned()),
-            _ => Some(format!("{cause} ({count} elections)")),
-        });
+        let causes = causes.into_iter().filter(|(_, count)| *count > 0).map(|(cause, _)| cause);
         f.write_str(&causes.collect::<Vec<_>>().join(", "))
     }
 }
@@ -125,7 +121,7 @@ pub struct FaultResult {
     pub at_mono_us: u64,
     /// When it ended.
     pub until_mono_us: Option<u64>,
-    /// Whether it took down the leader.
+    /// Whether it took down the leader, or cut it off from a quorum.
     pub leader_hit: bool,
     /// Whether it left a cluster of several nodes without a quorum.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -151,7 +147,10 @@ pub struct FaultResult {
     /// The longest time without an acknowledged write during the fault, even if it was not an
     /// outage. Times below 2 ms are rounded up to 2 ms. `None` if it was not measured.
     pub pause_us: Option<u64>,
-    /// Whether the workload itself stalled. If so, the three times above are lower bounds, and an
+    /// The longest period in which a share of the writes kept failing, if it outlasted `gap_us`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub partial_outage: Option<PartialOutage>,
+    /// Whether the workload itself stalled. If so, the times above are lower bounds, and an
     /// outage may be missing.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub workload_stalled: bool,
@@ -182,6 +181,9 @@ pub struct FaultResult {
     pub outcome: FaultOutcome,
     /// Why it was skipped, or why its outcome is uncertain.
     pub reason: String,
+    /// The ports on which nodes reached each other despite a partition.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub uncut_ports: Vec<String>,
     /// The files that lost unsynced data in a power loss, each with its node and the number of
     /// bytes. `raft-server`'s simulated disk reports only the total.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

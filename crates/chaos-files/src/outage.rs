@@ -5,6 +5,7 @@
 //! *failover* is a pause that ends with a new leader or term.
 
 mod live;
+mod partial;
 #[cfg(test)]
 mod tests;
 
@@ -13,6 +14,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 pub use self::live::{LivePauses, WriteEffect};
+pub use self::partial::{PartialOutage, WriteLog};
 use crate::load_report::{GapSummary, LoadReport};
 use raft_console::numbers::micros;
 
@@ -78,6 +80,8 @@ pub struct FaultSpan {
     pub until_us: Option<u64>,
     /// Whether the fault took down the leader.
     pub hit_leader: bool,
+    /// When the supervisor first saw a new leader or term after the fault.
+    pub elected_us: Option<u64>,
     /// Whether the fault took effect. If not, it is ignored when pauses are attributed to other
     /// faults.
     pub took_effect: bool,
@@ -112,7 +116,7 @@ pub struct Pauses {
     /// The periods in which the workload itself was not running.
     stalls: Vec<Window>,
     /// Shorter pauses are normal for the workload.
-    outage_min_us: u64,
+    pub outage_min_us: u64,
 }
 
 impl Pauses {
@@ -173,10 +177,11 @@ impl Pauses {
         let during = Window { from_us: fault.at_us, to_us: until_us };
 
         // A pause during the fault belongs to it, unless the pause began with a later fault.
-        let is_own = |pause: &Window| {
-            pause.overlaps(during)
+        let is_own_in = |period, pause: &Window| {
+            pause.overlaps(period)
                 && !later.clone().any(|other| other.took_effect && pause.starts_with(other.at_us))
         };
+        let is_own = |pause: &Window| is_own_in(during, pause);
         let own_pauses: Vec<Window> = self.all.iter().copied().filter(is_own).collect();
 
         // A pause that is already an earlier fault's outage remains an outage here, even below the
@@ -185,16 +190,26 @@ impl Pauses {
         let shared = |pause| earlier.clone().find(|(_, cost)| cost.outage == Some(pause));
         let is_outage = |pause: &Window| min_us <= pause.length_us() || shared(*pause).is_some();
 
+        // A client script does not report terms. Its failover is the longest pause that began before
+        // the new leader was seen, even if the old leader served for a while, as with a lease.
+        let election = fault.elected_us.filter(|_| self.failovers.is_empty());
+        let election =
+            election.map(|elected_us| Window { to_us: elected_us.min(next_us), ..during });
+        let unmarked = election.and_then(|election| {
+            longest(self.all.iter().copied().filter(|pause| is_own_in(election, pause)))
+        });
+
         // A failover is an outage however short it is. If the fault hit the leader and no pause is
         // marked as a failover, assume that the longest pause directly after the fault was the
         // failover. If there is none, the workload was idle, and saw the failover late.
         let effects =
             own_pauses.iter().copied().filter(|pause| self.is_effect(*pause, fault.at_us));
         let first = longest(effects.clone().filter(|pause| self.failovers.contains(pause)))
+            .or(unmarked)
             .or_else(|| longest(effects.filter(|pause| fault.hit_leader || is_outage(pause))))
             .or_else(|| self.failovers.iter().copied().find(is_own).filter(|_| fault.hit_leader));
         let outage = longest(own_pauses.iter().copied().filter(is_outage).chain(first));
-        let pause = longest(own_pauses.iter().copied());
+        let pause = longest(own_pauses.iter().copied().chain(first));
 
         let is_new = |other: &Window| {
             let other = Some(*other);

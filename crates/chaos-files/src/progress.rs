@@ -75,6 +75,19 @@ pub struct BenchProgress {
     /// The end and the length of each pause that ended in this interval, and lasted at least
     /// [`SHORT_PAUSE_US`](crate::outage::SHORT_PAUSE_US). Missing in older runs.
     pub pauses_us: Option<Vec<(u64, u64)>>,
+    /// The completed writes of each node's clients, starting with node 1. Empty unless each client
+    /// is pinned to a node.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub node_writes: Vec<WriteCounts>,
+}
+
+/// Completed writes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WriteCounts {
+    /// Acknowledged writes.
+    pub ok: u64,
+    /// Writes that failed, or have an unknown outcome.
+    pub failed: u64,
 }
 
 named_enum! {

@@ -328,6 +328,7 @@ impl RunState {
         let node = self.target.scripts().map(|scripts| scripts.node_of(worker.id));
         let span = self.span(sent, now);
         self.record(&HistoryRecord { worker: worker.id, task: &task, span, node }, &result);
+        self.record_node_write(worker.id, kind, result.is_ok());
         let sender = Sender { id: worker.id, is_reader: self.workload.is_reader(worker.id) };
         match result {
             Ok(OpResponse { outcome, leader_term, attempts, index, .. }) => {
@@ -370,6 +371,16 @@ impl RunState {
                 self.recorder().record_wait(sender, sent, now, completion);
                 self.on_client_error().await;
             }
+        }
+    }
+
+    /// Counts the write of a client program for the supervisor, which looks for partial outages.
+    fn record_node_write(&self, worker: usize, kind: Kind, is_ok: bool) {
+        if let Some(scripts) = self.target.scripts()
+            && !kind.is_read()
+            && let Some(recent) = &mut self.recorder().recent
+        {
+            recent.record_node_write(worker % scripts.nodes, is_ok);
         }
     }
 

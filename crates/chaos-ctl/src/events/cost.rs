@@ -346,7 +346,13 @@ impl Costs {
                 self.faults.pop_front();
             }
             self.faults.push_back(TrackedFault {
-                span: FaultSpan { at_us, until_us: None, hit_leader, took_effect: true },
+                span: FaultSpan {
+                    at_us,
+                    until_us: None,
+                    hit_leader,
+                    elected_us: None,
+                    took_effect: true,
+                },
                 causes: Vec::new(),
                 effect: if source.is_some() { WriteEffect::Pending } else { WriteEffect::Unknown },
                 lost_quorum: false,
@@ -367,7 +373,7 @@ impl Costs {
             return;
         }
         // The gaps are in the benchmark's final report.
-        let progress = BenchProgress { pauses_us: None, ..*progress };
+        let progress = BenchProgress { pauses_us: None, ..progress.clone() };
         let line = serde_json::to_string(&progress).expect("plain data serialises to JSON") + "\n";
         if let Err(error) = file.write_all(line.as_bytes()) {
             tracing::warn!(%error, "could not save the workload's progress");

@@ -283,6 +283,11 @@ pub(crate) trait Observer: Debug + Send + Sync {
         commit_index
     }
 
+    /// Whether followers reject writes instead of forwarding them to the leader.
+    fn only_leader_writes(&self) -> bool {
+        false
+    }
+
     /// Whether there is a stale leader that cannot be recognised by its term.
     fn has_multiple_leaders(&self, _now: Instant) -> bool {
         false

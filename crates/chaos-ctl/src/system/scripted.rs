@@ -151,6 +151,10 @@ impl Observer for Probes {
         nodes.iter().map(|id| self.state().writes(*id)).sum()
     }
 
+    fn only_leader_writes(&self) -> bool {
+        self.state().only_leader_writes()
+    }
+
     fn has_multiple_leaders(&self, now: Instant) -> bool {
         self.state().claimants(now).count() > 1
     }

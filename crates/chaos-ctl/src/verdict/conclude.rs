@@ -5,7 +5,9 @@ use std::path::Path;
 
 use chaos_files::check::{BusyMachine, Check, CheckId, CheckResult, passed_text};
 use chaos_files::fault::{FaultOutcome, FaultResult};
-use chaos_files::outage::{Pauses, Spread};
+use chaos_files::lines;
+use chaos_files::outage::{Pauses, Spread, WriteLog};
+use chaos_files::progress::PROGRESS_FILE;
 use chaos_files::results::{Results, SCHEMA};
 use serde_json::Value;
 
@@ -33,8 +35,7 @@ impl Findings {
             entries.look_up(history, logs);
         }
 
-        let write_pauses = self.clients.lists.as_ref().map(Pauses::of);
-        let faults = fault_results::compute(&self.records, write_pauses.as_ref());
+        let faults = self.fault_results(dir);
         let effective: Vec<&FaultResult> =
             faults.iter().filter(|fault| fault.has_evidence()).collect();
         let on_leader = || effective.iter().copied().filter(|fault| fault.leader_hit);
@@ -95,6 +96,18 @@ impl Findings {
         results.suspects = suspects::compute(&results);
         results.set_verdict(code, reason);
         results
+    }
+
+    fn fault_results(&self, dir: &Path) -> Vec<FaultResult> {
+        let mut pauses = self.clients.lists.as_ref().map(Pauses::of);
+        if let Some((pauses, outage_min_us)) = pauses.as_mut().zip(self.outage_min_us) {
+            pauses.outage_min_us = outage_min_us;
+        }
+        let mut writes = WriteLog::default();
+        if let Err(error) = lines::each(&dir.join(PROGRESS_FILE), |line| writes.record(&line)) {
+            tracing::warn!(%error, "could not look for partial outages");
+        }
+        fault_results::compute(&self.records, pauses.as_ref(), &writes)
     }
 
     /// The part of the results that describes the run.

@@ -4,28 +4,59 @@
 use std::collections::BTreeSet;
 
 use chaos_files::fault::FaultResult;
-use chaos_files::outage::{FaultCost, FaultSpan, Pauses, SHORT_PAUSE_US, Spread, Window};
+use chaos_files::outage::{
+    FaultCost, FaultSpan, PartialOutage, Pauses, SHORT_PAUSE_US, Spread, Window, WriteLog,
+};
 
-use crate::record::{FaultRecord, RecoveryTime};
+use crate::record::{Doubt, FaultRecord, RecoveryTime};
 
 /// The fault results, in injection order. Without the list client's write gaps, the outages are
 /// unknown.
-pub(super) fn compute(records: &[FaultRecord], pauses: Option<&Pauses>) -> Vec<FaultResult> {
+pub(super) fn compute(
+    records: &[FaultRecord],
+    pauses: Option<&Pauses>,
+    writes: &WriteLog,
+) -> Vec<FaultResult> {
     let mut records: Vec<&FaultRecord> = records.iter().collect();
     records.sort_by_key(|record| record.at_us);
-    let mut results: Vec<FaultResult> = records.into_iter().map(without_outages).collect();
-    let span = |result: &FaultResult| FaultSpan {
-        at_us: result.at_mono_us,
-        until_us: result.until_mono_us,
-        hit_leader: result.leader_hit,
+    let mut results: Vec<FaultResult> = records.iter().copied().map(without_outages).collect();
+    let span = |(record, result): (&&FaultRecord, &FaultResult)| FaultSpan {
+        at_us: record.at_us,
+        until_us: record.until_us,
+        hit_leader: record.leader_hit,
+        elected_us: record.elected_us,
         took_effect: result.has_evidence(),
     };
-    let spans: Vec<FaultSpan> = results.iter().map(span).collect();
+    let spans: Vec<FaultSpan> = records.iter().zip(&results).map(span).collect();
     for (index, cost) in pauses.iter().flat_map(|pauses| pauses.attribute(&spans)).enumerate() {
         results[index].same_outage_as = cost.same_outage_as.map(|other| results[other].number);
         add_cost(&mut results[index], &cost);
+        let outage_us = cost.outage.map_or(0, Window::length_us);
+        results[index].partial_outage =
+            partial_outage(&records, index, writes).filter(|partial| partial.outlasts(outage_us));
     }
     results
+}
+
+/// The longest partial outage between the fault with this index and the next one. It must have begun
+/// before the cluster had recovered.
+fn partial_outage(
+    records: &[&FaultRecord],
+    index: usize,
+    writes: &WriteLog,
+) -> Option<PartialOutage> {
+    let record = records[index];
+    let next_us = records.get(index + 1).map_or(u64::MAX, |next| next.at_us);
+    let recovered_us = |record: &FaultRecord| match record.recovery {
+        RecoveryTime::At(us) => us,
+        RecoveryTime::NotYet | RecoveryTime::Preempted => u64::MAX,
+    };
+    // The nodes of an earlier fault may still be down, or catching up.
+    let earlier = records[..index].iter().rev();
+    let overlapping = earlier.take_while(|other| record.at_us < recovered_us(other));
+    let excused = overlapping.flat_map(|other| &other.excused).chain(&record.excused);
+    let period = Window { from_us: record.at_us, to_us: next_us };
+    writes.longest_outage(period, recovered_us(record), &excused.copied().collect())
 }
 
 /// The distributions of the longest gaps between acknowledged writes.
@@ -62,14 +93,19 @@ pub(super) fn outages<'a>(results: impl Iterator<Item = &'a FaultResult>) -> Opt
 
 /// The distribution of the longest write gap during each of these faults.
 fn pauses<'a>(results: impl Iterator<Item = &'a FaultResult>) -> Option<Spread> {
-    Spread::of(with_distinct_pauses(results).filter_map(|result| result.pause_us))
+    Spread::of(with_distinct_pauses(results).filter_map(longest_gap_us))
+}
+
+/// The longest time without an acknowledged write, for all keys and clients or for some of them.
+fn longest_gap_us(result: &FaultResult) -> Option<u64> {
+    result.pause_us.max(result.partial_outage.map(|partial| partial.length_us))
 }
 
 /// The median of [`pauses`] if every stall of the workload hid an arbitrarily long outage.
 fn worst_case_median_us<'a>(results: impl Iterator<Item = &'a FaultResult>) -> u64 {
     let (stalled, observed): (Vec<_>, Vec<_>) = results.partition(|result| result.workload_stalled);
     let pauses_us = with_distinct_pauses(observed.into_iter())
-        .filter_map(|result| result.pause_us)
+        .filter_map(longest_gap_us)
         .chain(stalled.iter().map(|_| u64::MAX));
     Spread::of(pauses_us).map_or(0, |spread| spread.median_us)
 }
@@ -112,6 +148,7 @@ fn without_outages(record: &FaultRecord) -> FaultResult {
         gap_us: None,
         first_gap_us: None,
         pause_us: None,
+        partial_outage: None,
         workload_stalled: false,
         same_outage_as: None,
         outage: None,
@@ -126,6 +163,10 @@ fn without_outages(record: &FaultRecord) -> FaultResult {
         overtaken: record.recovery == RecoveryTime::Preempted,
         outcome: record.outcome,
         reason: record.reason.clone(),
+        uncut_ports: match &record.doubt {
+            Some(Doubt::UncutTraffic(ports)) => ports.iter().map(ToString::to_string).collect(),
+            _ => Vec::new(),
+        },
         lost_files: record.damage.lost_files.clone(),
         torn: record.damage.torn.clone(),
         undone_names: record.damage.undone_names.clone(),
@@ -139,11 +180,16 @@ mod tests {
 
     use chaos_files::fault::{FaultKind, FaultOutcome};
     use chaos_files::load_report::{GapSummary, LoadReport, Service, Stall};
+    use chaos_files::progress::{BenchProgress, WriteCounts};
 
     use super::*;
     use crate::verdict::fault_text::sentence;
 
     const MS: u64 = 1000;
+
+    fn compute(records: &[FaultRecord], pauses: Option<&Pauses>) -> Vec<FaultResult> {
+        super::compute(records, pauses, &WriteLog::default())
+    }
 
     fn fault(number: u32, from_ms: u64, to_ms: u64, leader_hit: bool) -> FaultRecord {
         FaultRecord {
@@ -251,6 +297,37 @@ mod tests {
         assert_eq!((results[0].pause_us, results[0].later_gap_us), (Some(10 * MS), None));
         assert_eq!(outages(results.iter()).unwrap().count, 2);
         assert_eq!(super::pauses(results.iter()).unwrap().count, 4);
+    }
+
+    /// The old leader serves until its lease expires, and normal gaps are almost as long.
+    #[test]
+    fn every_failover_has_a_cost_even_if_the_clients_report_no_terms() {
+        let mut pauses = load(&[(1010, 1020), (1900, 1918), (2500, 2519)]);
+        pauses.outage_min_us = 1000 * MS;
+        let cost = |elected_ms: Option<u64>, until_ms, leader_hit| {
+            let elected_us = elected_ms.map(|ms| ms * MS);
+            let record = FaultRecord { elected_us, ..fault(0, 1000, until_ms, leader_hit) };
+            compute(&[record], Some(&pauses))[0].gap_us
+        };
+        assert_eq!(cost(Some(1910), 4000, true), Some(18 * MS));
+        assert_eq!(cost(Some(1910), 1005, false), Some(18 * MS), "the leader stepped down");
+        assert_eq!(cost(None, 4000, false), None);
+    }
+
+    #[test]
+    fn a_partial_outage_counts_towards_the_limits() {
+        let mut writes = WriteLog::default();
+        for tick in 11..=50 {
+            let down = WriteCounts { ok: 0, failed: 9 };
+            let node_writes = vec![down, WriteCounts { ok: 2, failed: 1 }];
+            let (mono_us, length_us) = (tick * 100 * MS, 100 * MS);
+            writes.record(&BenchProgress { mono_us, length_us, node_writes, ..Default::default() });
+        }
+        let record = FaultRecord { excused: [1].into(), ..fault(0, 1000, 5000, false) };
+        let results = super::compute(&[record], Some(&load(&[(2000, 2300)])), &writes);
+        let expected = PartialOutage { length_us: 4000 * MS, percent: 33 };
+        assert_eq!(results[0].partial_outage, Some(expected));
+        assert_eq!(pauses(results.iter()).unwrap().max_us, 4000 * MS);
     }
 
     #[test]

@@ -104,6 +104,8 @@ pub(crate) struct Findings {
     pub(crate) hashes: HashComparison,
     pub(crate) summary: Summary,
     pub(crate) records: Vec<FaultRecord>,
+    /// The outage threshold with which faults were reported during the run.
+    pub(crate) outage_min_us: Option<u64>,
     /// The fault types that this machine does not support, with the reasons.
     pub(crate) missing: BTreeMap<&'static str, String>,
     pub(crate) clients: ClientResults,

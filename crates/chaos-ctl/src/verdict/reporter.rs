@@ -2,6 +2,7 @@
 //! rules as the final results.
 
 use chaos_files::fault::{FaultOutcome, FaultResult};
+use chaos_files::outage::LivePauses;
 
 use super::fault_results;
 use crate::events::cost::CostTracker;
@@ -17,12 +18,15 @@ pub(crate) struct FaultReporter {
     costs: CostTracker,
     /// The number of faults reported so far, in injection order.
     reported: u32,
+    /// The outage threshold when the first fault was reported. The workload's own threshold drifts,
+    /// and the final results must not contradict a printed line.
+    pub(crate) outage_min_us: Option<u64>,
 }
 
 impl FaultReporter {
     /// The preferred benchmark in `costs` must be the list client.
     pub(crate) fn new(costs: CostTracker) -> Self {
-        Self { costs, reported: 0 }
+        Self { costs, reported: 0, outage_min_us: None }
     }
 
     /// When the list client started its workload, on the monotonic clock. `None` if it has not
@@ -45,7 +49,15 @@ impl FaultReporter {
         let complete_us = self.costs.with_preferred(|live| live.current().from_us).unwrap_or(0);
         let from = self.reported;
         let record = |number| ended.iter().rfind(|record| record.number == Some(number));
-        while record(self.reported).and_then(settled_at).is_some_and(|us| us < complete_us) {
+        let is_known = |fault: &FaultRecord| {
+            let is_last =
+                active.is_empty() && ended.iter().all(|other| other.number <= fault.number);
+            let is_failing =
+                |live: &mut LivePauses| live.writes().is_failing(fault.at_us, &fault.excused);
+            settled_at(fault).is_some_and(|us| us < complete_us)
+                && !(is_last && self.costs.with_preferred(is_failing) == Some(true))
+        };
+        while record(self.reported).is_some_and(is_known) {
             self.reported += 1;
         }
         if from == self.reported {
@@ -54,17 +66,21 @@ impl FaultReporter {
 
         let oldest = from.saturating_sub(EARLIER_FAULTS_MAX);
         let oldest_us = record(oldest).map_or(0, |record| record.at_us);
-        let pauses = self.costs.with_preferred(|live| {
+        let measured = self.costs.with_preferred(|live| {
             live.keep_from(oldest_us);
-            live.since(oldest_us)
+            let mut pauses = live.since(oldest_us);
+            pauses.outage_min_us = *self.outage_min_us.get_or_insert(pauses.outage_min_us);
+            (pauses, live.writes().clone())
         });
+        let (pauses, writes) = measured.unzip();
         let kept = ended.iter().filter(|record| Some(oldest) <= record.number);
         // An active fault has no outcome yet, and may already be the cause of an outage.
         let active = active
             .iter()
             .map(|fault| FaultRecord { outcome: FaultOutcome::Installed, ..(*fault).clone() });
         let records: Vec<FaultRecord> = kept.cloned().chain(active).collect();
-        let mut results = fault_results::compute(&records, pauses.as_ref());
+        let mut results =
+            fault_results::compute(&records, pauses.as_ref(), &writes.unwrap_or_default());
         results.retain(|result| (from..self.reported).contains(&result.number));
         results
     }
@@ -82,6 +98,7 @@ fn settled_at(record: &FaultRecord) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use chaos_files::fault::FaultKind;
+    use chaos_files::outage::WriteLog;
     use chaos_files::progress::BenchProgress;
 
     use super::*;
@@ -147,7 +164,7 @@ mod tests {
             assert_eq!(reported(progress(at + 900, &[]), &ended), expected);
         }
         let kept = costs.with_preferred(|live| live.since(0)).unwrap();
-        let old = &fault_results::compute(&[kill(0)], Some(&kept))[0];
+        let old = &fault_results::compute(&[kill(0)], Some(&kept), &WriteLog::default())[0];
         assert_eq!(old.outage, None, "old pauses are dropped");
     }
 

@@ -5,7 +5,7 @@ use std::fmt;
 
 use raft_console::numbers::HumanMicros;
 
-use super::{FaultSpan, Pauses, Window, outage_min_us, recurring_threshold_us};
+use super::{FaultSpan, Pauses, Window, WriteLog, outage_min_us, recurring_threshold_us};
 use crate::progress::BenchProgress;
 
 /// Retention limits for finished pauses, by age and by count.
@@ -95,6 +95,7 @@ pub struct LivePauses {
     failovers: BTreeSet<Window>,
     /// The workload's latest stalls. They do not expire, because a pause can have any length.
     stalls: VecDeque<Window>,
+    writes: WriteLog,
     latest: BenchProgress,
     /// The latest time at which a write is known to have been acknowledged.
     acknowledged_us: u64,
@@ -125,6 +126,8 @@ impl LivePauses {
             self.finished.pop_front();
             self.failovers.remove(&oldest);
         }
+        self.writes.record(progress);
+        self.writes.forget(cutoff_us, RETAINED_MAX);
         if progress.stalled_us > 0 {
             self.stalls.push_front(Window::ending_at(progress.mono_us, progress.stalled_us));
             self.stalls.truncate(STALLS_MAX);
@@ -136,6 +139,11 @@ impl LivePauses {
     /// The latest time at which a write is known to have been acknowledged.
     pub fn acknowledged_us(&self) -> u64 {
         self.acknowledged_us
+    }
+
+    /// The recent writes of each node's clients.
+    pub fn writes(&self) -> &WriteLog {
+        &self.writes
     }
 
     /// The latest progress.

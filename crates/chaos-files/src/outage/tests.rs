@@ -25,6 +25,7 @@ fn on_follower(from_ms: u64, to_ms: u64) -> FaultSpan {
         at_us: from_ms * MS,
         until_us: Some(to_ms * MS),
         hit_leader: false,
+        elected_us: None,
         took_effect: true,
     }
 }

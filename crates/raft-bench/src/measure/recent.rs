@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use chaos_files::outage::{SHORT_PAUSE_US, Window};
-use chaos_files::progress::{BenchProgress, PAUSES_MAX};
+use chaos_files::progress::{BenchProgress, PAUSES_MAX, WriteCounts};
 use hdrhistogram::Histogram;
 use raft_console::numbers::micros;
 use tokio::time::Instant;
@@ -28,6 +28,8 @@ pub(crate) struct RecentLoad {
     failover: Option<(Duration, Instant)>,
     /// All such periods, except very short ones.
     pauses: Vec<(Duration, Instant)>,
+    /// The completed writes of each node's clients.
+    node_writes: Vec<WriteCounts>,
     /// How long this process was stalled.
     stalled: Duration,
 }
@@ -45,6 +47,7 @@ impl RecentLoad {
             longest_gap: None,
             failover: None,
             pauses: Vec::new(),
+            node_writes: Vec::new(),
             stalled: Duration::ZERO,
         }
     }
@@ -72,6 +75,15 @@ impl RecentLoad {
     /// Records that a write gap ended with a new leader or term.
     pub(crate) fn record_failover(&mut self, now: Instant, gap: Duration) {
         self.failover = self.failover.max(Some((gap, now)));
+    }
+
+    /// Records the result of a write by a client that is pinned to the node with this index.
+    pub(crate) fn record_node_write(&mut self, index: usize, is_ok: bool) {
+        if self.node_writes.len() <= index {
+            self.node_writes.resize(index + 1, WriteCounts::default());
+        }
+        self.node_writes[index].ok += u64::from(is_ok);
+        self.node_writes[index].failed += u64::from(!is_ok);
     }
 
     /// Records a stall of this process.
@@ -118,6 +130,7 @@ impl RecentLoad {
             outage_min_us: Some(micros(writes.outage_min())),
             started_us: Some(mono_us(writes.started)),
             pauses_us: Some(pauses.collect()),
+            node_writes: self.node_writes.clone(),
         }
     }
 }
