@@ -22,6 +22,8 @@ pub struct Client {
     command: String,
     log: Option<PathBuf>,
     timeout: Duration,
+    /// The timeout for a process's first response, if it is longer.
+    startup_timeout: Duration,
     /// `None` while no process is running. The next call then starts one.
     process: Option<Process>,
     /// The in-flight call and its deadline.
@@ -35,11 +37,14 @@ pub struct Client {
 
 impl Client {
     /// Creates a client that runs `command` with `sh -c`. Its standard error is appended to `log`.
-    pub fn new(command: &str, log: Option<&Path>) -> Self {
+    /// Each new process has `startup_timeout` for its first response, and at least
+    /// [`ANSWER_TIMEOUT`].
+    pub fn new(command: &str, log: Option<&Path>, startup_timeout: Duration) -> Self {
         Self {
             command: command.to_owned(),
             log: log.map(Path::to_owned),
             timeout: ANSWER_TIMEOUT,
+            startup_timeout,
             process: None,
             pending: None,
             calls: 0,
@@ -69,13 +74,13 @@ impl Client {
         }
         self.calls += 1;
         let call = Call { id: self.calls, request: request.clone() };
-        let mut process = match self.process.take() {
-            Some(process) => process,
-            None => self.start()?,
+        let (mut process, timeout) = match self.process.take() {
+            Some(process) => (process, self.timeout),
+            None => (self.start()?, self.first_timeout()),
         };
         process.send(call.line());
         self.process = Some(process);
-        self.pending = Some((call, Instant::now() + self.timeout));
+        self.pending = Some((call, Instant::now() + timeout));
         self.receive().await
     }
 
@@ -85,6 +90,10 @@ impl Client {
         if self.pending.take().is_some() {
             self.process = None;
         }
+    }
+
+    fn first_timeout(&self) -> Duration {
+        self.timeout.max(self.startup_timeout)
     }
 
     fn start(&self) -> Result<Process, ClientError> {
@@ -121,12 +130,12 @@ impl Client {
     /// Handles a response timeout. A client that has never responded may not be flushing its
     /// output, which is an error. One that has responded before is probably waiting for its node.
     fn on_timeout(&self) -> Result<Answer, ClientError> {
-        let error = format!("the client did not respond within {} s", self.timeout.as_secs_f64());
         if self.has_answered {
-            return Ok(Answer::Unknown(error));
+            return Ok(Answer::Unknown("the client did not respond in time".to_owned()));
         }
+        let seconds = self.first_timeout().as_secs_f64();
         let hint = "flush standard output after each response, and give each call a timeout";
-        Err(ClientError::new(error, hint))
+        Err(ClientError::new(format!("the client did not respond within {seconds} s"), hint))
     }
 
     fn on_exit(&mut self, cause: &str) -> Result<Answer, ClientError> {
@@ -159,7 +168,7 @@ mod tests {
     fn client(script: &str, log: Option<&Path>) -> Client {
         let ok = r#"ok() { echo "{\"id\":$id,\"result\":\"ok\",\"value\":\"$1\"}"; }"#;
         let loop_start = "while read -r line; do id=${line#*:}; id=${id%%,*}";
-        Client::new(&format!("{ok}; {loop_start}; {script}; done"), log)
+        Client::new(&format!("{ok}; {loop_start}; {script}; done"), log, Duration::ZERO)
     }
 
     async fn get(client: &mut Client) -> Result<Answer, ClientError> {
@@ -200,7 +209,7 @@ mod tests {
 
     #[tokio::test]
     async fn exit_is_noticed_although_a_child_keeps_the_pipes() {
-        let response = get(&mut Client::new("sleep 100 & exit 3", None)).await;
+        let response = get(&mut Client::new("sleep 100 & exit 3", None, Duration::ZERO)).await;
         assert_eq!(response, Ok(Answer::Unknown("the client exited: exit status: 3".to_owned())));
     }
 
@@ -214,6 +223,16 @@ mod tests {
             }
         };
         assert_eq!(result.unwrap_err().error, "the client did not respond within 0.1 s");
+    }
+
+    #[tokio::test]
+    async fn each_new_process_may_start_slowly() {
+        let mut client = client("[ $id = 2 ] && sleep 100; sleep 0.1; ok $id", None);
+        client.timeout = Duration::from_millis(10);
+        client.startup_timeout = ANSWER_TIMEOUT;
+        assert_eq!(value(&mut client).await, "1");
+        assert_matches!(get(&mut client).await, Ok(Answer::Unknown(_)));
+        assert_eq!(value(&mut client).await, "3");
     }
 
     #[tokio::test]

@@ -85,7 +85,7 @@ impl Setup {
     async fn connect(&self, options: Options) -> Result<(Cluster, Target), PrepareError> {
         let Plan { system, reads, certificate, login, clients, .. } = &self.plan;
         if !clients.is_empty() {
-            let mut scripts = Scripts::new(&self.plan);
+            let mut scripts = Scripts::new(&self.plan, self.wait);
             let cluster = scripts.ready(self.wait).await.map_err(PrepareError::Clients)?;
             return Ok((cluster, Target::Scripts(Arc::new(scripts))));
         }

@@ -56,7 +56,8 @@ pub(crate) struct Scripts {
 }
 
 impl Scripts {
-    pub(crate) fn new(plan: &Plan) -> Self {
+    /// Each client may take `startup_timeout` for its first response.
+    pub(crate) fn new(plan: &Plan, startup_timeout: Duration) -> Self {
         let commands = &plan.clients;
         let log = plan.client_log.as_deref();
         let worker_commands = commands.iter().cycle().take(plan.workers().max(commands.len()));
@@ -65,9 +66,10 @@ impl Scripts {
         } else {
             Request::Get { key: "bench-ready".to_owned() }
         };
+        let client = |command: &String| Mutex::new(Client::new(command, log, startup_timeout));
         let initial = plan.initial_workers().max(commands.len());
         Self {
-            clients: worker_commands.map(|command| Mutex::new(Client::new(command, log))).collect(),
+            clients: worker_commands.map(client).collect(),
             running: watch::Sender::new(initial),
             initial,
             all_busy: Notify::new(),

@@ -53,17 +53,21 @@ impl NodeClient for Client {
 pub(super) struct ClientScripts {
     commands: BTreeMap<u64, String>,
     log: PathBuf,
+    startup_timeout: Duration,
 }
 
 impl ClientScripts {
     pub(super) fn new(system: &System, config: &ClusterSpec) -> Result<Self, Failure> {
-        Ok(Self { commands: system.client_commands()?, log: client_log(config) })
+        // A client that never responds must be reported before the cluster's startup times out.
+        let startup_timeout = system.file.timeout.saturating_sub(Duration::from_secs(1));
+        Ok(Self { commands: system.client_commands()?, log: client_log(config), startup_timeout })
     }
 }
 
 impl Connector for ClientScripts {
     fn clients(&self) -> BTreeMap<NodeId, Box<dyn NodeClient>> {
-        let client = |command| Box::new(Client::new(command, Some(&self.log))) as _;
+        let client =
+            |command| Box::new(Client::new(command, Some(&self.log), self.startup_timeout)) as _;
         self.commands.iter().map(|(id, command)| (NodeId(*id), client(command))).collect()
     }
 }
