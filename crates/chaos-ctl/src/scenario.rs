@@ -199,15 +199,17 @@ impl Run {
                 return Err(failure);
             }
         };
-        Box::pin(self.run_under_load(faults, Box::new(clients), cpu, &dir)).await
+        let others_percent = || cpu.zip(CpuTime::now()).map(|(then, now)| now.others_since(&then));
+        Box::pin(self.run_under_load(faults, Box::new(clients), others_percent, &dir)).await
     }
 
     /// Injects the faults into a cluster whose clients have started, and evaluates the evidence.
+    /// `others_percent` measures the share of the CPU time that other processes have used.
     async fn run_under_load(
         &self,
         mut faults: FaultInjector,
         clients: Box<dyn Workload>,
-        cpu: Option<CpuTime>,
+        others_percent: impl FnOnce() -> Option<u32>,
         dir: &Path,
     ) -> Result<FinishedRun, Failure> {
         let costs = &faults.supervisor.journal().costs;
@@ -220,7 +222,7 @@ impl Run {
         let mut engine =
             Engine::new(faults, clients, dir.to_owned(), self.scenario.clone(), self.seed);
         let plan_result = engine.run_plan().await;
-        Box::pin(self.end(engine, plan_result, cpu, dir)).await
+        Box::pin(self.end(engine, plan_result, others_percent, dir)).await
     }
 
     fn client_setup(&self, program: PathBuf, supervisor: &Supervisor, dir: &Path) -> ClientSetup {
@@ -239,7 +241,7 @@ impl Run {
         &self,
         mut engine: Engine,
         plan_result: Result<(), Failure>,
-        cpu: Option<CpuTime>,
+        others_percent: impl FnOnce() -> Option<u32>,
         dir: &Path,
     ) -> Result<FinishedRun, Failure> {
         let healed = engine.faults.heal_all_faults().await;
@@ -266,7 +268,7 @@ impl Run {
         let leftovers = engine.faults.supervisor.stop("the scenario has finished").await?;
         let cluster = engine.faults.supervisor.verdict(recovery, leftovers);
         engine.faults.stop_proxies().await;
-        let others_percent = cpu.zip(CpuTime::now()).map(|(then, now)| now.others_since(&then));
+        let others_percent = others_percent();
         let not_written = not_written.map_err(Failure::from).and(self.write_executed(&engine, dir));
         let logs = read_logs(&engine.faults.supervisor);
         let not_written =

@@ -170,6 +170,9 @@ pub fn passed_text(checks: &[Check]) -> String {
 /// A machine is considered busy only if other processes use at least this share of its CPU time.
 const BUSY_PERCENT_MIN: u32 = 15;
 
+/// If other processes use this share of a busy machine, even a generous timeout proves nothing.
+const OVERLOADED_PERCENT_MIN: u32 = 50;
+
 /// Whether other processes, which used `others` percent of the CPU time, left too few cores for the
 /// run. The run needs one core per node, plus one for each of its two load generators.
 pub fn is_busy(others: u32, cores: usize, nodes: usize) -> bool {
@@ -188,6 +191,11 @@ impl BusyMachine {
     /// `None` unless [`is_busy`] is true for these arguments.
     pub fn of(others: u32, cores: usize, nodes: usize) -> Option<Self> {
         is_busy(others, cores, nodes).then_some(Self { percent: others })
+    }
+
+    /// Whether the cluster may have been too starved to recover or to serve in time.
+    pub fn is_overloaded(self) -> bool {
+        OVERLOADED_PERCENT_MIN <= self.percent
     }
 }
 

@@ -137,6 +137,9 @@ pub struct Results {
     /// CPU usage by other processes, if it may have slowed the cluster down.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub busy: Option<BusyMachine>,
+    /// Whether the cluster did not recover or serve in time, but the machine was overloaded.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub excused_by_overload: bool,
     /// Whether the busy machine is the only reason why the run does not pass. Not serialized.
     #[serde(skip)]
     pub is_timing_inconclusive: bool,

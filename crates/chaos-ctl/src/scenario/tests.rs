@@ -54,12 +54,20 @@ struct Lab {
     is_raft: bool,
     /// The signals for `chaos-ctl`, each with its time in seconds.
     signals: Vec<(u64, &'static str)>,
+    /// The share of the CPU time that other processes use.
+    others_percent: Option<u32>,
 }
 
 impl Default for Lab {
     fn default() -> Self {
         let system = "operations: [put, get, status]";
-        Self { behavior: Behavior::default(), system, is_raft: false, signals: Vec::new() }
+        Self {
+            behavior: Behavior::default(),
+            system,
+            is_raft: false,
+            signals: Vec::new(),
+            others_percent: None,
+        }
     }
 }
 
@@ -105,7 +113,9 @@ impl Lab {
         let setup = run.client_setup("raft-client".into(), &faults.supervisor, dir.path());
         let costs = &faults.supervisor.journal().costs;
         let workload = Box::new(FakeWorkload::start(cluster.clone(), costs, setup));
-        let finished = Box::pin(run.run_under_load(faults, workload, None, dir.path())).await;
+        let finished =
+            Box::pin(run.run_under_load(faults, workload, || self.others_percent, dir.path()))
+                .await;
 
         let log = std::fs::read_to_string(dir.path().join("events.jsonl")).unwrap();
         let event = |line| serde_json::from_str::<EventLine>(line).unwrap().event;

@@ -28,7 +28,9 @@ impl Findings {
         self.errors.extend(checked.client_failure());
         let busy = self.busy();
         let unread_list = list_checks.as_ref().and_then(|checks| checks.unread.as_deref());
-        self.errors.extend(final_reads::refusal(&self, &checked, unread_list, busy.is_some()));
+        let refusal = final_reads::refusal(&self, &checked, unread_list, busy.is_some());
+        let has_refused_reads = refusal.is_some();
+        self.errors.extend(refusal);
         if let CheckedHistory::Checked(_, history) = &checked
             && let Ok((logs, entries)) = &mut self.logs
         {
@@ -38,10 +40,6 @@ impl Findings {
         let faults = self.fault_results(dir);
         let effective: Vec<&FaultResult> =
             faults.iter().filter(|fault| fault.has_evidence()).collect();
-        let on_leader = || effective.iter().copied().filter(|fault| fault.leader_hit);
-        let gaps = fault_results::outages(effective.iter().copied());
-        let leader_gaps = fault_results::outages(on_leader());
-        let later_gaps = Spread::of(effective.iter().filter_map(|fault| fault.later_gap_us));
         let evidence = Evidence { findings: &self, checked: &checked, faults: &faults, dir };
         let pauses = PauseSpreads::of(&effective);
 
@@ -59,6 +57,7 @@ impl Findings {
         self.excuse_damaged_nodes(&mut checks);
         let hint = self.apply_system(&mut checks);
         self.attribute_exits(&mut checks);
+        let excused_by_overload = !has_refused_reads && self.excuse_overload(&mut checks);
 
         let is_timing_inconclusive = self.is_timing_inconclusive(&checks);
         let found = self.decide(&mut checks);
@@ -69,15 +68,12 @@ impl Findings {
         let coverage = coverage::compute(&self);
         let logs =
             self.until.zip(self.logs.as_ref().ok()).map(|(until, (logs, _))| logs.summary(until));
-        let described = self.description();
+        let described = self.description(&effective);
         let mut results = Results {
             hint,
             checks,
             faults,
             orders_by_hand: self.summary.commands,
-            gaps,
-            leader_gaps,
-            later_gaps,
             judgement: checked.to_result(),
             store: store.result,
             logs,
@@ -86,6 +82,7 @@ impl Findings {
             writes_lost,
             coverage,
             busy,
+            excused_by_overload,
             is_timing_inconclusive,
             lines: super::file_lengths::count(dir),
             hashes: self.hashes.to_string(),
@@ -110,8 +107,9 @@ impl Findings {
         fault_results::compute(&self.records, pauses.as_ref(), &writes)
     }
 
-    /// The part of the results that describes the run.
-    fn description(&self) -> Results {
+    /// The part of the results that describes the run, and the outages of its effective faults.
+    fn description(&self, effective: &[&FaultResult]) -> Results {
+        let faults = || effective.iter().copied();
         let RunDescription { scenario, system, .. } = &self.run;
         let is_default = system.file.is_default();
         Results {
@@ -131,6 +129,9 @@ impl Findings {
             debug_build: self.run.debug_build,
             nodes: self.nodes.iter().map(|id| id.0).collect(),
             environment: self.environment(),
+            gaps: fault_results::outages(faults()),
+            leader_gaps: fault_results::outages(faults().filter(|fault| fault.leader_hit)),
+            later_gaps: Spread::of(faults().filter_map(|fault| fault.later_gap_us)),
             ..Results::default()
         }
     }
@@ -200,6 +201,19 @@ impl Findings {
             return;
         };
         self.excuse(checks, cause, is_node_failure);
+    }
+
+    /// On an overloaded machine, a cluster that has not recovered in time may only be slow. Returns
+    /// whether that applies.
+    fn excuse_overload(&mut self, checks: &mut [Check]) -> bool {
+        let Some(busy) = self.busy().filter(|busy| busy.is_overloaded()) else { return false };
+        let Some((ProgramExit::NotRecovered, reason)) = verdict(&self.errors, checks, self.cluster)
+        else {
+            return false;
+        };
+        let cause = Failure::new(ProgramExit::Inconclusive, format!("{reason}; but {busy}"));
+        self.excuse(checks, cause, |code| code == ProgramExit::NotRecovered);
+        true
     }
 
     /// Reports `cause` instead of the failures that it explains. Their checks become unknown.

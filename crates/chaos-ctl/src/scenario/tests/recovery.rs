@@ -102,3 +102,15 @@ async fn panic_in_a_log_fails_the_run_if_the_system_file_has_a_pattern() {
     outcome.assert_verdict(ProgramExit::Crashed, "logs/n3.log has: panic: no such entry");
     assert_eq!(outcome.results.suspects, [0]);
 }
+
+#[tokio::test(start_paused = true)]
+async fn overload_excuses_timeouts_but_no_crash() {
+    let overloaded = |defect| Lab { others_percent: Some(100), ..Lab::with_defect(defect) };
+    let kill = "kill: {target: 2}";
+    for defect in [Defect::Hangs, Defect::RejectsWrites(Duration::MAX)] {
+        let outcome = overloaded(defect).run_fault(kill).await;
+        outcome.assert_verdict(ProgramExit::Inconclusive, "but other processes used 100 %");
+        assert!(outcome.results.excused_by_overload);
+    }
+    overloaded(Defect::Crashes).run_fault(kill).await.assert_verdict(ProgramExit::Crashed, "");
+}
