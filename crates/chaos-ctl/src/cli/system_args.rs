@@ -59,7 +59,7 @@ impl CheckSystemArgs {
 pub(super) struct SearchArgs {
     #[arg(long, value_name = "SYSTEM", default_value = "raft", help = system_help())]
     system: String,
-    /// The time budget; no new run starts once it has elapsed
+    /// The time budget; only the first run may exceed it
     #[arg(long = "for", value_name = "TIME", default_value = "10m")]
     duration: HumanDuration,
     /// The number of parallel runs [default: as many as the free CPU time and memory allow]
@@ -76,7 +76,7 @@ pub(super) struct SearchArgs {
     /// Continue after a violation, and list the distinct findings at the end
     #[arg(long)]
     keep_going: bool,
-    /// Print only the result, as one JSON object
+    /// Print the result as one JSON object, and the progress on standard error
     #[arg(long)]
     json: bool,
     /// The seed for the first run and the run order

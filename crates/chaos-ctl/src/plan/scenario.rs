@@ -14,6 +14,7 @@ use super::check::ScenarioError;
 use super::fault::{Fault, Requirement};
 use super::percent::Percent;
 use super::step::{Step, Trigger};
+use super::target::Target;
 
 /// A snapshot threshold that no run reaches. It fits into a signed 32-bit integer.
 pub(crate) const NO_SNAPSHOTS: u64 = 100_000_000;
@@ -315,6 +316,11 @@ impl Scenario {
     /// Whether the scenario is fault-free.
     pub(crate) fn is_fault_free(&self) -> bool {
         self.faults().next().is_none()
+    }
+
+    /// Whether every fault targets the leader.
+    pub(crate) fn attacks_only_leader(&self) -> bool {
+        self.faults().all(|fault| fault.target() == Some(&Target::Leader.into()))
     }
 
     /// The baseline: the same cluster and workload without faults, for this long after the warm-up.

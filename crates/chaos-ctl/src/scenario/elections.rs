@@ -69,10 +69,7 @@ mod tests {
         let since =
             |nodes: &[_]| ElectionCounts::from_view(&view(nodes)).since(&before).to_string();
         assert_eq!(since(&[(1, 10, [1, 0, 0]), (2, 20, [0, 5, 0])]), "leader lost");
-        assert_eq!(
-            since(&[(1, 10, [1, 2, 0]), (2, 20, [0, 4, 1])]),
-            "leader lost, hand-over"
-        );
+        assert_eq!(since(&[(1, 10, [1, 2, 0]), (2, 20, [0, 4, 1])]), "leader lost, hand-over");
         assert_eq!(since(&[(1, 11, [1, 0, 0]), (2, 20, [0, 4, 0])]), "");
     }
 }

@@ -23,7 +23,7 @@ use anyhow::Context as _;
 use chaos_files::progress::PROGRESS_FILE;
 use chaos_files::results::Results;
 use raft_console::units::HumanDuration;
-use tokio::time::{Instant, MissedTickBehavior, interval};
+use tokio::time::{Instant, MissedTickBehavior, interval, sleep, sleep_until};
 
 use self::dirs::{SearchDirs, has_node_data};
 use self::findings::Findings;
@@ -36,11 +36,14 @@ use super::start::{StartError, check_system_is_outside};
 use crate::events::counted;
 use crate::exit::{Failure, ProgramExit, headline};
 use crate::faults::machine::MachineLimits;
-use crate::output::{Output, TextWidth, invoked_name, quoted};
+use crate::output::{Output, TextWidth, invoked_name, print_stderr, quoted};
 use crate::plan::Scenario;
 use crate::process::signals::Signals;
 use crate::system::{Promise, SystemFile};
 use crate::verdict::text::finding_text;
+
+/// After this time without a line, the search says which runs are active.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(30);
 
 /// How often the search measures its runs, and may add one.
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
@@ -58,7 +61,7 @@ pub(crate) struct Search {
     pub(crate) dir: PathBuf,
     /// The seed of the first run. Each later run increments it.
     pub(crate) seed: u64,
-    /// No run starts after this time.
+    /// The active runs are stopped after this time, once any run has had a result.
     pub(crate) duration: Duration,
     /// The number of parallel runs. `None` to adapt it to the machine.
     pub(crate) jobs: Option<u32>,
@@ -89,6 +92,9 @@ struct RunningSearch<'a> {
     system: SystemSource,
     machine: MachineLimits,
     started_at: Instant,
+    printed_at: Instant,
+    /// Whether a run has ended that need not be repeated.
+    has_result: bool,
     queue: Queue<'a>,
     /// The failed runs that must be repeated alone.
     repeats: VecDeque<Scenario>,
@@ -115,6 +121,8 @@ impl Search {
             system: dirs.save_system(&self.system)?,
             machine,
             started_at: Instant::now(),
+            printed_at: Instant::now(),
+            has_result: false,
             queue: Queue::new(&self, &scenarios),
             repeats: VecDeque::new(),
             pool: Pool::new(&self.dir)?,
@@ -152,7 +160,10 @@ impl RunningSearch<'_> {
     }
 
     fn print_text(&mut self, text: &str) {
-        if !self.search.is_json {
+        self.printed_at = Instant::now();
+        if self.search.is_json {
+            print_stderr(text);
+        } else {
             self.output.line(text);
         }
     }
@@ -174,8 +185,9 @@ impl RunningSearch<'_> {
         }
         let mut samples = interval(SAMPLE_INTERVAL);
         samples.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        while !self.stops_at_finding() && !self.output.is_closed() {
+        while !self.stops_at_finding() && !self.output.is_closed() && !self.is_out_of_time() {
             self.start_job().await?;
+            let remaining = self.search.duration.saturating_sub(self.started_at.elapsed());
             tokio::select! {
                 biased;
                 _ = signals.next() => return Ok(ProgramExit::Interrupted),
@@ -184,9 +196,25 @@ impl RunningSearch<'_> {
                     None => break,
                 },
                 _ = samples.tick(), if self.isolation != Isolation::Serial => self.sample().await?,
+                () = sleep(remaining), if self.has_result => (),
+                () = sleep_until(self.printed_at + PROGRESS_INTERVAL) => self.print_active_runs(),
             }
         }
+        let pending = self.pool.jobs().filter(|job| job.is_repeat).map(|job| &job.scenario);
+        if let Some(scenario) = self.repeats.iter().chain(pending).next() {
+            self.table.doubt(format!("no time was left to repeat {} alone", scenario.name));
+        }
         Ok(self.table.exit())
+    }
+
+    /// However short the time is, the search needs one result.
+    fn is_out_of_time(&self) -> bool {
+        self.has_result && self.search.duration <= self.started_at.elapsed()
+    }
+
+    fn print_active_runs(&mut self) {
+        let names: Vec<&str> = self.pool.jobs().map(|job| job.scenario.name.as_str()).collect();
+        self.print_timed(&format!("still running {}", names.join(", ")));
     }
 
     /// Whether another job may join the active ones.
@@ -204,7 +232,7 @@ impl RunningSearch<'_> {
         has_capacity && is_safe && !is_repeating
     }
 
-    /// Starts the next job, if one is due. A repeat starts even after the time has run out.
+    /// Starts the next job, if one is due.
     async fn start_job(&mut self) -> Result<(), Failure> {
         if self.pool.count() > 0 && !self.may_add_job() {
             return Ok(());
@@ -303,9 +331,25 @@ impl RunningSearch<'_> {
             let reason = format!("will be repeated alone: {}; see {}", results.why, dir.display());
             results.set_verdict(ProgramExit::Inconclusive, reason);
             self.repeats.push_back(job.scenario.clone());
+        } else {
+            self.has_result = true;
+            self.note_doubt(&results, &dir);
         }
         self.record(&job, &results, &dir);
         Ok(())
+    }
+
+    /// A search cannot pass if a run may have failed, or has found that partitions are bypassed.
+    fn note_doubt(&mut self, results: &Results, dir: &Path) {
+        let name = &results.scenario;
+        if results.excused_by_overload {
+            self.dirs.keep_latest();
+            let dir = dir.display();
+            self.table.doubt(format!("{name} timed out on an overloaded machine, see {dir}"));
+        } else if let Some(port) = results.faults.iter().flat_map(|fault| &fault.uncut_ports).next()
+        {
+            self.table.doubt(format!("partitions did not cut {port}"));
+        }
     }
 
     /// Whether the other runs, or other processes on the machine, may have caused a run's failure.
@@ -315,6 +359,7 @@ impl RunningSearch<'_> {
             ProgramExit::Unsafe | ProgramExit::Crashed => {
                 !job.is_alone && self.isolation == Isolation::Assumed && self.pool.count() > 0
             }
+            _ if results.excused_by_overload => !job.is_repeat,
             _ => {
                 let had_competition = !job.is_alone || results.busy.is_some();
                 let is_new_failure = has_failed(results) && !self.findings.contains(results);

@@ -11,7 +11,7 @@ use super::findings::{Findings, NO_FAULTS};
 use crate::NodeId;
 use crate::events::{counted, grouped};
 use crate::exit::{Failure, ProgramExit};
-use crate::plan::{Fault, Target};
+use crate::plan::Fault;
 use crate::record::{Doubt, Evidence, FaultRecord};
 
 /// A quorum that acknowledges fewer than this many writes during a fault is considered stalled
@@ -141,9 +141,7 @@ enum Shortfall {
 /// nodes take turns as the target, so the leader has been hit only once every node has.
 fn spared_leader(findings: &Findings) -> Option<Shortfall> {
     let Findings { run, records, nodes, .. } = findings;
-    let leader = Target::Leader.into();
-    let is_about_leader = run.scenario.faults().all(|fault| fault.target() == Some(&leader));
-    if run.system.file.reports_leader() || !is_about_leader {
+    if run.system.file.reports_leader() || !run.scenario.attacks_only_leader() {
         return None;
     }
     let effective = records.iter().filter(|record| record.outcome == FaultOutcome::Installed);

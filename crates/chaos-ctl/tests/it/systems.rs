@@ -85,8 +85,8 @@ impl Lab {
         command
     }
 
-    /// Waits for the expected exit code and returns the output with whitespace collapsed.
-    fn expect_command(&self, code: i32, binary: &str, args: &[&str]) -> String {
+    /// Returns the exit code, and the output with whitespace collapsed.
+    fn execute(&self, binary: &str, args: &[&str]) -> (Option<i32>, String) {
         let _permit = args.iter().find_map(|arg| match *arg {
             "search" => Some(Permit::load()),
             "short.yaml" | "replay" => Some(Permit::brief_load()),
@@ -94,8 +94,14 @@ impl Lab {
         });
         let output = finish(self.command(binary, args).spawn().unwrap());
         let printed = text(&output.stdout) + &text(&output.stderr);
-        assert_eq!(output.status.code(), Some(code), "{printed}");
-        printed.split_whitespace().collect::<Vec<_>>().join(" ")
+        (output.status.code(), printed.split_whitespace().collect::<Vec<_>>().join(" "))
+    }
+
+    /// Waits for the expected exit code, and returns the output.
+    fn expect_command(&self, expected: i32, binary: &str, args: &[&str]) -> String {
+        let (code, printed) = self.execute(binary, args);
+        assert_eq!(code, Some(expected), "{printed}");
+        printed
     }
 
     fn expect(&self, code: i32, args: &[&str]) -> String {

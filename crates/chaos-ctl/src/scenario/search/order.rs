@@ -170,6 +170,11 @@ fn adapt_scenario<'a>(
     }
 
     shorten(&mut scenario);
+    // Without `status`, such a run is conclusive only once each node has had its turn.
+    if !system.reports_leader() && scenario.random.is_some() && scenario.attacks_only_leader() {
+        scenario.rounds = Some(nodes.into());
+        scenario.duration = None;
+    }
     // Slowness is not a violation.
     scenario.expect = Expect::default();
     Ok(scenario)

@@ -32,6 +32,8 @@ pub(super) struct Table {
     failed: BTreeSet<&'static str>,
     /// The remaining checks and the inapplicable scenarios, each with the reason.
     untested: BTreeMap<&'static str, String>,
+    /// The first reason why the search cannot pass, whatever the other runs show.
+    doubt: Option<String>,
 }
 
 #[derive(Debug, Default, Serialize)]
@@ -66,6 +68,11 @@ impl Table {
         for name in self.waiting.extract_if(.., |name| *name == scenario) {
             self.untested.insert(name, reason.to_owned());
         }
+    }
+
+    /// Keeps the search from passing.
+    pub(super) fn doubt(&mut self, reason: String) {
+        self.doubt.get_or_insert(reason);
     }
 
     pub(super) fn runs(&self) -> u64 {
@@ -125,7 +132,7 @@ impl Table {
     /// The verdict of a search without a finding.
     pub(super) fn exit(&self) -> ProgramExit {
         let has_passed = self.rows.iter().any(|row| row.inconclusive < row.runs);
-        if has_passed && self.unproven.is_empty() {
+        if has_passed && self.unproven.is_empty() && self.doubt.is_none() {
             ProgramExit::Done
         } else {
             ProgramExit::Inconclusive
@@ -180,6 +187,7 @@ impl Table {
             parts.push(format!("{inconclusive} inconclusive"));
         }
         parts.extend(self.unproven.iter().map(|promise| missing_proof(*promise).to_owned()));
+        parts.extend(self.doubt.clone());
         if self.rows.len() < self.candidates {
             parts.push(format!(
                 "{} of {} scenarios did not run",

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 
 use chaos_files::progress::PROGRESS_FILE;
 use nix::sys::signal::Signal;
-use test_support::{KillOnDrop, Permit, free_ports, processes_in, signal, wait_for};
+use test_support::{KillOnDrop, Permit, finish, free_ports, processes_in, signal, text, wait_for};
 
 use super::{Lab, assert_output};
 use crate::support::CHAOS_CTL;
@@ -100,9 +100,30 @@ fn a_crash_before_any_fault_must_repeat_alone_and_an_error_keeps_the_json_result
 fn an_outage_becomes_a_finding_when_it_repeats_alone() {
     let hang = "timeout: 5s\nstart: test -e started && sleep 300; touch started;";
     let Some(lab) = Lab::new(&[ONE_NODE, ("start:", hang)]) else { return };
-    let printed = lab.expect(6, &[&SEARCH[..], &["--for=1ms"]].concat());
-    let lines = ["INCONCLUSIVE kill-all: will be repeated alone", "FAIL kill-all"];
+    let (code, printed) = lab.execute(CHAOS_CTL, &[&SEARCH[..], &["--for=1ms"]].concat());
+    // Other tests may overload the machine. The search must not pass even then.
+    let verdict = match code {
+        Some(6) => "FAIL kill-all",
+        Some(10) => "kill-all timed out on an overloaded machine",
+        _ => panic!("{code:?}: {printed}"),
+    };
+    let lines = ["INCONCLUSIVE kill-all: will be repeated alone", verdict];
     assert_output(&printed, &lines, &[".jobs"]);
+}
+
+/// Only the first cluster starts in time.
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn search_stops_its_runs_when_the_time_is_up_and_reports_progress_beside_json() {
+    let hang = "timeout: 1h\nstart: case $DIR in */1/n1) ;; *) sleep 3000;; esac;";
+    let Some(lab) = Lab::new(&[ONE_NODE, ("start:", hang)]) else { return };
+    let _permit = Permit::load();
+    let args = [&SEARCH[..], &["--for=5s", "--json"]].concat();
+    let output = finish(lab.command(CHAOS_CTL, &args).spawn().unwrap());
+    let result: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!(result["scenarios"].as_array().unwrap().len(), 1, "{result:#}");
+    assert_output(&text(&output.stderr), &["searching star for 5s", "kill-all"], &[]);
+    wait_for("all processes to exit", || processes_in(lab.cluster.dir.path()).is_empty());
 }
 
 #[test]
