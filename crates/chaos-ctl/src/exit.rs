@@ -1,20 +1,17 @@
 //! How the process exits: with a verdict and its exit code, or with an error and a hint.
 
 use anstyle::{AnsiColor, Style};
+use chaos_files::results::VerdictWord;
 
 pub(crate) use raft_console::exit::{Failure, ProgramExit};
 
-/// The human-readable verdict, in colour. Unlike `results.json`, which uses one word for all
-/// failures, it distinguishes a safety violation from a slow cluster.
+/// The verdict in colour.
 pub(crate) fn headline(verdict: ProgramExit) -> String {
-    let (word, color) = match verdict {
-        ProgramExit::Unsafe => ("UNSAFE", AnsiColor::Red),
-        ProgramExit::TooSlow => ("TOO SLOW", AnsiColor::Yellow),
-        other => match other.word() {
-            "PASS" => ("PASS", AnsiColor::Green),
-            "INCONCLUSIVE" => ("INCONCLUSIVE", AnsiColor::Yellow),
-            word => (word, AnsiColor::Red),
-        },
+    let word = verdict.word();
+    let color = match VerdictWord::named(word) {
+        VerdictWord::Pass => AnsiColor::Green,
+        VerdictWord::TooSlow | VerdictWord::Inconclusive => AnsiColor::Yellow,
+        _ => AnsiColor::Red,
     };
     let style = Style::new().bold().fg_color(Some(color.into()));
     format!("{style}{word}{style:#}")

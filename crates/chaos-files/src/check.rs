@@ -99,6 +99,7 @@ named_enum! {
 
 /// A check of a run, and its result.
 #[derive(Clone, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Check {
     /// The property that was checked.
     #[serde(rename = "claim")]
@@ -182,6 +183,7 @@ pub fn is_busy(others: u32, cores: usize, nodes: usize) -> bool {
 
 /// Other processes used enough CPU time during a run that they may have slowed the cluster down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct BusyMachine {
     /// Their share of the CPU time.
     pub percent: u32,

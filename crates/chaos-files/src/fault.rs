@@ -62,6 +62,7 @@ named_enum! {
 
 /// The number of faults of one type, by outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 pub struct OutcomeCounts {
     /// Faults that took effect.
@@ -72,9 +73,9 @@ pub struct OutcomeCounts {
     pub indeterminate: u64,
 }
 
-/// The number of campaigns that nodes started, by cause. Most never raise the term, so it displays
-/// only the causes: `leader lost, hand-over`.
+/// The number of campaigns that nodes started, by cause. Most never raise the term.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 pub struct Elections {
     /// The election timeout expired.
@@ -92,6 +93,7 @@ impl Elections {
     }
 }
 
+/// Lists only the causes: `leader lost, hand-over`.
 impl fmt::Display for Elections {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let causes = [
@@ -106,6 +108,7 @@ impl fmt::Display for Elections {
 
 /// A fault in `results.json`, and how the cluster reacted to it.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts about a fault")]
 pub struct FaultResult {

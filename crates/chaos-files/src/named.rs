@@ -61,6 +61,19 @@ macro_rules! named_enum {
             }
         }
 
+        #[cfg(test)]
+        impl schemars::JsonSchema for $type {
+            fn schema_name() -> std::borrow::Cow<'static, str> {
+                stringify!($type).into()
+            }
+
+            /// Custom faults, other systems and later versions add names.
+            fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
+                let names: Vec<&str> = Self::ALL.iter().map(|value| value.name()).collect();
+                schemars::json_schema!({ "type": "string", "examples": names })
+            }
+        }
+
         impl Ord for $type {
             fn cmp(&self, other: &Self) -> std::cmp::Ordering {
                 self.name().cmp(other.name())

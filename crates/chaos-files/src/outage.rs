@@ -249,6 +249,7 @@ fn longest(pauses: impl Iterator<Item = Window>) -> Option<Window> {
 
 /// A distribution of durations.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 pub struct Spread {
     /// The number of values.

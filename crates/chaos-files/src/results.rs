@@ -26,7 +26,9 @@ named_enum! {
     pub enum VerdictWord {
         Inconclusive = "INCONCLUSIVE",
         Pass = "PASS",
+        Unsafe = "UNSAFE",
         Fail = "FAIL",
+        TooSlow = "TOO SLOW",
         HarnessError = "HARNESS ERROR",
     }
 }
@@ -39,11 +41,14 @@ named_enum! {
     }
 }
 
-/// The results of a run.
+/// The results of a run. Later versions may add fields without changing the format name.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
+#[cfg_attr(test, schemars(title = "results.json of chaos-ctl run, raft-chaos/1"))]
 #[serde(default)]
 pub struct Results {
-    /// [`SCHEMA`].
+    /// The name of the format.
+    #[cfg_attr(test, schemars(extend("const" = "raft-chaos/1")))]
     pub schema: String,
     /// The version of `chaos-ctl` that wrote the file. `None` up to version 0.1.2.
     pub version: Option<String>,
@@ -84,7 +89,7 @@ pub struct Results {
     pub hint: Option<String>,
     /// The exit code of the run.
     pub code: Option<u8>,
-    /// Distinguishes a cluster that did not recover from a slow one, which has the same exit code.
+    /// Whether the cluster did not recover. A slow cluster has the same exit code.
     pub not_recovered: Option<bool>,
     /// The checks, the most important first.
     #[serde(rename = "claims")]
@@ -112,11 +117,14 @@ pub struct Results {
     pub store: Option<StoreResult>,
     /// The result of checking the Raft logs. `None` if they are not in the run directory.
     pub logs: Option<LogSummary>,
-    /// The report of the register (shared-key) client.
+    /// The report of the workload on shared keys: the main fields of bench.schema.json.
     #[serde(serialize_with = "LoadReport::serialize_abridged")]
+    #[cfg_attr(test, schemars(with = "Option<BTreeMap<String, Value>>"))]
     pub registers: Option<LoadReport>,
     /// The report of the workload that detects lost writes, using list appends or write-once keys.
+    /// It has the same fields as `registers`.
     #[serde(serialize_with = "LoadReport::serialize_abridged")]
+    #[cfg_attr(test, schemars(with = "Option<BTreeMap<String, Value>>"))]
     pub lists: Option<LoadReport>,
     /// The number of acknowledged writes that are missing. `None` if they were not read back.
     pub writes_lost: Option<u64>,
@@ -159,6 +167,7 @@ named_enum! {
 
 /// The result of the linearizability checker.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 pub struct HistoryResult {
     /// The verdict.
@@ -206,6 +215,7 @@ pub struct HistoryResult {
 
 /// Operations whose responses contradict each other.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Violation {
     /// Each operation with its response and time.
     pub operations: Vec<String>,
@@ -261,6 +271,7 @@ impl HistoryResult {
 
 /// The result of checking transactions, watches, leases and locks.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 pub struct StoreResult {
     /// The numbers of checked transactions, events and so on.
@@ -271,6 +282,7 @@ pub struct StoreResult {
 
 /// A violation of a rule for transactions, watches, leases or locks.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 pub struct StoreViolation {
     /// The name of the rule, such as `missed_event`.
@@ -294,6 +306,7 @@ impl StoreResult {
 
 /// What the run found in the Raft logs. Used to recheck them later.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 pub struct LogSummary {
     /// The nodes whose logs were read.
@@ -308,6 +321,7 @@ pub struct LogSummary {
 
 /// Which fault types a run did and did not exercise.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 pub struct Coverage {
     /// The number of faults of each type, by outcome.
@@ -318,6 +332,7 @@ pub struct Coverage {
 
 /// The moment at which a check first failed.
 #[derive(Clone, Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Symptom {
     /// The check.
     pub check: CheckId,
@@ -355,12 +370,17 @@ impl Results {
             {
                 ProgramExit::NotRecovered
             }
+            VerdictWord::TooSlow => ProgramExit::TooSlow,
+            // Up to version 0.1.5, every failure was stored as `FAIL`.
             VerdictWord::Fail if has_code_of(ProgramExit::TooSlow) => ProgramExit::TooSlow,
             VerdictWord::Fail if has_code_of(ProgramExit::Crashed) => ProgramExit::Crashed,
-            VerdictWord::Fail => ProgramExit::Unsafe,
+            VerdictWord::Unsafe | VerdictWord::Fail => ProgramExit::Unsafe,
             _ if has_code_of(ProgramExit::Usage) => ProgramExit::Usage,
             _ => ProgramExit::Inconclusive,
         };
+        if self.verdict == VerdictWord::Fail {
+            self.verdict = VerdictWord::named(self.exit.word());
+        }
         if let Some(calm) = &mut self.calm {
             calm.derive_fields();
         }
@@ -463,6 +483,9 @@ pub fn value_text(value: &Value) -> String {
 
 #[cfg(test)]
 mod tests {
+    use raft_console::schema::assert_published;
+    use schemars::generate::Contract;
+
     use super::*;
 
     #[test]
@@ -473,6 +496,19 @@ mod tests {
             results.set_verdict(exit, String::new());
             assert_eq!(Results::parse(results.json().as_bytes()).unwrap().exit, exit);
         }
+    }
+
+    #[test]
+    fn stored_failure_gets_its_specific_word() {
+        for (code, word) in [(5, "UNSAFE"), (6, "TOO SLOW"), (9, "FAIL")] {
+            let json = format!(r#"{{"verdict":"FAIL","code":{code}}}"#);
+            assert_eq!(Results::parse(json.as_bytes()).unwrap().verdict.name(), word);
+        }
+    }
+
+    #[test]
+    fn schema_is_published() {
+        assert_published::<Results>("results.schema.json", Contract::Serialize);
     }
 
     #[test]

@@ -75,7 +75,9 @@ impl ProgramExit {
     pub fn word(self) -> &'static str {
         match self {
             Self::Done => "PASS",
-            Self::Unsafe | Self::Crashed | Self::NotRecovered | Self::TooSlow => "FAIL",
+            Self::Unsafe => "UNSAFE",
+            Self::Crashed | Self::NotRecovered => "FAIL",
+            Self::TooSlow => "TOO SLOW",
             Self::Internal | Self::Usage | Self::NotReady => "HARNESS ERROR",
             Self::NotFound
             | Self::Refused
@@ -192,7 +194,7 @@ mod tests {
         ("`put` exceeds the quota", Refused, 4, "INCONCLUSIVE"),
         ("a write was rejected", NotAllDone, 4, "INCONCLUSIVE"),
         ("a node had not caught up at the end", Degraded, 8, "INCONCLUSIVE"),
-        ("writes stopped for longer than the scenario expects", TooSlow, 6, "FAIL"),
+        ("writes stopped for longer than the scenario expects", TooSlow, 6, "TOO SLOW"),
         ("there was no load", Inconclusive, 10, "INCONCLUSIVE"),
         ("half of certificate.json is missing", Damaged, 10, "INCONCLUSIVE"),
         ("`put` got no response", TimedOut, 124, "INCONCLUSIVE"),
@@ -202,7 +204,7 @@ mod tests {
         ("a process could not be terminated", Internal, 1, "HARNESS ERROR"),
         ("no leader was elected after the last fault", NotRecovered, 6, "FAIL"),
         ("a node panicked", Crashed, 9, "FAIL"),
-        ("an acknowledged write is gone", Unsafe, 5, "FAIL"),
+        ("an acknowledged write is gone", Unsafe, 5, "UNSAFE"),
     ];
 
     #[test]

@@ -15,7 +15,7 @@ pub(super) fn archive(dir: &Path) -> Result<Option<PathBuf>, Failure> {
     let Some(previous) = Results::of_run(dir) else { return Ok(None) };
     // A directory that another process is using stays in place. The new run is then rejected.
     let Ok(lock) = RunDir::at(dir).lock() else { return Ok(None) };
-    if previous.verdict != VerdictWord::Fail {
+    if ![VerdictWord::Unsafe, VerdictWord::Fail, VerdictWord::TooSlow].contains(&previous.verdict) {
         return Ok(None);
     }
     let timestamp: String = previous.ended.chars().filter(char::is_ascii_digit).collect();

@@ -87,7 +87,7 @@ fn stale_etcd_reads_are_caught_during_a_partition() {
     }
     let (output, results) = run_stale_reads("etcd");
     assert_eq!(output.status.code(), Some(5), "{results:#}{}", text(&output.stderr));
-    assert_eq!(results["verdict"], "FAIL");
+    assert_eq!(results["verdict"], "UNSAFE");
     let caught = claim(&results, "linearizable");
     let words = results["judgement"]["words"].as_str().unwrap();
     assert_eq!(caught["verdict"], "fail", "{results:#}");

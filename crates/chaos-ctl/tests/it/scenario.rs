@@ -334,7 +334,7 @@ fn disk_faults_during_startup_and_shutdown_cause_no_crash() {
     for check in checks.filter(|check| check["claim"] != "the faults bit") {
         assert_eq!(check["verdict"], "pass", "{results:#}");
     }
-    assert_ne!(results["verdict"], "FAIL", "{results:#}");
+    assert!(results["verdict"] == "PASS" || results["verdict"] == "INCONCLUSIVE", "{results:#}");
 }
 
 /// A node exits shortly after a failed fsync. A brief fault has already ended by then.

@@ -23,8 +23,9 @@ const PERCENT_MIN: u64 = 5;
 /// How long after an outage its requests may still time out.
 const CLIENT_TIMEOUT_US: u64 = 3_000_000;
 
-/// A period in which a share of the writes failed. Displays as `33 % of the writes failed for 25 s`.
+/// A period in which a share of the writes failed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct PartialOutage {
     /// The time from the first failure to the last one.
     pub length_us: u64,

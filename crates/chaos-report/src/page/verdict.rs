@@ -18,19 +18,14 @@ pub(super) struct Headline {
 }
 
 impl Headline {
-    /// Distinguishes an unsafe cluster from a slow one, as the terminal does. Both have the verdict
-    /// `FAIL`.
     pub(super) fn from_results(results: &Results) -> Self {
         let label = results.verdict.name();
-        let (label, class, icon) = match results.verdict {
-            VerdictWord::Fail if results.code == Some(ProgramExit::Unsafe.exit_code()) => {
-                ("UNSAFE", "fail", "✗")
-            }
-            VerdictWord::Fail if results.exit == ProgramExit::TooSlow => ("TOO SLOW", "slow", "…"),
-            VerdictWord::Pass => (label, "pass", "✓"),
-            VerdictWord::Fail => (label, "fail", "✗"),
-            VerdictWord::Inconclusive => (label, "open", "?"),
-            VerdictWord::HarnessError | VerdictWord::Other(_) => (label, "harness", "!"),
+        let (class, icon) = match results.verdict {
+            VerdictWord::Pass => ("pass", "✓"),
+            VerdictWord::Unsafe | VerdictWord::Fail => ("fail", "✗"),
+            VerdictWord::TooSlow => ("slow", "…"),
+            VerdictWord::Inconclusive => ("open", "?"),
+            VerdictWord::HarnessError | VerdictWord::Other(_) => ("harness", "!"),
         };
         Self { label, class, icon }
     }

@@ -265,7 +265,7 @@ fn faulty_client_is_not_blamed_on_the_system() {
 
 #[test]
 fn a_slow_cluster_is_not_called_unsafe() {
-    let slow = Results { exit: ProgramExit::TooSlow, verdict: VerdictWord::Fail, ..results() };
+    let slow = Results { exit: ProgramExit::TooSlow, verdict: VerdictWord::TooSlow, ..results() };
     let text = results_text(&slow, Path::new("run"), ResultDetail::Short, TextWidth::default());
     let last = anstream::adapter::strip_str(text.lines().last().unwrap()).to_string();
     assert!(last.starts_with("TOO SLOW  kill-leader  "), "{last}");
