@@ -12,6 +12,7 @@ mod file;
 mod layouts;
 mod limits;
 pub(crate) mod raft;
+pub(crate) mod saved;
 mod scenarios;
 pub(crate) mod scripted;
 mod scripts;

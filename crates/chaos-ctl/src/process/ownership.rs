@@ -26,6 +26,9 @@ pub(crate) const MADE_BY_RUN: &str = "# Written by `chaos-ctl run`";
 /// The subdirectory with the unfinished runs of a search.
 pub(crate) const JOBS_DIR: &str = ".jobs";
 
+/// The subdirectory with the copies of a system file and its scripts.
+pub(crate) const SYSTEM_FILES_DIR: &str = "system-files";
+
 /// The files that `chaos-ctl` writes in a marked directory.
 const FILES: [&str; 16] = [
     "certificate.json",
@@ -47,7 +50,7 @@ const FILES: [&str; 16] = [
 ];
 
 /// The subdirectories that `chaos-ctl` creates and removes as a whole.
-const DIRS: [&str; 5] = [JOBS_DIR, "clocks", "disks", "load", "refusals"];
+const DIRS: [&str; 6] = [JOBS_DIR, SYSTEM_FILES_DIR, "clocks", "disks", "load", "refusals"];
 
 const SOCKETS: [&str; 2] = ["control.sock", chaos_files::progress::SOCKET];
 

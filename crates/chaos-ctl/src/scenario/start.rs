@@ -13,6 +13,7 @@ use crate::faults::FaultInjector;
 use crate::faults::capabilities::Capabilities;
 use crate::plan::{Fault, MembershipChange, Scenario, Step};
 use crate::process::new_files::NewFiles;
+use crate::process::ownership::SYSTEM_FILES_DIR;
 use crate::process::scratch_cluster::IDS_MAX;
 use crate::store_load;
 use crate::supervisor::certificates::enable_tls;
@@ -149,11 +150,9 @@ impl Run {
         let scenario = Scenario { seed: Some(self.seed), ..self.scenario.clone() };
         write(&dir.join("scenario.yaml"), &scenario.to_yaml())?;
         remove_earlier_results(dir)?;
-        let bytes = self.system.path.as_ref().and_then(|path| std::fs::read(path).ok());
-        match bytes.and_then(|bytes| raft_console::text::decode(&bytes).ok()) {
-            Some(text) => write(&dir.join("system.yaml"), &text),
-            None => Ok(()),
-        }
+        self.system.save(dir).map_err(|error| {
+            Failure::usage(format!("could not copy the system file to {}: {error}", dir.display()))
+        })
     }
 }
 
@@ -180,6 +179,11 @@ pub(super) fn remove_earlier_results(dir: &Path) -> Result<(), Failure> {
         "system.yaml",
     ];
     earlier.iter().try_for_each(|name| system::remove(&dir.join(name)))?;
+    let copies = dir.join(SYSTEM_FILES_DIR);
+    if copies.exists() {
+        let removed = std::fs::remove_dir_all(&copies);
+        removed.with_context(|| format!("could not remove {}", copies.display()))?;
+    }
     baseline::remove_earlier(dir)
 }
 

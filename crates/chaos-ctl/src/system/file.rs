@@ -33,6 +33,8 @@ pub(crate) struct SystemFile {
     pub(crate) name: String,
     /// The absolute path of the file, or `None` for a built-in system.
     pub(crate) path: Option<PathBuf>,
+    /// The file that was read: `path`, or a copy of it.
+    pub(crate) source: Option<PathBuf>,
     /// The number of nodes, or `None` if the scenario decides.
     pub(crate) nodes: Option<u16>,
     /// The loopback address that the nodes listen on.
@@ -95,6 +97,7 @@ impl SystemFile {
         set: &[(String, String)],
     ) -> Result<Self, Failure> {
         let mut system = Self::from_document(Document::read(&Source::read(copy)?)?, Some(path));
+        system.source = Some(copy.to_owned());
         set.iter().try_for_each(|(name, value)| system.set(name, value))?;
         Ok(system)
     }
@@ -116,6 +119,7 @@ impl SystemFile {
             document.promises.unwrap_or([Promise::Durable, Promise::Linearizable].into());
         Self {
             name,
+            source: path.clone(),
             path,
             nodes,
             host,

@@ -1,6 +1,6 @@
 //! `chaos-ctl replay` repeats an earlier run.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use chaos_files::check::{Check, CheckId, CheckResult};
 use chaos_files::results::Results;
@@ -13,9 +13,13 @@ use crate::exit::{Failure, ProgramExit};
 use crate::faults::machine::MachineLimits;
 use crate::plan::Scenario;
 use crate::scenario;
-use crate::system::SystemFile;
+use crate::system::saved::saved_file;
+use crate::system::{PROGRAM, SystemFile};
 
 /// Replay a run, from its seed or with exactly the same faults
+///
+/// If the run's system file does not exist on this machine, the copies in the run directory are
+/// used. They are executed, so replay only runs that you trust.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct ReplayArgs {
     /// The run directory
@@ -24,6 +28,9 @@ pub(in crate::cli) struct ReplayArgs {
     /// Inject the recorded faults, into the same nodes at the same times, instead of using the seed
     #[arg(long)]
     executed: bool,
+    /// The system file [default: the run's own]
+    #[arg(long, value_name = "FILE")]
+    system: Option<String>,
     /// The server binary
     #[arg(long, value_name = "PATH")]
     bin: Option<PathBuf>,
@@ -53,8 +60,11 @@ impl ReplayArgs {
         };
         let dir = self.dir.clone().unwrap_or_else(default_dir);
         let results = Results::of_run(&self.run).unwrap_or_default();
-        let name = results.system_file.clone().unwrap_or_else(|| results.system.name().to_owned());
-        let set: Vec<(String, String)> = results.settings.clone().into_iter().collect();
+        let name = self.system_name(&results);
+        // The binary of another machine is looked up again.
+        let is_usable =
+            |(name, value): &(String, String)| name != PROGRAM || Path::new(value).exists();
+        let set: Vec<_> = results.settings.clone().into_iter().filter(is_usable).collect();
         let system = SystemFile::load(&name, &set)?;
         let against_calm = results.checks.iter().any(|check| check.id == CheckId::Calm);
         let is_waived = |check: &Check| {
@@ -75,7 +85,7 @@ impl ReplayArgs {
             machine: MachineLimits::probe(&system, &dir)?,
             dir,
             ignored_config: None,
-            bin: self.bin.or_else(|| system.custom_server()),
+            bin: self.bin.clone().or_else(|| system.custom_server()),
             system,
             tls: cluster.as_ref().is_some_and(|cluster| matches!(cluster.tls, TlsMode::On(_))),
             settings: cluster,
@@ -91,5 +101,20 @@ impl ReplayArgs {
         let options: Vec<_> = options.map(|(option, value)| (option, Some(value))).collect();
         run.repro = repro(&run, &file.display().to_string(), &options);
         Box::pin(run.run()).await
+    }
+
+    /// The built-in system, or the path of the system file. The original is preferred to the run's
+    /// copy, because the user may have fixed it, and because it has all its files.
+    fn system_name(&self, results: &Results) -> String {
+        if let Some(name) = &self.system {
+            return name.clone();
+        }
+        let original = results.system_file.as_ref();
+        match (original, saved_file(&self.run)) {
+            (Some(original), _) if Path::new(original).is_file() => original.clone(),
+            (_, Some(saved)) => saved.display().to_string(),
+            (Some(original), None) => original.clone(),
+            (None, None) => results.system.name().to_owned(),
+        }
     }
 }

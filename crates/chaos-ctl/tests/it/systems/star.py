@@ -3,6 +3,7 @@
     star.py server   runs a node; with SYNC=no, it never syncs, and with SYNC=ignore, it ignores failed syncs;
                      with BUG=diverge, it reports another state after a restart;
                      with BUG=unreadable, it cannot read its keys after a restart;
+                     with BUG=udp, it also has a UDP port;
                      with CHECKSUMS=yes, it exits if its log is damaged
     star.py client   the client of a node; BUG selects an error
 """
@@ -110,6 +111,9 @@ def listen(port: str, store: Store) -> None:
 
 def server() -> None:
     store = Store()
+    gossip = socket.socket(type=socket.SOCK_DGRAM)
+    if os.environ["BUG"] == "udp":
+        gossip.bind((os.environ["HOST"], 0))
     threading.Thread(target=listen, args=(os.environ["PEER"], store), daemon=True).start()
     listen(os.environ["CLIENT"], store)
 

@@ -32,6 +32,46 @@ fn power_loss_without_syncs_is_unsafe() {
     assert_output(&printed, &[first], &[]);
     assert_output(&lab.read("run/report.html"), &["before fault #1", "id=\"t-lost\""], &[]);
     lab.expect(5, &["verify", "run"]);
+    assert_eq!(results["verdict"], "UNSAFE");
+}
+
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn run_directory_alone_can_be_replayed() {
+    let Some(lab) = Lab::with_disk_faults(&[]) else { return };
+    lab.scenario(1, POWER_LOSS);
+    lab.run(5, &["--set", "SYNC=no"]);
+    for file in ["star.py", "star.yaml", "short.yaml"] {
+        fs::remove_file(lab.cluster.path(file)).unwrap();
+    }
+    fs::rename(lab.cluster.path("run"), lab.cluster.path("artifact")).unwrap();
+    let printed = lab.expect(5, &["replay", "artifact", "--executed"]);
+    assert_output(&printed, &["--system artifact/system-files/system.yaml", "SYNC=no"], &[]);
+}
+
+/// The nodes forward requests through a port that the system file does not list.
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn partition_that_misses_a_port_names_it_and_does_not_pass() {
+    let unlisted = "start: PEER=$((CLIENT + 1)) PEER_1=$((CLIENT_1 + 1)); export PEER PEER_1;";
+    let changes = [("[CLIENT, PEER]", "{CLIENT: any, SPARE: CLIENT + 2}"), ("start:", unlisted)];
+    let Some(lab) = Lab::with_link_faults(&changes) else { return };
+    lab.scenario(3, PARTITION);
+    let printed = lab.run(10, &[]);
+    assert_output(&printed, &["did not cut TCP port ", " of n1: add every peer port"], &[]);
+    let port = lab.results("run")["faults"][0]["uncut_ports"][0].clone();
+    assert!(port.as_str().unwrap().ends_with(" of n1"), "{port}");
+    let printed = lab.expect(2, &["check-system", "star.yaml"]);
+    assert_output(&printed, &["n1 was cut off, but traffic still reached TCP port"], &[]);
+}
+
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn partition_does_not_pass_if_the_nodes_receive_udp() {
+    let Some(lab) = Lab::with_link_faults(&[]) else { return };
+    lab.scenario(3, PARTITION);
+    let printed = lab.run(10, &["--set", "BUG=udp"]);
+    assert_output(&printed, &["did not cut UDP port ", "chaos-ctl cannot cut UDP"], &[]);
 }
 
 #[test]
