@@ -7,7 +7,7 @@ use std::fmt;
 
 use raft_console::numbers::HumanMicros;
 
-use crate::fault::{FaultKind, FaultResult, ordinal};
+use crate::fault::{FaultKind, FaultOutcome, FaultResult, ordinal};
 use crate::outage::WriteEffect;
 
 /// What a fault did to its nodes.
@@ -78,8 +78,8 @@ pub enum Leadership {
 /// An outage that began later than its fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LateOutage {
-    /// The time from the fault to the outage.
-    pub after_us: u64,
+    /// The time from the fault to the outage, if the results have it.
+    pub after_us: Option<u64>,
     /// The effect of a shorter outage that did begin with the fault.
     pub first: Option<WriteEffect>,
 }
@@ -107,23 +107,52 @@ pub struct Cost {
 }
 
 impl Cost {
+    /// The outage for a table cell or a chart label: `48 ms`, `none`, `70 ms, then 1.20 s`. `None`
+    /// if there is no measurement to report.
+    pub fn outage_label(&self) -> Option<String> {
+        if let Some(other) = self.same_outage_as {
+            return Some(same_outage_text(other));
+        }
+        let length = length_label(self.writes?);
+        match self.late.and_then(|late| late.first) {
+            Some(first) => Some(format!("{}, then {length}", length_label(first))),
+            None => Some(length),
+        }
+    }
+
+    /// The separate outage after the fault, in the form of [`Self::outage_label`].
+    pub fn outage_after_label(&self) -> Option<String> {
+        self.outage_after_us.map(WriteEffect::Stopped).map(length_label)
+    }
+
     fn outage_text(&self) -> Option<String> {
         if let Some(other) = self.same_outage_as {
-            return Some(format!("same outage as #{}", ordinal(other)));
+            return Some(same_outage_text(other));
         }
         let writes = self.writes?;
         let mut text = match self.late.and_then(|late| late.first).zip(writes.length_text()) {
             Some((first, length)) => format!("{first}, then for {length}"),
             None => writes.to_string(),
         };
-        if let Some(late) = self.late {
-            text = format!("{text} starting {} into the fault", HumanMicros(late.after_us));
+        if let Some(after_us) = self.late.and_then(|late| late.after_us) {
+            text = format!("{text} starting {} into the fault", HumanMicros(after_us));
         }
         let has_regained_quorum = self.lost_quorum && self.leadership != Leadership::NoQuorum;
         if has_regained_quorum && writes.outage_us().is_some() {
             text.push_str(" without a quorum");
         }
         Some(text)
+    }
+}
+
+fn same_outage_text(other: u32) -> String {
+    format!("same outage as #{}", ordinal(other))
+}
+
+fn length_label(effect: WriteEffect) -> String {
+    match effect {
+        WriteEffect::None => "none".to_owned(),
+        _ => effect.length_text().unwrap_or_else(|| "unknown".to_owned()),
     }
 }
 
@@ -165,9 +194,9 @@ impl FaultResult {
     /// What the fault cost.
     pub fn cost(&self) -> Cost {
         let effect = |outage_us| WriteEffect::of(outage_us, self.workload_stalled);
-        let late = self.outage.filter(|_| self.gap_us != self.first_gap_us);
-        let late = late.map(|outage| LateOutage {
-            after_us: outage.from_us.saturating_sub(self.at_mono_us),
+        let is_late = self.gap_us.is_some() && self.gap_us != self.first_gap_us;
+        let late = is_late.then(|| LateOutage {
+            after_us: self.outage.map(|outage| outage.from_us.saturating_sub(self.at_mono_us)),
             first: self.first_gap_us.map(|first_us| effect(Some(first_us))),
         });
         Cost {
@@ -180,6 +209,14 @@ impl FaultResult {
             outage_after_us: self.later_gap_us,
             leadership: self.leader_after.map_or(Leadership::Unknown, Leadership::Leader),
         }
+    }
+
+    /// The fault's cost as one line, or why it was skipped.
+    pub fn sentence(&self) -> String {
+        if self.outcome == FaultOutcome::Skipped {
+            return format!("{} skipped: {}", self.kind.title(), self.reason);
+        }
+        self.cost().to_string()
     }
 
     fn doubt(&self) -> Option<String> {

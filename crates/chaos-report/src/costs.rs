@@ -1,8 +1,8 @@
-//! The table of failure modes: what each kind of fault cost, and why. The terminal and the report
-//! both show it.
+//! Names each fault by its failure mode, and tabulates what each mode cost, and why. The terminal
+//! and every part of the report take their names from here, and their outages from [`Cost`].
 
-use chaos_files::cost::{Cause, Verb};
-use chaos_files::fault::{FaultKind, FaultResult};
+use chaos_files::cost::{Cause, Cost, Verb};
+use chaos_files::fault::{FaultKind, FaultResult, ordinal};
 use chaos_files::load_report::Verification;
 use chaos_files::outage::{Spread, WriteEffect};
 use chaos_files::results::Results;
@@ -23,57 +23,105 @@ impl CostTable {
 
     /// `None` if no fault took effect under a measured workload.
     pub fn of(results: &Results) -> Option<Self> {
-        let mut modes: Vec<(String, Vec<&FaultResult>)> = Vec::new();
-        let has_own_cost = |fault: &&FaultResult| {
-            let cost = fault.cost();
-            cost.doubt.is_none() && cost.writes.is_some() && cost.same_outage_as.is_none()
-        };
-        for fault in results.faults.iter().filter(has_own_cost) {
-            let name = failure_mode(fault, results.nodes.len());
-            match modes.iter_mut().find(|(known, _)| *known == name) {
-                Some((_, faults)) => faults.push(fault),
-                None => modes.push((name, vec![fault])),
-            }
-        }
-        let counts = modes.iter().map(|(_, faults)| faults.len());
+        let modes = FailureMode::all(results);
+        let counts = modes.iter().map(|mode| mode.faults.len());
         let medians = match (counts.clone().min()?, counts.max()?) {
             (_, 1) => String::new(),
             (min, max) if min == max => format!("medians of {max} faults each; "),
             (min, max) => format!("medians of {min} to {max} faults; "),
         };
         Some(Self {
-            rows: modes.into_iter().map(|(name, faults)| row(name, faults)).collect(),
+            rows: modes.iter().map(FailureMode::row).collect(),
             legend: format!("{medians}recovery: from a fault's end until all nodes catch up"),
         })
     }
 }
 
-fn row(name: String, mut faults: Vec<&FaultResult>) -> [String; 4] {
-    let recovery = Spread::of(faults.iter().filter_map(|fault| fault.recovery_us()));
-    let recovery =
-        recovery.map_or("-".to_owned(), |times| HumanMicros(times.median_us).to_string());
-
-    faults.sort_by_key(|fault| fault.gap_us);
-    let middle = faults.len() / 2;
-    let median = faults[middle];
-    // A stall of the workload may have shortened an outage, which would raise the median.
-    let has_stalled = faults[..=middle].iter().any(|fault| fault.workload_stalled);
-    let outage = match WriteEffect::of(median.gap_us, has_stalled) {
-        WriteEffect::None => "none".to_owned(),
-        effect => effect.length_text().unwrap_or_else(|| "unknown".to_owned()),
-    };
-    [name, outage, recovery, explanation(median)]
+/// The confirmed faults of a run that have the same name and a cost of their own.
+pub(crate) struct FailureMode<'a> {
+    pub(crate) name: String,
+    /// At least one fault, sorted by the length of the outage.
+    faults: Vec<&'a FaultResult>,
 }
 
-/// The name of the row that a fault belongs to, in a cluster of this size.
-fn failure_mode(fault: &FaultResult, cluster_size: usize) -> String {
+impl<'a> FailureMode<'a> {
+    /// The failure modes of a run, in order of first occurrence.
+    pub(crate) fn all(results: &'a Results) -> Vec<Self> {
+        let has_own_cost = |fault: &&FaultResult| {
+            let cost = fault.cost();
+            cost.doubt.is_none() && cost.writes.is_some() && cost.same_outage_as.is_none()
+        };
+        let mut modes: Vec<Self> = Vec::new();
+        for fault in results.faults.iter().filter(has_own_cost) {
+            let name = failure_mode(results, fault);
+            match modes.iter_mut().find(|mode| mode.name == name) {
+                Some(mode) => mode.faults.push(fault),
+                None => modes.push(Self { name, faults: vec![fault] }),
+            }
+        }
+        for mode in &mut modes {
+            mode.faults.sort_by_key(|fault| fault.outage_us());
+        }
+        modes
+    }
+
+    /// The faults, from the shortest outage to the longest.
+    pub(crate) fn faults(&self) -> &[&'a FaultResult] {
+        &self.faults
+    }
+
+    /// The fault with the median outage.
+    pub(crate) fn median(&self) -> &'a FaultResult {
+        self.faults[self.faults.len() / 2]
+    }
+
+    /// The length of the median outage.
+    pub(crate) fn outage_label(&self) -> String {
+        // A stall of the workload may have shortened an outage, which would raise the median.
+        let up_to_median = &self.faults[..=self.faults.len() / 2];
+        let has_stalled = up_to_median.iter().any(|fault| fault.workload_stalled);
+        let writes = Some(WriteEffect::of(self.median().outage_us(), has_stalled));
+        longest_outage_label(Cost { writes, ..self.median().cost() })
+    }
+
+    fn row(&self) -> [String; 4] {
+        let recovery = Spread::of(self.faults.iter().filter_map(|fault| fault.recovery_us()));
+        let recovery =
+            recovery.map_or("-".to_owned(), |times| HumanMicros(times.median_us).to_string());
+        [self.name.clone(), self.outage_label(), recovery, explanation(self.median())]
+    }
+}
+
+/// The longest outage of a fault, without a shorter one that preceded it.
+pub(crate) fn longest_outage_label(cost: Cost) -> String {
+    Cost { late: None, ..cost }.outage_label().unwrap_or_default()
+}
+
+/// The name of a fault throughout the report: `#2 leader process killed`.
+pub(crate) fn fault_name(results: &Results, fault: &FaultResult) -> String {
+    format!("#{} {}", ordinal(fault.number), failure_mode(results, fault))
+}
+
+/// The name of a fault, followed by the line that the terminal prints for it.
+pub(crate) fn fault_caption(results: &Results, fault: &FaultResult) -> String {
+    format!("{}: {}", fault_name(results, fault), fault.sentence())
+}
+
+/// The name of the row that a fault belongs to.
+pub(crate) fn failure_mode(results: &Results, fault: &FaultResult) -> String {
+    if !fault.has_evidence() {
+        return fault.kind.title();
+    }
+    let cluster_size = results.nodes.len();
+    // Stored runs may not have `leader_hit` for a partition.
+    let affects_leader = fault.leader_hit || has_new_leader(fault);
     let (verb, nodes) = match fault.cause() {
         Cause::Nodes(verb, nodes) if nodes.len() == cluster_size && cluster_size > 1 => {
             return format!("all nodes {verb}");
         }
         _ if fault.lost_quorum => return "quorum lost".to_owned(),
         Cause::Nodes(verb, nodes) => (verb, nodes),
-        Cause::Other(_) if fault.kind == FaultKind::Partition && has_new_leader(fault) => {
+        Cause::Other(_) if fault.kind == FaultKind::Partition && affects_leader => {
             return "leader partitioned".to_owned();
         }
         Cause::Other(_) => return fault.kind.title(),

@@ -195,10 +195,10 @@ fn distribution_section(out: &mut String, run: &Run) {
     }
     out.push_str(
         "</figure>\n\
-         <figure><figcaption><b>Write outages by fault type</b><span>a dot for each outage; the \
-         line marks the median of five or more</span></figcaption>\n",
+         <figure><figcaption><b>Write outages by failure mode</b><span>with the number of faults, \
+         a dot for each outage, and a line at the median</span></figcaption>\n",
     );
-    match outages::by_kind(&run.results) {
+    match outages::by_failure_mode(&run.results) {
         Some(plot) => out.push_str(&plot),
         None if run.results.faults.iter().any(FaultResult::took_effect) => {
             write_note(out, "no outage was measured");

@@ -1,6 +1,7 @@
 //! Reads the files of a run with bounded memory.
 
 pub(crate) mod clients;
+pub(crate) mod elections;
 pub(crate) mod events;
 pub(crate) mod files;
 pub(crate) mod history;

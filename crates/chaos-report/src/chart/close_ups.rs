@@ -1,10 +1,12 @@
 //! Close-ups of faults: a small chart for each, in bins of 10 ms.
 
 use chaos_files::fault::{FaultResult, ordinal};
-use chaos_files::step::StepKind;
+use chaos_files::step::ElectionStep;
 
 use super::palette;
+use crate::costs::fault_name;
 use crate::run::Run;
+use crate::run::elections::{self, Election};
 use crate::run::history::{FINE_BIN_US, History, Window};
 use crate::run::states::States;
 use crate::text::{self, Escaped, as_float, put, px};
@@ -24,12 +26,15 @@ const STEPS_MAX: usize = 24;
 /// Draws a figure for each fault that has a close-up.
 pub(crate) fn draw(run: &Run) -> Option<String> {
     let history = run.history.as_ref().ok()?;
+    let elections = elections::all(run);
     let mut out = String::new();
     for (nth, (position, window)) in run.close_up_faults.iter().zip(&history.windows).enumerate() {
-        draw_figure(&mut out, run, &run.results.faults[*position], window);
+        let fault = &run.results.faults[*position];
+        draw_figure(&mut out, run, fault, window);
+        let (title, steps) = steps_of(run, fault, &elections);
         // Expand the election steps for the first three figures, which form the first row on a wide
         // screen.
-        write_election_steps(&mut out, run, &run.results.faults[*position], nth < 3);
+        write_steps(&mut out, fault, title, steps, nth < 3);
         out.push_str("</figure>\n");
     }
     (!out.is_empty()).then_some(out)
@@ -39,20 +44,12 @@ fn draw_figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window
     let states = run.states.as_ref().ok();
     let lanes = states.map_or(0, |states| states.nodes.len().min(NODES_MAX));
     let height = HEIGHT + 6.0 + (LANE_HEIGHT + 2.0) * as_float(lanes as u64) + 16.0;
-    let pause_us = fault.pause_us.filter(|_| !fault.workload_stalled);
-    let first_us = fault.first_gap_us.or(fault.gap_us).or(pause_us);
-    let length = |us| text::micros(us) + fault.lower_bound_suffix();
-    let later_suffix = match fault.gap_us {
-        Some(us) if Some(us) != first_us => format!(", and later {}", length(us)),
-        _ => String::new(),
-    };
-    let gap = first_us.map_or_else(|| "an unknown time".to_owned(), length);
     put!(
         out,
-        "<figure><figcaption><b>#{} {}</b><span>{gap} without an acknowledged write{later_suffix}</span></figcaption>\
+        "<figure><figcaption><b>{}</b><span>{}</span></figcaption>\
          <svg class=\"chart\" viewBox=\"0 0 {} {}\" role=\"img\" aria-label=\"operations completed around fault {}\">",
-        ordinal(fault.number),
-        Escaped(&fault.what),
+        Escaped(fault_name(&run.results, fault)),
+        Escaped(fault.sentence()),
         px(LEFT + WIDTH + 4.0),
         px(height),
         ordinal(fault.number)
@@ -86,22 +83,40 @@ fn draw_figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window
     out.push_str("</svg>");
 }
 
-/// Lists the election steps during the fault, up to the first commit of a new leader.
-fn write_election_steps(out: &mut String, run: &Run, fault: &FaultResult, is_open: bool) {
+/// The steps of the election that the fault caused, or else the steps during it, with a title.
+fn steps_of<'a>(
+    run: &'a Run,
+    fault: &FaultResult,
+    elections: &[Election<'a>],
+) -> (&'static str, &'a [ElectionStep]) {
+    let is_caused =
+        |election: &&Election<'_>| election.fault.is_some_and(|cause| cause.number == fault.number);
+    if let Some(election) = elections.iter().find(is_caused) {
+        return ("The election, step by step", election.steps);
+    }
     let all = run.events.as_ref().map_or(&[][..], |events| &events.steps);
-    let during = fault.at_mono_us..fault.until_mono_us.unwrap_or(fault.at_mono_us);
-    let steps: Vec<_> = all.iter().filter(|step| during.contains(&step.mono_us)).collect();
-    let Some(steps) = steps.split_inclusive(|step| step.kind == StepKind::FirstCommit).next()
-    else {
+    let later = &all[all.partition_point(|step| step.mono_us < fault.at_mono_us)..];
+    let until_us = fault.until_mono_us.unwrap_or(fault.at_mono_us);
+    (
+        "What the nodes did meanwhile",
+        &later[..later.partition_point(|step| step.mono_us < until_us)],
+    )
+}
+
+fn write_steps(
+    out: &mut String,
+    fault: &FaultResult,
+    title: &str,
+    steps: &[ElectionStep],
+    is_open: bool,
+) {
+    if steps.is_empty() {
         return;
-    };
+    }
     let open = if is_open { " open" } else { "" };
-    put!(
-        out,
-        "<details{open}><summary>The election, step by step</summary><table class=\"events steps\">"
-    );
+    put!(out, "<details{open}><summary>{title}</summary><table class=\"events steps\">");
     for step in &steps[steps.len().saturating_sub(STEPS_MAX)..] {
-        let after = text::micros(step.mono_us - fault.at_mono_us);
+        let after = text::micros(step.mono_us.saturating_sub(fault.at_mono_us));
         put!(
             out,
             "<tr><td class=\"number dim\">+{after}</td><td>{}</td></tr>",

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use chaos_files::fault::{FaultKind, FaultResult, ordinal};
+use chaos_files::fault::{FaultKind, FaultResult};
 use chaos_files::results::Results;
 
 use super::frame::{Frame, LEFT};
 use super::palette;
+use crate::costs::{fault_caption, fault_name};
 use crate::run::states::{NodeMode, StateInterval, States};
 use crate::text::{self, Escaped, as_float, put, px};
 
@@ -29,6 +30,9 @@ const LEADER_TERMS_MAX: usize = 600;
 
 /// Maximum number of faults in a lane.
 const FAULTS_MAX: usize = 1_000;
+
+/// With more faults than this, a tooltip has only the name, to keep the page small.
+const CAPTIONS_MAX: usize = 300;
 
 /// Maximum number of fault lanes.
 pub(super) const KINDS_MAX: usize = FaultKind::ALL.len();
@@ -249,13 +253,11 @@ pub(crate) fn faults(frame: &mut Frame, results: &Results) {
             let width = px(as_float(to - from) / 1e3);
             let height = px(FAULT_HEIGHT - 4.0);
             let extra_class = if fault.took_effect() { "" } else { " doubtful" };
-            let title = format!(
-                "#{} {}: {}, at {}",
-                ordinal(fault.number),
-                fault.what,
-                fault.outcome.title(),
-                text::timestamp(from)
-            );
+            let title = if results.faults.len() <= CAPTIONS_MAX {
+                fault_caption(results, fault)
+            } else {
+                fault_name(results, fault)
+            };
             put!(
                 frame.body,
                 "<path class=\"fault{extra_class}\" d=\"M{x} 2h{width}v{height}h-{width}z\"><title>{}</title></path>",

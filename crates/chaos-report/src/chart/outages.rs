@@ -1,27 +1,25 @@
-//! A strip plot of outages: one row per fault type, with one dot per outage on a logarithmic time
+//! A strip plot of outages: one row per failure mode, with one dot per outage on a logarithmic time
 //! axis.
 
-use chaos_files::fault::{FaultResult, ordinal};
 use chaos_files::results::Results;
 
 use super::axis::{decades, grid_lines};
 use super::palette;
-use crate::text::{self, Escaped, as_float, micros, put, px};
+use crate::costs::{FailureMode, fault_caption};
+use crate::text::{self, Escaped, as_float, put, px};
 
 /// The minimum width of the label column, and the width per character for longer labels.
 const LABEL_WIDTH_MIN: f64 = 124.0;
 const CHAR_WIDTH: f64 = 7.0;
 const WIDTH: f64 = 240.0;
-const RIGHT: f64 = 58.0;
+/// The minimum width of the column of medians.
+const MEDIAN_WIDTH_MIN: f64 = 58.0;
 const TOP: f64 = 20.0;
 const ROW_HEIGHT: f64 = 26.0;
 const RADIUS: f64 = 3.5;
 
 /// Overlapping dots move to the first free one of these vertical offsets.
 const SHIFTS: [f64; 5] = [0.0, -6.0, 6.0, -3.0, 3.0];
-
-/// The median of fewer outages is not meaningful, so the chart omits it.
-const MEDIAN_SAMPLES_MIN: usize = 5;
 
 /// In a row with up to this many dots, each has a tooltip. More dots are too close together, and
 /// their tooltips would bloat the page.
@@ -32,28 +30,28 @@ pub(crate) struct Row<'a> {
     pub(crate) name: String,
     /// CSS class of the dots.
     pub(crate) class: &'static str,
-    /// The faults whose outages the row shows.
-    pub(crate) faults: Vec<&'a FaultResult>,
+    pub(crate) results: &'a Results,
+    pub(crate) mode: FailureMode<'a>,
 }
 
-/// Draws a row for each fault type. `None` if there was no outage.
-pub(crate) fn by_kind(results: &Results) -> Option<String> {
-    let rows = results.kinds().into_iter().map(|kind| Row {
-        name: kind.title(),
-        class: "outage",
-        faults: results.with_outage(kind),
-    });
-    draw(rows.collect())
+/// Draws a row for each row of the cost table. `None` if there was no outage.
+pub(crate) fn by_failure_mode(results: &Results) -> Option<String> {
+    let modes = FailureMode::all(results).into_iter();
+    let rows = modes.map(|mode| Row { name: mode.name.clone(), class: "outage", results, mode });
+    draw(&rows.collect::<Vec<_>>())
 }
 
-/// Draws these rows on a common time axis, except for rows without an outage.
-pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
-    rows.retain(|row| !row.faults.is_empty());
-    let all = || rows.iter().flat_map(|row| &row.faults).filter_map(|fault| fault.outage_us());
+/// Draws these rows on a common time axis. `None` if they have no outage.
+pub(crate) fn draw(rows: &[Row<'_>]) -> Option<String> {
+    let faults = || rows.iter().flat_map(|row| row.mode.faults());
+    let all = || faults().filter_map(|fault| fault.outage_us());
     let (floor, decade_count) = decades(as_float(all().min()?), as_float(all().max()?));
     // Reserve four characters for the outage count after each label.
     let longest = rows.iter().map(|row| row.name.chars().count() as u64 + 4).max()?;
     let left = LABEL_WIDTH_MIN.max(as_float(longest) * CHAR_WIDTH);
+    let longest =
+        rows.iter().map(|row| row.mode.outage_label().chars().count() as u64 + 2).max()?;
+    let right = left + WIDTH + MEDIAN_WIDTH_MIN.max(as_float(longest) * CHAR_WIDTH);
     let x = |us: u64| {
         left + ((as_float(us.max(1)).log10() - floor) / decade_count).clamp(0.0, 1.0) * WIDTH
     };
@@ -63,14 +61,11 @@ pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
     put!(
         out,
         "<svg class=\"chart outages\" viewBox=\"0 0 {} {}\" role=\"img\" \
-         aria-label=\"Outages by fault type, on a logarithmic time axis\">\n",
-        px(left + WIDTH + RIGHT),
+         aria-label=\"Outages by failure mode, on a logarithmic time axis\">\n",
+        px(right),
         px(bottom + 24.0)
     );
-    if rows.iter().any(|row| row.faults.len() >= MEDIAN_SAMPLES_MIN) {
-        let right = px(left + WIDTH + RIGHT);
-        put!(out, "<text class=\"tick end\" x=\"{right}\" y=\"12\">median</text>");
-    }
+    put!(out, "<text class=\"tick end\" x=\"{}\" y=\"12\">median</text>", px(right));
     for (position, name) in grid_lines(floor, decade_count) {
         let at = px(left + position * WIDTH);
         put!(
@@ -83,8 +78,10 @@ pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
     }
     out.push('\n');
     for (position, row) in rows.iter().enumerate() {
-        put!(out, "<g {}>", palette::fault(row.faults[0].kind));
-        row.draw(&mut out, left, TOP + ROW_HEIGHT * (as_float(position as u64) + 0.5), x);
+        put!(out, "<g {}>", palette::fault(row.mode.median().kind));
+        let y = TOP + ROW_HEIGHT * (as_float(position as u64) + 0.5);
+        row.draw_labels(&mut out, left, right, y);
+        row.draw_outages(&mut out, y, x);
         out.push_str("</g>");
     }
     out.push_str("</svg>\n");
@@ -92,11 +89,9 @@ pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
 }
 
 impl Row<'_> {
-    fn draw(&self, out: &mut String, left: f64, y: f64, x: impl Fn(u64) -> f64) {
-        let mut outages: Vec<(u64, &FaultResult)> =
-            self.faults.iter().filter_map(|fault| Some((fault.outage_us()?, *fault))).collect();
-        outages.sort_by_key(|(us, fault)| (*us, fault.number));
-        let count = text::count(outages.len() as u64);
+    /// Writes the name and the number of faults on the left, and the median on the right.
+    fn draw_labels(&self, out: &mut String, left: f64, right: f64, y: f64) {
+        let count = text::count(self.mode.faults().len() as u64);
         put!(
             out,
             "<path class=\"grid\" d=\"M{} {at}h{}\"/>\
@@ -108,20 +103,29 @@ impl Row<'_> {
             Escaped(&self.name),
             at = px(y)
         );
-        if outages.len() >= MEDIAN_SAMPLES_MIN {
-            let (median_us, _) = outages[outages.len() / 2];
+        put!(
+            out,
+            "<text class=\"end\" x=\"{}\" y=\"{}\">{}</text>",
+            px(right),
+            px(y + 4.0),
+            Escaped(self.mode.outage_label())
+        );
+    }
+
+    fn draw_outages(&self, out: &mut String, y: f64, x: impl Fn(u64) -> f64) {
+        if let Some(median_us) = self.mode.median().outage_us() {
             put!(
                 out,
-                "<path class=\"median\" d=\"M{} {}v{}\"/><text class=\"end\" x=\"{}\" y=\"{}\">{}</text>",
+                "<path class=\"median\" d=\"M{} {}v{}\"/>",
                 px(x(median_us)),
                 px(y - ROW_HEIGHT / 2.0 + 2.0),
-                px(ROW_HEIGHT - 4.0),
-                px(left + WIDTH + RIGHT),
-                px(y + 4.0),
-                micros(median_us)
+                px(ROW_HEIGHT - 4.0)
             );
         }
 
+        let faults = self.mode.faults().iter();
+        let outages: Vec<_> =
+            faults.filter_map(|fault| Some((fault.outage_us()?, fault))).collect();
         let has_tooltips = outages.len() <= TOOLTIPS_MAX;
         let mut dots = String::new();
         // For each shift, the right end of the last dot there.
@@ -137,13 +141,12 @@ impl Row<'_> {
                 put!(dots, "M{at} {y}h0");
                 continue;
             }
-            let length = micros(us) + fault.lower_bound_suffix();
             put!(
                 out,
                 "<circle class=\"{}\" cx=\"{at}\" cy=\"{y}\" r=\"{}\"><title>{}</title></circle>",
                 self.class,
                 px(RADIUS),
-                Escaped(format!("#{} {}: {length}", ordinal(fault.number), fault.what))
+                Escaped(fault_caption(self.results, fault))
             );
         }
         if !has_tooltips {

@@ -5,6 +5,7 @@ use crate::chart::legend;
 use crate::chart::outages::{self, Row};
 use crate::chart::timeline::{self, Layout};
 use crate::compare::{CALM_NAMES, Comparison, Figure, compare_to_baseline, noise_explanation};
+use crate::costs::FailureMode;
 use crate::run::{Loaded, Run};
 use crate::text::{Escaped, put, px};
 use chaos_files::statistics::Trend;
@@ -107,22 +108,19 @@ pub(super) fn trend_class(trend: Trend) -> &'static str {
     }
 }
 
-/// The outages of both runs on one time axis, with two rows for each fault type.
+/// The outages of both runs on one time axis, with a row for each failure mode of each run.
 fn outages_section(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
-    open_section(out, "outages", "Write outages by fault type");
-    let mut kinds: Vec<_> = runs.into_iter().flat_map(|run| run.results.kinds()).collect();
-    kinds.sort_unstable();
-    kinds.dedup();
-    let rows = kinds.into_iter().flat_map(|kind| {
-        [(names[0], runs[0], "outage"), (names[1], runs[1], "outage second")].map(
-            |(name, run, class)| Row {
-                name: format!("{name}: {}", kind.title()),
-                class,
-                faults: run.results.with_outage(kind),
-            },
-        )
-    });
-    match outages::draw(rows.collect()) {
+    open_section(out, "outages", "Write outages by failure mode");
+    let mut rows = Vec::new();
+    for ((run, name), class) in runs.into_iter().zip(names).zip(["outage", "outage second"]) {
+        for mode in FailureMode::all(&run.results) {
+            let name = format!("{name}: {}", mode.name);
+            rows.push(Row { name, class, results: &run.results, mode });
+        }
+    }
+    // The sort is stable, so the first run stays above the second.
+    rows.sort_by(|row, other| row.mode.name.cmp(&other.mode.name));
+    match outages::draw(&rows) {
         Some(chart) => put!(out, "<div class=\"one\">{chart}</div>\n"),
         None => write_note(out, "no outage was measured"),
     }

@@ -2,14 +2,16 @@
 
 use chaos_files::fault::{FaultOutcome, FaultResult, ordinal};
 use chaos_files::results::{Results, value_text};
+use raft_console::numbers::HumanMicros;
 
 use super::{NO_VALUE, cell, close_section, open_section};
 use crate::chart::palette;
+use crate::costs::failure_mode;
 use crate::run::clients;
-use crate::text::{self, Escaped, as_float, micros, put, px};
+use crate::text::{self, Escaped, as_float, put, px};
 
-/// Maximum number of rows in the table. If there are more faults, faults without an effect take
-/// precedence, and then the faults with the longest outages.
+/// Maximum number of rows in the table. If there are more faults, suspected faults and those
+/// without an effect take precedence, and then the faults with the longest outages.
 const ROWS_MAX: usize = 300;
 
 /// The name of a column, the class of its cells, and their content.
@@ -23,7 +25,7 @@ const LEADER_COLUMNS: [Column; 3] = [
 
 pub(super) fn table(out: &mut String, results: &Results) {
     open_section(out, "faults", "Faults and failovers");
-    let shown = select_rows(&results.faults);
+    let shown = select_rows(results);
     if shown.is_empty() {
         super::write_note(out, "no fault occurred");
         close_section(out);
@@ -54,7 +56,8 @@ pub(super) fn table(out: &mut String, results: &Results) {
         out,
         "<p class=\"lead\">In a write outage, the {writers} clients waited longer than usual for \
          an acknowledged write. The table shows the longest one during each fault, and after it, \
-         before the next fault. The cluster is healthy when {healthy}.</p>\n\
+         before the next fault. Recovery lasts from the end of the fault until \
+         {healthy}.</p>\n\
          <div class=\"wide\"><table class=\"faults stack\">\n\
          <thead><tr><th>#</th><th>At</th><th>What</th>"
     );
@@ -62,7 +65,7 @@ pub(super) fn table(out: &mut String, results: &Results) {
         put!(out, "<th>{name}</th>");
     }
     out.push_str(
-        "<th>Write outage</th><th>Outage after</th><th>Healthy after</th><th>Outcome</th><th>Evidence</th></tr></thead>\n<tbody>\n",
+        "<th>Write outage</th><th>Outage after</th><th>Recovery</th><th>Outcome</th><th>Evidence</th></tr></thead>\n<tbody>\n",
     );
     let longest = results.outages().last().copied().unwrap_or(1);
     for index in shown {
@@ -72,11 +75,13 @@ pub(super) fn table(out: &mut String, results: &Results) {
     close_section(out);
 }
 
-fn select_rows(faults: &[FaultResult]) -> Vec<usize> {
+fn select_rows(results: &Results) -> Vec<usize> {
+    let faults = &results.faults;
     let mut indexes: Vec<usize> = (0..faults.len()).collect();
     indexes.sort_by_key(|index| {
         let fault = &faults[*index];
-        (fault.took_effect(), std::cmp::Reverse(fault.outage_us()))
+        let is_suspected = results.suspects.contains(&fault.number);
+        (!is_suspected, fault.took_effect(), std::cmp::Reverse(fault.outage_us()))
     });
     indexes.truncate(ROWS_MAX);
     indexes.sort_unstable();
@@ -99,14 +104,14 @@ fn row(out: &mut String, results: &Results, fault: &FaultResult, columns: &[Colu
     );
     cell(out, "Fault", "", format!("<a href=\"#fault-{number}\">{number}</a>"));
     cell(out, "At", "number", text::timestamp(at_us));
-    let hit = if fault.leader_hit { "<br><small class=\"dim\">hit the leader</small>" } else { "" };
-    cell(out, "What", "", format!("{}{hit}", Escaped(&fault.what)));
+    cell(out, "What", "", description(results, fault));
     for (name, class, content) in columns {
         cell(out, name, class, content(fault));
     }
     cell(out, "Write outage", "number gap", outage(fault, longest));
-    cell(out, "Outage after", "number", duration(fault.later_gap_us));
-    cell(out, "Healthy after", "", recovery_time(fault));
+    let outage_after = fault.cost().outage_after_label().unwrap_or_default();
+    cell(out, "Outage after", "number", or_placeholder(&outage_after));
+    cell(out, "Recovery", "", recovery_time(fault));
     let class = match fault.outcome {
         FaultOutcome::Installed => "pass",
         FaultOutcome::Skipped => "harness",
@@ -118,6 +123,15 @@ fn row(out: &mut String, results: &Results, fault: &FaultResult, columns: &[Colu
     let evidence: Vec<String> = evidence.into_iter().filter(|text| !text.is_empty()).collect();
     cell(out, "Evidence", "said", Escaped(evidence.join("; ")));
     out.push_str("</tr>\n");
+}
+
+/// The failure mode, and what happened to which node.
+fn description(results: &Results, fault: &FaultResult) -> String {
+    let name = Escaped(failure_mode(results, fault));
+    // The cause of a fault without evidence would claim that it happened.
+    let cause = if fault.has_evidence() { fault.cause().to_string() } else { fault.what.clone() };
+    let hit = if fault.leader_hit { "; hit the leader" } else { "" };
+    format!("{name}<br><small class=\"dim\">{}{hit}</small>", Escaped(cause))
 }
 
 /// The evidence that the fault took effect.
@@ -132,36 +146,18 @@ fn or_placeholder(text: &str) -> String {
     if text.is_empty() { NO_VALUE.to_owned() } else { Escaped(text).to_string() }
 }
 
-fn duration(us: Option<u64>) -> String {
-    us.map_or_else(|| NO_VALUE.to_owned(), micros)
-}
-
-/// The outage that started with the fault, and a longer outage if one followed. A bar compares the
-/// fault's longest outage with the longest outage of the run.
+/// The outage, with a bar that compares it with the longest outage of the run.
 fn outage(fault: &FaultResult, longest: u64) -> String {
-    if let Some(other) = fault.same_outage_as
-        && fault.has_evidence()
-    {
-        return format!("same outage as #{}", ordinal(other));
-    }
-    let Some(outage_us) = fault.outage_us() else {
-        if !fault.has_evidence() || fault.pause_us.is_none() {
-            return NO_VALUE.to_owned();
-        }
-        return if fault.workload_stalled { "unknown" } else { "none" }.to_owned();
-    };
+    let label = fault.cost().outage_label().filter(|_| fault.has_evidence());
+    let label = or_placeholder(&label.unwrap_or_default());
+    let Some(outage_us) = fault.outage_us() else { return label };
     let share = (as_float(outage_us) / as_float(longest.max(1)) * 100.0).min(100.0);
-    let bound = fault.lower_bound_suffix();
-    let first = match fault.first_gap_us {
-        Some(first_us) if first_us != outage_us => format!("{}{bound}, later ", micros(first_us)),
-        _ => String::new(),
-    };
-    format!("{first}{}{bound}<i style=\"width:{}%\"></i>", micros(outage_us), px(share))
+    format!("{label}<i style=\"width:{}%\"></i>", px(share))
 }
 
 fn recovery_time(fault: &FaultResult) -> String {
-    match fault.whole_us {
-        Some(whole_us) => micros(whole_us),
+    match fault.recovery_us() {
+        Some(recovery_us) => HumanMicros(recovery_us).to_string(),
         None if !fault.has_evidence() => NO_VALUE.to_owned(),
         None if fault.overtaken => {
             format!("{NO_VALUE} <small class=\"dim\">next fault came first</small>")

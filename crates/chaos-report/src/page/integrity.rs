@@ -2,6 +2,7 @@
 
 use chaos_files::load_report::{LoadReport, Verification};
 use chaos_files::results::HistoryResult;
+use raft_console::numbers::HumanMicros;
 
 use super::{close_section, open_section};
 use crate::run::Run;
@@ -24,12 +25,9 @@ pub(super) fn section(out: &mut String, run: &Run) {
             None => super::write_note(out, &format!("{name}: no report")),
         }
     }
-    let mut states = vec![("state hashes", results.hashes.clone())];
-    if !results.summary.is_empty() {
-        let lines: Vec<&str> = results.summary.lines().map(str::trim).collect();
-        states.push(("cluster", lines.join("\n").replace("  ", "\n")));
+    if !results.hashes.is_empty() {
+        card(out, "Node state", &[("state hashes", results.hashes.clone())]);
     }
-    card(out, "Node state", &states);
     out.push_str("</div>\n");
     cross_check_counts(out, run);
     close_section(out);
@@ -64,7 +62,7 @@ fn client_lines(clients: &LoadReport, is_foreign: bool) -> Vec<(&'static str, St
         ("failed", count(clients.failed)),
         ("unknown outcome", count(clients.unknown)),
         ("retries", count(clients.retries)),
-        ("longest time without a write", micros(clients.longest_gap_us)),
+        ("longest time without a write", HumanMicros(clients.longest_gap_us).to_string()),
         ("p50 latency", micros(clients.latency_us.p50)),
         ("p99 latency", micros(clients.latency_us.p99)),
     ];
@@ -79,9 +77,9 @@ fn client_lines(clients: &LoadReport, is_foreign: bool) -> Vec<(&'static str, St
     let errors: Vec<String> = clients
         .errors
         .iter()
-        .map(|(kind, number)| format!("{} {}", kind.replace('_', " "), count(*number)))
+        .map(|(kind, number)| format!("{}: {}", error_title(kind), count(*number)))
         .collect();
-    lines.push(("errors", errors.join(", ")));
+    lines.push(("errors", errors.join("\n")));
     if let Some(Verification::Done(verified)) = &clients.verify {
         lines.extend([
             ("checked writes", count(verified.checked)),
@@ -98,6 +96,17 @@ fn client_lines(clients: &LoadReport, is_foreign: bool) -> Vec<(&'static str, St
         });
     }
     lines
+}
+
+/// The clients' name for an error, in standard terms.
+fn error_title(kind: &str) -> String {
+    match kind {
+        "connect_refused" => "connection refused".to_owned(),
+        "not_taken_up" => "stream closed before the write was accepted".to_owned(),
+        "superseded" => "leader changed during the request".to_owned(),
+        "behind" => "node not up to date".to_owned(),
+        _ => kind.replace('_', " "),
+    }
 }
 
 /// Cross-checks the operations in `history.jsonl` against the counts that the clients reported.

@@ -1,14 +1,14 @@
 //! The row of key metrics at the top of the overview.
 
 use chaos_files::load_report::LoadReport;
-use chaos_files::outage::Spread;
 use chaos_files::results::Results;
 use raft_console::numbers::rounded;
 
 use super::compare::trend_class;
 use crate::compare::{compare_to_baseline, writes_checked};
+use crate::costs::{fault_name, longest_outage_label};
 use crate::run::{Run, clients, throughput};
-use crate::text::{count, counted, micros, put};
+use crate::text::{Escaped, count, counted, micros, put};
 
 /// Writes one tile per measured metric.
 pub(super) fn write(out: &mut String, run: &Run) {
@@ -67,13 +67,12 @@ fn faults(out: &mut String, run: &Run) {
         run.states_with_leaders().map(|states| counted(states.leader_changes(), "leader change"));
     tile(out, &value, "faults confirmed", &changes.unwrap_or_default());
 
-    if let Some(outages) = Spread::of(run.results.outages()) {
-        let median = match outages.count {
-            1 => String::new(),
-            count => format!("median of {count}: {}", micros(outages.median_us)),
-        };
-        let detail = run.results.outages_caveat().unwrap_or(median);
-        tile(out, &micros(outages.max_us), "longest write outage", &detail);
+    let results = &run.results;
+    let with_outage = results.faults.iter().filter(|fault| fault.outage_us().is_some());
+    if let Some(longest) = with_outage.max_by_key(|fault| fault.outage_us()) {
+        let value = Escaped(longest_outage_label(longest.cost())).to_string();
+        let detail = results.outages_caveat().unwrap_or_else(|| fault_name(results, longest));
+        tile(out, &value, "longest write outage", &Escaped(detail).to_string());
     }
 }
 

@@ -3,7 +3,7 @@
  * Replays the failovers of a report. A message takes microseconds and a timeout takes seconds, so each interval between
  * two recorded times gets about the same time in the replay. The clock shows the real time since the fault.
  *
- * @typedef {{frames: Frame[], messages: (MessageLine & {words: ?string})[], steps: {at: number, words: string}[]}} Replay
+ * @typedef {{caption: string, frames: Frame[], messages: (MessageLine & {words: ?string})[], steps: {at: number, words: string}[]}} Replay
  */
 (function () {
   const SHORT_US = 300000, LONG_US = 900000;
@@ -23,9 +23,6 @@
   let times = [];
   /** @type {Cue[]} The rows of the list, in replay time. */
   let cues = [];
-
-  /** @param {number} us */
-  function duration(us) { return (us / 1e3).toFixed(us < 1e5 ? 2 : 0) + ' ms'; }
 
   /** @param {number[]} reals */
   function stretch(reals) {
@@ -53,12 +50,13 @@
     const atOf = function (item) { return item.at; };
     stretch([...replay.frames.map(atOf), ...replay.steps.map(atOf), ...replay.messages.map(function (line) { return line.mono_us; })]);
     recording.frames = replay.frames.map(function (frame) { return { ...frame, at: shownTime(frame.at) }; });
+    box.querySelector('.caption').textContent = replay.caption;
     recording.messages = [];
     for (const line of replay.messages) recordMessage(recording, { ...line, mono_us: shownTime(line.mono_us) }, line.words);
     cues = replay.steps.map((step) => ({ at: shownTime(step.at), words: step.words }));
     list.replaceChildren(...replay.steps.map(function (step) {
       const row = document.createElement('tr');
-      for (const text of ['+' + duration(step.at), step.words]) row.insertCell().textContent = text;
+      for (const text of ['+' + durationText(step.at), step.words]) row.insertCell().textContent = text;
       return row;
     }));
   }
@@ -68,7 +66,7 @@
     cues: () => cues,
     from: function () { return 0; },
     to: function () { return times[times.length - 1].shown + 2 * LONG_US; },
-    label: function (at) { return realTime(at) < 0 ? 'before' : '+' + duration(realTime(at)); },
+    label: function (at) { return realTime(at) < 0 ? 'before' : '+' + durationText(realTime(at)); },
     draw: function (at) {
       drawPicture(at);
       const current = cues.findLast((cue) => cue.at <= at);

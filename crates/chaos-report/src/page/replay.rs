@@ -1,12 +1,13 @@
 //! The replay of each failover: its steps, its messages, and the node states. `replay.js` draws
 //! them.
 
-use chaos_files::fault::{FaultResult, ordinal};
 use chaos_files::messages::MessageLine;
-use chaos_files::step::{ElectionStep, StepKind};
+use chaos_files::step::ElectionStep;
 use serde_json::{Value, json};
 
+use crate::costs::fault_name;
 use crate::run::Run;
+use crate::run::elections::{self, Election};
 use crate::run::states::{StateInterval, States};
 use crate::text::{self, Escaped, put};
 
@@ -36,29 +37,14 @@ const ARRIVAL_US_MAX: u64 = 1_000_000;
 /// The first frame precedes the fault by this long.
 const LEAD_IN_US: u64 = 2_000;
 
-/// An election, from its cause to the first commit of the new leader.
-struct Failover<'a> {
-    fault: Option<&'a FaultResult>,
-    from_us: u64,
-    steps: &'a [ElectionStep],
-    commit: &'a ElectionStep,
-}
-
 /// Writes the replay with its data and its scripts, if the run has a failover with messages.
 pub(super) fn write(out: &mut String, run: &Run) {
-    let Ok(events) = &run.events else { return };
     let Ok(states) = &run.states else { return };
     if !run.messages.line_counts.is_intact() {
         super::write_note(out, "messages.jsonl is corrupt, so no failover is replayed");
         return;
     }
-    let terms = events.steps.split_inclusive(|step| step.kind == StepKind::FirstCommit);
-    let mut since_us = 0;
-    let mut failovers = Vec::new();
-    for steps in terms {
-        failovers.extend(Failover::from_steps(steps, since_us, &run.results.faults));
-        since_us = steps.last().map_or(since_us, |step| step.mono_us);
-    }
+    let mut failovers = elections::all(run);
     failovers.retain(|failover| !failover.messages(&run.messages.lines).is_empty());
 
     let mut options = String::new();
@@ -86,8 +72,9 @@ pub(super) fn write(out: &mut String, run: &Run) {
     put!(
         out,
         "<div id=\"replay\" class=\"only-script\"><h3>Replay a failover</h3>\n\
-         <p class=\"lead\"><select aria-label=\"failover\">{options}</select> The nodes actually \
-         sent these messages. The replay stretches the time between them, and its clock shows the \
+         <p><select aria-label=\"failover\">{options}</select> <span class=\"caption\"></span></p>\n\
+         <p class=\"lead\">The nodes actually sent these messages. \
+         The replay stretches the time between them, and its clock shows the \
          real time. It omits heartbeats, and all but the first AppendEntries of a term. A cross \
          marks a message whose arrival no node has reported. A node may report nothing just after \
          it starts or before it exits.{count}</p>\n\
@@ -102,40 +89,19 @@ pub(super) fn write(out: &mut String, run: &Run) {
     );
 }
 
-impl<'a> Failover<'a> {
-    /// Builds a failover from the steps since the previous leader's first commit, which was at
-    /// `since_us`. `None` unless they end with a new leader's first commit.
-    fn from_steps(
-        steps: &'a [ElectionStep],
-        since_us: u64,
-        faults: &'a [FaultResult],
-    ) -> Option<Self> {
-        let commit = steps.last().filter(|step| step.kind == StepKind::FirstCommit)?;
-        let elected = steps.iter().rfind(|step| step.kind == StepKind::Leader)?;
-        let fault = faults.iter().rfind(|fault| {
-            let is_active = fault.until_mono_us.is_none_or(|until| elected.mono_us <= until);
-            let is_in_time = (since_us..=elected.mono_us).contains(&fault.at_mono_us);
-            fault.took_effect() && is_in_time && (is_active || fault.leader_hit)
-        });
-        let starts_election = |step: &&ElectionStep| match fault {
-            Some(fault) => fault.at_mono_us <= step.mono_us,
-            None => {
-                step.term + 1 >= elected.term
-                    && !matches!(step.kind, StepKind::Follower | StepKind::Truncation)
-            }
-        };
-        let first = steps.iter().position(|step| starts_election(&step))?;
-        let from_us = fault.map_or(steps[first].mono_us, |fault| fault.at_mono_us);
-        Some(Self { fault, from_us, steps: &steps[first..], commit })
+impl Election<'_> {
+    fn title(&self, run: &Run) -> String {
+        match self.fault {
+            Some(fault) => fault_name(&run.results, fault),
+            None => format!("election at {}", text::timestamp(run.span.offset(self.from_us))),
+        }
     }
 
-    fn title(&self, run: &Run) -> String {
-        let cause = match self.fault {
-            Some(fault) => format!("#{} {}", ordinal(fault.number), fault.what),
-            None => format!("election at {}", text::timestamp(run.span.offset(self.from_us))),
-        };
-        let duration = text::micros(self.commit.mono_us - self.from_us);
-        format!("{cause}: n{} commits after {duration}", self.commit.node)
+    fn caption(&self) -> String {
+        match self.fault {
+            Some(fault) => fault.sentence(),
+            None => format!("n{} leads", self.commit.node),
+        }
     }
 
     fn last_steps(&self) -> &[ElectionStep] {
@@ -169,7 +135,7 @@ impl<'a> Failover<'a> {
     fn json(&self, run: &Run, states: &States) -> Value {
         let offset_us =
             |mono_us: u64| mono_us.cast_signed().wrapping_sub(self.from_us.cast_signed());
-        let cause = self.fault.map(|fault| json!({"at": 0, "words": fault.what}));
+        let cause = self.fault.map(|fault| json!({"at": 0, "words": fault.cause().to_string()}));
         let omitted = self.steps.len() - self.last_steps().len();
         let gap =
             (omitted > 0).then(|| json!({"at": 0, "words": format!("({omitted} steps omitted)")}));
@@ -190,6 +156,7 @@ impl<'a> Failover<'a> {
             |(at_us, nodes)| json!({"at": offset_us(run.span.from_us + at_us), "nodes": nodes}),
         );
         json!({
+            "caption": self.caption(),
             "steps": cause.into_iter().chain(gap).chain(steps).collect::<Vec<_>>(),
             "messages": messages.collect::<Vec<_>>(),
             "frames": frames.collect::<Vec<_>>(),

@@ -23,6 +23,15 @@ function readingMs(words) {
 }
 
 /**
+ * Formats a duration with three significant digits, like the tables of the report.
+ * @param {number} us
+ */
+function durationText(us) {
+  if (us < 999.5) return Math.round(us) + ' µs';
+  return us < 999500 ? (us / 1e3).toPrecision(3) + ' ms' : (us / 1e6).toFixed(2) + ' s';
+}
+
+/**
  * Unlike the `disabled` attribute, this lets the button keep the keyboard focus.
  * @param {Element} button
  * @param {boolean} isDisabled

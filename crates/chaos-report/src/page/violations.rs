@@ -2,11 +2,12 @@
 //! client read which value, and which writes were lost around which fault.
 
 use chaos_files::check::{Check, CheckId, CheckResult};
-use chaos_files::fault::{FaultResult, ordinal};
+use chaos_files::fault::FaultResult;
 use chaos_files::results::Results;
 use raft_console::exit::ProgramExit;
 
 use super::verdict::Headline;
+use crate::costs::fault_name;
 use crate::run::clients::{client_findings, clock_note, lost_mono_us};
 use crate::text::{self, Escaped, put};
 
@@ -95,7 +96,7 @@ fn lost_writes(out: &mut String, results: &Results) {
         let fault = results.faults.iter().filter(|fault| fault.took_effect()).find(is_open);
         let Some(fault) = fault else { return "after the last fault".to_owned() };
         let when = if mono_us < fault.at_mono_us { "before" } else { "during" };
-        format!("{when} fault #{} ({})", ordinal(fault.number), fault.what)
+        format!("{when} fault {}", fault_name(results, fault))
     };
     let lost: Vec<(u64, String)> = lost.into_iter().map(|us| (us, location(us))).collect();
     let run_time = |mono_us: u64| text::timestamp(mono_us.saturating_sub(results.begun_mono_us));

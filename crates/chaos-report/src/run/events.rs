@@ -113,7 +113,12 @@ impl AnyEvent {
         Some(StateLine { mono_us, node, state, ..StateLine::default() })
     }
 
-    fn into_event(self, at_us: u64) -> Event {
+    fn into_event(mut self, at_us: u64) -> Event {
+        // The supervisor records a power loss as a kind of kill.
+        if self.fields.remove("power_loss") == Some(Value::Bool(true)) {
+            "power loss".clone_into(&mut self.kind);
+            self.fields.remove("signal");
+        }
         let fields = self.fields.iter().filter(|(name, value)| {
             let is_unreported =
                 OPTIONAL_FIELDS.contains(&name.as_str()) && value.as_u64() == Some(0);

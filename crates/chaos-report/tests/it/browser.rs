@@ -111,7 +111,7 @@ fn report_is_complete_without_javascript() {
         "PASS",
         "no acknowledged write lost",
         "id=\"timeline\"",
-        "SIGKILL n1 leader",
+        "#1 leader process killed",
         "hash n1=n2=n3",
     ] {
         assert!(seen.dom.contains(part), "{part}");

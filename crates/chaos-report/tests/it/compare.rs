@@ -15,6 +15,7 @@ fn run(faults: u64, outage_us: u64, change: impl Fn(&mut Value)) -> tempfile::Te
     let fault = |number: u64| {
         json!({
             "number": number, "kind": "kill", "what": "SIGKILL n1 leader", "outcome": "installed",
+            "nodes": [1], "leader_hit": true,
             "at_mono_us": 5_000_100_000_u64 + number * 100_000, "gap_us": outage_us + number * 1_000,
         })
     };
@@ -123,7 +124,9 @@ fn the_page_shows_both_runs_on_the_same_axes() {
     assert!(scale("raft").starts_with("3.00 s") && scale("etcd").starts_with("9.00 s"));
     assert_eq!(page.matches("viewBox=\"0 0 9000 ").count() % 2, 0);
     let outages = between(&page, "<svg class=\"chart outages\"", "</svg>");
-    assert!(outages.contains(">raft: kill<") && outages.contains(">etcd: kill<"));
+    assert!(
+        outages.contains(">raft: leader process killed<") && outages.contains(">etcd: leader process killed<")
+    );
     assert!(page.contains("<th>raft</th><th>etcd</th><th>etcd compared with raft</th>"));
     let ids: Vec<&str> =
         page.split(" id=\"").skip(1).filter_map(|rest| rest.split('"').next()).collect();

@@ -1,10 +1,11 @@
 //! Election steps and replication lag.
 
 use std::io::Write as _;
+use std::path::Path;
 
 use serde_json::{Value, json};
 
-use crate::support::{between, copy, report};
+use crate::support::{between, copy, report, results, set_results};
 
 /// The fixture's fault kills n1 at this time.
 pub(crate) const KILL_US: u64 = 5_001_000_000;
@@ -61,6 +62,76 @@ fn replay_data_is_escaped() {
     let replays: Value = serde_json::from_str(data).unwrap();
     assert_eq!(replays[0]["messages"][0]["kind"], "</script>");
     assert_eq!(replays[0]["messages"][0]["mono_us"], 500);
+}
+
+fn append(dir: &Path, file: &str, lines: &[Value]) {
+    let mut options = std::fs::OpenOptions::new();
+    let mut file = options.append(true).create(true).open(dir.join(file)).unwrap();
+    for line in lines {
+        writeln!(file, "{line}").unwrap();
+    }
+}
+
+fn step(mono_us: u64, kind: &str, term: u64) -> Value {
+    let step = json!({"mono_us": mono_us, "node": 2, "kind": kind, "term": term});
+    json!({"mono_ns": mono_us * 1000, "kind": "step", "step": step})
+}
+
+/// The line of `node` for a vote request from n2 to n1.
+fn vote_request(mono_us: u64, node: u64) -> Value {
+    json!({"mono_us": mono_us, "node": node, "from": 2, "to": 1, "kind": "vote_request"})
+}
+
+fn replays(page: &str) -> Value {
+    serde_json::from_str(between(page, "id=\"replays\">", "</script>")).unwrap()
+}
+
+/// Two killed followers return before the election, so the fault misses the leader and is over.
+#[test]
+fn election_after_a_lost_quorum_belongs_to_its_fault() {
+    let dir = copy();
+    let mut results = results(dir.path());
+    let fault = &mut results["faults"][0];
+    fault["nodes"] = json!([1, 3]);
+    fault["leader_hit"] = false.into();
+    fault["lost_quorum"] = true.into();
+    set_results(dir.path(), &results);
+    let steps = [
+        step(KILL_US - 400_000, "first_commit", 1),
+        step(KILL_US - 300_000, "vote_refused", 1),
+        step(KILL_US + 300_000, "quorum_lost", 1),
+        step(KILL_US + 600_000, "leader", 2),
+        step(KILL_US + 610_000, "first_commit", 2),
+    ];
+    append(dir.path(), "events.jsonl", &steps);
+    append(dir.path(), "messages.jsonl", &[vote_request(KILL_US + 590_000, 2)]);
+
+    let page = report(dir.path());
+    assert!(page.contains("<option>#1 quorum lost</option>"));
+    let replay = &replays(&page)[0];
+    assert_eq!(
+        replay["caption"],
+        "n1 n3 killed; writes stopped for 240 ms without a quorum; after the fault ended, writes stopped for 12 ms; n2 leads"
+    );
+    assert_eq!(replay["steps"][0]["words"], "n1 n3 killed");
+    assert_eq!(replay["steps"][1]["at"], 300_000);
+    let close_up = between(&page, "The election, step by step", "</table>");
+    assert!(close_up.contains("n2 wins a majority"), "{close_up}");
+}
+
+#[test]
+fn election_without_a_fault_omits_late_steps_of_the_previous_one() {
+    let dir = copy();
+    let steps = [
+        step(KILL_US + 100_000, "first_commit", 2),
+        step(KILL_US + 500_000, "vote_refused", 2),
+        step(KILL_US + 800_000, "timeout", 3),
+        step(KILL_US + 810_000, "leader", 3),
+        step(KILL_US + 820_000, "first_commit", 3),
+    ];
+    append(dir.path(), "events.jsonl", &steps);
+    append(dir.path(), "messages.jsonl", &[vote_request(KILL_US + 805_000, 2)]);
+    assert!(report(dir.path()).contains("<option>election at 1.80 s</option>"));
 }
 
 #[test]

@@ -78,7 +78,10 @@ fn unpromised_loss_is_shown_beside_its_fault() {
     let page = report(dir.path());
     let first = between(&page, "<section id=\"violations\"", "</section>");
     assert!(first.contains("<h2>Failed, but not promised</h2>"), "{first}");
-    assert!(first.contains("<li>2 writes from 0.80 s to 0.90 s, before fault #1 ("), "{first}");
+    assert!(
+        first.contains("<li>2 writes from 0.80 s to 0.90 s, before fault #1 leader"),
+        "{first}"
+    );
     assert!(between(&page, "id=\"t-lost\"", "/>").contains("M800 0V16M900 0V16"));
 
     let safe = foreign(|results| results["settings"]["APPENDFSYNC"] = "always".into());

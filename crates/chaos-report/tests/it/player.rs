@@ -71,7 +71,7 @@ fn keys_and_buttons_step_through_the_replay() {
     browser.press(&tab, "ArrowRight");
     assert_eq!(browser.text(&tab, "output", |_| true), "before", "the replay is off screen");
     browser.value(&tab, "document.querySelector('#replay input').focus()");
-    let steps = [("ArrowRight", "+0.00 ms"), ("ArrowRight", "+9.00 ms"), ("ArrowLeft", "+0.00 ms")];
+    let steps = [("ArrowRight", "+0 µs"), ("ArrowRight", "+9.00 ms"), ("ArrowLeft", "+0 µs")];
     for (key, time) in steps {
         browser.press(&tab, key);
         assert_eq!(browser.text(&tab, ".present td", |_| true), time);

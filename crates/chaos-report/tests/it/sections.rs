@@ -77,3 +77,16 @@ fn schedule_lag_is_reported() {
     set_results(dir.path(), &results);
     assert!(report(dir.path()).contains(words));
 }
+
+#[test]
+fn errors_and_power_losses_have_their_usual_names() {
+    let dir = copy();
+    let mut results = results(dir.path());
+    results["lists"]["errors"] = serde_json::json!({"not_taken_up": 4});
+    set_results(dir.path(), &results);
+    let event = r#"{"mono_ns":5001000000000,"kind":"kill","node":1,"power_loss":true}"#;
+    std::fs::write(dir.path().join("events.jsonl"), format!("{event}\n")).unwrap();
+    let page = report(dir.path());
+    assert!(page.contains("stream closed before the write was accepted: 4"));
+    assert!(between(&page, "<table class=\"events\">", "</table>").contains("<td>power loss</td>"));
+}
