@@ -162,7 +162,7 @@ pub struct FaultResult {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub same_outage_as: Option<u32>,
     /// The interval whose length is `gap_us`.
-    #[serde(skip)]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub outage: Option<Window>,
     /// The interval whose length is `pause_us`. `None` if it was too short to be measured.
     #[serde(skip)]
