@@ -66,6 +66,9 @@ impl Summary {
     /// Processes an event.
     pub(crate) fn record(&mut self, event: &Event) {
         match event {
+            Event::Kill { power_loss: true, .. } => {
+                *self.faults.entry(FaultKind::PowerLoss).or_default() += 1;
+            }
             Event::Kill { role, .. } => *self.kills.entry(*role).or_default() += 1,
             Event::Pause { .. } => *self.faults.entry(FaultKind::Pause).or_default() += 1,
             Event::Terminate { .. } => *self.faults.entry(FaultKind::Restart).or_default() += 1,
