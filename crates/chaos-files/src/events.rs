@@ -166,6 +166,11 @@ events! {
             /// The evidence that the fault took effect, or the reason why it did not.
             evidence: String,
         },
+        /// The set of cut links changed.
+        Cuts {
+            /// All links that are now cut, as sender and recipient.
+            links: Vec<(u64, u64)>,
+        },
         /// A node exited as expected, after a command or a disk fault.
         Ended {
             /// The node ID.

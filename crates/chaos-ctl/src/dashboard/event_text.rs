@@ -67,7 +67,10 @@ pub(super) fn event(event: &Event) -> Option<String> {
             format!("n{node} has caught up: {entries} in {took}")
         }
         // The kill is a separate event.
-        Event::Ended { is_signal: true, .. } | Event::Other | Event::Over { .. } => return None,
+        Event::Ended { is_signal: true, .. }
+        | Event::Cuts { .. }
+        | Event::Other
+        | Event::Over { .. } => return None,
         Event::Ended { node, cause, .. } => format!("n{node} exited because of the fault: {cause}"),
         Event::Crash { node, cause, .. } => format!("n{node} crashed: {cause}"),
         Event::Panic { node, line } => format!("n{node} logged: {line}"),

@@ -318,10 +318,6 @@ impl EventSink for Feed {
         }
     }
 
-    fn cuts(&self, cuts: Vec<(u64, u64)>) {
-        self.with_slow_motion(|slow| slow.cuts = cuts);
-    }
-
     fn bench_progress(&self, bench: u64, progress: &BenchProgress) {
         let mut shared = self.shared.lock();
         if let Some(sample) = shared.total.add(bench, progress) {

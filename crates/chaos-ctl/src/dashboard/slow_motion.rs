@@ -103,6 +103,10 @@ impl SlowMotion {
                     _ => !is_cut_off && !has_leader,
                 }
             }
+            Event::Cuts { links } => {
+                self.cuts.clone_from(links);
+                false
+            }
             Event::Fault { .. } | Event::Over { .. } | Event::Kill { .. } => true,
             other => {
                 matches!(other, Event::Pause { .. } | Event::Start { .. } | Event::Resume { .. })

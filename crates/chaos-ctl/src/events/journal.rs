@@ -69,9 +69,6 @@ pub(crate) trait EventSink: fmt::Debug + Send + Sync {
     /// New peer messages, if the sink wants them.
     fn messages(&self, messages: &[MessageLine]);
 
-    /// All currently cut links, as sender and recipient.
-    fn cuts(&self, cuts: Vec<(u64, u64)>);
-
     /// The progress of the benchmark with this ID.
     fn bench_progress(&self, bench: u64, progress: &BenchProgress);
 

@@ -334,9 +334,11 @@ impl Supervisor {
             }
         }
         let links = members.iter().flat_map(|from| members.iter().map(|to| (*from, *to)));
-        self.health.cuts = links.filter(|(from, to)| is_cut(from.0, to.0)).collect();
-        if let Some(sink) = &self.sink {
-            sink.cuts(self.health.cuts.iter().map(|(from, to)| (from.0, to.0)).collect());
+        let cuts = links.filter(|(from, to)| is_cut(from.0, to.0)).collect();
+        if self.health.cuts != cuts {
+            self.health.cuts = cuts;
+            let links = self.health.cuts.iter().map(|(from, to)| (from.0, to.0)).collect();
+            self.journal.record(&Event::Cuts { links });
         }
         self.update_health();
     }
