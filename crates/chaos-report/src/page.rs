@@ -50,8 +50,8 @@ const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; script-src 
 
 /// The ID and navigation label of each section.
 const SECTIONS: [(&str, &str); 11] = [
-    ("over-time", "Overview"),
     ("violations", "What failed"),
+    ("over-time", "Overview"),
     ("calm", "Comparison"),
     ("near", "Faults up close"),
     ("claims", "Checks"),
@@ -78,15 +78,15 @@ pub(crate) fn render(run: &Run, baseline: Option<&Loaded<Run>>) -> String {
     verdict::header(&mut out, run);
     let header_end = out.len();
     out.push_str("<main class=\"report\">\n");
-    overview::section(&mut out, run);
     violations::section(&mut out, results);
+    overview::section(&mut out, run);
     if let Some(baseline) = baseline {
         compare::baseline_and_chaos(&mut out, baseline, run);
     }
     close_up_section(&mut out, run);
     verdict::checks(&mut out, results);
     faults::table(&mut out, results);
-    distribution_section(&mut out, run);
+    distribution_section(&mut out, run, baseline.and_then(|baseline| baseline.as_ref().ok()));
     integrity::section(&mut out, run);
     environment::environment(&mut out, run);
     environment::not_exercised(&mut out, run);
@@ -181,7 +181,7 @@ fn close_up_section(out: &mut String, run: &Run) {
     close_section(out);
 }
 
-fn distribution_section(out: &mut String, run: &Run) {
+fn distribution_section(out: &mut String, run: &Run, baseline: Option<&Run>) {
     open_section(out, "spreads", "Latency and outages");
     let name = clients::recorded(&run.results).name;
     let retries = if run.results.is_foreign() { "" } else { ", including retries" };
@@ -189,8 +189,9 @@ fn distribution_section(out: &mut String, run: &Run) {
         out,
         "<div class=\"pair\">\n<figure><figcaption><b>Latency by percentile</b><span>of the {name} clients{retries}</span></figcaption>\n"
     );
+    let baseline = baseline.and_then(|baseline| baseline.percentiles.as_deref().ok());
     match &run.percentiles {
-        Ok(all) => out.push_str(&curves::percentiles(all)),
+        Ok(all) => out.push_str(&curves::percentiles(all, baseline.unwrap_or_default())),
         Err(reason) => write_note(out, reason),
     }
     out.push_str(

@@ -11,6 +11,7 @@ mod messages;
 pub(crate) mod percentiles;
 pub(crate) mod span;
 pub(crate) mod states;
+pub(crate) mod symptom;
 pub(crate) mod throughput;
 
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! The latency percentile plot, with one curve per operation type.
+//! The latency percentile plot, with one curve per operation type and run.
 
 use super::axis::{decades, grid_lines};
 use super::palette;
@@ -12,6 +12,7 @@ const TOP: f64 = 10.0;
 
 struct Curve {
     name: String,
+    class: String,
     points: Vec<(f64, f64)>,
 }
 
@@ -23,9 +24,10 @@ struct Plot {
     curves: Vec<Curve>,
 }
 
-/// Plots milliseconds against `1 / (1 - percentile)`. Both axes are logarithmic.
-pub(crate) fn percentiles(all: &[Percentiles]) -> String {
-    let points = || all.iter().flat_map(|series| series.points.iter());
+/// Plots milliseconds against `1 / (1 - percentile)`. Both axes are logarithmic. An operation's
+/// baseline curve has the same colour, but is thinner.
+pub(crate) fn percentiles(all: &[Percentiles], baseline: &[Percentiles]) -> String {
+    let points = || all.iter().chain(baseline).flat_map(|series| series.points.iter());
     let right = points().map(|&(inverse, _)| inverse).fold(10.0, f64::max).log10().ceil().min(9.0);
     let min_ms = points().map(|&(_, ms)| ms).filter(|ms| *ms > 0.0).fold(f64::MAX, f64::min);
     let max_ms = points().map(|&(_, ms)| ms).fold(min_ms.min(1e9), f64::max);
@@ -49,11 +51,19 @@ pub(crate) fn percentiles(all: &[Percentiles]) -> String {
     let to_point = |(inverse, ms): &(f64, f64)| {
         (inverse.log10() / right, ((ms * 1e3).max(1.0).log10() - floor) / decade_count)
     };
-    let curves = all.iter().map(|series| Curve {
-        name: format!("{} ({})", series.operation, text::count(series.count)),
+    let curve = |series: &Percentiles, prefix: &str, class: String| Curve {
+        name: format!("{prefix}{} ({})", series.operation, text::count(series.count)),
+        class,
         points: series.points.iter().map(to_point).collect(),
-    });
-    let curves = curves.collect();
+    };
+    let mut curves = Vec::new();
+    for (index, series) in all.iter().enumerate() {
+        let class = palette::curve(index);
+        curves.push(curve(series, "", class.clone()));
+        if let Some(series) = baseline.iter().find(|other| other.operation == series.operation) {
+            curves.push(curve(series, "baseline: ", format!("{class} baseline")));
+        }
+    }
     let label = "Latency by percentile, both axes logarithmic";
     Plot { label, x_ticks, y_ticks: grid_lines(floor, decade_count), curves }.draw()
 }
@@ -102,7 +112,7 @@ impl Plot {
 
 impl Curve {
     fn draw(&self, out: &mut String, index: usize) {
-        let class = palette::curve(index);
+        let class = &self.class;
         let mut path = String::new();
         for (x, y) in &self.points {
             let x = px(LEFT + x.clamp(0.0, 1.0) * WIDTH);

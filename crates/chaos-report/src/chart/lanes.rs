@@ -37,8 +37,8 @@ const CAPTIONS_MAX: usize = 300;
 /// Maximum number of fault lanes.
 pub(super) const KINDS_MAX: usize = FaultKind::ALL.len();
 
-/// Maximum number of marked lost writes.
-const LOST_MAX: usize = 2_000;
+/// Maximum number of marks in a lane.
+const MARKS_MAX: usize = 2_000;
 
 /// Draws the observed leaders with their terms.
 pub(crate) fn terms(frame: &mut Frame, states: &States) {
@@ -270,20 +270,20 @@ pub(crate) fn faults(frame: &mut Frame, results: &Results) {
     }
 }
 
-/// Draws a lane with a mark for each lost write, at the time of its acknowledgement.
-pub(crate) fn lost_writes(frame: &mut Frame, lost_mono_us: &[u64]) {
-    frame.side_label(frame.y + 12.0, "tick", "lost");
+/// Draws a lane with a red mark at each of these times. `name` is its label and its element ID.
+pub(crate) fn marks(frame: &mut Frame, name: &str, times_mono_us: &[u64]) {
+    frame.side_label(frame.y + 12.0, "tick", name);
     frame.open(FAULT_HEIGHT);
     let length_ms = px(frame.length_ms());
     let height = px(FAULT_HEIGHT);
     put!(frame.body, "<rect class=\"well\" width=\"{length_ms}\" height=\"{height}\"/>");
     let mut marks = String::new();
-    for mono_us in lost_mono_us.iter().take(LOST_MAX) {
+    for mono_us in times_mono_us.iter().take(MARKS_MAX) {
         put!(marks, "M{} 0V{height}", px(as_float(frame.span.offset(*mono_us)) / 1e3));
     }
     put!(
         frame.body,
-        "<path id=\"{}lost\" style=\"stroke:var(--failed);stroke-width:2\" d=\"{marks}\"/>",
+        "<path id=\"{}{name}\" style=\"stroke:var(--failed);stroke-width:2\" d=\"{marks}\"/>",
         frame.prefix
     );
     frame.close(FAULT_HEIGHT);

@@ -5,7 +5,7 @@ use super::load::Scales;
 use super::{lanes, load, logs, palette};
 use crate::run::history::{Bin, History};
 use crate::run::span::Span;
-use crate::run::{Run, clients};
+use crate::run::{Run, clients, symptom};
 use crate::text::{self, as_float, put, px};
 
 /// Width of the plots in the report.
@@ -45,11 +45,16 @@ pub(crate) fn rows(run: &Run, layout: Layout) -> Rows {
     }
     frame.title("Faults", if run.results.faults.is_empty() { "none" } else { "from start to end" });
     lanes::faults(&mut frame, &run.results);
+    if let Some(first) = &run.results.first_symptom {
+        frame.y += 8.0;
+        frame.title("First symptom", &symptom::description(&run.results).unwrap_or_default());
+        lanes::marks(&mut frame, "symptom", &[first.mono_us]);
+    }
     let lost = clients::lost_mono_us(&run.results);
     if !lost.is_empty() {
         frame.y += 8.0;
         frame.title("Lost writes", "by acknowledgement time");
-        lanes::lost_writes(&mut frame, &lost);
+        lanes::marks(&mut frame, "lost", &lost);
     }
     if let Ok(states) = &run.states {
         frame.y += 8.0;

@@ -1,5 +1,6 @@
 //! The row of key metrics at the top of the overview.
 
+use chaos_files::check::CheckResult;
 use chaos_files::load_report::LoadReport;
 use chaos_files::results::Results;
 use raft_console::numbers::rounded;
@@ -13,6 +14,7 @@ use crate::text::{Escaped, count, counted, micros, put};
 /// Writes one tile per measured metric.
 pub(super) fn write(out: &mut String, run: &Run) {
     out.push_str("<ul class=\"tiles\">\n");
+    failed_checks(out, &run.results);
     performance(out, &run.results);
     faults(out, run);
     outcomes(out, &run.results);
@@ -22,6 +24,17 @@ pub(super) fn write(out: &mut String, run: &Run) {
 /// All arguments are raw HTML.
 fn tile(out: &mut String, value: &str, name: &str, detail: &str) {
     put!(out, "<li><b>{value}</b><span>{name}</span><small>{detail}</small></li>\n");
+}
+
+/// A violation may leave all other metrics clean.
+fn failed_checks(out: &mut String, results: &Results) {
+    let failed = results.checks.iter().filter(|check| check.verdict == CheckResult::Fail);
+    let titles: Vec<String> = failed.map(|check| Escaped(check.id.title()).to_string()).collect();
+    if !titles.is_empty() {
+        let value =
+            format!("<em class=\"worse\">{} of {}</em>", titles.len(), results.checks.len());
+        tile(out, &value, "checks failed", &titles.join(", "));
+    }
 }
 
 /// Throughput and latency, each compared with the baseline if there is one.

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use crate::costs::fault_name;
 use crate::run::Run;
 use crate::run::elections::{self, Election};
+use crate::run::events::Events;
 use crate::run::states::{StateInterval, States};
 use crate::text::{self, Escaped, put};
 
@@ -39,20 +40,21 @@ const LEAD_IN_US: u64 = 2_000;
 
 /// Writes the replay with its data and its scripts, if the run has a failover with messages.
 pub(super) fn write(out: &mut String, run: &Run) {
+    let Ok(events) = &run.events else { return };
     let Ok(states) = &run.states else { return };
     if !run.messages.line_counts.is_intact() {
         super::write_note(out, "messages.jsonl is corrupt, so no failover is replayed");
         return;
     }
     let mut failovers = elections::all(run);
-    failovers.retain(|failover| !failover.messages(&run.messages.lines).is_empty());
+    failovers.retain(|failover| !failover.messages(&run.messages.lines, events).is_empty());
 
     let mut options = String::new();
     let mut replays = Vec::new();
     let mut bytes = 0;
     for failover in &failovers {
         // No string may close the enclosing script element.
-        let replay = failover.json(run, states).to_string().replace('<', "\\u003c");
+        let replay = failover.json(run, events, states).to_string().replace('<', "\\u003c");
         bytes += replay.len();
         if bytes > BYTES_MAX {
             break;
@@ -73,11 +75,11 @@ pub(super) fn write(out: &mut String, run: &Run) {
         out,
         "<div id=\"replay\" class=\"only-script\"><h3>Replay a failover</h3>\n\
          <p><select aria-label=\"failover\">{options}</select> <span class=\"caption\"></span></p>\n\
-         <p class=\"lead\">The nodes actually sent these messages. \
-         The replay stretches the time between them, and its clock shows the \
-         real time. It omits heartbeats, and all but the first AppendEntries of a term. A cross \
-         marks a message whose arrival no node has reported. A node may report nothing just after \
-         it starts or before it exits.{count}</p>\n\
+         <p class=\"lead\">The nodes actually sent these messages. The replay stretches the time \
+         between them, and its clock shows the real time. It omits heartbeats, and all but the \
+         first AppendEntries of a term. A dashed link is cut. A cross marks a message that such a \
+         link holds back, or whose arrival no node has reported. A node may report nothing just \
+         after it starts or before it exits.{count}</p>\n\
          <div class=\"pair\"><div><p class=\"player\">{PLAYER}</p><svg class=\"raft\" \
          role=\"img\" aria-label=\"the nodes and their messages\"></svg></div><table \
          class=\"events steps\"><tbody></tbody></table></div></div>\n\
@@ -109,7 +111,7 @@ impl Election<'_> {
     }
 
     /// The send and receive records of the messages sent during [`Self::last_steps`].
-    fn messages<'m>(&self, all: &'m [MessageLine]) -> Vec<&'m MessageLine> {
+    fn messages<'m>(&self, all: &'m [MessageLine], events: &Events) -> Vec<&'m MessageLine> {
         let is_complete = self.steps.len() <= STEPS_MAX;
         let from_us = if is_complete { self.from_us } else { self.last_steps()[0].mono_us };
         let end_us = self.commit.mono_us;
@@ -124,7 +126,10 @@ impl Election<'_> {
                     |message: &MessageLine| (message.from, message.to, message.term, message.index);
                 line.node == line.to && sent.kind == line.kind && id(sent) == id(line)
             };
-            if is_sent || lines.iter().any(is_delivery_of) {
+            // A link that is still cut at the end delivers its messages only after the replay.
+            let is_held_back =
+                end_us < line.mono_us && events.cuts_at(end_us).contains(&(line.from, line.to));
+            if is_sent || (!is_held_back && lines.iter().any(is_delivery_of)) {
                 lines.push(line);
             }
         }
@@ -132,7 +137,7 @@ impl Election<'_> {
     }
 
     /// Timestamps are relative to the start of the failover.
-    fn json(&self, run: &Run, states: &States) -> Value {
+    fn json(&self, run: &Run, events: &Events, states: &States) -> Value {
         let offset_us =
             |mono_us: u64| mono_us.cast_signed().wrapping_sub(self.from_us.cast_signed());
         let cause = self.fault.map(|fault| json!({"at": 0, "words": fault.cause().to_string()}));
@@ -142,7 +147,7 @@ impl Election<'_> {
         let steps = self.last_steps().iter();
         let steps =
             steps.map(|step| json!({"at": offset_us(step.mono_us), "words": step.sentence()}));
-        let messages = self.messages(&run.messages.lines).into_iter().map(|line| {
+        let messages = self.messages(&run.messages.lines, events).into_iter().map(|line| {
             let mut json = json!(line);
             json["mono_us"] = offset_us(line.mono_us).into();
             if let Some(refusal) = line.refusal {
@@ -151,10 +156,13 @@ impl Election<'_> {
             json
         });
         let window = [self.from_us.saturating_sub(LEAD_IN_US), self.commit.mono_us];
-        let frames = frames(states, window.map(|mono_us| run.span.offset(mono_us)));
-        let frames = frames.map(
-            |(at_us, nodes)| json!({"at": offset_us(run.span.from_us + at_us), "nodes": nodes}),
-        );
+        let cuts = events.cuts.iter().map(|cuts| run.span.offset(cuts.mono_us));
+        let times = frame_times(states, cuts, window.map(|mono_us| run.span.offset(mono_us)));
+        let frames = times.into_iter().map(|at_us| {
+            let mono_us = run.span.from_us + at_us;
+            let nodes = nodes_at(states, at_us);
+            json!({"at": offset_us(mono_us), "nodes": nodes, "cuts": events.cuts_at(mono_us)})
+        });
         json!({
             "caption": self.caption(),
             "steps": cause.into_iter().chain(gap).chain(steps).collect::<Vec<_>>(),
@@ -164,23 +172,30 @@ impl Election<'_> {
     }
 }
 
-/// The node states at the start of a window and after each change in it. Times are relative to the
-/// start of the run.
-fn frames(states: &States, [from_us, to_us]: [u64; 2]) -> impl Iterator<Item = (u64, Vec<Value>)> {
-    let nodes = || states.nodes.iter().take(NODES_MAX);
-    let changes = nodes().flat_map(|(_, intervals)| intervals).map(|interval| interval.from_us);
+/// The start of a window, and each time in it at which a node or a link changes. Times are relative
+/// to the start of the run.
+fn frame_times(
+    states: &States,
+    link_changes: impl Iterator<Item = u64>,
+    [from_us, to_us]: [u64; 2],
+) -> Vec<u64> {
+    let intervals = states.nodes.values().take(NODES_MAX).flatten();
+    let changes = intervals.map(|interval| interval.from_us).chain(link_changes);
     let mut times: Vec<u64> = changes.filter(|at_us| from_us < *at_us && *at_us <= to_us).collect();
     times.sort_unstable();
     times.dedup();
-    let last_times = times.split_off(times.len().saturating_sub(FRAMES_MAX));
-    std::iter::once(from_us).chain(last_times).map(move |at_us| {
-        let state = |(node, intervals): (&u64, &Vec<StateInterval>)| {
-            let interval = intervals
-                .iter()
-                .rfind(|interval| interval.from_us <= at_us)
-                .filter(|interval| at_us <= interval.to_us)?;
-            Some(json!({"node": node, "mode": interval.mode.name(), "term": interval.term}))
-        };
-        (at_us, nodes().filter_map(state).collect())
-    })
+    times.splice(..times.len().saturating_sub(FRAMES_MAX), [from_us]);
+    times
+}
+
+/// The node states at a time since the start of the run.
+fn nodes_at(states: &States, at_us: u64) -> Vec<Value> {
+    let state = |(node, intervals): (&u64, &Vec<StateInterval>)| {
+        let interval = intervals
+            .iter()
+            .rfind(|interval| interval.from_us <= at_us)
+            .filter(|interval| at_us <= interval.to_us)?;
+        Some(json!({"node": node, "mode": interval.mode.name(), "term": interval.term}))
+    };
+    states.nodes.iter().take(NODES_MAX).filter_map(state).collect()
 }

@@ -1,14 +1,15 @@
-//! The section on failed checks, which follows the overview: which client wrote and which
+//! The section on failed checks, which precedes the overview: which client wrote and which
 //! client read which value, and which writes were lost around which fault.
 
 use chaos_files::check::{Check, CheckId, CheckResult};
-use chaos_files::fault::FaultResult;
+use chaos_files::fault::{FaultResult, ordinal};
 use chaos_files::results::Results;
 use raft_console::exit::ProgramExit;
 
 use super::verdict::Headline;
-use crate::costs::fault_name;
+use crate::costs::{fault_caption, fault_name};
 use crate::run::clients::{client_findings, clock_note, lost_mono_us};
+use crate::run::symptom;
 use crate::text::{self, Escaped, put};
 
 /// Maximum number of faults in the list of lost writes.
@@ -40,6 +41,7 @@ pub(super) fn section(out: &mut String, results: &Results) {
         out,
         "<section id=\"violations\" class=\"violation {class}\" aria-label=\"{heading}\">\n<h2>{heading}</h2>\n"
     );
+    suspects(out, results);
 
     if let Some(judgement) = failed_history {
         if results.not_promised().any(|check| check.id == CheckId::Linearizable) {
@@ -77,6 +79,22 @@ pub(super) fn section(out: &mut String, results: &Results) {
     }
     lost_writes(out, results);
     out.push_str("</section>\n");
+}
+
+/// The time of the first symptom, and links to the faults that coincided with it.
+fn suspects(out: &mut String, results: &Results) {
+    if let Some(description) = symptom::description(results) {
+        put!(out, "<p><a href=\"#timeline\">First symptom</a>: {}</p>\n", Escaped(description));
+    }
+    for fault in results.faults.iter().filter(|fault| results.suspects.contains(&fault.number)) {
+        put!(
+            out,
+            "<p>Suspected fault, at {}: <a href=\"#fault-{}\">{}</a></p>\n",
+            text::timestamp(fault.at_mono_us.saturating_sub(results.begun_mono_us)),
+            ordinal(fault.number),
+            Escaped(fault_caption(results, fault))
+        );
+    }
 }
 
 fn preformatted(out: &mut String, text: &str) {

@@ -16,7 +16,7 @@ use super::span::Span;
 /// Maximum number of events on the page.
 const EVENTS_MAX: usize = 300;
 
-/// Maximum number of election steps kept. State changes have the same limit.
+/// Maximum number of election steps kept. State changes and cuts have the same limit.
 const STEPS_MAX: usize = 100_000;
 
 /// Maximum length of an event on the page, in characters.
@@ -29,8 +29,8 @@ pub(crate) struct Event {
     pub(crate) description: String,
 }
 
-/// The first events of a run, and the total count. Election steps are kept separately, and are not
-/// counted.
+/// The first events of a run, and the total count. Election steps and cut links are kept
+/// separately, and are not counted.
 #[derive(Default)]
 pub(crate) struct Events {
     pub(crate) shown: Vec<Event>,
@@ -40,6 +40,22 @@ pub(crate) struct Events {
     pub(crate) steps: Vec<ElectionStep>,
     /// A node's state after each kill, pause or role change, sorted by exact time.
     pub(crate) changes: Vec<StateLine>,
+    /// The cut links after each change, in chronological order.
+    pub(crate) cuts: Vec<Cuts>,
+}
+
+/// The links that are cut from a time on, as sender and recipient.
+pub(crate) struct Cuts {
+    pub(crate) mono_us: u64,
+    pub(crate) links: Vec<(u64, u64)>,
+}
+
+impl Events {
+    /// The links that are cut at this time.
+    pub(crate) fn cuts_at(&self, mono_us: u64) -> &[(u64, u64)] {
+        let earlier = &self.cuts[..self.cuts.partition_point(|cuts| cuts.mono_us <= mono_us)];
+        earlier.last().map_or(&[], |cuts| &cuts.links)
+    }
 }
 
 /// An event of any type, even from a later version.
@@ -60,6 +76,12 @@ const OPTIONAL_FIELDS: [&str; 3] = ["node", "term", "entries"];
 pub(crate) fn read(path: &Path, span: Span) -> Loaded<Events> {
     let mut events = Events::default();
     events.line_counts = lines::each(path, |line: EventLine<AnyEvent>| {
+        if let Some(links) = line.event.cut_links() {
+            if events.cuts.len() < STEPS_MAX {
+                events.cuts.push(Cuts { mono_us: line.mono_ns / 1_000, links });
+            }
+            return;
+        }
         let step =
             line.event.fields.get("step").and_then(|value| ElectionStep::deserialize(value).ok());
         let change = match step {
@@ -85,6 +107,7 @@ pub(crate) fn read(path: &Path, span: Span) -> Loaded<Events> {
     }
     events.steps.sort_by_key(|step| step.mono_us);
     events.changes.sort_by_key(|state| state.mono_us);
+    events.cuts.sort_by_key(|cuts| cuts.mono_us);
     Ok(events)
 }
 
@@ -102,6 +125,11 @@ fn role_after(ElectionStep { mono_us, node, kind, term, .. }: ElectionStep) -> O
 }
 
 impl AnyEvent {
+    fn cut_links(&self) -> Option<Vec<(u64, u64)>> {
+        let links = self.fields.get("links").filter(|_| self.kind == "cuts")?;
+        Vec::deserialize(links).ok()
+    }
+
     /// The state of a node after this event, if the event kills or pauses it.
     fn state_after(&self, mono_us: u64) -> Option<StateLine> {
         let state = match &*self.kind {

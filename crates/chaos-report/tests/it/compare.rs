@@ -125,7 +125,8 @@ fn the_page_shows_both_runs_on_the_same_axes() {
     assert_eq!(page.matches("viewBox=\"0 0 9000 ").count() % 2, 0);
     let outages = between(&page, "<svg class=\"chart outages\"", "</svg>");
     assert!(
-        outages.contains(">raft: leader process killed<") && outages.contains(">etcd: leader process killed<")
+        outages.contains(">raft: leader process killed<")
+            && outages.contains(">etcd: leader process killed<")
     );
     assert!(page.contains("<th>raft</th><th>etcd</th><th>etcd compared with raft</th>"));
     let ids: Vec<&str> =
@@ -258,6 +259,10 @@ fn report_shows_baseline_and_chaos_side_by_side() {
     let page = report(chaos.path());
     assert!(section(&page).contains("Timeline of baseline: 3.00 s with 0 faults"));
     assert!(section(&page).contains("Timeline of chaos: 3.00 s with 8 faults"));
+    let curves = between(&page, "<b>Latency by percentile</b>", "</figure>");
+    for name in ["<title>put (", "<title>baseline: put (", "<title>baseline: get ("] {
+        assert!(curves.contains(name), "{name}");
+    }
 }
 
 #[test]

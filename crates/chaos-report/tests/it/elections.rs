@@ -135,6 +135,28 @@ fn election_without_a_fault_omits_late_steps_of_the_previous_one() {
 }
 
 #[test]
+fn replay_of_a_partition_has_cut_links_that_deliver_nothing() {
+    let dir = copy();
+    let cuts =
+        |mono_us: u64, links| json!({"mono_ns": mono_us * 1000, "kind": "cuts", "links": links});
+    let events = [
+        cuts(KILL_US, json!([[1, 2], [2, 1]])),
+        step(KILL_US + 9_000, "leader", 2),
+        step(KILL_US + 12_000, "first_commit", 2),
+        cuts(KILL_US + 500_000, json!([])),
+    ];
+    append(dir.path(), "events.jsonl", &events);
+    let messages = [vote_request(KILL_US + 500, 2), vote_request(KILL_US + 501_000, 1)];
+    append(dir.path(), "messages.jsonl", &messages);
+
+    let replay = &replays(&report(dir.path()))[0];
+    let frames = replay["frames"].as_array().unwrap();
+    assert_eq!(frames[0]["cuts"], json!([]));
+    assert_eq!(frames.last().unwrap()["cuts"], json!([[1, 2], [2, 1]]));
+    assert_eq!(replay["messages"].as_array().unwrap().len(), 1, "only the sender's line");
+}
+
+#[test]
 fn a_node_that_is_down_falls_behind_and_catches_up() {
     for (snapshot_bytes, how) in [(0, ">by entries<"), (500, ">by snapshot<")] {
         let dir = copy();

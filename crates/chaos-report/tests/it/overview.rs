@@ -8,13 +8,15 @@ use test_support::chromium;
 use crate::devtools::Browser;
 use crate::support::{between, copy, report, results, set_results};
 
-/// Lists the parts of the overview that are missing or not completely within the window.
-const OFF_SCREEN: &str = "
-    ['h1', 'nav', '.tiles', '#timeline .ok', '#timeline .p99', '#timeline .axis', '.key .fault']
-        .filter(part => {
-            const box = document.querySelector(part)?.getBoundingClientRect();
-            return !box || box.bottom > innerHeight || box.right > innerWidth;
-        })";
+/// The parts that a run without a failed check shows without scrolling.
+const OVERVIEW: [&str; 7] =
+    ["h1", "nav", ".tiles", "#timeline .ok", "#timeline .p99", "#timeline .axis", ".key .fault"];
+
+/// Lists the parts that are missing or not completely within the window.
+const OFF_SCREEN: &str = ".filter(part => {
+    const box = document.querySelector(part)?.getBoundingClientRect();
+    return !box || box.bottom > innerHeight || box.right > innerWidth;
+})";
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
@@ -32,11 +34,17 @@ fn the_overview_fits_the_first_screen() {
     failed["faults"] = FaultKind::ALL.iter().map(|kind| json!({"kind": kind})).collect();
 
     let mut browser = Browser::start(&binary, &dir.path().join("profile"));
-    for results in [passed, failed] {
+    for (results, parts) in [(passed, json!(OVERVIEW)), (failed, json!(["#violations", ".tiles"]))]
+    {
         set_results(dir.path(), &results);
         let path = chaos_report::write(dir.path()).unwrap();
         let tab = browser.open(&format!("file://{}", path.display()), [1280, 800]);
-        assert_eq!(browser.value(&tab, OFF_SCREEN), json!([]), "{}", results["verdict"]);
+        assert_eq!(
+            browser.value(&tab, &format!("{parts}{OFF_SCREEN}")),
+            json!([]),
+            "{}",
+            results["verdict"]
+        );
         let links = "[...document.querySelectorAll('nav a')].map(link => link.hash)";
         let sections = "[...document.querySelectorAll('section')].map(section => '#' + section.id)";
         assert_eq!(browser.value(&tab, links), browser.value(&tab, sections));

@@ -90,3 +90,21 @@ fn errors_and_power_losses_have_their_usual_names() {
     assert!(page.contains("stream closed before the write was accepted: 4"));
     assert!(between(&page, "<table class=\"events\">", "</table>").contains("<td>power loss</td>"));
 }
+
+#[test]
+fn a_violation_comes_first_and_links_to_its_suspected_fault() {
+    let dir = copy();
+    let mut results = results(dir.path());
+    results["verdict"] = "FAIL".into();
+    results["claims"][0]["verdict"] = "fail".into();
+    results["suspects"] = serde_json::json!([1]);
+    results["first_symptom"] =
+        serde_json::json!({"check": "linearizable", "mono_us": 5_002_000_000_u64, "wall": ""});
+    set_results(dir.path(), &results);
+    let page = report(dir.path());
+    assert_eq!(between(&page, "<section id=\"", "\""), "violations");
+    let violations = between(&page, "<section id=\"violations\"", "</section>");
+    assert!(violations.contains("<a href=\"#fault-2\">#2 follower paused: "), "{violations}");
+    assert!(between(&page, "id=\"t-symptom\"", "/>").contains("M2000 0V16"));
+    assert!(between(&page, "<ul class=\"tiles\">", "</li>").contains("checks failed"));
+}
