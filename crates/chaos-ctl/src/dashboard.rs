@@ -36,8 +36,9 @@ use crate::output::{self, Output};
 
 /// The maximum number of concurrent connections. Additional connections wait.
 const CONNECTIONS_MAX: usize = 32;
-/// The maximum number of event subscribers.
-const SUBSCRIBERS_MAX: usize = 8;
+/// The maximum number of event subscribers. A browser opens at most six connections to a host. If
+/// event streams held them all, it would queue a command, and send it when a tab is closed.
+const SUBSCRIBERS_MAX: usize = 4;
 /// How long subscribers have to receive the final events.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
 

@@ -8,9 +8,10 @@ use crate::page::replay::PLAYER;
 use crate::text::{Escaped, put};
 
 /// The components, followed by the main script.
-const SCRIPTS: [&str; 6] = [
+const SCRIPTS: [&str; 7] = [
     include_str!("page/raft-picture.js"),
     include_str!("page/time-player.js"),
+    include_str!("page/dashboard-connection.js"),
     include_str!("page/dashboard-election.js"),
     include_str!("page/dashboard-chart.js"),
     include_str!("page/dashboard-slow.js"),
@@ -24,8 +25,9 @@ const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; script-src 
     img-src data:; connect-src 'self'; base-uri 'none'; form-action 'none'";
 
 /// The action, target and label of each cluster-wide button.
-const CLUSTER_BUTTONS: [[&str; 3]; 5] = [
+const CLUSTER_BUTTONS: [[&str; 3]; 6] = [
     ["kill", "leader", "kill the leader"],
+    ["power_loss", "leader", "power off the leader"],
     ["pause", "leader", "pause the leader"],
     ["partition", "leader", "cut off the leader"],
     ["partition", "minority", "cut off a minority"],
@@ -71,12 +73,13 @@ A box is <b>filled</b> once its node knows this, and <b>dashed</b> until then. E
 ///   `bad` or `neutral`) and a `text`. `nodes` has one row per node: its ID `node`, a `text`, and
 ///   the currently available actions `acts`. `acts` lists the available cluster-wide actions, such
 ///   as `kill leader`. `own_load` indicates whether the dashboard's workload is running; it is
-///   `null` if the page cannot start one. `system` identifies a third-party system and its
-///   settings. In slow motion, `slow` holds the logs, timers and writes. `POST /write?token=…` then
+///   `null` if the page cannot start one. `name` is the page's title.
+///   In slow motion, `slow` holds the logs, timers and writes. `POST /write?token=…` then
 ///   writes a key, and `POST /lesson/leader?token=…` and `POST /lesson/vote?token=…` play a lesson;
 /// * `{"mono_us":…,"message":{…},"words":…}` is a Raft message in slow motion, as in
 ///   `messages.jsonl`. `words` explains why a node rejected a vote request;
 /// * `{"mono_us":…,"is_present":true}` ends the backlog from before the page was opened;
+/// * `{}` is a heartbeat on an otherwise idle stream;
 /// * `{"mono_us":…,"node":1,"state":"up","role":"leader","term":3,"commit":…,"applied":…}` is the
 ///   state of a node, as in `states.jsonl`;
 /// * `{"mono_ns":…,"at_us":…,"kind":"kill","node":1,…}` is an event, as in `events.jsonl`. `at_us`
@@ -90,9 +93,10 @@ A box is <b>filled</b> once its node knows this, and <b>dashed</b> until then. E
 ///   The page draws the workload only if it receives such objects.
 ///
 /// A button sends `POST /do?token=…` with the JSON body `{"do":"kill","target":"n1"}`. The action
-/// is `kill`, `pause`, `resume`, `start`, `partition` or `heal`; the target is a node, `leader`,
-/// `minority` or `all`. `POST /load/start?token=…` and `POST /load/stop?token=…` control the
-/// dashboard's workload. If the server returns an error, the page shows the response body.
+/// is `kill`, `power_loss`, `pause`, `resume`, `start`, `partition` or `heal`; the target is a
+/// node, `leader`, `minority` or `all`. `POST /load/start?token=…` and `POST /load/stop?token=…`
+/// control the dashboard's workload. If the server returns an error, the page shows the response
+/// body.
 ///
 /// The server must reject requests without the token, or with a host name other than `localhost`.
 /// It must also send `Content-Security-Policy: frame-ancestors 'none'`, because browsers ignore
@@ -121,7 +125,7 @@ pub fn dashboard_page(token: &str) -> String {
     palette::patterns(&mut out, "c-", 1.0);
     out.push_str(
         "</defs></svg>\n<header class=\"harness\" id=\"strip\"><div class=\"inner\"><div class=\"badge\" id=\"sign\" \
-         aria-hidden=\"true\">●</div><div class=\"words\"><h1><strong id=\"verdict\">LIVE</strong><strong id=\"past\">RECORDING</strong> <span id=\"name\"></span></h1>\
+         aria-hidden=\"true\">●</div><div class=\"words\"><h1><strong id=\"verdict\">CONNECTING</strong><strong id=\"past\">RECORDING</strong> <span id=\"name\"></span></h1>\
          <p class=\"why\"><span id=\"why\" role=\"status\">waiting for the first event</span> \
          <a id=\"report\" target=\"_blank\" hidden>Open the report</a></p></div></div></header>\n",
     );
@@ -135,7 +139,7 @@ pub fn dashboard_page(token: &str) -> String {
         );
     }
     out.push_str(
-        "<span class=\"hint\" id=\"lab\" hidden>To cut links, start the cluster with <code>up --lab</code>.</span></p>\n\
+        "<span class=\"hint\" id=\"lab\" hidden>To cut links or power, start the cluster with <code>up --lab</code>.</span></p>\n\
          <p class=\"hint\" id=\"said\" role=\"status\"></p></section>\n",
     );
     put!(

@@ -223,7 +223,8 @@ impl UpArgs {
         let supervisor = Supervisor::prepare(config, &setup, format).await?;
         let mut faults = FaultInjector::new(supervisor, capabilities);
         if let Some(dashboard) = &dashboard {
-            dashboard.feed().attach(&mut faults);
+            let name = faults.supervisor.cluster().config().name.clone();
+            dashboard.feed().attach(&name, &mut faults);
             dashboard.announce(!self.json);
         }
         if self.slow {

@@ -45,6 +45,7 @@ pub(super) struct NodeControls {
 
 /// The dashboard's view of the cluster.
 #[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts about a cluster")]
 pub(super) struct ClusterView {
     nodes: BTreeMap<u64, NodeReport>,
     /// The leader and its term, if any.
@@ -57,6 +58,8 @@ pub(super) struct ClusterView {
     pub(super) faults: BTreeMap<u32, String>,
     /// Whether links can be cut.
     pub(super) has_proxies: bool,
+    /// Whether a command can cut the power of a node.
+    pub(super) has_disks: bool,
     /// The name and settings of a third-party system, which may work without a quorum.
     pub(super) foreign: Option<String>,
     /// Whether the system does not report its leader.
@@ -232,6 +235,9 @@ impl ClusterView {
             acts.extend(["kill leader", "pause leader"]);
             if self.has_proxies {
                 acts.insert("partition leader");
+            }
+            if self.has_disks {
+                acts.insert("power_loss leader");
             }
         }
         if self.has_proxies && self.nodes.len() > 2 {

@@ -167,8 +167,9 @@ impl Feed {
         Self { kind, run: Arc::default(), shared: Arc::new(Mutex::new(shared)) }
     }
 
-    /// Attaches a run, which then publishes its events here and receives the commands.
-    pub(crate) fn attach(&self, faults: &mut FaultInjector) {
+    /// Attaches a run, which then publishes its events here and receives the commands. `name` is
+    /// the name of its scenario, or else of its cluster.
+    pub(crate) fn attach(&self, name: &str, faults: &mut FaultInjector) {
         let cluster = faults.supervisor.cluster();
         let run =
             AttachedRun { run_dir: cluster.run_dir().clone(), config: cluster.config().clone() };
@@ -178,6 +179,10 @@ impl Feed {
         let title = system_title(&system.file.name, &system.file.settings);
         let mut shared = self.shared.lock();
         shared.board.cluster.has_proxies = !faults.capabilities.nets.is_empty();
+        // A scenario controls its disks itself.
+        shared.board.cluster.has_disks =
+            faults.capabilities.disks.is_some() && self.kind != RunKind::Scenario;
+        name.clone_into(&mut shared.board.name);
         shared.board.cluster.foreign = (system.kind() != SystemKind::Raft).then_some(title);
         shared.board.cluster.hides_leader = !system.file.reports_leader();
         shared.board.costs = faults.supervisor.journal().costs.clone();

@@ -30,6 +30,15 @@ pub(super) enum Lesson {
 struct Caption<'a>(&'a Feed);
 
 impl Caption<'_> {
+    /// Shows the first stage, and replaces the headline in the same update. The page holds this
+    /// update until the user has read it.
+    fn start(&self, headline: &str, text: &'static str) {
+        self.0.with_slow_motion(|slow| {
+            headline.clone_into(&mut slow.news);
+            slow.lesson = Some(text);
+        });
+    }
+
     fn show(&self, text: &'static str) {
         self.0.with_slow_motion(|slow| slow.lesson = Some(text));
     }
@@ -60,7 +69,8 @@ async fn cut_off_leader(
     writes: &PageWrites,
     caption: &Caption<'_>,
 ) -> Result<(), Failure> {
-    caption.show(
+    caption.start(
+        "Lesson: a leader is cut off.",
         "1 of 3: The leader is cut off, and receives a write. Watch its messages and the \
          followers' election timers.",
     );
@@ -91,7 +101,8 @@ async fn refuse_vote(
     writes: &PageWrites,
     caption: &Caption<'_>,
 ) -> Result<(), Failure> {
-    caption.show(
+    caption.start(
+        "Lesson: a vote is rejected.",
         "1 of 3: A follower can send but not receive, so it misses a write. Watch its election \
          timer.",
     );

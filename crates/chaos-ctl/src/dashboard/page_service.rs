@@ -37,6 +37,8 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 const STALL_TIMEOUT: Duration = Duration::from_secs(5);
 /// The timeout for every request except the event stream. Commands may take minutes.
 const RESPONSE_TIMEOUT: Duration = Duration::from_mins(6);
+/// An idle event stream has a heartbeat, so that the page can detect a supervisor that hangs.
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
 /// The maximum size of a command body.
 const COMMAND_BYTES_MAX: usize = 1024;
 /// The buffer limit per connection.
@@ -185,8 +187,10 @@ impl DashboardService {
     }
 
     fn events(&self, headers: &HeaderMap, stall: Arc<StallTimeout>) -> Result<Response, HttpError> {
-        let too_many =
-            |_none| (StatusCode::SERVICE_UNAVAILABLE, "too many dashboards are open".to_owned());
+        let too_many = |_none| {
+            let reason = "too many dashboards are open; close one, and reload this page";
+            (StatusCode::SERVICE_UNAVAILABLE, reason.to_owned())
+        };
         let permit = Arc::clone(&self.subscribers).try_acquire_owned().map_err(too_many)?;
         let after = headers.get("last-event-id").and_then(|id| id.to_str().ok()?.parse().ok());
         let (missed, reader) = self.feed.read(after.unwrap_or(0));
@@ -194,13 +198,15 @@ impl DashboardService {
             let mut reader = reader?;
             // A lagging client misses lines, and its stream ends here. It then reconnects and
             // receives the latest events.
-            let line = reader.recv().await.ok()?;
-            Some((line, Some(reader)))
+            let event = match timeout(HEARTBEAT_INTERVAL, reader.recv()).await {
+                Ok(line) => server_sent_event(&line.ok()?),
+                Err(_elapsed) => "data: {}\n\n".to_owned(),
+            };
+            Some((event, Some(reader)))
         });
-        let text = |line: FeedLine| format!("id: {}\ndata: {}\n\n", line.number, line.text);
-        let recorded = stream::iter(missed).map(text);
+        let recorded = stream::iter(missed).map(|line| server_sent_event(&line));
         let present = format!("data: {{\"mono_us\":{},\"is_present\":true}}\n\n", monotonic_us());
-        let mut lines = recorded.chain(stream::iter([present])).chain(live.map(text)).boxed();
+        let mut lines = recorded.chain(stream::iter([present])).chain(live).boxed();
         stall.reads_events.store(true, Ordering::Relaxed);
         let body = stream::poll_fn(move |context| {
             let _held_by_the_stream = &permit;
@@ -251,6 +257,10 @@ impl DashboardService {
         let load = self.load.as_ref().ok_or_else(none)?;
         respond(if starts { load.start().await } else { load.stop().await })
     }
+}
+
+fn server_sent_event(line: &FeedLine) -> String {
+    format!("id: {}\ndata: {}\n\n", line.number, line.text)
 }
 
 /// Whether the `Host` header is `localhost` or an IP address. A tunnel or a container may change

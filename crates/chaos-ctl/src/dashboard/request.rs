@@ -19,9 +19,10 @@ pub(super) struct FaultRequest {
 
 /// What a button does to its target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(rename_all = "snake_case")]
 pub(super) enum Action {
     Kill,
+    PowerLoss,
     Pause,
     Resume,
     Partition,
@@ -42,6 +43,9 @@ impl FaultRequest {
                 signal: KillSignal::Kill,
                 restart_after: None,
             },
+            Action::PowerLoss => {
+                ControlCommand::PowerLoss { target: target()?, restart_after: None }
+            }
             Action::Pause => ControlCommand::Pause { target: target()?, duration: None },
             Action::Resume => ControlCommand::Resume { target: target()? },
             Action::Partition => {
@@ -101,6 +105,7 @@ mod tests {
     fn every_button_has_a_command() {
         let orders = [
             ("kill", "leader", "kill leader"),
+            ("power_loss", "leader", "power-loss leader"),
             ("pause", "n1", "pause n1"),
             ("resume", "n3", "resume n3"),
             ("partition", "leader", "partition leader"),

@@ -38,6 +38,8 @@ pub(super) struct SlowMotion {
     pub(super) lesson: Option<&'static str>,
     /// Whether a node has denied a vote since the lesson started.
     pub(super) has_refusal: bool,
+    /// The node of the latest kill, if that was a power loss. Its peers cannot detect it.
+    powerless: Option<u64>,
 }
 
 /// The state of a node, and the last trace that it has reported.
@@ -107,7 +109,11 @@ impl SlowMotion {
                 self.cuts.clone_from(links);
                 false
             }
-            Event::Fault { .. } | Event::Over { .. } | Event::Kill { .. } => true,
+            Event::Kill { node, power_loss, .. } => {
+                self.powerless = power_loss.then_some(*node);
+                true
+            }
+            Event::Fault { .. } | Event::Over { .. } => true,
             other => {
                 matches!(other, Event::Pause { .. } | Event::Start { .. } | Event::Resume { .. })
             }
@@ -137,10 +143,12 @@ impl SlowMotion {
                 && matches!(state.state, NodeState::Down | NodeState::Paused)
             {
                 self.news = format!(
-                    "n{node} is {}, so no heartbeats reset the followers' election timers. (At \
-                     full speed, they detect an exit immediately.)",
+                    "n{node} is {}, so no heartbeats reset the followers' election timers.",
                     state.state
                 );
+                if state.state == NodeState::Down && self.powerless != Some(node) {
+                    self.news.push_str(" (At full speed, they detect an exit immediately.)");
+                }
             }
             *before = *state;
             if let Some(latest) = traces.get(&NodeId(node)) {
@@ -457,6 +465,22 @@ mod tests {
             assert!(news.starts_with(&format!("{start}: {reason}")), "{news}");
         }
         assert_eq!(page.json()["writes"][0]["stages"], json!([true, false, false, false]));
+    }
+
+    #[test]
+    fn only_an_exit_is_said_to_be_detected_immediately() {
+        let table = [
+            (NodeState::Down, None, true),
+            (NodeState::Down, Some(1), false),
+            (NodeState::Paused, None, false),
+        ];
+        for (state, powerless, is_exit) in table {
+            let mut page = SlowMotion { powerless, ..SlowMotion::default() };
+            on_states(&mut page, false, [(&[1], 1); 3]);
+            let line = StateLine { node: 1, state, ..StateLine::default() };
+            page.on_states(0, &[line], &Traces::new());
+            assert_eq!(page.news.contains("detect an exit"), is_exit, "{}", page.news);
+        }
     }
 
     #[test]

@@ -18,6 +18,8 @@ use crate::events::{Event, Traces};
 /// Tracks events and node states, and describes them.
 #[derive(Debug, Default)]
 pub(super) struct StatusBoard {
+    /// The name of the scenario, or else of the cluster.
+    pub(super) name: String,
     pub(super) cluster: ClusterView,
     pub(super) costs: CostTracker,
     /// Whether the dashboard's workload is running. `None` if it cannot start one.
@@ -33,8 +35,7 @@ struct Status {
     nodes: Vec<NodeControls>,
     acts: BTreeSet<&'static str>,
     own_load: Option<bool>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    system: Option<String>,
+    name: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     slow: Option<serde_json::Value>,
 }
@@ -86,6 +87,13 @@ impl StatusBoard {
         Some(Headline { tone, text: format!("{cost}{end}") })
     }
 
+    fn title(&self) -> String {
+        match &self.cluster.foreign {
+            Some(system) => format!("{} on {system}", self.name),
+            None => self.name.clone(),
+        }
+    }
+
     /// The status as JSON.
     pub(super) fn to_json(&self) -> String {
         let status = Status {
@@ -94,7 +102,7 @@ impl StatusBoard {
             nodes: self.cluster.rows(),
             acts: self.cluster.acts(),
             own_load: self.own_load,
-            system: self.cluster.foreign.clone(),
+            name: self.title(),
             slow: self.slow.as_ref().map(SlowMotion::json),
         };
         serde_json::to_string(&status).expect("plain data serialises to JSON")

@@ -107,7 +107,7 @@ impl Run {
         let mut faults = FaultInjector::new(supervisor, capabilities);
         faults.share_with_scenario(&self.scenario);
         if let Some(feed) = &self.feed {
-            feed.attach(&mut faults);
+            feed.attach(&self.scenario.name, &mut faults);
             faults.accept_commands();
         } else {
             faults.listen_to_benches();

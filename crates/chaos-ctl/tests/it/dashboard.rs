@@ -156,7 +156,7 @@ fn dashboard_checks_access_shows_events_and_executes_commands() {
     assert_eq!(next(&mut feed, |event| event["kind"] == "kill")["node"], 3);
     next(&mut feed, |event| event["node"] == 3 && event["state"] == "down");
     // A new subscriber also receives past events. The number of subscribers is limited.
-    let mut open: Vec<_> = (0..7).map(|_| page.events()).collect();
+    let mut open: Vec<_> = (0..3).map(|_| page.events()).collect();
     for stream in &mut open {
         next(stream, |event| event["kind"] == "kill");
     }
@@ -273,6 +273,46 @@ fn dashboard_shows_the_cost_of_a_fault() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
+fn dashboard_without_its_supervisor_is_disconnected() {
+    let Some(binary) = chromium() else { return };
+    let cluster = Cluster::supervised();
+    let server = built("raft-server");
+    let up = |dashboard: &str| {
+        let args = ["up", "--lab", dashboard, "--bin", server.to_str().unwrap()];
+        cluster.chaos_ctl(&args).spawn().unwrap()
+    };
+    let mut child = up("--dashboard");
+    let page = Page::of(&mut child);
+    let mut browser = Browser::start(&binary, &cluster.path("browser"));
+    let tabs = [(); 4].map(|()| browser.open(&page.url(), [1280, 800]));
+    for tab in &tabs {
+        browser.text(tab, "header.pass h1", |text| text == "LIVE test");
+    }
+    let rejected = browser.open(&page.url(), [1280, 800]);
+    browser.text(&rejected, "header.fail #why", |text| text.contains("too many dashboards"));
+
+    let [tab, ..] = &tabs;
+    browser.click(tab, "[data-do=power_loss]");
+    browser.text(tab, "#cost", |text| text.contains(" lost power"));
+    browser.click(tab, "[data-do=heal][data-target=all]");
+    browser.text(tab, "header.pass #verdict", |text| text == "LIVE");
+
+    signal(&child, Signal::SIGKILL);
+    child.wait().unwrap();
+    browser.text(tab, "header.fail #verdict", |text| text == "DISCONNECTED");
+    browser.text(tab, "#state b", |text| text == "unknown");
+    let enabled = "document.querySelectorAll('main button[aria-disabled=false]').length";
+    assert_eq!(browser.value(tab, enabled), 0);
+
+    let mut child = up(&format!("--dashboard={}", page.address));
+    Page::of(&mut child);
+    browser.text(tab, "header.fail #why", |text| text.starts_with("Another run now uses"));
+    signal(&child, Signal::SIGINT);
+    finish(child);
+}
+
+#[test]
 fn dashboard_needs_an_address_and_a_terminal() {
     let cluster = Cluster::supervised();
     let output = cluster.run_chaos_ctl(&["up", "--dashboard=x"]);
@@ -384,7 +424,7 @@ fn dashboard_benchmark_results_and_report_agree_on_failover_time() {
         let report = std::fs::read_to_string(cluster.path("run/report.html")).unwrap();
         let (_, cell) = report.split_once("number gap").unwrap();
         let (_, content) = cell.split_once('>').unwrap();
-        assert!(content.starts_with(&HumanMicros(cost_us).precise()), "{cost_us}: {content:.80}");
+        assert!(content.starts_with(&HumanMicros(cost_us).to_string()), "{cost_us}: {content:.80}");
     }
 }
 

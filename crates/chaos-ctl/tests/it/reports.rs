@@ -4,8 +4,9 @@ use std::path::Path;
 use std::process::Output;
 
 use serde_json::Value;
-use test_support::{output, text};
+use test_support::{Cluster, Permit, built, chromium, output, text};
 
+use super::browser::Browser;
 use super::support::chaos_ctl_in;
 
 /// Runs `chaos-ctl COMMAND RUN_DIR ARGS…` in `dir`. `RUN` is a placeholder for a run directory.
@@ -88,4 +89,73 @@ fn benchmark_is_not_mistaken_for_an_unfinished_run() {
         assert_eq!(output.status.code(), Some(2), "{output:?}");
         assert!(text(&output.stderr).contains("`raft-client bench compare RUN RUN`"), "{output:?}");
     }
+}
+
+/// Collects what each part of a report says about each fault.
+const FAULTS_ON_PAGE: &str = "(() => {
+    const all = selector => [...document.querySelectorAll(selector)];
+    const texts = selector => all(selector).map(element => element.textContent);
+    const choice = document.querySelector('#replay select');
+    const replays = [...choice.options].map(option => {
+        option.selected = true;
+        choice.onchange();
+        document.querySelector('#replay tr:last-child').click();
+        return {
+            text: option.text + ': ' + texts('#replay .caption'),
+            has_cuts: all('#replay .cut').length > 0,
+        };
+    });
+    return {
+        names: all('.faults [data-column=What]').map(cell => cell.firstChild.textContent),
+        outages: texts('.faults .gap'),
+        timeline: texts('#timeline .fault title'),
+        close_ups: all('#near figcaption').map(caption => [...caption.children].map(part => part.textContent).join(': ')),
+        dots: texts('.outages circle title'),
+        table: all('.costs tbody tr').map(row => [0, 1].map(column => row.cells[column].textContent)),
+        chart: all('.outages g').map(row => [...row.querySelectorAll('text')].map(text => text.firstChild.textContent)),
+        replays,
+    };
+})()";
+
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn demo_report_names_and_times_each_fault_like_the_terminal() {
+    let Some(binary) = chromium() else { return };
+    let _permit = Permit::load();
+    let cluster = Cluster::supervised();
+    built("raft-client");
+    let mut run = chaos_ctl_in(&cluster.path(""), &["run", "failure-modes", "-c", "4"]);
+    run.args(["--dir", "run", "--bin"]).arg(built("raft-server"));
+    let terminal = text(&output(&mut run).stdout).split_whitespace().collect::<Vec<_>>().join(" ");
+    let mut browser = Browser::start(&binary, &cluster.path("browser"));
+    let url = format!("file://{}", cluster.path("run/report.html").display());
+    let tab = browser.open(&url, [1280, 800]);
+    let page = browser.value(&tab, FAULTS_ON_PAGE);
+    let list = |part: &str| page[part].as_array().unwrap();
+
+    let captions = list("close_ups");
+    assert_eq!(captions.len(), 15, "{terminal}");
+    for (index, caption) in captions.iter().enumerate() {
+        let (name, sentence) = caption.as_str().unwrap().split_once(": ").unwrap();
+        assert_eq!(name, format!("#{} {}", index + 1, page["names"][index].as_str().unwrap()));
+        assert!(terminal.contains(sentence), "{sentence}: {terminal}");
+        assert!(list("timeline").contains(caption), "{caption}");
+        let mut lengths = page["outages"][index].as_str().unwrap().split(", then ");
+        let is_in_sentence =
+            |length| ["none", "unknown"].contains(&length) || sentence.contains(length);
+        assert!(lengths.all(is_in_sentence), "{caption}: {}", page["outages"][index]);
+    }
+    assert!(list("dots").iter().all(|dot| captions.contains(dot)), "{page:#}");
+    assert_eq!(page["chart"], page["table"]);
+    for row in list("table") {
+        let cells = format!("{} {}", row[0].as_str().unwrap(), row[1].as_str().unwrap());
+        assert!(terminal.contains(&cells), "{cells}: {terminal}");
+    }
+    for replay in list("replays") {
+        let caption = replay["text"].as_str().unwrap();
+        // A busy machine may cause an election without a fault.
+        assert!(captions.contains(&replay["text"]) || !caption.starts_with('#'), "{caption}");
+        assert!(replay["has_cuts"] == true || !caption.contains("partitioned"), "{caption}");
+    }
+    assert!(browser.console.is_empty(), "{:?}", browser.console);
 }

@@ -8,7 +8,7 @@
  *   commit: number, last?: number, snapshot_bytes?: number}} NodeState
  * @typedef {{at: number, last: number, commit: number, longest: number, bytes: number, hasSnapshot: boolean}} LogPoint
  * @typedef {{mono_ns: number, at_us?: number, kind: string, node?: number, number?: number, fault?: string,
- *   what?: string, words?: string, role?: string, step?: {mono_us: number, kind: string}}} ClusterEvent
+ *   what?: string, words?: string, role?: string, power_loss?: boolean, step?: {mono_us: number, kind: string}}} ClusterEvent
  * @typedef {{from: number, to: number, is: string, term: number}} Span A period that a node spent in one role.
  *
  * @param {SVGElement} svg
@@ -75,7 +75,8 @@ function liveChart(svg) {
       if (fault.to === Infinity && (line.kind === 'over' && isSame || isBack)) fault.to = at;
     }
     if (line.kind === 'fault' || line.kind === 'kill' || line.kind === 'pause') {
-      kept.faults.push({ kind: line.fault || line.kind, number: line.number, node: line.node, from: at, to: Infinity, what: line.words || line.kind });
+      const kind = line.power_loss ? 'power_loss' : line.fault || line.kind;
+      kept.faults.push({ kind: kind, number: line.number, node: line.node, from: at, to: Infinity, what: line.words || line.kind });
     }
   }
   /** The data since `start`. The latest leader is kept, however old it is. */
@@ -246,10 +247,10 @@ function liveChart(svg) {
     log: function (node) { return (logs.get(node) || []).slice(-1)[0]; },
     /**
      * The results of the last second, or of the latest sample if it is longer. Errors cover the whole
-     * chart.
+     * chart, whose length is `window_us`.
      */
     load: function () {
-      const sum = { rate: 0, p99_us: 0, failed: 0, unknown: 0, runs: false };
+      const sum = { rate: 0, p99_us: 0, failed: 0, unknown: 0, runs: false, window_us: Math.min(shown, now - begun) };
       let length = 0;
       for (const sample of samples.slice().reverse()) {
         sum.failed += sample.failed;

@@ -5,9 +5,8 @@
  * @typedef {{at: number, kind: string, words: string}} ElectionLine The kind of a fault is `cause`.
  *
  * @param {HTMLElement} section
- * @param {(micros: number) => string} time Formats microseconds.
  */
-function electionList(section, time) {
+function electionList(section) {
   const LINES_MAX = 1000, STEPS_MAX = 24;
   const FIRST_STEPS = ['timeout', 'exit_noticed', 'quorum_lost', 'vote_request'];
   /** @type {ElectionLine[]} In chronological order. */
@@ -58,7 +57,7 @@ function electionList(section, time) {
       section.hidden = !steps.length;
       section.querySelector('tbody').replaceChildren(...steps.map(function (step) {
         const row = document.createElement('tr');
-        for (const text of ['+' + time(Math.round(step.at - steps[0].at)), step.words]) row.insertCell().textContent = text;
+        for (const text of ['+' + durationText(step.at - steps[0].at), step.words]) row.insertCell().textContent = text;
         return row;
       }));
     },

@@ -37,6 +37,8 @@ function slowMotion(onTime) {
   /** Whether the page is replaying the first election before going live. */
   let catchesUp = false;
   let hasConnected = false;
+  /** Whether the playback is in a lesson, which the live cluster may have completed already. */
+  let showsLesson = false;
   /** @type {?Slow} */
   let drawn = null;
 
@@ -109,6 +111,7 @@ function slowMotion(onTime) {
     const frame = frameAt(recording, at);
     if (!frame) return;
     const texts = frameAt(recording, at - TEXT_DELAY_US);
+    showsLesson = Boolean(texts.lesson);
     const lesson = texts.lesson || caption;
     if (by('lesson').textContent !== lesson) by('lesson').textContent = lesson;
     if (by('cost').textContent !== texts.news) by('cost').textContent = texts.news;
@@ -123,13 +126,16 @@ function slowMotion(onTime) {
     player.seek(Infinity, true);
   }
 
-  /** Plays the first election, if it began before the page was opened, and the user has done nothing since. */
+  /**
+   * Skips the backlog. Plays the first election instead, if it began before the page was opened,
+   * and the user has done nothing since.
+   */
   function catchUp() {
     const wasConnected = hasConnected;
     hasConnected = true;
     if (wasConnected || !recording.frames.length) return;
     const isUsed = recording.frames.some(function (frame) { return frame.writes.length || frame.nodes.some(function (node) { return node.is_apart; }); });
-    if (isUsed || !firstElection || present() < firstElection.from || firstElection.from < recording.frames[0].at) return;
+    if (isUsed || !firstElection || present() < firstElection.from || firstElection.from < recording.frames[0].at) return goLive();
     catchesUp = true;
     player.seek(firstElection.from - LEAD_IN_US, true);
   }
@@ -150,6 +156,7 @@ function slowMotion(onTime) {
   return {
     goLive: goLive,
     catchUp: catchUp,
+    showsLesson: () => showsLesson,
     /** @param {number} at The timestamp of any line from the supervisor. */
     tick: function (at) {
       latest = Math.max(latest, at);

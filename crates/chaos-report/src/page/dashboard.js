@@ -5,61 +5,60 @@
  *
  * @typedef {{tone: 'good'|'degraded'|'bad'|'neutral', text: string}} Headline
  * @typedef {{cluster: Headline, fault: ?Headline, nodes: {node: number, text: string, acts: string[]}[],
- *   acts: string[], own_load: ?boolean, system?: string, slow?: Slow}} Status
+ *   acts: string[], own_load: ?boolean, name: string, slow?: Slow}} Status
  */
 (function () {
   const LOG_MAX = 100;
   /** The labels of the actions on a node. */
   const LABEL = { kill: 'kill', pause: 'pause', resume: 'resume', start: 'start', partition: 'cut off', heal: 'heal' };
+  /** The action that undoes each action. */
+  const OPPOSITE = { kill: 'start', start: 'kill', pause: 'resume', resume: 'pause', partition: 'heal', heal: 'partition' };
   const HARMFUL = ['kill', 'pause', 'partition'];
   /** The header's class and label for each cluster tone. */
   const HEADER = { good: ['pass', 'LIVE'], degraded: ['degraded', 'DEGRADED'], bad: ['fail', 'NO LEADER'], neutral: ['harness', 'LIVE'] };
   const token = encodeURIComponent(document.documentElement.dataset.token);
   const by = function (id) { return document.getElementById(id); };
   const chart = liveChart(document.querySelector('svg#live'));
-  const election = electionList(by('election'), time);
+  const election = electionList(by('election'));
   const slow = slowMotion(election.draw);
   /** In-flight commands. */
   const pending = new Set();
   /** @type {?Status} */
   let status = null;
-  /** @type {?EventSource} */
-  let source = null;
-  let isDrawn = false, isOver = false;
-
-  /** @param {number} us */
-  function time(us) { return us < 1e3 ? us + ' µs' : us < 1e6 ? (us / 1e3).toPrecision(3) + ' ms' : (us / 1e6).toPrecision(3) + ' s'; }
+  let isDrawn = false, isOver = false, isConnected = false;
+  const disconnect = connect('/events?token=' + token, take, onProblem);
 
   /** @param {string} selector @returns {NodeListOf<HTMLButtonElement>} */
   function findButtons(selector) { return document.querySelectorAll(selector); }
 
   /** Enables the buttons that have an effect now. */
   function enable() {
+    const isOff = isOver || !isConnected;
     for (const button of findButtons('[data-do]')) {
       const command = button.dataset.do + ' ' + button.dataset.target;
       const isUseful = !button.closest('.acts') || status && status.acts.includes(command);
-      setDisabled(button, isOver || pending.has(command) || !isUseful);
+      setDisabled(button, isOff || pending.has(command) || !isUseful);
     }
     // Only `up` clusters support the dashboard workload. A scenario's links depend on its faults.
     by('lab').hidden = isOver || !status || status.own_load === null || status.nodes.length < 3 || status.acts.includes('partition minority');
     const isHidden = !(status && status.slow);
     by('write').hidden = isHidden;
-    setDisabled(by('write'), isOver || isHidden || !status.slow.can_write || pending.has('write'));
+    setDisabled(by('write'), isOff || isHidden || !status.slow.can_write || pending.has('write'));
     for (const button of findButtons('[data-lesson]')) {
       button.hidden = isHidden;
-      setDisabled(button, isOver || isHidden || !status.slow.allows_lesson || pending.has('lesson'));
+      setDisabled(button, isOff || isHidden || !status.slow.allows_lesson || slow.showsLesson() || pending.has('lesson'));
     }
     const load = by('load'), runs = status && status.own_load;
     load.hidden = !status || status.own_load === null;
-    setDisabled(load, isOver || !status || pending.has('load'));
+    setDisabled(load, isOff || !status || pending.has('load'));
     load.textContent = runs ? 'stop workload' : 'start workload';
   }
   /** @param {Status} next */
   function onStatus(next) {
-    if (isOver) return;
+    if (isOver || !isConnected) return;
     status = next;
     [by('strip').className, by('verdict').textContent] = HEADER[next.cluster.tone];
-    if (next.system) by('name').textContent = next.system;
+    by('name').textContent = next.name;
     by('state').className = next.cluster.tone;
     by('state').firstElementChild.textContent = next.cluster.text;
     if (next.slow) {
@@ -78,7 +77,7 @@
       // Rebuild the buttons only when they change, so that no click is lost.
       if (row.dataset.buttons !== buttons) {
         row.dataset.buttons = buttons;
-        const hadFocus = row.contains(document.activeElement);
+        const focused = /** @type {?HTMLElement} */ (row.querySelector('button:focus'));
         row.textContent = '';
         const name = document.createElement('th');
         name.textContent = 'n' + member.node;
@@ -86,7 +85,7 @@
         row.insertCell();
         const cell = row.insertCell();
         for (const act of member.acts) cell.append(button(act, 'n' + member.node), ' ');
-        if (hadFocus) cell.querySelector('button')?.focus({ preventScroll: true });
+        if (focused) refocus(row, focused.dataset.do);
       }
       const log = chart.log(member.node), detail = document.createElement('small');
       detail.textContent = log ? 'last index ' + log.last + ', committed ' + log.commit : '';
@@ -95,6 +94,16 @@
     while (body.rows.length > next.nodes.length) body.deleteRow(-1);
     by('nodes').parentElement.hidden = !next.nodes.length;
     enable();
+  }
+  /**
+   * Keeps the focus on the same action or on its opposite, so that Enter never injects an unrelated
+   * fault. Otherwise the row takes the focus.
+   * @param {HTMLElement} row @param {string} act
+   */
+  function refocus(row, act) {
+    const successor = /** @type {?HTMLElement} */ (row.querySelector(`[data-do=${act}], [data-do=${OPPOSITE[act]}]`));
+    row.tabIndex = -1;
+    (successor ?? row).focus({ preventScroll: true });
   }
   /** @param {string} act @param {string} target */
   function button(act, target) {
@@ -107,13 +116,12 @@
     return node;
   }
 
-  /** @param {ClusterEvent & {cluster?: string, verdict?: string, why?: string, html?: string}} line */
+  /** @param {ClusterEvent & {verdict?: string, why?: string, html?: string}} line */
   function onEvent(line) {
     if (line.kind === 'report') return link(line.html);
     election.add(line);
     if (line.step) return slow.step(line.step);
     chart.event(line);
-    if (line.cluster && !(status && status.system)) by('name').textContent = line.cluster;
     const words = line.words || line.verdict && line.verdict + ': ' + line.why;
     if (words) {
       const row = document.createElement('tr');
@@ -127,12 +135,26 @@
   /** @param {string} verdict @param {string} why */
   function finish(verdict, why) {
     isOver = true;
-    by('strip').className = { PASS: 'pass', FAIL: 'fail', INCONCLUSIVE: 'open' }[verdict] || 'harness';
-    by('sign').textContent = { PASS: '✓', FAIL: '✗', INCONCLUSIVE: '?', STOPPED: '■' }[verdict] || '!';
-    by('verdict').textContent = verdict;
+    const look = { PASS: 'pass', FAIL: 'fail', UNSAFE: 'fail', INCONCLUSIVE: 'open' }[verdict] || 'harness';
+    by('sign').textContent = { PASS: '✓', FAIL: '✗', UNSAFE: '✗', INCONCLUSIVE: '?', STOPPED: '■' }[verdict] || '!';
     by('why').textContent = why;
+    showWithoutStatus(look, verdict, 'The cluster has stopped');
+  }
+  /** @param {?string} problem Why the supervisor is unreachable. `null` if it is connected. */
+  function onProblem(problem) {
+    if (isOver) return problem && disconnect();
+    isConnected = !problem;
+    document.body.classList.toggle('is-disconnected', !isConnected);
+    by('sign').textContent = isConnected ? '●' : '!';
+    by('why').textContent = problem ?? 'connected';
+    if (problem) showWithoutStatus('fail', 'DISCONNECTED', 'unknown');
+  }
+  /** @param {string} look The header's class. @param {string} label @param {string} state */
+  function showWithoutStatus(look, label, state) {
+    by('strip').className = look;
+    by('verdict').textContent = label;
     by('state').className = 'neutral';
-    by('state').firstElementChild.textContent = 'The cluster has stopped';
+    by('state').firstElementChild.textContent = state;
     enable();
   }
   /** Links to an in-memory copy of the report, because the server exits. @param {string} html */
@@ -168,8 +190,9 @@
   function cards() {
     const load = chart.load();
     by('rate').textContent = load.runs ? String(Math.round(load.rate)) : 'idle';
-    by('p99').textContent = load.p99_us ? time(load.p99_us) : '–';
+    by('p99').textContent = load.p99_us ? durationText(load.p99_us) : '–';
     by('errors').textContent = load.failed + ' / ' + load.unknown;
+    by('errors').nextElementSibling.textContent = 'failed / unknown, last ' + Math.round(load.window_us / 1e6) + ' s';
     by('age').textContent = Math.floor(chart.since() / 1e6) + ' s';
   }
   function draw() {
@@ -179,10 +202,10 @@
     chart.draw();
     cards();
   }
-  /** @param {MessageEvent} message */
-  function take(message) {
+  /** @param {string} data */
+  function take(data) {
     let line;
-    try { line = JSON.parse(message.data); } catch { return; }
+    try { line = JSON.parse(data); } catch { return; }
     const at = line.mono_us || line.mono_ns / 1e3;
     if (!(at > 0)) return;
     chart.tick(at);
@@ -197,12 +220,5 @@
     // Throttle redraws to four per second.
     if (!isDrawn) { isDrawn = true; setTimeout(draw, 250); }
   }
-  source = new EventSource('/events?token=' + token);
-  source.onopen = function () { if (!isOver) by('why').textContent = 'connected'; };
-  source.onmessage = take;
-  source.onerror = function () {
-    if (isOver) source.close();
-    else by('why').textContent = 'Connection lost. The dashboard will reconnect as soon as the supervisor responds.';
-  };
   enable();
 })();

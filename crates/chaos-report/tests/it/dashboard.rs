@@ -26,7 +26,7 @@ const LINES: [&str; 7] = [
     r#"{"mono_us":9100000,"node":2,"state":"paused","role":"","term":0,"commit":0,"applied":0}"#,
     r#"{"mono_us":10000000,"length_us":1000000,"ok":1234,"failed":1,"unknown":2,"p50_us":900,"p99_us":4200,"max_us":90000}"#,
     r#"{"mono_ns":10100000000,"kind":"pause","node":2,"role":"follower","words":"n2 <i>paused"}"#,
-    r#"{"mono_us":10200000,"status":{"cluster":{"tone":"good","text":"n1 leads (term 3)"},"fault":{"tone":"neutral","text":"n2 paused; writes did not stop"},"nodes":[{"node":1,"text":"leader","acts":["kill","pause"]},{"node":2,"text":"paused","acts":["resume"]}],"acts":["kill leader"],"own_load":false}}"#,
+    r#"{"mono_us":10200000,"status":{"cluster":{"tone":"good","text":"n1 leads (term 3)"},"fault":{"tone":"neutral","text":"n2 paused; writes did not stop"},"nodes":[{"node":1,"text":"leader","acts":["kill","pause"]},{"node":2,"text":"paused","acts":["resume"]}],"acts":["kill leader"],"own_load":false,"name":"<b>three"}}"#,
     "not JSON",
 ];
 
@@ -81,6 +81,10 @@ impl Server {
         let head = format!("HTTP/1.1 200 OK\r\nContent-Type: {kind}\r\nConnection: close\r\n\r\n");
         // The browser may already have closed the connection.
         drop(stream.write_all(format!("{head}{reply}").as_bytes()));
+        if kind == "text/event-stream" {
+            // The page disables its buttons when the stream ends. This read ends with the browser.
+            drop(stream.read(&mut [0]));
+        }
     }
 }
 

@@ -11,6 +11,7 @@ mod elections;
 mod foreign;
 mod golden;
 mod hostile;
+mod live;
 mod long;
 mod numbers;
 mod outages;

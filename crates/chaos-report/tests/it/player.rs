@@ -34,7 +34,7 @@ const PLAY_HEADLINES: &str = "
     }
     shownMs";
 
-fn open(dir: &Path, page: &str) -> Option<(Browser, Tab)> {
+pub(crate) fn open(dir: &Path, page: &str) -> Option<(Browser, Tab)> {
     let mut browser = Browser::start(&chromium()?, &dir.join("profile"));
     let path = dir.join("mocked.html");
     std::fs::write(&path, page.replace("<head>", MOCKS)).unwrap();
