@@ -192,7 +192,7 @@
     by('rate').textContent = load.runs ? String(Math.round(load.rate)) : 'idle';
     by('p99').textContent = load.p99_us ? durationText(load.p99_us) : '–';
     by('errors').textContent = load.failed + ' / ' + load.unknown;
-    by('errors').nextElementSibling.textContent = 'failed / unknown, last ' + Math.round(load.window_us / 1e6) + ' s';
+    by('errors').nextElementSibling.textContent = 'failed / unknown in ' + Math.round(load.window_us / 1e6) + ' s';
     by('age').textContent = Math.floor(chart.since() / 1e6) + ' s';
   }
   function draw() {

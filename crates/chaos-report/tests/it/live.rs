@@ -86,7 +86,7 @@ fn buttons_stay_in_place_when_a_headline_wraps() {
     let Some(mut page) = Dashboard::open() else { return };
     let tops = "[...document.querySelectorAll('[data-do]')].map(button => button.getBoundingClientRect().top)";
     page.send(&status(&["kill"], "short"));
-    page.await_text("#errors + span", "failed / unknown, last ");
+    page.await_text("#errors + span", "failed / unknown in ");
     let before = page.value(tops);
     page.send(&status(&["kill"], &"a long headline ".repeat(20)));
     assert_eq!(page.value(tops), before);
