@@ -139,7 +139,7 @@ pub fn dashboard_page(token: &str) -> String {
         );
     }
     out.push_str(
-        "<span class=\"hint\" id=\"lab\" hidden>To cut links or power, start the cluster with <code>up --lab</code>.</span></p>\n\
+        "<span class=\"hint\" id=\"lab\" hidden>Link and power faults need <code>up --lab</code>.</span></p>\n\
          <p class=\"hint\" id=\"said\" role=\"status\"></p></section>\n",
     );
     put!(
