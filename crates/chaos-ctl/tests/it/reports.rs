@@ -124,7 +124,7 @@ fn demo_report_names_and_times_each_fault_like_the_terminal() {
     let _permit = Permit::load();
     let cluster = Cluster::supervised();
     built("raft-client");
-    let mut run = chaos_ctl_in(&cluster.path(""), &["run", "failure-modes", "-c", "4"]);
+    let mut run = chaos_ctl_in(cluster.path(""), &["run", "failure-modes", "-c", "4"]);
     run.args(["--dir", "run", "--bin"]).arg(built("raft-server"));
     let terminal = text(&output(&mut run).stdout).split_whitespace().collect::<Vec<_>>().join(" ");
     let mut browser = Browser::start(&binary, &cluster.path("browser"));
