@@ -8,7 +8,7 @@ use std::fmt;
 use raft_console::numbers::HumanMicros;
 
 use crate::fault::{FaultKind, FaultOutcome, FaultResult, ordinal};
-use crate::outage::WriteEffect;
+use crate::outage::{PartialOutage, WriteEffect};
 
 /// What a fault did to its nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -96,6 +96,8 @@ pub struct Cost {
     pub writes: Option<WriteEffect>,
     /// Set if that outage did not begin with the fault.
     pub late: Option<LateOutage>,
+    /// A longer period in which only a share of the writes failed. It is then the fault's outage.
+    pub partial: Option<PartialOutage>,
     /// The sequence number of an earlier fault to which that outage is attributed.
     pub same_outage_as: Option<u32>,
     /// Whether the fault left the cluster without a quorum.
@@ -107,9 +109,12 @@ pub struct Cost {
 }
 
 impl Cost {
-    /// The outage for a table cell or a chart label: `48 ms`, `none`, `70 ms, then 1.20 s`. `None`
-    /// if there is no measurement to report.
+    /// The outage for a table cell or a chart label: `48 ms`, `none`, `70 ms, then 1.20 s`,
+    /// `20.1 s (31 %)`. `None` if there is no measurement to report.
     pub fn outage_label(&self) -> Option<String> {
+        if let Some(PartialOutage { length_us, percent }) = self.partial {
+            return Some(format!("{} ({percent} %)", HumanMicros(length_us)));
+        }
         if let Some(other) = self.same_outage_as {
             return Some(same_outage_text(other));
         }
@@ -126,6 +131,9 @@ impl Cost {
     }
 
     fn outage_text(&self) -> Option<String> {
+        if let Some(partial) = self.partial {
+            return Some(partial.to_string());
+        }
         if let Some(other) = self.same_outage_as {
             return Some(same_outage_text(other));
         }
@@ -204,6 +212,7 @@ impl FaultResult {
             doubt: self.doubt(),
             writes: self.pause_us.or(self.gap_us).map(|_| effect(self.gap_us)),
             late,
+            partial: self.partial_outage,
             same_outage_as: self.same_outage_as,
             lost_quorum: self.lost_quorum,
             outage_after_us: self.later_gap_us,

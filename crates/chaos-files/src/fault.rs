@@ -214,21 +214,18 @@ impl FaultResult {
         self.outcome == FaultOutcome::Installed
     }
 
-    /// The longest write outage during the fault. `None` if there was none, if the fault did not
-    /// take effect, or if the outage is attributed to an earlier fault.
+    /// The longest write outage during the fault, complete or partial. `None` if there was none, if
+    /// the fault did not take effect, or if the outage is attributed to an earlier fault.
     pub fn outage_us(&self) -> Option<u64> {
-        if self.has_evidence() && self.same_outage_as.is_none() { self.gap_us } else { None }
+        let partial_us = self.partial_outage.map(|partial| partial.length_us);
+        let own_us = self.gap_us.filter(|_| self.same_outage_as.is_none());
+        partial_us.or(own_us).filter(|_| self.has_evidence())
     }
 
     /// The time from the end of the fault until the cluster was healthy again.
     pub fn recovery_us(&self) -> Option<u64> {
         let healthy_us = self.at_mono_us.saturating_add(self.whole_us?);
         Some(healthy_us.saturating_sub(self.until_mono_us?))
-    }
-
-    /// The suffix that marks the length of the outage as a lower bound. Empty if it is exact.
-    pub fn lower_bound_suffix(&self) -> &'static str {
-        if self.workload_stalled { " or longer" } else { "" }
     }
 }
 

@@ -32,6 +32,7 @@ pub fn outage_min_us(median_us: u64, floor_us: u64) -> u64 {
 
 /// An interval on the monotonic clock, in microseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Window {
     /// The start.
     pub from_us: u64,

@@ -443,14 +443,6 @@ impl Results {
             .then(|| format!("the workload itself stalled during {}", counted(stalled, "fault")))
     }
 
-    /// The faults of this type that have an outage attributed to them.
-    pub fn with_outage(&self, kind: FaultKind) -> Vec<&FaultResult> {
-        self.faults
-            .iter()
-            .filter(|fault| fault.kind == kind && fault.outage_us().is_some())
-            .collect()
-    }
-
     /// The reports of both workloads, `registers` and `lists`, where available.
     pub fn clients(&self) -> Vec<&LoadReport> {
         [&self.registers, &self.lists].into_iter().flatten().collect()

@@ -49,7 +49,8 @@ impl<'a> FailureMode<'a> {
     pub(crate) fn all(results: &'a Results) -> Vec<Self> {
         let has_own_cost = |fault: &&FaultResult| {
             let cost = fault.cost();
-            cost.doubt.is_none() && cost.writes.is_some() && cost.same_outage_as.is_none()
+            let has_own_outage = cost.partial.is_some() || cost.same_outage_as.is_none();
+            cost.doubt.is_none() && cost.writes.is_some() && has_own_outage
         };
         let mut modes: Vec<Self> = Vec::new();
         for fault in results.faults.iter().filter(has_own_cost) {
@@ -152,6 +153,9 @@ fn explanation(fault: &FaultResult) -> String {
             }
             None => String::new(),
         };
+    }
+    if let Some(partial) = fault.partial_outage {
+        return format!("{} % of the writes fail, and the others succeed", partial.percent);
     }
     let elections = fault.elections;
     let text = match fault.cause() {

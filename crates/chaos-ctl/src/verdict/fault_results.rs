@@ -87,8 +87,15 @@ impl PauseSpreads {
 
 /// The outage distribution for these faults.
 pub(super) fn outages<'a>(results: impl Iterator<Item = &'a FaultResult>) -> Option<Spread> {
-    let different: BTreeSet<Window> = results.filter_map(|result| result.outage).collect();
-    Spread::of(different.into_iter().map(Window::length_us))
+    let mut complete = BTreeSet::new();
+    let mut partial_us = Vec::new();
+    for result in results {
+        match result.partial_outage {
+            Some(partial) => partial_us.push(partial.length_us),
+            None => complete.extend(result.outage),
+        }
+    }
+    Spread::of(complete.into_iter().map(Window::length_us).chain(partial_us))
 }
 
 /// The distribution of the longest write gap during each of these faults.
@@ -183,7 +190,6 @@ mod tests {
     use chaos_files::progress::{BenchProgress, WriteCounts};
 
     use super::*;
-    use crate::verdict::fault_text::sentence;
 
     const MS: u64 = 1000;
 
@@ -242,7 +248,7 @@ mod tests {
             let [at, length] = [stall_ms, 300].map(Duration::from_millis);
             let stalls = vec![Stall { at, length, asleep: false }];
             let pauses = Pauses::of(&LoadReport { stalls, ..report(gaps) });
-            let text = sentence(&compute(&[fault(0, 1000, 2000, false)], Some(&pauses))[0]);
+            let text = compute(&[fault(0, 1000, 2000, false)], Some(&pauses))[0].sentence();
             assert!(text.ends_with(expected), "stall at {stall_ms} ms: {text}");
         }
     }
@@ -328,12 +334,13 @@ mod tests {
         let expected = PartialOutage { length_us: 4000 * MS, percent: 33 };
         assert_eq!(results[0].partial_outage, Some(expected));
         assert_eq!(pauses(results.iter()).unwrap().max_us, 4000 * MS);
+        assert_eq!(outages(results.iter()).unwrap().max_us, 4000 * MS);
     }
 
     #[test]
     fn a_later_outage_does_not_hide_the_cost_of_the_fault() {
         let pauses = load(&[(1000, 1014), (1417, 1446)]);
-        let text = sentence(&compute(&[fault(1, 1000, 2000, true)], Some(&pauses))[0]);
+        let text = compute(&[fault(1, 1000, 2000, true)], Some(&pauses))[0].sentence();
         assert!(
             text.ends_with(
                 "; writes stopped for 14 ms, then for 29 ms starting 417 ms into the fault"

@@ -2,25 +2,17 @@
 
 use std::time::Duration;
 
-use chaos_files::fault::{FaultOutcome, FaultResult};
+use chaos_files::fault::FaultResult;
 
 use crate::output::TextWidth;
 
 /// The line printed for a fault while the run is in progress.
 pub(crate) fn line(fault: &FaultResult, start_us: u64, width: TextWidth) -> String {
-    width.fold(&format!("{}  {}", number_and_time(fault, start_us), sentence(fault)), 16)
+    width.fold(&format!("{}  {}", number_and_time(fault, start_us), fault.sentence()), 16)
 }
 
 /// The one-based fault number, and its time since the workload started.
 pub(super) fn number_and_time(fault: &FaultResult, start_us: u64) -> String {
     let at = Duration::from_micros(fault.at_mono_us.saturating_sub(start_us));
     format!("{:>4} {:>7.2} s", fault.number + 1, at.as_secs_f64())
-}
-
-/// The fault's cost, or why it was skipped.
-pub(super) fn sentence(fault: &FaultResult) -> String {
-    if fault.outcome == FaultOutcome::Skipped {
-        return format!("{} skipped: {}", fault.kind.title(), fault.reason);
-    }
-    fault.cost().to_string()
 }

@@ -104,7 +104,6 @@ mod tests {
     use super::*;
     use crate::NodeId;
     use crate::events::cost::SourceKind;
-    use crate::verdict::fault_text::sentence;
 
     const MS: u64 = 1000;
 
@@ -140,7 +139,7 @@ mod tests {
         let mut reporter = FaultReporter::new(costs.clone());
         move |progress, ended| {
             bench.record(&progress);
-            reporter.take_unreported(ended, &[]).iter().map(sentence).collect()
+            reporter.take_unreported(ended, &[]).iter().map(FaultResult::sentence).collect()
         }
     }
 

@@ -242,7 +242,7 @@ fn fault_line(results: &Results, fault: &FaultResult) -> String {
     format!(
         "{} {healthy:>9}  {}",
         fault_text::number_and_time(fault, results.begun_mono_us),
-        fault_text::sentence(fault)
+        fault.sentence()
     )
 }
 

@@ -24,6 +24,25 @@ fn an_outage_of_two_faults_counts_once() {
 }
 
 #[test]
+fn a_partial_outage_is_shown_with_its_share_everywhere() {
+    let dir = copy();
+    let mut results = results(dir.path());
+    results["faults"][3]["partial_outage"] = json!({ "length_us": 25_000_000, "percent": 48 });
+    set_results(dir.path(), &results);
+    let page = report(dir.path());
+    let label = ">25.0 s (48 %)<";
+    for (from, to) in [
+        ("<tr id=\"fault-4\"", "</tr>"),
+        (">follower killed<", "</tr>"),
+        ("<svg class=\"chart outages\"", "</svg>"),
+    ] {
+        assert!(between(&page, from, to).contains(label), "{from}");
+    }
+    let caption = between(&page, "<b>#4 follower killed</b>", "</figcaption>");
+    assert!(caption.contains("48 % of the writes failed for 25.0 s"), "{caption}");
+}
+
+#[test]
 fn cost_is_not_exact_if_the_workload_stalled() {
     let table = [
         (Some(50_000), ">50 ms or longer<", "writes stopped for 50 ms or longer"),
