@@ -110,7 +110,7 @@ pub struct Cost {
 
 impl Cost {
     /// The outage for a table cell or a chart label: `48 ms`, `none`, `70 ms, then 1.20 s`,
-    /// `20.1 s (31 %)`. `None` if there is no measurement to report.
+    /// `20.10 s (31 %)`. `None` if there is no measurement to report.
     pub fn outage_label(&self) -> Option<String> {
         if let Some(PartialOutage { length_us, percent }) = self.partial {
             return Some(format!("{} ({percent} %)", HumanMicros(length_us)));

@@ -378,7 +378,7 @@ impl Results {
             _ if has_code_of(ProgramExit::Usage) => ProgramExit::Usage,
             _ => ProgramExit::Inconclusive,
         };
-        if self.verdict == VerdictWord::Fail {
+        if self.verdict == VerdictWord::Fail && has_code_of(self.exit) {
             self.verdict = VerdictWord::named(self.exit.word());
         }
         if let Some(calm) = &mut self.calm {

@@ -30,7 +30,7 @@ fn a_partial_outage_is_shown_with_its_share_everywhere() {
     results["faults"][3]["partial_outage"] = json!({ "length_us": 25_000_000, "percent": 48 });
     set_results(dir.path(), &results);
     let page = report(dir.path());
-    let label = ">25.0 s (48 %)<";
+    let label = ">25.00 s (48 %)<";
     for (from, to) in [
         ("<tr id=\"fault-4\"", "</tr>"),
         (">follower killed<", "</tr>"),
@@ -39,7 +39,7 @@ fn a_partial_outage_is_shown_with_its_share_everywhere() {
         assert!(between(&page, from, to).contains(label), "{from}");
     }
     let caption = between(&page, "<b>#4 follower killed</b>", "</figcaption>");
-    assert!(caption.contains("48 % of the writes failed for 25.0 s"), "{caption}");
+    assert!(caption.contains("48 % of the writes failed for 25.00 s"), "{caption}");
 }
 
 #[test]
