@@ -83,6 +83,9 @@ pub(crate) enum Scope {
     Faults,
     /// Link faults.
     Links,
+    /// The link faults that single out this node, such as its isolation.
+    #[value(skip)]
+    Node(u64),
 }
 
 /// The faults to apply to a link.
@@ -174,14 +177,10 @@ impl fmt::Display for ControlCommand {
                 option(f, "reset", effect.reset.map(|reset| reset.to_string()))?;
                 option(f, "for", time(duration))
             }
-            Self::Heal { what: scope } => {
-                let scope = match scope {
-                    Scope::All => "all",
-                    Scope::Faults => "faults",
-                    Scope::Links => "links",
-                };
-                write!(f, "heal {scope}")
-            }
+            Self::Heal { what: Scope::All } => f.write_str("heal all"),
+            Self::Heal { what: Scope::Faults } => f.write_str("heal faults"),
+            Self::Heal { what: Scope::Links } => f.write_str("heal links"),
+            Self::Heal { what: Scope::Node(id) } => write!(f, "heal --node {id}"),
             Self::PowerLoss { target, restart_after } => {
                 write!(f, "power-loss {target}")?;
                 option(f, "restart-after", time(restart_after))

@@ -208,13 +208,17 @@ pub(super) struct HealArgs {
     /// The faults to heal
     #[arg(value_enum, default_value = "all")]
     what: Scope,
+    /// Heal only the link faults that single out the node with this ID, such as its isolation
+    #[arg(long, value_name = "ID", conflicts_with = "what")]
+    node: Option<u64>,
     #[command(flatten)]
     cluster: ClusterArgs,
 }
 
 impl HealArgs {
     pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
-        send(self.cluster, ControlCommand::Heal { what: self.what }).await
+        let what = self.node.map_or(self.what, Scope::Node);
+        send(self.cluster, ControlCommand::Heal { what }).await
     }
 }
 

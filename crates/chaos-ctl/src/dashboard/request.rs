@@ -64,15 +64,16 @@ impl FaultRequest {
 /// The command that heals a target. For a single node, it depends on the state: a running node can
 /// only have link faults.
 fn heal(target: Target, nodes: &BTreeMap<u64, NodeState>) -> Result<ControlCommand, String> {
-    let named = match &target {
+    let id = match &target {
         Target::All => return Ok(ControlCommand::Heal { what: Scope::All }),
-        Target::Nodes(named) if named.len() == 1 => named.first().and_then(|id| nodes.get(&id.0)),
-        _ => return Err("heal needs `all` or one node".to_owned()),
+        Target::Nodes(named) if named.len() == 1 => named.first().copied(),
+        _ => None,
     };
-    match named {
+    let id = id.ok_or("heal needs `all` or one node")?.0;
+    match nodes.get(&id) {
         Some(NodeState::Down) => Ok(ControlCommand::Start { target }),
         Some(NodeState::Paused) => Ok(ControlCommand::Resume { target }),
-        Some(_) => Ok(ControlCommand::Heal { what: Scope::Links }),
+        Some(_) => Ok(ControlCommand::Heal { what: Scope::Node(id) }),
         None => Err(format!("{target} has not responded yet")),
     }
 }
@@ -111,7 +112,7 @@ mod tests {
             ("partition", "leader", "partition leader"),
             ("partition", "n1", "partition n1"),
             ("heal", "all", "heal all"),
-            ("heal", "n1", "heal links"),
+            ("heal", "n1", "heal --node 1"),
             ("heal", "n2", "start n2"),
             ("heal", "n3", "resume n3"),
             ("start", "n2", "start n2"),

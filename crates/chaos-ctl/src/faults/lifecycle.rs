@@ -105,6 +105,11 @@ pub(super) trait InjectedFault: Debug {
         None
     }
 
+    /// Whether this is a link fault that affects no node more than this one.
+    fn singles_out(&self, _node: NodeId) -> bool {
+        false
+    }
+
     /// Whether another fault must wait until this one has ended. `overlaps` is true if they have a
     /// target in common.
     fn excludes(&self, record: &FaultRecord, other: &Fault, overlaps: bool) -> bool {

@@ -13,6 +13,7 @@ pub(super) use self::context::{Context, ManualState};
 use super::active::ActiveFault;
 use super::capabilities::Capabilities;
 use super::lifecycle::Lines;
+use crate::NodeId;
 use crate::control::{ControlCommand, Scope};
 use crate::exit::Failure;
 
@@ -78,8 +79,12 @@ pub(super) fn require_capabilities(
 /// Heals manual faults.
 async fn heal(context: &mut Context<'_>, scope: Scope) -> Lines {
     let is_affected = |active: &ActiveFault| {
-        let is_on_links = matches!(active.record().kind, FaultKind::Partition | FaultKind::Link);
-        !active.is_from_scenario && (scope != Scope::Links || is_on_links)
+        let is_in_scope = match scope {
+            Scope::All | Scope::Faults => true,
+            Scope::Links => matches!(active.record().kind, FaultKind::Partition | FaultKind::Link),
+            Scope::Node(id) => active.fault.singles_out(NodeId(id)),
+        };
+        is_in_scope && !active.is_from_scenario
     };
     let mut lines = context.list.heal_matching(&mut context.cluster, is_affected).await?;
     if scope == Scope::All {
@@ -90,7 +95,10 @@ async fn heal(context: &mut Context<'_>, scope: Scope) -> Lines {
         }
     }
     if lines.is_empty() {
-        lines.push("there are no faults to heal".to_owned());
+        lines.push(match scope {
+            Scope::Node(id) => format!("no link fault singles out n{id}"),
+            _ => "there are no faults to heal".to_owned(),
+        });
     }
     Ok(lines)
 }

@@ -8,6 +8,7 @@ use chaos_net::{Counters, Link, Shape};
 use super::cluster::Cluster;
 use super::lifecycle::{InjectedFault, Lines};
 use super::network::{LinkFaultId, LinkFaults, reverse};
+use crate::NodeId;
 use crate::exit::Failure;
 use crate::plan::Fault;
 use crate::record::{Evidence, FaultRecord};
@@ -68,6 +69,12 @@ impl InjectedFault for Shaping {
                 }
             }
         }
+    }
+
+    fn singles_out(&self, node: NodeId) -> bool {
+        let ends = || self.links.iter().flat_map(|link| [link.from, link.to]);
+        let link_count = |id: u64| ends().filter(|end| *end == id).count();
+        ends().map(link_count).max() == Some(link_count(node.0))
     }
 
     /// Faults on the same link add up.

@@ -158,6 +158,18 @@ fn commands_stop_start_and_pause_nodes() {
 }
 
 #[test]
+fn healing_one_node_leaves_the_other_one_cut_off() {
+    let cluster = DetachedCluster::start(&["--lab"]);
+    cluster.succeed(&["partition", "n1"]);
+    cluster.succeed(&["partition", "n2"]);
+    assert_eq!(cluster.succeed(&["heal", "--node", "3"]), "no link fault singles out n3\n");
+    let printed = cluster.succeed(&["heal", "--node", "1"]);
+    assert!(printed.starts_with("partition 1 ended after "), "{printed}");
+    let left = ["partition 2: n2 cut off from all others, until `chaos-ctl heal`"];
+    assert_eq!(cluster.status()["in_force"], serde_json::json!(left));
+}
+
+#[test]
 fn commands_break_and_heal_links_and_disks() {
     let cluster = DetachedCluster::start(&["--lab"]);
     let leader = cluster.leader();
