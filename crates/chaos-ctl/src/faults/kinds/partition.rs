@@ -61,6 +61,10 @@ impl InjectedFault for Partition {
         Some(&self.cut_off)
     }
 
+    fn singles_out(&self, node: NodeId) -> bool {
+        self.shaping.singles_out(node)
+    }
+
     /// Several nodes may be isolated concurrently. The guards limit their number.
     fn excludes(&self, _record: &FaultRecord, other: &Fault, _overlaps: bool) -> bool {
         match other {
