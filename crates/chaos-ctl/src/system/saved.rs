@@ -9,9 +9,6 @@ use std::fs;
 use std::io;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Component, Path, PathBuf};
-use std::sync::LazyLock;
-
-use regex::Regex;
 
 use super::SystemFile;
 use crate::process::ownership::SYSTEM_FILES_DIR;
@@ -22,10 +19,6 @@ const FILE_NAME: &str = "system.yaml";
 /// A larger file is a binary or a data set.
 const FILE_BYTES_MAX: u64 = 1 << 20;
 const FILES_MAX: usize = 100;
-
-/// A path below `$HERE`.
-static REFERENCE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r#"\$\{?HERE\}?"?/([\w.+/-]+)"#).expect("the pattern is valid"));
 
 /// The system file that a run has saved.
 pub(crate) fn saved_file(run_dir: &Path) -> Option<PathBuf> {
@@ -57,9 +50,6 @@ impl SystemFile {
 /// The files that a system file names below `$HERE`, and the modules that those import. The
 /// paths are relative to `here`.
 fn scripts(here: &Path, system_text: &str) -> BTreeSet<PathBuf> {
-    let references = |text: &str| -> Vec<PathBuf> {
-        REFERENCE.captures_iter(text).map(|found| found[1].into()).collect()
-    };
     let mut pending = references(system_text);
     let mut scripts = BTreeSet::new();
     while let Some(name) = pending.pop().filter(|_| scripts.len() < FILES_MAX) {
@@ -72,6 +62,15 @@ fn scripts(here: &Path, system_text: &str) -> BTreeSet<PathBuf> {
         scripts.insert(name);
     }
     scripts
+}
+
+/// The paths that may follow `$HERE/` in a text. Each may end with its word or with its quotes.
+fn references(text: &str) -> Vec<PathBuf> {
+    let ends_word = |letter: char| !letter.is_alphanumeric() && !"_.+/-".contains(letter);
+    let rests = ["$HERE", "${HERE}"].into_iter().flat_map(|name| text.split(name).skip(1));
+    let rests = rests.filter_map(|rest| rest.trim_start_matches('"').strip_prefix('/'));
+    let paths = rests.flat_map(|rest| [rest.split(ends_word).next(), rest.split('"').next()]);
+    paths.flatten().map(PathBuf::from).collect()
 }
 
 /// Reads a small text file, unless it is hidden, outside `here`, or unreadable for other users.
@@ -114,6 +113,7 @@ mod tests {
             ("unrelated.py", b"", 0o644),
             ("bin/start.sh", b"exec server $HERE/server.conf", 0o755),
             ("server.conf", b"", 0o644),
+            ("zwölf knoten.sh", b"", 0o644),
             ("server", b"\x7fELF\xff", 0o755),
             (".env", b"PASSWORD=1", 0o644),
             ("token", b"1", 0o600),
@@ -124,11 +124,13 @@ mod tests {
             fs::set_permissions(here.join(name), fs::Permissions::from_mode(mode)).unwrap();
         }
         let text = r#"python3 "$HERE/client.py"; "$HERE"/bin/start.sh ${HERE}/server $HERE/.env
-            $HERE/token $HERE/tls.key $HERE/../outside $HERE/missing $HERE/bin"#;
+            $HERE/token $HERE/tls.key $HERE/../outside $HERE/missing $HERE/bin
+            "$HERE/zwölf knoten.sh" "#;
         let names: Vec<PathBuf> = scripts(&here, text).into_iter().collect();
         assert_eq!(
             names,
-            ["bin/start.sh", "client.py", "lines.py", "server.conf"].map(PathBuf::from)
+            ["bin/start.sh", "client.py", "lines.py", "server.conf", "zwölf knoten.sh"]
+                .map(PathBuf::from)
         );
     }
 }
