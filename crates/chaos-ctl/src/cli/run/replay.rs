@@ -28,8 +28,8 @@ pub(in crate::cli) struct ReplayArgs {
     /// Inject the recorded faults, into the same nodes at the same times, instead of using the seed
     #[arg(long)]
     executed: bool,
-    /// The system file [default: the run's own]
-    #[arg(long, value_name = "FILE")]
+    /// System under test: raft, etcd or a file [default: the run's own]
+    #[arg(long, value_name = "SYSTEM")]
     system: Option<String>,
     /// The server binary
     #[arg(long, value_name = "PATH")]
@@ -59,7 +59,11 @@ impl ReplayArgs {
             self.run.with_file_name(name)
         };
         let dir = self.dir.clone().unwrap_or_else(default_dir);
-        let results = Results::of_run(&self.run).unwrap_or_default();
+        if dir.canonicalize().ok() == self.run.canonicalize().ok() {
+            let message = "the new run would overwrite the run that it replays";
+            return Err(Failure::usage(message).hint("choose another --dir"));
+        }
+        let results = self.results()?;
         let name = self.system_name(&results);
         // The binary of another machine is looked up again.
         let is_usable =
@@ -101,6 +105,15 @@ impl ReplayArgs {
         let options: Vec<_> = options.map(|(option, value)| (option, Some(value))).collect();
         run.repro = repro(&run, &file.display().to_string(), &options);
         Box::pin(run.run()).await
+    }
+
+    /// The results of the run. Only they say which system it tested, and with which settings.
+    fn results(&self) -> Result<Results, Failure> {
+        let results = Results::of_run(&self.run);
+        results.or_else(|| self.system.is_some().then(Results::default)).ok_or_else(|| {
+            let message = format!("{} has no readable results.json", self.run.display());
+            Failure::usage(message).hint("name the system with --system: raft, etcd or a file")
+        })
     }
 
     /// The built-in system, or the path of the system file. The original is preferred to the run's
