@@ -26,7 +26,7 @@ use crate::verdict::check_text::ResultDetail;
 ///
 /// Exit codes: 0 if all checks passed; 5: a safety guarantee was violated; 6: the cluster did not
 /// recover, or was slower than expected; 9: a node crashed or panicked; 10: the run is
-/// inconclusive. Timing is checked for release builds only.
+/// inconclusive. The limits of a built-in scenario apply only to a release build of raft-server.
 #[derive(Debug, Args)]
 pub(super) struct RunArgs {
     /// Compare with a fault-free baseline run
@@ -209,9 +209,6 @@ impl ScenarioArgs {
         }
         if let Some(consistency) = &self.consistency {
             scenario.load.consistency.clone_from(consistency);
-            if consistency == "stale" {
-                "any".clone_into(&mut scenario.load.read_from);
-            }
         }
         scenario.revalidate().map_err(Failure::usage)?;
         let seed = self.seed.or(scenario.seed);

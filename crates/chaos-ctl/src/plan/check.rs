@@ -29,6 +29,8 @@ impl ScenarioError {
 
 /// The limits that `raft-client bench` puts on weights and value sizes.
 const WEIGHT_MAX: u32 = 1_000_000;
+
+const KEYS_MAX: u64 = 1_000_000;
 const VALUE_BYTES_MIN: u64 = 16;
 
 /// The maximum number of nodes.
@@ -197,19 +199,25 @@ impl LoadPlan {
         if self.value.0 < VALUE_BYTES_MIN {
             let message = format!(
                 "values of {} are too short to be unique: use {VALUE_BYTES_MIN} bytes or more",
-                self.value
+                counted(self.value.0, "byte")
             );
             return error("value", &message);
         }
         if self.keys.0 == 0 {
             return error("keys", "the workload needs at least 1 key");
         }
+        if self.rate.is_some_and(|rate| rate.0 == 0) {
+            return error("rate", "the rate must be above 0: omit it for an unlimited rate");
+        }
+        if KEYS_MAX < self.keys.0 {
+            return error("keys", &format!("a run reads each key back: use at most {KEYS_MAX}"));
+        }
         if self.concurrency == 0 {
             return error("concurrency", "the workload needs at least 1 concurrent operation");
         }
-        if !["leader", "follower", "any"].contains(&self.read_from.as_str()) {
+        if !["leader", "follower", "any"].contains(&self.read_from()) {
             let message =
-                format!("read_from must be leader, follower or any, not `{}`", self.read_from);
+                format!("read_from must be leader, follower or any, not `{}`", self.read_from());
             return error("read_from", &message);
         }
         if !["linearizable", "stale"].contains(&self.consistency.as_str()) {
@@ -243,6 +251,8 @@ mod tests {
             ("name: storm", "name: ../storm", "invalid name"),
             ("nodes: 5", "nodes: 5\nload: {mix: {append: 1}}", "append"),
             ("nodes: 5", "nodes: 5\nload: {mix: {put: 1000001}}", "the weight of put"),
+            ("nodes: 5", "nodes: 5\nload: {rate: 0}", "the rate must be above 0"),
+            ("nodes: 5", "nodes: 5\nload: {keys: 1000001}", "reads each key back"),
             ("nodes: 5", "nodes: 5\nload: {value: 8B}", "are too short to be unique"),
             ("nodes: 5", "nodes: 5\nexpect: {answers_within: 0s}", "the deadline must be above 0"),
             ("nodes: 5", "nodes: 5\nneeds: {faults: [clock]}", "no fault of type `clock`"),

@@ -174,10 +174,10 @@ pub(crate) struct LoadPlan {
     #[serde(default = "mix")]
     #[cfg_attr(test, schemars(with = "super::schema::Mix"))]
     pub(crate) mix: BTreeMap<String, u32>,
-    /// The nodes that serve reads.
-    #[serde(default = "leader")]
-    #[cfg_attr(test, schemars(extend("enum" = ["leader", "follower", "any"])))]
-    pub(crate) read_from: String,
+    /// The nodes that serve reads. The default is `leader`, or `any` for stale reads.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, schemars(with = "String", extend("enum" = ["leader", "follower", "any"])))]
+    pub(crate) read_from: Option<String>,
     /// The read consistency: `linearizable` or `stale`. With stale reads, the linearizability check
     /// may fail.
     #[serde(default = "linearizable")]
@@ -197,7 +197,7 @@ impl Default for LoadPlan {
             value: value(),
             keys: keys(),
             mix: mix(),
-            read_from: leader(),
+            read_from: None,
             consistency: linearizable(),
             rests: false,
         }
@@ -215,7 +215,7 @@ pub(crate) struct Expect {
     /// The limit on the median time without an acknowledged write, over all faults.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) median_gap: Option<HumanDuration>,
-    /// The maximum time without an acknowledged write.
+    /// The maximum time without an acknowledged write, or without a successful read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) longest_gap: Option<HumanDuration>,
     /// The maximum time until the cluster is healthy again after a fault.
@@ -265,10 +265,6 @@ fn keys() -> Count {
 
 fn mix() -> BTreeMap<String, u32> {
     [("put", 45), ("get", 40), ("cas", 15)].map(|(kind, share)| (kind.to_owned(), share)).into()
-}
-
-fn leader() -> String {
-    "leader".to_owned()
 }
 
 fn linearizable() -> String {
@@ -349,6 +345,12 @@ impl Scenario {
 }
 
 impl LoadPlan {
+    /// The nodes that serve reads. A leader's stale reads would hardly ever be stale.
+    pub(crate) fn read_from(&self) -> &str {
+        let default = if self.consistency == "stale" { "any" } else { "leader" };
+        self.read_from.as_deref().unwrap_or(default)
+    }
+
     /// The weights in the format of `raft-client bench`: `cas=15,get=40,put=45`.
     pub(crate) fn mix_text(&self) -> String {
         let parts = self.mix.iter().filter(|(_, share)| 0 < **share);

@@ -53,7 +53,7 @@ impl Benches {
     pub(super) fn built_in(load: &LoadPlan, traced: TracedWrites) -> Self {
         let all = usize::from(load.concurrency);
         let half = (all / 2).max(1);
-        let read_args = ["--read-from", &load.read_from, "--consistency", &load.consistency];
+        let read_args = ["--read-from", load.read_from(), "--consistency", &load.consistency];
         let clients = counted(all, "client");
         Self {
             shared_workers: all.saturating_sub(half).max(1),
