@@ -162,7 +162,7 @@ impl RunningSearch<'_> {
     fn print_text(&mut self, text: &str) {
         self.printed_at = Instant::now();
         if self.search.is_json {
-            print_stderr(text);
+            print_stderr(&anstream::adapter::strip_str(text).to_string());
         } else {
             self.output.line(text);
         }

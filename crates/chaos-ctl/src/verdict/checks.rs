@@ -419,7 +419,7 @@ fn check_recovery_times(late: bool, times: &[u64], bound: Option<HumanDuration>)
         ),
         (false, Some(longest)) => {
             let description = format!(
-                "{}, at most {} after the fault",
+                "{}, at most {} after the fault began",
                 counted(times.len(), "time"),
                 HumanMicros(longest)
             );

@@ -264,7 +264,9 @@ impl Findings {
         if code >= ProgramExit::NotRecovered && has_no_fault && !self.run.scenario.is_fault_free() {
             return Some((code, format!("before any fault: {reason}")));
         }
-        let passed = if self.is_only_slow(checks) { "all other checks passed; " } else { "" };
+        let failed_count = checks.iter().filter(|check| check.has_failed()).count();
+        let is_only_finding = self.is_only_slow(checks) && failed_count == 1;
+        let passed = if is_only_finding { "all other checks passed; " } else { "" };
         Some((code, format!("{passed}{reason}")))
     }
 
