@@ -180,7 +180,7 @@ impl fmt::Display for ControlCommand {
             Self::Heal { what: Scope::All } => f.write_str("heal all"),
             Self::Heal { what: Scope::Faults } => f.write_str("heal faults"),
             Self::Heal { what: Scope::Links } => f.write_str("heal links"),
-            Self::Heal { what: Scope::Node(id) } => write!(f, "heal --node {id}"),
+            Self::Heal { what: Scope::Node(id) } => write!(f, "heal --node n{id}"),
             Self::PowerLoss { target, restart_after } => {
                 write!(f, "power-loss {target}")?;
                 option(f, "restart-after", time(restart_after))

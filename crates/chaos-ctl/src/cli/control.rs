@@ -208,11 +208,15 @@ pub(super) struct HealArgs {
     /// The faults to heal
     #[arg(value_enum, default_value = "all")]
     what: Scope,
-    /// Heal only the link faults that single out the node with this ID, such as its isolation
-    #[arg(long, value_name = "ID", conflicts_with = "what")]
+    /// Heal only the link faults that single out this node, such as its isolation
+    #[arg(long, conflicts_with = "what", value_parser = parse_node)]
     node: Option<u64>,
     #[command(flatten)]
     cluster: ClusterArgs,
+}
+
+fn parse_node(name: &str) -> Result<u64, &'static str> {
+    name.strip_prefix('n').unwrap_or(name).parse().map_err(|_no_number| "use a node such as n1")
 }
 
 impl HealArgs {

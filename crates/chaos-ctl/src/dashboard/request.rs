@@ -112,7 +112,7 @@ mod tests {
             ("partition", "leader", "partition leader"),
             ("partition", "n1", "partition n1"),
             ("heal", "all", "heal all"),
-            ("heal", "n1", "heal --node 1"),
+            ("heal", "n1", "heal --node n1"),
             ("heal", "n2", "start n2"),
             ("heal", "n3", "resume n3"),
             ("start", "n2", "start n2"),

@@ -16,6 +16,8 @@ use super::lifecycle::Lines;
 use crate::NodeId;
 use crate::control::{ControlCommand, Scope};
 use crate::exit::Failure;
+use crate::plan::Target;
+use crate::supervisor::Supervisor;
 
 /// Executes a command that [`require_capabilities`] has accepted.
 pub(super) async fn execute(context: &mut Context<'_>, command: &ControlCommand) -> Lines {
@@ -78,6 +80,9 @@ pub(super) fn require_capabilities(
 
 /// Heals manual faults.
 async fn heal(context: &mut Context<'_>, scope: Scope) -> Lines {
+    if let Scope::Node(id) = scope {
+        context.select(&Target::Nodes([NodeId(id)].into()), Supervisor::is_running).await?;
+    }
     let is_affected = |active: &ActiveFault| {
         let is_in_scope = match scope {
             Scope::All | Scope::Faults => true,

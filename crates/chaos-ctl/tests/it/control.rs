@@ -163,7 +163,7 @@ fn healing_one_node_leaves_the_other_one_cut_off() {
     cluster.succeed(&["partition", "n1"]);
     cluster.succeed(&["partition", "n2"]);
     assert_eq!(cluster.succeed(&["heal", "--node", "3"]), "no link fault singles out n3\n");
-    let printed = cluster.succeed(&["heal", "--node", "1"]);
+    let printed = cluster.succeed(&["heal", "--node", "n1"]);
     assert!(printed.starts_with("partition 1 ended after "), "{printed}");
     let left = ["partition 2: n2 cut off from all others, until `chaos-ctl heal`"];
     assert_eq!(cluster.status()["in_force"], serde_json::json!(left));
@@ -260,6 +260,7 @@ fn invalid_commands_are_rejected() {
         &["disk", "n1"],
         &["disk", "n1", "--full", "--io-error"],
         &["heal", "wounds"],
+        &["heal", "--node", "n9"],
     ] {
         let printed = rejected(args, 2);
         assert!(printed.starts_with("error: "), "{args:?}: {printed}");
