@@ -69,3 +69,17 @@ impl Benches {
 pub(super) fn shared_text(load: &LoadPlan) -> String {
     format!("{} ({})", counted(load.keys.0, "key"), load.mix_text())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stale_reads_go_to_any_node_unless_the_scenario_says_otherwise() {
+        for (read_from, expected) in [(None, "any"), (Some("leader".to_owned()), "leader")] {
+            let load =
+                LoadPlan { consistency: "stale".to_owned(), read_from, ..LoadPlan::default() };
+            assert_eq!(Benches::built_in(&load, WRITE_ONCE).read_args[1], expected);
+        }
+    }
+}

@@ -163,6 +163,8 @@ fn healing_one_node_leaves_the_other_one_cut_off() {
     cluster.succeed(&["partition", "n1"]);
     cluster.succeed(&["partition", "n2"]);
     assert_eq!(cluster.succeed(&["heal", "--node", "3"]), "no link fault singles out n3\n");
+    let unknown = cluster.inner.run_chaos_ctl(&["heal", "--node", "n9"]);
+    assert!(text(&unknown.stderr).contains("there is no node n9"), "{unknown:?}");
     let printed = cluster.succeed(&["heal", "--node", "n1"]);
     assert!(printed.starts_with("partition 1 ended after "), "{printed}");
     let left = ["partition 2: n2 cut off from all others, until `chaos-ctl heal`"];
@@ -260,7 +262,6 @@ fn invalid_commands_are_rejected() {
         &["disk", "n1"],
         &["disk", "n1", "--full", "--io-error"],
         &["heal", "wounds"],
-        &["heal", "--node", "n9"],
     ] {
         let printed = rejected(args, 2);
         assert!(printed.starts_with("error: "), "{args:?}: {printed}");
