@@ -13,7 +13,7 @@ use crate::exit::{Failure, ProgramExit};
 use crate::faults::machine::MachineLimits;
 use crate::plan::Scenario;
 use crate::scenario;
-use crate::system::saved::saved_file;
+use crate::system::saved::{missing_files, saved_file};
 use crate::system::{PROGRAM, SystemFile};
 
 /// Replay a run, from its seed or with exactly the same faults
@@ -64,7 +64,7 @@ impl ReplayArgs {
             return Err(Failure::usage(message).hint("choose another --dir"));
         }
         let results = self.results()?;
-        let name = self.system_name(&results);
+        let name = self.system_name(&results)?;
         // The binary of another machine is looked up again.
         let is_usable =
             |(name, value): &(String, String)| name != PROGRAM || Path::new(value).exists();
@@ -118,16 +118,28 @@ impl ReplayArgs {
 
     /// The built-in system, or the path of the system file. The original is preferred to the run's
     /// copy, because the user may have fixed it, and because it has all its files.
-    fn system_name(&self, results: &Results) -> String {
+    fn system_name(&self, results: &Results) -> Result<String, Failure> {
         if let Some(name) = &self.system {
-            return name.clone();
+            return Ok(name.clone());
         }
         let original = results.system_file.as_ref();
-        match (original, saved_file(&self.run)) {
+        Ok(match (original, saved_file(&self.run)) {
             (Some(original), _) if Path::new(original).is_file() => original.clone(),
-            (_, Some(saved)) => saved.display().to_string(),
+            (_, Some(saved)) => self.complete_copy(&saved)?,
             (Some(original), None) => original.clone(),
             (None, None) => results.system.name().to_owned(),
+        })
+    }
+
+    /// The path of the saved system file. Without all its files, another system would be tested.
+    fn complete_copy(&self, saved: &Path) -> Result<String, Failure> {
+        let missing = missing_files(&self.run);
+        // A binary is never copied, but `--bin` replaces it.
+        if missing.len() <= usize::from(self.bin.is_some()) {
+            return Ok(saved.display().to_string());
         }
+        let message =
+            format!("{} needs files that are missing: {}", saved.display(), missing.join(", "));
+        Err(Failure::usage(message).hint("put them next to it, or pass --system FILE"))
     }
 }

@@ -49,6 +49,8 @@ fn run_directory_alone_can_be_replayed() {
     assert_output(&printed, &["--system artifact/system-files/system.yaml", "SYNC=no"], &[]);
     let printed = lab.expect(2, &["replay", "artifact", "--dir", "./artifact"]);
     assert_output(&printed, &["would overwrite the run that it replays"], &[]);
+    fs::remove_file(lab.cluster.path("artifact/system-files/star.py")).unwrap();
+    assert_output(&lab.expect(2, &["replay", "artifact"]), &["are missing: star.py"], &[]);
     fs::remove_file(lab.cluster.path("artifact/results.json")).unwrap();
     assert_output(&lab.expect(2, &["replay", "artifact"]), &["with --system"], &[]);
 }
