@@ -191,8 +191,8 @@ impl Pauses {
         let shared = |pause| earlier.clone().find(|(_, cost)| cost.outage == Some(pause));
         let is_outage = |pause: &Window| min_us <= pause.length_us() || shared(*pause).is_some();
 
-        // A client script does not report terms. Its failover is the longest pause that began before
-        // the new leader was seen, even if the old leader served for a while, as with a lease.
+        // A client script does not report terms. Its failover is the longest pause that began
+        // before the new leader was seen, even if the old one served for a while, as with a lease.
         let election = fault.elected_us.filter(|_| self.failovers.is_empty());
         let election =
             election.map(|elected_us| Window { to_us: elected_us.min(next_us), ..during });

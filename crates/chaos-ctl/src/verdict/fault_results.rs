@@ -38,8 +38,8 @@ pub(super) fn compute(
     results
 }
 
-/// The longest partial outage between the fault with this index and the next one. It must have begun
-/// before the cluster had recovered.
+/// The longest partial outage between the fault with this index and the next one. It must have
+/// begun before the cluster had recovered.
 fn partial_outage(
     records: &[&FaultRecord],
     index: usize,

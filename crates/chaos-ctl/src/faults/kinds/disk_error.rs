@@ -1,8 +1,8 @@
 //! Makes fsyncs fail. A node may exit, and is then restarted.
 //!
 //! Under a launcher, a power loss follows the failed fsync. Otherwise a node that ignores the error
-//! would keep its data in the page cache, and a node that correctly rejects later writes would never
-//! serve again.
+//! would keep its data in the page cache, and a node that correctly rejects later writes would
+//! never serve again.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
