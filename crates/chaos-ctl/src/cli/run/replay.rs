@@ -59,10 +59,6 @@ impl ReplayArgs {
             self.run.with_file_name(name)
         };
         let dir = self.dir.clone().unwrap_or_else(default_dir);
-        if dir.canonicalize().ok() == self.run.canonicalize().ok() {
-            let message = "the new run would overwrite the run that it replays";
-            return Err(Failure::usage(message).hint("choose another --dir"));
-        }
         let results = self.results()?;
         let name = self.system_name(&results)?;
         // The binary of another machine is looked up again.

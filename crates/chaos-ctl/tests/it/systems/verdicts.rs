@@ -47,8 +47,6 @@ fn run_directory_alone_can_be_replayed() {
     fs::rename(lab.cluster.path("run"), lab.cluster.path("artifact")).unwrap();
     let printed = lab.expect(5, &["replay", "artifact", "--executed"]);
     assert_output(&printed, &["--system artifact/system-files/system.yaml", "SYNC=no"], &[]);
-    let printed = lab.expect(2, &["replay", "artifact", "--dir", "./artifact"]);
-    assert_output(&printed, &["would overwrite the run that it replays"], &[]);
     fs::remove_file(lab.cluster.path("artifact/system-files/star.py")).unwrap();
     assert_output(&lab.expect(2, &["replay", "artifact"]), &["are missing: star.py"], &[]);
     fs::remove_file(lab.cluster.path("artifact/results.json")).unwrap();
