@@ -51,9 +51,7 @@ fn etcd_keeps_its_guarantees_under_leader_kills() {
         assert_eq!(claim(&results, name)["verdict"], "pass", "{results:#}");
     }
     // Unsupported checks are listed, and do not count as passed.
-    for name in ["no write applied twice", "gaps as short as expected"] {
-        assert_eq!(claim(&results, name)["verdict"], "not_exercised", "{results:#}");
-    }
+    assert_eq!(claim(&results, "no write applied twice")["verdict"], "not_exercised");
     assert!(
         results["judgement"]["method"].as_str().unwrap().contains("certificate"),
         "{results:#}"

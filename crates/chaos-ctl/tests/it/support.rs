@@ -59,7 +59,9 @@ pub(crate) fn paced(cluster: &Cluster, scenario: &str) -> String {
     let name = format!("{scenario}.yaml");
     let yaml = fs::read_to_string(root().join("configs/scenarios").join(&name)).unwrap();
     let path = cluster.path(&name);
-    fs::write(&path, yaml + "warmup: 0s\nload: {concurrency: 4, rate: 200}\n").unwrap();
+    // In a file, the limits would apply to a debug build too.
+    let lines = yaml.split_inclusive('\n').filter(|line| !line.starts_with("expect:"));
+    fs::write(&path, lines.collect::<String>() + "warmup: 0s\nload: {concurrency: 4, rate: 200}\n").unwrap();
     path.display().to_string()
 }
 
