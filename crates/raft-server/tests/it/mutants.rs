@@ -118,7 +118,7 @@ async fn mutant_keeps_session_results_only_on_the_leader() {
 
 #[tokio::test]
 #[ignore = "only for the copy of the sources with deliberate bugs"]
-async fn mutant_compacts_before_the_snapshot_is_durable() {
+async fn mutant_loses_its_snapshot_in_a_power_loss() {
     let mut cluster = Cluster::with(1, "raft: {snapshot: {entries: 10, trailing: 1}}\n");
     let command = with_mutant(with_simulated_disk(&cluster, 1), "a snapshot is not synced");
     cluster.run(1, command);
@@ -133,7 +133,8 @@ async fn mutant_compacts_before_the_snapshot_is_durable() {
     assert!(ledger(&cluster, 1)["unsynced_bytes"].as_u64().unwrap() > 0);
     let command = with_simulated_disk(&cluster, 1);
     cluster.run(1, command);
-    assert_eq!(cluster.ended(1).await.code(), Some(2), "{}", cluster.log(1));
+    // The WAL has only one segment, so it still holds every entry.
+    until("a repair", async || cluster.log(1).contains("rebuilt the snapshot from the WAL")).await;
 }
 
 /// Corrupts a byte in the middle of a node's WAL, and starts the node with a mutant.
