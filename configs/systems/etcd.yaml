@@ -20,6 +20,7 @@ start: |
     --initial-cluster "$CLUSTER" --initial-cluster-token "${DIR%/*}" --initial-cluster-state $state \
     --snapshot-count $SNAPSHOT_ENTRIES --quota-backend-bytes 8589934592 \
     --logger zap --log-outputs stderr $FLAGS
+timing: by default, election timeout 1-2s, heartbeat 100ms
 client: {builtin: etcd}
 faults:
   # Discards all old revisions, and rewrites the member's database file.

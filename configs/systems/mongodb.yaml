@@ -16,6 +16,7 @@ start: |
 client: exec python3 "$HERE/mongodb_client.py"
 operations: [put, get, status]
 load: {rate: 100}
+timing: election timeout 10s, heartbeat 2s
 timeout: 90s
 faults:
   # An empty member copies all data from another one.

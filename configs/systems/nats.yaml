@@ -19,6 +19,7 @@ start: |
   cluster { name: test, listen: $HOST:$ROUTE, routes: [$ROUTES] }
   END
   exec "$PROGRAM" --config nats.conf
+timing: election timeout 4-9s, heartbeat 1s
 client: exec python3 "$HERE/nats_client.py"
 operations: [put, get]
 # A deposed stream leader may still serve reads.

@@ -21,5 +21,6 @@ start: |
   fi
   "$PROGRAM" "$DIR/redis.conf" &
   exec "$PROGRAM" "$DIR/sentinel.conf" --sentinel
+timing: down after 1s, failover timeout 2s
 client: exec python3 "$HERE/redis_client.py"
 operations: [put, get, cas, status]

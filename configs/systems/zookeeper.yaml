@@ -16,5 +16,6 @@ start: |
     clientPortAddress=$HOST clientPort=$CLIENT admin.enableServer=false $SERVERS > zoo.cfg
   export JVMFLAGS="-Xmx200m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData"
   exec "$PROGRAM" zoo.cfg
+timing: tick 500ms, sync limit 2s
 client: exec python3 "$HERE/zookeeper_client.py"
 operations: [put, get, status]

@@ -42,6 +42,8 @@ pub(crate) enum ControlCommand {
     },
     /// Delays, throttles or cuts links, or makes them lossy.
     Link { links: String, effect: LinkEffect, duration: Option<HumanDuration> },
+    /// Asks for the supervisor's view of the nodes, and changes nothing.
+    Status,
     /// Heals faults.
     Heal { what: Scope },
     /// Kills nodes, which lose their unsynced data.
@@ -177,6 +179,7 @@ impl fmt::Display for ControlCommand {
                 option(f, "reset", effect.reset.map(|reset| reset.to_string()))?;
                 option(f, "for", time(duration))
             }
+            Self::Status => f.write_str("status"),
             Self::Heal { what: Scope::All } => f.write_str("heal all"),
             Self::Heal { what: Scope::Faults } => f.write_str("heal faults"),
             Self::Heal { what: Scope::Links } => f.write_str("heal links"),
@@ -205,8 +208,30 @@ impl fmt::Display for ControlCommand {
 pub(crate) enum ControlResponse {
     /// The command was executed. The lines describe its effect, with evidence.
     Done { lines: Vec<String> },
+    /// The response to [`ControlCommand::Status`].
+    Status(SupervisorView),
     /// The command was rejected, and had no effect.
     Refused { why: String, hint: Option<String> },
+}
+
+/// What the supervisor knows about its nodes. What the system does not report is `None`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct SupervisorView {
+    pub(crate) leader: Option<u64>,
+    pub(crate) is_healthy: bool,
+    /// The nodes that have responded.
+    pub(crate) nodes: Vec<NodeView>,
+    pub(crate) problems: Vec<String>,
+}
+
+/// A node's response to the supervisor.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct NodeView {
+    pub(crate) id: u64,
+    pub(crate) role: chaos_files::states::Role,
+    pub(crate) term: Option<u64>,
+    pub(crate) commit: Option<u64>,
+    pub(crate) applied: Option<u64>,
 }
 
 impl ControlResponse {
@@ -221,6 +246,7 @@ impl ControlResponse {
     pub(crate) fn lines(self) -> Result<Vec<String>, Failure> {
         match self {
             Self::Done { lines } => Ok(lines),
+            Self::Status(view) => Ok(view.problems),
             Self::Refused { why: reason, hint } => {
                 Err(Failure { hint, ..Failure::new(ProgramExit::Usage, reason) })
             }

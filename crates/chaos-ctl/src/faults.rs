@@ -303,6 +303,11 @@ impl FaultInjector {
     /// response is deferred, and its last line reports the cost:
     /// `n2 killed; writes stopped for 48 ms; n1 leads`.
     async fn serve(&mut self, pending: PendingCommand) {
+        if pending.command == Ok(ControlCommand::Status) {
+            let response =
+                ControlResponse::Status(command_server::view(&mut self.supervisor).await);
+            return self.commands.respond(self.supervisor.journal(), pending, response).await;
+        }
         let admitted = self.commands.admit(self.supervisor.journal(), pending).await;
         let Some((command, pending)) = admitted else { return };
         let lines = if command.is_fault() {

@@ -372,7 +372,10 @@ impl Run {
                 .leader()
                 .map(|(leader, term)| (leader, supervisor.reported_term(term))),
             load: system.adapter().benches(&system.file, &self.scenario.load, nodes).text,
-            timing: timing_in_use(supervisor),
+            rate: system.file.rate_text(&self.scenario),
+            timing: timing_in_use(supervisor)
+                .map(|timing| timing.to_string())
+                .or(system.file.timing.clone()),
             ignored_config: self.ignored_config.as_deref(),
         };
         let text = banner.text(TextWidth::of_stdout());

@@ -25,8 +25,9 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
+use chaos_files::foreign::{self, ForeignCluster, write_only_notice};
 use chaos_files::results::SystemKind;
-use raft_config::{ClusterSpec, ConfigError, NodeConfig};
+use raft_config::{ClusterSpec, ConfigError, NodeConfig, discovery};
 
 use self::adapter::{Adapter, Injection};
 use self::file::Builtin;
@@ -39,7 +40,7 @@ pub(crate) use self::limits::{adapt_builtin, adapt_defaults, adapt_load};
 pub(crate) use self::scripts::{SCRIPTS, exe_path};
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::plan::{Requirement, Scenario};
+use crate::plan::{LoadPlan, Requirement, Scenario};
 
 /// The setting that specifies the server binary.
 pub(crate) const PROGRAM: &str = "PROGRAM";
@@ -61,6 +62,8 @@ pub(crate) struct System {
     layouts: BTreeMap<u64, NodeLayout>,
     /// The scenario's snapshot threshold, in entries.
     pub(crate) snapshot_entries: u64,
+    /// The number in the first key of the smoke test, which earlier data must not contain.
+    pub(crate) first_smoke_test: u64,
 }
 
 impl SystemFile {
@@ -76,6 +79,31 @@ impl SystemFile {
     /// Whether the nodes report which of them is the leader.
     pub(crate) fn reports_leader(&self) -> bool {
         self.operations.contains(&Operation::Status)
+    }
+
+    /// Whether the client cannot read.
+    pub(crate) fn is_write_only(&self) -> bool {
+        !self.operations.contains(&Operation::Get) && !self.operations.contains(&Operation::List)
+    }
+
+    /// Whether a run has only the workload that measures outages, and none on shared keys.
+    pub(crate) fn has_one_workload(&self) -> bool {
+        !self.operations.contains(&Operation::Get)
+    }
+
+    /// The operations of a workload on this system, with their weights.
+    pub(crate) fn mix_text(&self, load: &LoadPlan) -> String {
+        if !self.has_one_workload() {
+            return load.mix_text();
+        }
+        let mut operations = self.operations.iter();
+        operations.next().expect("the write is the first operation").name().to_owned()
+    }
+
+    /// What a write-only client cannot show. `None` for other clients.
+    pub(crate) fn write_only_notice(&self) -> Option<String> {
+        self.is_write_only()
+            .then(|| write_only_notice(self.operations.contains(&Operation::Append)))
     }
 
     /// Whether this is the system used without `--system`.
@@ -113,7 +141,7 @@ impl System {
         bin: Option<&Path>,
     ) -> Result<Self, Failure> {
         let layouts = file.adapter().assign_layouts(&mut file, config, bin)?;
-        Ok(Self { file, layouts, ..Self::default() })
+        Ok(Self { file, layouts, first_smoke_test: 1, ..Self::default() })
     }
 
     pub(crate) fn adapter(&self) -> &'static dyn Adapter {
@@ -146,10 +174,33 @@ impl System {
         self.layouts.iter().map(|(id, layout)| (*id, address(layout))).collect()
     }
 
-    /// Each node's address for a built-in or template client.
-    fn client_addresses(&self) -> BTreeMap<u64, SocketAddr> {
-        let port = self.file.ports.names.iter().position(|name| name == CLIENT_PORT);
-        self.addresses(port.expect("a file with such a client has this port"))
+    /// Each node's address for clients: its port [`CLIENT_PORT`], or else its first one.
+    pub(crate) fn main_addresses(&self) -> BTreeMap<u64, SocketAddr> {
+        self.addresses(
+            self.file.ports.names.iter().position(|name| name == CLIENT_PORT).unwrap_or(0),
+        )
+    }
+
+    /// Tells other commands how to reach the nodes, unless the cluster file does.
+    pub(crate) fn publish(&self, config: &ClusterSpec) -> Result<(), Failure> {
+        let path = discovery::home(config).join(foreign::FILE_NAME);
+        if self.layouts.is_empty() {
+            return remove(&path);
+        }
+        let SystemFile { name, client, operations, load, .. } = &self.file;
+        let clients = if client.is_from_user() { self.client_commands()? } else { BTreeMap::new() };
+        let cluster = ForeignCluster {
+            system: name.clone(),
+            addresses: self.main_addresses().values().map(ToString::to_string).collect(),
+            clients: clients.into_values().collect(),
+            client_log: client_log(config),
+            operations: operations.iter().map(|operation| operation.name().to_owned()).collect(),
+            value_bytes_max: load.value.map(|bytes| bytes.0),
+            is_untrusted: false,
+        };
+        let json = serde_json::to_string_pretty(&cluster).map_err(anyhow::Error::from)?;
+        raft_console::files::write_whole(&path, json.as_bytes())
+            .map_err(|error| Failure::usage(format!("could not write {}: {error}", path.display())))
     }
 
     /// Describes a file that a node wrote after `since`, in its working directory but outside its

@@ -32,8 +32,8 @@ start: exec python3 "$HERE/{name}_server.py" "$HOST" "$CLIENT" "$DATA" "$SYNC" "
 # A script that talks to one node, and receives that node's variables.
 client: exec python3 "$HERE/{name}_client.py"
 
-# Supported operations: put and get, optionally with cas and delete, or append and list. With status, faults can target
-# the leader.
+# Supported operations: put and get, optionally with cas and delete, or append and list. Only put or only append is
+# enough for a benchmark. With status, faults can target the leader.
 operations: [put, get]
 
 # The system's guarantees. Violations of unlisted guarantees are reported, but do not fail the run.

@@ -10,6 +10,7 @@ pub mod cpu_time;
 pub mod disk;
 pub mod events;
 pub mod fault;
+pub mod foreign;
 pub mod lines;
 pub mod load_report;
 pub mod messages;

@@ -15,9 +15,6 @@ pub const SOCKET: &str = "load.sock";
 /// file.
 pub const PROGRESS_FILE: &str = "load/lists-progress.jsonl";
 
-/// The environment variable that locates the event log for a benchmark without a cluster file.
-pub const EVENTS_VARIABLE: &str = "RAFT_BENCH_EVENTS";
-
 /// The maximum number of write pauses per progress update. The limit is only reached if the
 /// supervisor stops reading.
 pub const PAUSES_MAX: usize = 1024;
@@ -117,4 +114,17 @@ pub struct HealthUpdate {
     pub health: Health,
     /// The time of the change, on the monotonic clock.
     pub since_us: u64,
+    /// The latest leader, if the system reports it.
+    pub leader: Option<SeenLeader>,
+}
+
+/// A leader that the supervisor has seen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SeenLeader {
+    /// The node ID.
+    pub node: u64,
+    /// Its term. If the system reports none, this counts the claims of leadership.
+    pub term: u64,
+    /// The earliest time at which its predecessor may have been lost, on the monotonic clock.
+    pub vacant_since_us: u64,
 }

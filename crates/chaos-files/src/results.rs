@@ -41,6 +41,22 @@ named_enum! {
     }
 }
 
+/// The load of a run, after the system's limits were applied.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct OfferedLoad {
+    /// The requests per second of all clients. `None` for a closed loop.
+    pub rate_per_s: Option<u64>,
+    /// The number of concurrent requests.
+    pub concurrency: u16,
+    /// The size of each value.
+    pub value_bytes: u64,
+    /// The operations, with their weights.
+    pub mix: String,
+    /// Whether the clients sent only requests that every store supports.
+    pub portable: bool,
+}
+
 /// The results of a run. Later versions may add fields without changing the format name.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
@@ -64,6 +80,12 @@ pub struct Results {
     /// The settings from that definition.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub settings: BTreeMap<String, String>,
+    /// A description of the system's timeouts, if they are known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timing: Option<String>,
+    /// The load that the clients offered. `None` up to version 0.1.5.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub load: Option<OfferedLoad>,
     /// The seed for the faults and the workload.
     pub seed: Option<u64>,
     /// The command that reproduces the run.
@@ -413,6 +435,12 @@ impl Results {
     /// Whether the system under test is not our server.
     pub fn is_foreign(&self) -> bool {
         self.system != SystemKind::Raft
+    }
+
+    /// Whether the workload that detects lost writes used our store's lists, whose writes are
+    /// retried and deduplicated.
+    pub fn has_session_lists(&self) -> bool {
+        !self.is_foreign() && !self.load.as_ref().is_some_and(|load| load.portable)
     }
 
     /// The checks that failed, but that the system does not promise.

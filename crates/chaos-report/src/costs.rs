@@ -191,7 +191,7 @@ pub fn lost_writes_text(results: &Results) -> Option<String> {
     let lost = grouped(results.writes_lost?);
     let total = grouped(result.checked);
     // A third-party system's keys do not show whether a write was applied twice.
-    let is_unknown = results.is_foreign() && result.applied_twice == 0;
+    let is_unknown = !results.has_session_lists() && result.applied_twice == 0;
     let duplicates_suffix = if is_unknown {
         String::new()
     } else {

@@ -7,5 +7,6 @@ pub(crate) mod outages;
 pub(crate) mod phases;
 pub(crate) mod recent;
 pub(crate) mod recorder;
+pub(crate) mod reported_leader;
 pub(crate) mod series;
 pub(crate) mod stall;

@@ -419,6 +419,13 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<CommandOutput,
         }
         (target, _) => target?,
     };
+    let needs_our_server =
+        !matches!(command, Command::Bench(_) | Command::Completions(_) | Command::Man(_));
+    if let Some(foreign) = target.foreign.as_ref().filter(|_| needs_our_server) {
+        let message = format!("this cluster runs {}, so only `bench` works", foreign.system);
+        let hint = "use `chaos-ctl status`, or choose another cluster with --config";
+        return Err(Failure::usage(message, Some(hint)));
+    }
     if let Some(note) = target.source.as_ref().and(ClusterSpec::substitution(config.as_deref())) {
         print_message(format, "note", &format!("note: {note}"));
     }

@@ -13,6 +13,7 @@ use crate::exit::{Failure, ProgramExit};
 use crate::output;
 use crate::process::run_dir::RunDir;
 use crate::process::scratch_cluster::{ScratchCluster, check_dir};
+use crate::system::{SystemFile, ids_for_ports};
 use crate::verdict::results::write;
 
 /// Options that select a cluster.
@@ -53,7 +54,7 @@ impl ClusterArgs {
         self.announce_substitution();
         match discovery::find(self.config.as_deref())? {
             Discovered::One(config) => Ok(*config),
-            Discovered::Nothing => load_generated(DEFAULT_NAME)?.ok_or_else(missing_file_error),
+            Discovered::Nothing => load_stopped()?.ok_or_else(missing_file_error),
             Discovered::Several(clusters) => {
                 let files: Vec<String> =
                     clusters.iter().map(|config| config.path.display().to_string()).collect();
@@ -136,12 +137,21 @@ fn load_generated(name: &str) -> Result<Option<ClusterSpec>, Failure> {
     Ok(Some(ClusterSpec::load(&file)?))
 }
 
+/// The default cluster that `up` has created here, or else the only one.
+fn load_stopped() -> Result<Option<ClusterSpec>, Failure> {
+    let dirs = std::fs::read_dir(".raft").into_iter().flatten().flatten();
+    let dirs = dirs.filter(|dir| discovery::is_made(&dir.path().join("cluster.yaml")));
+    let names: Vec<String> = dirs.filter_map(|dir| dir.file_name().into_string().ok()).collect();
+    load_generated(if let [only] = &names[..] { only } else { DEFAULT_NAME })
+}
+
 /// Creates a cluster in `.raft/NAME` for a user without a cluster file, or reuses the existing one.
 ///
 /// A new cluster has three nodes by default. It uses the default ports if they are free and neither
 /// `nodes` nor `name` is given, and other free ports otherwise. `extra_yaml` is appended to its
 /// file.
 pub(super) fn create_cluster(
+    system: &SystemFile,
     nodes: Option<u16>,
     name: Option<&str>,
     fresh: bool,
@@ -152,6 +162,7 @@ pub(super) fn create_cluster(
     let dir = std::path::absolute(Path::new(".raft").join(name))
         .context("the current directory does not exist")?;
     if let Some(existing) = load_generated(name)? {
+        check_system(&existing, system)?;
         if nodes.is_none_or(|nodes| existing.nodes.len() == usize::from(nodes)) {
             return Ok(existing);
         }
@@ -172,11 +183,26 @@ pub(super) fn create_cluster(
         hint: "choose another directory in .raft with --name",
         name,
         nodes,
-        ids: nodes,
+        ids: nodes.max(ids_for_ports(system, nodes)),
         base_port: if is_default { ports::usual_base(nodes) } else { None },
         settings: &settings,
     };
     cluster.write()
+}
+
+/// Rejects a cluster whose data directories belong to another system, which would not understand
+/// them, or whose data `--fresh` would then remove.
+pub(super) fn check_system(config: &ClusterSpec, system: &SystemFile) -> Result<(), Failure> {
+    let wanted = system.has_opaque_files().then_some(&system.name);
+    let found = RunDir::for_cluster(config).foreign()?.map(|foreign| foreign.system);
+    let has_data = config.nodes.iter().any(|node| node.data_dir.exists());
+    if found.as_ref() == wanted || !has_data {
+        return Ok(());
+    }
+    let found = found.as_deref().unwrap_or("raft-server");
+    let message = format!("cluster {} has the data of {found}", config.name);
+    Err(Failure::usage(message)
+        .hint("start it with that system, or create another cluster with --name"))
 }
 
 fn offset_dir(config: &ClusterSpec, offset: u16) -> PathBuf {

@@ -86,6 +86,10 @@ impl DownArgs {
 /// Describes running nodes of this cluster that chaos-ctl did not start. They are reported, but not
 /// stopped.
 async fn unsupervised(config: &ClusterSpec) -> Result<Option<String>, Failure> {
+    // Only `raft-server` says which cluster it belongs to.
+    if RunDir::for_cluster(config).foreign()?.is_some() {
+        return Ok(None);
+    }
     let view = StatusPoller::new(config, &System::default())?.poll().await;
     let of_this = view.details().filter(|(id, status)| {
         status.node_id == id.0 && (status.cluster.is_empty() || status.cluster == config.name)

@@ -12,6 +12,7 @@ use super::status_text::leads;
 use crate::NodeId;
 use crate::events::{HumanMicros, counted, micros};
 use crate::output::{TextWidth, quoted};
+use crate::system::System;
 
 /// The columns that a narrow terminal does not show: the peer address and the data directory.
 const OPTIONAL_COLUMNS: [&str; 2] = ["peer", "data"];
@@ -19,7 +20,8 @@ const OPTIONAL_COLUMNS: [&str; 2] = ["peer", "data"];
 /// A cluster that is ready.
 pub(super) struct ReadyBanner<'a> {
     pub(super) config: &'a ClusterSpec,
-    /// The leader and its term.
+    pub(super) system: &'a System,
+    /// The leader and its term, which is 0 if the nodes report none.
     pub(super) leader: Option<(u64, u64)>,
     /// The startup time.
     pub(super) took: Duration,
@@ -38,8 +40,11 @@ impl ReadyBanner<'_> {
         let nodes = counted(self.config.nodes.len(), "node");
         let took = HumanMicros(micros(self.took));
         let about = format!("cluster {name}, {nodes}, ready in {took}, {}\n", self.details);
-        let mut lines: Vec<String> =
-            self.leader.iter().map(|(leader, term)| leads(*leader, Some(*term))).collect();
+        let mut lines: Vec<String> = self
+            .leader
+            .iter()
+            .map(|(leader, term)| leads(*leader, Some(*term).filter(|term| *term > 0)))
+            .collect();
         lines.push(width.fold(&about, 2));
         lines.extend(self.nodes(width));
         lines.push(format!("\n{}", self.next_commands()));
@@ -47,12 +52,20 @@ impl ReadyBanner<'_> {
     }
 
     fn nodes(&self, width: TextWidth) -> Vec<String> {
+        let pid = |id| self.pids.get(&id).map_or_else(|| "-".to_owned(), ToString::to_string);
+        let layouts = self.system.layouts();
+        if !layouts.is_empty() {
+            let rows = self.system.main_addresses().into_iter().map(|(id, address)| {
+                let data = relative_path(&layouts[&id].data);
+                [format!("n{id}"), pid(NodeId(id)), address.to_string(), data]
+            });
+            return table_within(["node", "pid", "client", "data"], rows, width, &["data"]);
+        }
         let header = ["node", "pid", "peer", "client", "http", "data"];
         let rows = self.config.nodes.iter().map(|node| {
-            let pid = self.pids.get(&node.id).map_or_else(|| "-".to_owned(), ToString::to_string);
             [
                 node.id.to_string(),
-                pid,
+                pid(node.id),
                 node.peer.clone(),
                 node.client.clone(),
                 node.http.clone(),
@@ -117,6 +130,7 @@ mod tests {
         }
         let ready = ReadyBanner {
             config: &config,
+            system: &System::default(),
             leader: Some((2, 4)),
             took: Duration::from_millis(480),
             details: "no data yet, target/release/raft-server".to_owned(),
@@ -136,6 +150,7 @@ mod tests {
         config.path = "/My Projects/shop.yaml".into();
         let ready = ReadyBanner {
             config: &config,
+            system: &System::default(),
             leader: None,
             took: Duration::ZERO,
             details: String::new(),

@@ -1,5 +1,7 @@
 //! `chaos-ctl status` queries the nodes and shows their status.
 
+mod foreign;
+
 use std::collections::BTreeSet;
 use std::io::{self, IsTerminal as _};
 use std::time::Duration;
@@ -55,6 +57,9 @@ pub(super) struct StatusReport {
     /// How long the cluster has been without a leader, if known.
     #[serde(skip)]
     pub(super) leaderless_us: Option<u64>,
+    /// Whether the system does not report its leader.
+    #[serde(skip)]
+    pub(super) hides_leader: bool,
 }
 
 #[derive(Debug, Serialize)]
@@ -67,6 +72,8 @@ pub(super) struct NodeRow {
     /// Whether the node is a voter. An unresponsive node is assumed to be one.
     #[serde(skip)]
     pub(super) is_voter: bool,
+    #[serde(skip)]
+    pub(super) has_responded: bool,
     pub(super) term: Option<u64>,
     pub(super) commit: Option<u64>,
     pub(super) applied: Option<u64>,
@@ -110,6 +117,9 @@ const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Polls the nodes in the cluster file, and any other members.
 async fn poll(config: &ClusterSpec) -> Result<(StatusReport, ProgramExit), Failure> {
+    if let Some(foreign) = RunDir::for_cluster(config).foreign()? {
+        return foreign::poll(config, &foreign).await;
+    }
     let mut addrs: Vec<_> = config.nodes.iter().map(|node| node.client.clone()).collect();
     let mut ids: Vec<_> = config.nodes.iter().map(|node| node.id).collect();
     let client = &Client::with_certificate(Options::new(&addrs), channel::certificate(config)?);
@@ -165,6 +175,7 @@ fn report(
             pid: status.map(|status| status.pid).or(faults.pid(id)),
             role,
             is_voter: status.is_none_or(|status| !status.removed && status.role() != Role::Learner),
+            has_responded: status.is_some(),
             term: status.map(|status| status.term),
             commit: status.map(|status| status.commit_index),
             applied: status.map(|status| status.applied_index),
@@ -183,6 +194,7 @@ fn report(
         problems,
         in_force: faults.in_force,
         leaderless_us: faults.leader_lost_us.map(|lost| monotonic_us().saturating_sub(lost)),
+        hides_leader: false,
     }
 }
 

@@ -34,9 +34,12 @@ fn leader(report: &StatusReport) -> String {
         let row = report.nodes.iter().find(|row| row.node == leader);
         return leads(leader, row.and_then(|row| row.term));
     }
+    if report.hides_leader {
+        return "the leader is unknown, because the client does not support `status`".to_owned();
+    }
     let duration = report.leaderless_us.map(|time| HumanMicros(time).rounded());
     let voters = report.nodes.iter().filter(|row| row.is_voter);
-    let up = voters.clone().filter(|row| row.term.is_some()).count();
+    let up = voters.clone().filter(|row| row.has_responded).count();
     VoterCount { up, all: voters.count() }.why_leaderless(duration.as_deref())
 }
 
@@ -73,6 +76,7 @@ mod tests {
             pid: term.map(|_| 4218 + node),
             role: role.to_owned(),
             is_voter: !["removed", "learner"].contains(&role),
+            has_responded: term.is_some(),
             term,
             commit: index,
             applied: index,

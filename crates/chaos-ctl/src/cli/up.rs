@@ -10,8 +10,9 @@ use clap::{Args, ValueEnum};
 use raft_config::ClusterSpec;
 use raft_console::units::{DurationRange, HumanDuration};
 
-use super::cluster_args::{ClusterArgs, SLOW_NAME, cluster_name, create_cluster};
+use super::cluster_args::{ClusterArgs, SLOW_NAME, check_system, cluster_name, create_cluster};
 use super::ready_text::{ReadyBanner, relative_path};
+use super::system_args::name_and_value;
 use crate::dashboard::{Dashboard, DashboardAddress, RunKind};
 use crate::events::{Format, HumanMicros, micros};
 use crate::exit::{Failure, ProgramExit};
@@ -24,6 +25,7 @@ use crate::process::run_dir::RunDir;
 use crate::supervisor::certificates::enable_tls;
 use crate::supervisor::cluster::ClusterSetup;
 use crate::supervisor::{COMPARE_TIMEOUT, EndReason, FaultTimer, ReadyNodes, Recovery, Supervisor};
+use crate::system::{System, SystemFile};
 
 /// The headings in `--help`.
 const RANDOM: &str = "Random faults";
@@ -35,6 +37,9 @@ const SLOW_TIMING: &str = "raft: {heartbeat: 2s, election_timeout: 8-16s, fast_f
 const SLOW_DELAY: Duration = Duration::from_millis(800);
 const SLOW_READY_TIMEOUT: Duration = Duration::from_mins(2);
 
+/// The value of `$SNAPSHOT_ENTRIES`. It is etcd's default.
+const SNAPSHOT_ENTRIES: u64 = 100_000;
+
 /// Start a cluster and run it until Ctrl-C
 ///
 /// Without a cluster file, the command creates a cluster of three nodes in .raft/local. With
@@ -44,13 +49,22 @@ const SLOW_READY_TIMEOUT: Duration = Duration::from_mins(2);
 pub(super) struct UpArgs {
     #[command(flatten)]
     cluster: ClusterArgs,
+    /// The system to run: raft, etcd or a file
+    ///
+    /// Another system's cluster is stored in .raft/NAME, where NAME is the system's name.
+    #[arg(long, value_name = "SYSTEM", default_value = "raft",
+          conflicts_with_all = ["config", "port_offset", "slow"])]
+    system: String,
+    /// Override a system file setting; can be repeated
+    #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value, hide_short_help = true)]
+    set: Vec<(String, String)>,
     /// Create a cluster of N nodes, without a cluster file
     ///
     /// The cluster is stored in .raft/NAME, and uses free ports.
     #[arg(long, value_name = "N", conflicts_with_all = ["config", "port_offset"],
           value_parser = clap::value_parser!(u16).range(1..=9))]
     nodes: Option<u16>,
-    /// The name of the created cluster [default: local]
+    /// The name of the created cluster [default: local, or the system's name]
     #[arg(long, value_name = "NAME", conflicts_with_all = ["config", "port_offset"],
           value_parser = cluster_name, hide_short_help = true)]
     name: Option<String>,
@@ -122,7 +136,7 @@ pub(super) struct UpArgs {
     /// Generate any missing certificates and use TLS for all connections
     #[arg(long, hide_short_help = true, help_heading = SETUP)]
     tls: bool,
-    /// The raft-server binary
+    /// The server binary
     #[arg(long, value_name = "PATH", hide_short_help = true, help_heading = SETUP)]
     bin: Option<PathBuf>,
 }
@@ -171,48 +185,81 @@ impl UpArgs {
         self.dashboard.or(self.slow.then(DashboardAddress::default))
     }
 
-    fn creates_cluster(&self) -> Result<bool, Failure> {
+    fn creates_cluster(&self, system: &SystemFile) -> Result<bool, Failure> {
         Ok(self.slow
             || self.nodes.is_some()
             || self.name.is_some()
+            || !system.is_default()
             || self.cluster.has_no_file()?)
     }
 
-    fn config(&self) -> Result<ClusterSpec, Failure> {
-        let config = if self.slow {
-            let mut config = create_cluster(self.nodes, Some(SLOW_NAME), self.fresh, SLOW_TIMING)?;
+    fn config(&self, system: &SystemFile) -> Result<ClusterSpec, Failure> {
+        if let Some(reason) = system.adapter().tls_unsupported_reason().filter(|_| self.tls) {
+            return Err(Failure::usage(reason));
+        }
+        let mut config = if self.slow {
+            let mut config =
+                create_cluster(system, self.nodes, Some(SLOW_NAME), self.fresh, SLOW_TIMING)?;
             config.runner.ready_timeout = SLOW_READY_TIMEOUT;
             config
-        } else if self.creates_cluster()? {
-            create_cluster(self.nodes, self.name.as_deref(), self.fresh, "")?
+        } else if self.creates_cluster(system)? {
+            let name = self.name.as_ref().or((!system.is_default()).then_some(&system.name));
+            let nodes = self.nodes.or(system.nodes);
+            create_cluster(system, nodes, name.map(String::as_str), self.fresh, "")?
         } else {
-            self.cluster.load_to_start()?
+            let config = self.cluster.load_to_start()?;
+            check_system(&config, system)?;
+            config
         };
+        if let Some(timeout) = system.custom_timeout() {
+            config.runner.ready_timeout = timeout;
+            config.runner.stop_grace = timeout;
+        }
         if self.tls { enable_tls(&config, self.bin.as_deref(), 0) } else { Ok(config) }
     }
 
-    pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
-        let config = self.config()?;
-        if self.daemon.detach && !self.daemon.background {
-            return self.detach(&config).await;
+    /// Assigns the cluster's directories and ports to the system.
+    fn place(&self, file: SystemFile, config: &ClusterSpec) -> Result<System, Failure> {
+        let mut system = System::new(file, config, self.bin.as_deref())?;
+        system.snapshot_entries = SNAPSHOT_ENTRIES;
+        if has_data(config) && !self.fresh {
+            system.first_smoke_test = rand::random_range(2..1000);
         }
+        Ok(system)
+    }
+
+    pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
+        let file = SystemFile::load(&self.system, &self.set)?;
+        if self.kill_target != Role::Any && !file.reports_leader() {
+            let message = "--kill-target needs a client that supports `status`";
+            return Err(Failure::usage(message));
+        }
+        let config = self.config(&file)?;
+        let system = self.place(file, &config)?;
+        if self.daemon.detach && !self.daemon.background {
+            return self.detach(&config, &system).await;
+        }
+        self.supervise(config, system).await
+    }
+
+    async fn supervise(&self, config: ClusterSpec, system: System) -> Result<ProgramExit, Failure> {
         let random = self.random_faults(&config)?;
         let warnings = config.warnings();
         let data = self.describe_data(&config);
-        let capabilities = self.capabilities(&config).await?;
+        let capabilities = self.capabilities(&config, system.clone()).await?;
 
-        let port_hint = if self.creates_cluster()? {
+        let port_hint = if self.creates_cluster(&system.file)? {
             "create another cluster with --name, which picks free ports"
         } else {
             "change cluster.base_port in the cluster file, or use other ports with --port-offset 1000"
         };
         let setup = ClusterSetup {
-            bin: self.bin.clone(),
+            bin: self.bin.clone().or_else(|| system.file.custom_server()),
             fresh: self.fresh,
             extra: capabilities.extra.clone(),
             port_hint,
             will_kill_leader: random.as_ref().map(|_| self.will_kill_leader()),
-            ..ClusterSetup::default()
+            system,
         };
         let kind = if self.slow { RunKind::SlowMotion } else { RunKind::Cluster };
         let dashboard = match self.page_address() {
@@ -251,6 +298,10 @@ impl UpArgs {
             (true, true) => ReadyNodes::Majority,
         };
         let took = supervisor.start(seed, readiness).await?;
+        if let Err(failure) = faults.capabilities.settle_disks() {
+            supervisor.stop("the disks could not be prepared").await?;
+            return Err(failure);
+        }
         let banner = self.banner(supervisor, random.as_ref(), data, took, TextWidth::of_stdout());
         supervisor.journal().print_text(&banner);
 
@@ -267,15 +318,19 @@ impl UpArgs {
     }
 
     /// Prepares proxies and simulated disks, if `--lab` or `--slow` needs them.
-    async fn capabilities(&self, config: &ClusterSpec) -> Result<Capabilities, Failure> {
+    async fn capabilities(
+        &self,
+        config: &ClusterSpec,
+        system: System,
+    ) -> Result<Capabilities, Failure> {
         if !self.lab && !self.slow {
-            return Ok(Capabilities::default());
+            return Ok(Capabilities::without_faults(system));
         }
         let run_dir = RunDir::for_cluster(config);
         // If another process is running this cluster, fail before replacing its simulated disks.
         drop(run_dir.lock()?);
         let seed = rand::random();
-        Capabilities::for_commands(config, seed, run_dir.dir()).await
+        Capabilities::for_commands(config, system, seed, run_dir.dir()).await
     }
 
     /// The random faults. Chooses a seed if the user gave none.
@@ -317,10 +372,9 @@ impl UpArgs {
 
     /// Describes the nodes' existing data. Must be called before the nodes start.
     fn describe_data(&self, config: &ClusterSpec) -> &'static str {
-        let has_some = |dir: &Path| dir.read_dir().is_ok_and(|mut files| files.next().is_some());
         if self.fresh {
             "empty data directories"
-        } else if config.nodes.iter().any(|node| has_some(&node.data_dir)) {
+        } else if has_data(config) {
             "data from earlier runs"
         } else {
             "no data yet"
@@ -348,12 +402,13 @@ impl UpArgs {
         };
         let ready = ReadyBanner {
             config,
-            leader: supervisor.leader().map(|(leader, term)| (leader.0, term)),
+            system: cluster.system(),
+            leader: supervisor.leader().map(|(id, term)| (id.0, supervisor.reported_term(term))),
             took,
             details,
             pids: config.nodes.iter().filter_map(|node| pid(node.id)).collect(),
             binary: invoked_name(),
-            suggested_command: self.suggested_command(),
+            suggested_command: self.suggested_command(cluster.system()),
         };
         let random = random.map(|random| self.describe_faults(random, config.nodes.len()));
         let end = (!self.daemon.background).then(|| "Press Ctrl-C to stop the cluster.".to_owned());
@@ -364,7 +419,10 @@ impl UpArgs {
     /// The `raft-client` command that the banner suggests, and its arguments. A custom server
     /// binary may have a state machine that rejects the benchmark. In slow motion, the benchmark
     /// times out.
-    fn suggested_command(&self) -> [&'static str; 2] {
+    fn suggested_command(&self, system: &System) -> [&'static str; 2] {
+        if !system.layouts().is_empty() {
+            return ["bench", " -c 10 -z 30s"];
+        }
         let is_other = self.bin.as_ref().is_some_and(|program| !program.ends_with("raft-server"));
         if is_other || self.slow { ["status", ""] } else { ["bench", " -c 10 -z 30s --verify"] }
     }
@@ -398,6 +456,11 @@ impl UpArgs {
             random.seed
         )
     }
+}
+
+fn has_data(config: &ClusterSpec) -> bool {
+    let has_files = |dir: &Path| dir.read_dir().is_ok_and(|mut files| files.next().is_some());
+    config.nodes.iter().any(|node| has_files(&node.data_dir))
 }
 
 /// Shuts the run down. If it ran to completion, the cluster must recover first. The nodes are

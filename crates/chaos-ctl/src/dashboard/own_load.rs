@@ -1,6 +1,5 @@
 //! The dashboard's workload: a `raft-client bench` that exits with the supervisor.
 
-use std::ffi::OsString;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -52,15 +51,13 @@ impl DashboardLoad {
         let run = self.feed.attached().await;
         let load = Load {
             client: find_binary(Path::new("raft-client"), &run.config)?,
-            events: run.run_dir.events(),
+            config: run.config.path.clone(),
+            has_script: false,
+            warmup: Duration::ZERO,
             concurrency: CLIENTS,
             value_bytes: None,
             gap_threshold: None,
-            extra_args: vec![
-                OsString::from("--no-files"),
-                "--config".into(),
-                run.config.path.clone().into(),
-            ],
+            extra_args: vec!["--no-files".into()],
         };
         let spawner = Spawner::start(Handle::current()).map_err(anyhow::Error::from)?;
         let bench =

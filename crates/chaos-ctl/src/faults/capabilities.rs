@@ -74,7 +74,9 @@ impl Capabilities {
         }
         let ids: BTreeSet<u64> = (1..=u64::from(ids)).collect();
         if capabilities.system.adapter().injection() == Injection::Launcher {
-            capabilities.add_interception(scenario, &ids, seed, dir).await?;
+            let needs = |requirement| scenario.requires(requirement);
+            let names = [scenario.strict_names, scenario.strict_renames];
+            capabilities.add_interception(needs, names, &ids, seed, dir).await?;
             return Ok(capabilities);
         }
         if scenario.requires(Requirement::Net) {
@@ -101,14 +103,32 @@ impl Capabilities {
     /// disks.
     pub(crate) async fn for_commands(
         config: &ClusterSpec,
+        system: System,
         seed: u64,
         dir: &Path,
     ) -> Result<Self, Failure> {
-        let mut capabilities = Self::default();
+        let machine = MachineLimits::probe(&system.file, dir)?;
+        let mut capabilities = Self { machine, system, ..Self::default() };
         let ids = config.nodes.iter().map(|node| node.id.0).collect();
-        capabilities.add_net(config, &ids, seed).await?;
-        capabilities.add_disks(&dir.join("disks"), &ids, seed)?;
+        if capabilities.system.adapter().injection() == Injection::Launcher {
+            capabilities.add_interception(|_all| true, [false; 2], &ids, seed, dir).await?;
+        } else {
+            capabilities.add_net(config, &ids, seed).await?;
+            capabilities.add_disks(&dir.join("disks"), &ids, seed)?;
+        }
         Ok(capabilities)
+    }
+
+    /// A cluster whose nodes can only be stopped and paused.
+    pub(crate) fn without_faults(system: System) -> Self {
+        Self { system, ..Self::default() }
+    }
+
+    /// Makes the data of a started cluster durable, so that a power loss drops only later writes.
+    pub(crate) fn settle_disks(&self) -> Result<(), Failure> {
+        let Some(disks) = &self.disks else { return Ok(()) };
+        self.system.check_data_location()?;
+        disks.keep_all()
     }
 
     /// Records a file that the nodes wrote after `since`, and that is out of reach of disk faults.
@@ -174,14 +194,15 @@ impl Capabilities {
     /// redirect connections to the proxies, and copy the data that the nodes fsync.
     async fn add_interception(
         &mut self,
-        scenario: &Scenario,
+        needs: impl Fn(Requirement) -> bool,
+        [strict_names, strict_renames]: [bool; 2],
         ids: &BTreeSet<u64>,
         seed: u64,
         dir: &Path,
     ) -> Result<(), Failure> {
         self.is_intercepted = true;
-        let needs_net = scenario.requires(Requirement::Net) && self.machine.links.is_none();
-        let needs_disk = scenario.requires(Requirement::Disk) && self.machine.syncs.is_none();
+        let needs_net = needs(Requirement::Net) && self.machine.links.is_none();
+        let needs_disk = needs(Requirement::Disk) && self.machine.syncs.is_none();
         let proxied_ports = if needs_net { self.system.file.ports.names.len() } else { 0 };
         for port in 0..proxied_ports {
             self.add_redirects(port, ids, seed, dir.join("refusals")).await?;
@@ -196,11 +217,11 @@ impl Capabilities {
         if needs_disk {
             let mut disks = SimulatedDisks::prepare(&dir.join("disks"), ids, seed)?;
             for (id, layout) in self.system.layouts().clone() {
-                let is_strict = self.system.file.strict_names || scenario.strict_names;
+                let is_strict = self.system.file.strict_names || strict_names;
                 let disk = Disk {
                     data: layout.data,
                     dir: disks.control_dir(NodeId(id)),
-                    strict_names: is_strict || scenario.strict_renames,
+                    strict_names: is_strict || strict_renames,
                     keeps_new_files: !is_strict,
                 };
                 disks.intercept(NodeId(id), disk.clone());

@@ -1,6 +1,8 @@
 //! Receives manual commands, and sends their responses.
 
-use crate::control::{CommandSocket, ControlCommand, ControlResponse, PendingCommand};
+use crate::control::{
+    CommandSocket, ControlCommand, ControlResponse, NodeView, PendingCommand, SupervisorView,
+};
 use crate::events::{Event, Journal};
 use crate::supervisor::Supervisor;
 
@@ -69,5 +71,25 @@ impl CommandServer {
         if let Some(socket) = &self.socket {
             socket.respond(pending, &response).await;
         }
+    }
+}
+
+/// Polls the nodes for `chaos-ctl status`, which cannot query a third-party system itself.
+pub(super) async fn view(supervisor: &mut Supervisor) -> SupervisorView {
+    let view = supervisor.observe().await;
+    let observer = supervisor.poller().observer;
+    let nodes = view.responses().map(|(id, status)| NodeView {
+        id: id.0,
+        role: status.role,
+        term: observer.has_terms().then_some(status.term),
+        commit: Some(status.commit_index).filter(|index| *index > 0),
+        applied: observer.has_applied().then_some(status.applied_index),
+    });
+    let running = supervisor.members().into_iter().filter(|id| supervisor.is_running(*id));
+    SupervisorView {
+        leader: view.leader().map(|(id, _)| id.0),
+        is_healthy: supervisor.is_healthy(),
+        nodes: nodes.collect(),
+        problems: observer.client_problems(&running.collect::<Vec<_>>()),
     }
 }

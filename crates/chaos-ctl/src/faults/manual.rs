@@ -14,7 +14,7 @@ use super::active::ActiveFault;
 use super::capabilities::Capabilities;
 use super::lifecycle::Lines;
 use crate::NodeId;
-use crate::control::{ControlCommand, Scope};
+use crate::control::{ControlCommand, DiskEffect, Scope};
 use crate::exit::Failure;
 use crate::plan::Target;
 use crate::supervisor::Supervisor;
@@ -40,6 +40,7 @@ pub(super) async fn execute(context: &mut Context<'_>, command: &ControlCommand)
         ControlCommand::Link { links, effect, duration } => {
             links::link(context, links, effect, time(duration)).await
         }
+        ControlCommand::Status => unreachable!("a query is not admitted as a command"),
         ControlCommand::Heal { what: scope } => heal(context, *scope).await,
         ControlCommand::PowerLoss { target, restart_after } => {
             let (view, running) = context.select_running(target).await?;
@@ -58,6 +59,9 @@ pub(super) fn require_capabilities(
     state: &ManualState,
     command: &ControlCommand,
 ) -> Result<(), Failure> {
+    if let Some(reason) = unsupported_reason(capabilities, command) {
+        return Err(Failure::usage(reason));
+    }
     let Capabilities { nets, disks, .. } = capabilities;
     let missing = match command {
         ControlCommand::Partition { .. } | ControlCommand::Link { .. } if nets.is_empty() => {
@@ -76,6 +80,25 @@ pub(super) fn require_capabilities(
         "start it with `chaos-ctl up --lab`"
     };
     Err(Failure::usage(format!("this cluster has no {missing}")).hint(hint))
+}
+
+/// Why the system or the machine rules a command out. `None` if neither does.
+fn unsupported_reason<'a>(
+    capabilities: &'a Capabilities,
+    command: &ControlCommand,
+) -> Option<&'a str> {
+    let Capabilities { machine, system, .. } = capabilities;
+    match command {
+        ControlCommand::Partition { .. } | ControlCommand::Link { .. } => machine.links.as_deref(),
+        ControlCommand::Disk { effect: DiskEffect::SlowFsync(_), .. } => machine.syncs.as_deref(),
+        ControlCommand::Disk { effect: DiskEffect::Full, .. } if system.file.has_opaque_files() => {
+            Some("only raft-server can simulate a full disk")
+        }
+        ControlCommand::Disk { .. } | ControlCommand::PowerLoss { .. } => {
+            machine.power_losses.as_deref()
+        }
+        _ => None,
+    }
 }
 
 /// Heals manual faults.

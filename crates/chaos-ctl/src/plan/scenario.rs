@@ -187,6 +187,10 @@ pub(crate) struct LoadPlan {
     /// overlap, every other random fault waits for such a pause. Applies only to client scripts.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) rests: bool,
+    /// Whether to send only requests that every store supports: no lists, deletions, transactions,
+    /// watches, leases or locks. `chaos-ctl compare` sets it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) portable: bool,
 }
 
 impl Default for LoadPlan {
@@ -200,6 +204,7 @@ impl Default for LoadPlan {
             read_from: None,
             consistency: linearizable(),
             rests: false,
+            portable: false,
         }
     }
 }

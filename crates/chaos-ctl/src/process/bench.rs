@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use chaos_files::load_report::LoadReport;
-use chaos_files::progress::EVENTS_VARIABLE;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde::Deserialize;
@@ -23,8 +22,12 @@ use crate::exit::{Failure, ProgramExit};
 pub(crate) struct Load {
     /// The path to the client binary.
     pub(crate) client: PathBuf,
-    /// The event log of the run.
-    pub(crate) events: PathBuf,
+    /// The cluster file.
+    pub(crate) config: PathBuf,
+    /// Whether the benchmark runs a user-supplied client script.
+    pub(crate) has_script: bool,
+    /// How long the workload runs before it is measured.
+    pub(crate) warmup: Duration,
     /// The number of concurrent writes.
     pub(crate) concurrency: usize,
     /// The value size. `None` for the benchmark's default.
@@ -32,7 +35,7 @@ pub(crate) struct Load {
     /// The shortest gap between successful operations that the report lists. `None` for the
     /// benchmark's default.
     pub(crate) gap_threshold: Option<Duration>,
-    /// Extra benchmark arguments, including the connection options.
+    /// Extra benchmark arguments.
     pub(crate) extra_args: Vec<OsString>,
 }
 
@@ -67,7 +70,8 @@ impl Load {
         let mut add = |option: &str, value: OsString| args.extend([option.into(), value]);
         add("-c", self.concurrency.to_string().into());
         add("-z", ms(duration.unwrap_or(UNBOUNDED)).into());
-        add("--warmup", "0s".into()); // The first fault may start immediately.
+        add("--config", self.config.clone().into());
+        add("--warmup", ms(self.warmup).into());
         // The benchmark must not give up on an unresponsive cluster. Checking recovery is left to
         // the run, which knows the faults.
         add("--give-up", ms(UNBOUNDED).into());
@@ -81,14 +85,13 @@ impl Load {
         let launch = Launch {
             program: self.client.clone(),
             args,
-            env: vec![(EVENTS_VARIABLE.to_owned(), self.events.display().to_string())],
+            env: Vec::new(),
             stdout: Stdio::from(report),
             stderr: Stdio::from(log),
         };
         let child = spawner.spawn(launch).await;
         let child = child.with_context(|| format!("could not start {}", self.client.display()))?;
-        let has_script = self.extra_args.iter().any(|arg| arg == "--client");
-        Ok(Bench { child, has_script, status: None })
+        Ok(Bench { child, has_script: self.has_script, status: None })
     }
 }
 

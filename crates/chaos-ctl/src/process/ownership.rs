@@ -13,6 +13,7 @@ use std::io;
 use std::os::unix::fs::FileTypeExt as _;
 use std::path::{Path, PathBuf};
 
+use chaos_files::foreign;
 use chaos_report::CALM_DIR;
 use raft_config::discovery::{MADE, MADE_BY_DEV, MARKER_FILE, is_in_raft_dir, is_marked};
 use raft_console::files::is_partial;
@@ -30,7 +31,7 @@ pub(crate) const JOBS_DIR: &str = ".jobs";
 pub(crate) const SYSTEM_FILES_DIR: &str = "system-files";
 
 /// The files that `chaos-ctl` writes in a marked directory.
-const FILES: [&str; 16] = [
+const FILES: [&str; 17] = [
     "certificate.json",
     "events.jsonl",
     "executed.yaml",
@@ -46,6 +47,7 @@ const FILES: [&str; 16] = [
     "state.json",
     "states.jsonl",
     "store.jsonl",
+    foreign::FILE_NAME,
     "system.yaml",
 ];
 

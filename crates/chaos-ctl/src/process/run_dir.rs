@@ -6,6 +6,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use chaos_files::foreign::ForeignCluster;
 use nix::sys::statvfs::statvfs;
 use raft_config::{ClusterSpec, discovery};
 use serde::{Deserialize, Serialize};
@@ -81,6 +82,11 @@ impl RunDir {
     /// Reads the supervisor's state file. Returns `None` if it is missing or unreadable.
     pub(crate) fn state(&self) -> Option<RunState> {
         serde_json::from_str(&fs::read_to_string(self.state_path()).ok()?).ok()
+    }
+
+    /// How to reach the cluster, if it was last started for a third-party system.
+    pub(crate) fn foreign(&self) -> Result<Option<ForeignCluster>, Failure> {
+        ForeignCluster::read(&self.dir).map_err(|error| Failure::usage(error.to_string()))
     }
 
     /// The supervisor of this cluster, if it is running.

@@ -5,7 +5,7 @@ use std::path::Path;
 use crate::NodeId;
 use crate::events::{HumanMicros, counted};
 use crate::output::{TextWidth, quoted};
-use crate::plan::{Scenario, Timing};
+use crate::plan::Scenario;
 
 const RESTS: &str = "; writes pause half of the time, and outages are not measured then";
 
@@ -22,16 +22,28 @@ pub(super) struct Banner<'a> {
     pub(super) leader: Option<(NodeId, u64)>,
     /// A description of the workload.
     pub(super) load: String,
-    /// `None` for a third-party system.
-    pub(super) timing: Option<Timing>,
+    /// A description of the rate. `None` in a closed loop.
+    pub(super) rate: Option<String>,
+    /// A description of the system's timeouts, if they are known.
+    pub(super) timing: Option<String>,
     /// A cluster file whose timing differs.
     pub(super) ignored_config: Option<&'a Path>,
 }
 
 impl Banner<'_> {
     pub(super) fn text(&self, width: TextWidth) -> String {
-        let Self { scenario, seed, nodes, program, took_us, leader, load, timing, ignored_config } =
-            self;
+        let Self {
+            scenario,
+            seed,
+            nodes,
+            program,
+            took_us,
+            leader,
+            load,
+            rate,
+            timing,
+            ignored_config,
+        } = self;
         let Scenario { name, shows, .. } = scenario;
         let nodes = counted(*nodes, "node");
         let program = program.display();
@@ -49,9 +61,10 @@ impl Banner<'_> {
         });
         let lines = [
             Some(format!("{leader}{nodes} ready in {took}; seed {seed}")),
-            timing.map(|timing| timing.to_string()),
+            timing.clone(),
             ignored,
             Some(format!("{load}{rests}")),
+            rate.clone(),
             Some(format!("testing {program}\n")),
         ];
         let lines: Vec<_> = lines.iter().flatten().map(|line| width.fold(line, 2)).collect();
@@ -63,7 +76,7 @@ impl Banner<'_> {
 mod tests {
     use super::*;
     use crate::output::expect_view;
-    use crate::plan::builtin;
+    use crate::plan::{Timing, builtin};
     use crate::system::SystemFile;
 
     #[test]
@@ -78,7 +91,8 @@ mod tests {
             took_us: 563_000,
             leader: Some((NodeId(1), 1)),
             load: system.adapter().benches(&system, &scenario.load, 3).text,
-            timing: Some(Timing::default()),
+            rate: None,
+            timing: Some(Timing::default().to_string()),
             ignored_config: Some(Path::new("configs/cluster.yaml")),
         };
         expect_view("run-opening.txt", |width| banner.text(width));

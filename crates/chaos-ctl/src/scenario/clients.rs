@@ -3,8 +3,8 @@
 //! The first benchmark uses keys shared by all its workers, and records every operation for the
 //! linearizability check. The second, called the *list client*, never overwrites a write: it
 //! appends to lists, or writes each key once, and reads everything back at the end. A system whose
-//! state is a single replicated list uses only the second. If the system's client is built in, this
-//! process also runs a [`StoreLoad`].
+//! client has no `get` uses only the second. If the system's client is built in, this process
+//! also runs a [`StoreLoad`].
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -22,7 +22,6 @@ use crate::plan::LoadPlan;
 use crate::process::bench::{Bench, Load, ReadCounts, read_counts};
 use crate::store_load::StoreLoad;
 use crate::supervisor::Supervisor;
-use crate::system::Operation;
 use crate::system::benches::Benches;
 use crate::verdict::findings::ClientResults;
 
@@ -76,7 +75,7 @@ impl ClientSetup {
         let members = supervisor.members();
         let config = cluster.config();
         let system = cluster.system();
-        let store = match system.adapter().store() {
+        let store = match system.adapter().store().filter(|_| !self.plan.portable) {
             Some(promises) => Some(StoreLoad::start(
                 promises,
                 config,
@@ -88,26 +87,16 @@ impl ClientSetup {
             None => None,
         };
 
-        let mut target = system.file.adapter().bench_args(system, config)?;
-        target.extend(["--wait".into(), HumanDuration(self.read_timeout).to_string().into()]);
-        // The final checks compare the nodes' states, which proves nothing if they are empty.
-        target.push("--keep-keys".into());
         let start = async |name: &str, concurrency: usize, args: Vec<OsString>| {
-            let load = Load {
-                client: self.program.clone(),
-                events: cluster.run_dir().events(),
-                concurrency,
-                value_bytes: Some(self.plan.value.0),
-                gap_threshold: Some(GAP_THRESHOLD),
-                extra_args: [args, target.clone()].concat(),
-            };
+            let load = self.load(supervisor, concurrency, args);
             let files = dir.join(name);
             let bench = load.start(cluster.spawner(), None, &files).await?;
             Ok::<_, Failure>(RunningBench { bench, files })
         };
         let benches = system.adapter().benches(&system.file, &self.plan, members.len());
-        if system.supports(Operation::Append) {
-            let args = [vec!["--append".into()], self.history(), self.pacing_args(0)].concat();
+        if system.file.has_one_workload() {
+            let keys = vec!["--keys".into(), self.plan.keys.0.to_string().into()];
+            let args = [keys, self.history(), self.pacing_args(0, 1)].concat();
             return Ok(Clients {
                 registers: None,
                 lists: start("lists", benches.shared_workers, args).await?,
@@ -117,7 +106,7 @@ impl ClientSetup {
         let mut registers =
             start("registers", benches.shared_workers, self.registers(&benches)).await?;
         let args = benches.traced.args.iter().chain(&["--no-files"]).map(Into::into);
-        match start("lists", benches.traced_workers, args.chain(self.pacing_args(1)).collect())
+        match start("lists", benches.traced_workers, args.chain(self.pacing_args(1, 2)).collect())
             .await
         {
             Ok(lists) => Ok(Clients { registers: Some(registers), lists, store }),
@@ -128,6 +117,30 @@ impl ClientSetup {
         }
     }
 
+    /// A benchmark against the supervisor's cluster.
+    pub(super) fn load(
+        &self,
+        supervisor: &Supervisor,
+        concurrency: usize,
+        args: Vec<OsString>,
+    ) -> Load {
+        let cluster = supervisor.cluster();
+        let mut extra_args = args;
+        extra_args.extend(["--wait".into(), HumanDuration(self.read_timeout).to_string().into()]);
+        // The final checks compare the nodes' states, which proves nothing if they are empty.
+        extra_args.push("--keep-keys".into());
+        Load {
+            client: self.program.clone(),
+            config: cluster.config().path.clone(),
+            has_script: cluster.system().file.client.is_from_user(),
+            warmup: Duration::ZERO, // The first fault may start immediately.
+            concurrency,
+            value_bytes: Some(self.plan.value.0),
+            gap_threshold: Some(GAP_THRESHOLD),
+            extra_args,
+        }
+    }
+
     fn registers(&self, benches: &Benches) -> Vec<OsString> {
         let plan = &self.plan;
         let mut args: Vec<OsString> = vec!["--final-reads".into()];
@@ -135,7 +148,7 @@ impl ClientSetup {
         add("--mix", &plan.mix_text());
         add("--keys", &plan.keys.0.to_string());
         args.extend(benches.read_args.iter().map(Into::into));
-        [args, self.history(), self.pacing_args(0)].concat()
+        [args, self.history(), self.pacing_args(0, 2)].concat()
     }
 
     fn history(&self) -> Vec<OsString> {
@@ -144,12 +157,12 @@ impl ClientSetup {
         vec!["--history".into(), history, "--out".into(), out]
     }
 
-    /// The arguments for the benchmark with this index: its seed, its half of the rate, and
+    /// The arguments for the benchmark with this index: its seed, its share of the rate, and
     /// `--rests`.
-    fn pacing_args(&self, bench: u64) -> Vec<OsString> {
+    fn pacing_args(&self, bench: u64, benches: u64) -> Vec<OsString> {
         let mut args = vec!["--seed".into(), self.seed.wrapping_add(bench).to_string().into()];
         if let Some(rate) = self.plan.rate {
-            args.extend(["--rate".into(), (rate.0 / 2).max(1).to_string().into()]);
+            args.extend(["--rate".into(), (rate.0 / benches).max(1).to_string().into()]);
         }
         if self.plan.rests {
             args.push("--rests".into());

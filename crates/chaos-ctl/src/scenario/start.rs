@@ -125,10 +125,7 @@ impl Run {
             faults.supervisor.stop("the server does not support the workload").await?;
             return Err(failure);
         }
-        if let Some(disks) = &faults.capabilities.disks
-            && let Err(failure) =
-                faults.capabilities.system.check_data_location().and_then(|()| disks.keep_all())
-        {
+        if let Err(failure) = faults.capabilities.settle_disks() {
             faults.supervisor.stop("the disks could not be prepared").await?;
             return Err(failure);
         }

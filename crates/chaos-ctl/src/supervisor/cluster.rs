@@ -99,6 +99,7 @@ impl Cluster {
         if setup.fresh {
             wipe(&config.nodes, &config.name)?;
         }
+        setup.system.publish(&config)?;
         setup.system.write_scripts()?;
         let logs = &config.runner.logs_dir;
         fs::create_dir_all(logs).map_err(|error| {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use chaos_files::cost::Leadership;
-use chaos_files::progress::{Health, HealthUpdate};
+use chaos_files::progress::{Health, HealthUpdate, SeenLeader};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -11,6 +11,9 @@ use super::{Phase, Supervisor};
 use crate::NodeId;
 use crate::events::monotonic_us;
 use crate::observe::{CatchUp, View};
+
+/// How long ago an election may have ended that no poll has seen in progress.
+const POLL_LAG_US: u64 = 500_000;
 
 /// The published health, and the inputs that the supervisor does not otherwise track.
 #[derive(Debug, Default)]
@@ -46,8 +49,18 @@ impl HealthTracker {
     pub(super) fn publish(&mut self, health: Health) {
         if health != self.current() {
             self.catch_up.restart();
-            self.published.send_replace(HealthUpdate { health, since_us: monotonic_us() });
+            self.published.send_modify(|update| {
+                update.health = health;
+                update.since_us = monotonic_us();
+            });
         }
+    }
+
+    /// Publishes a new leader. `vacancy_us` is the time since its predecessor was lost, if known.
+    pub(super) fn publish_leader(&mut self, node: NodeId, term: u64, vacancy_us: Option<u64>) {
+        let vacant_since_us = monotonic_us().saturating_sub(vacancy_us.unwrap_or(POLL_LAG_US));
+        let leader = SeenLeader { node: node.0, term, vacant_since_us };
+        self.published.send_modify(|update| update.leader = Some(leader));
     }
 }
 

@@ -141,6 +141,7 @@ impl Supervisor {
         let after_us = since.map(|since| micros(elected_at.duration_since(since)));
         if self.leader != Some(seen) {
             self.leader = Some(seen);
+            self.health.publish_leader(leader, claim.term, after_us);
             let term = self.reported_term(claim.term);
             self.journal.record(&Event::Leader { node: leader.0, term, after_us, cause });
         }

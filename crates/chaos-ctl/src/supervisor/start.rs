@@ -49,6 +49,9 @@ impl Supervisor {
         for text in &problems {
             self.journal.record(&Event::note(text.clone()));
         }
+        if let Some((leader, term)) = self.leader {
+            self.health.publish_leader(leader, term, None);
+        }
         // Node 0 is a placeholder for systems that do not report their leader.
         let (leader, term) = self.leader.unwrap_or((NodeId(0), 0));
         let term = self.reported_term(term);

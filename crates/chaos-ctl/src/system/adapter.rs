@@ -116,9 +116,6 @@ pub(crate) trait Adapter: Sync {
         Benches::built_in(load, WRITE_ONCE)
     }
 
-    /// The connection arguments for `raft-client bench`.
-    fn bench_args(&self, system: &System, config: &ClusterSpec) -> Result<Vec<OsString>, Failure>;
-
     /// The guarantees for etcd transactions, watches, leases and locks. `None` if these are
     /// unsupported.
     fn store(&self) -> Option<StoreGuarantees> {

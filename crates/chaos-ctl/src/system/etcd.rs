@@ -2,7 +2,6 @@
 //! half of the client, which generates the workload, is in `raft-client bench`.
 
 use std::collections::BTreeMap;
-use std::ffi::OsString;
 use std::io::{BufRead as _, BufReader};
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,19 +28,13 @@ impl Adapter for Etcd {
     }
 
     fn observer(&self, system: &System, _: &ClusterSpec) -> Result<Arc<dyn Observer>, Failure> {
-        let nodes = system.client_addresses().into_iter().map(|(id, address)| {
+        let nodes = system.main_addresses().into_iter().map(|(id, address)| {
             let endpoint = channel::endpoint(&address.to_string());
             let endpoint = endpoint.expect("a socket address is a valid authority");
             let channel = endpoint.connect_timeout(Duration::from_millis(500)).connect_lazy();
             (NodeId(id), MaintenanceClient::new(channel))
         });
         Ok(Arc::new(EtcdObserver { nodes: nodes.collect(), members: Mutex::default() }))
-    }
-
-    fn bench_args(&self, system: &System, _: &ClusterSpec) -> Result<Vec<OsString>, Failure> {
-        let addresses: Vec<String> =
-            system.client_addresses().values().map(ToString::to_string).collect();
-        Ok(["--system", "etcd", "--endpoints", &addresses.join(",")].map(Into::into).into())
     }
 
     /// Reads the leaders from etcd's logs. Its status is not enough: it has the term of the last

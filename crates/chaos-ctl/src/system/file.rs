@@ -41,6 +41,8 @@ pub(crate) struct SystemFile {
     pub(crate) host: IpAddr,
     /// How long the cluster may take to start, to fail over and to recover.
     pub(crate) timeout: Duration,
+    /// A description of the system's own timeouts.
+    pub(crate) timing: Option<String>,
     pub(crate) ports: Ports,
     /// The settings, including command-line overrides.
     pub(crate) settings: BTreeMap<String, String>,
@@ -124,6 +126,7 @@ impl SystemFile {
             nodes,
             host,
             timeout: document.timeout.0,
+            timing: document.timing.map(|text| text.trim().replace(char::is_control, " ")),
             ports,
             settings,
             start,

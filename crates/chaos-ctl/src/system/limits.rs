@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use chaos_files::check::CheckId;
+use raft_console::numbers::counted;
 use raft_console::units::Count;
 
 use super::{System, SystemFile};
@@ -11,7 +12,7 @@ use crate::plan::{Condition, Custom, Draw, Fault, LoadPlan, Scenario, Step, Targ
 
 /// The maximum operations per second with client scripts or fsync interception. At higher rates,
 /// the harness would starve the nodes of CPU.
-const RATE_MAX: u64 = 400;
+pub(crate) const RATE_MAX: u64 = 400;
 
 /// The fallback duration of a fault that should last until its node needs a snapshot, if the nodes
 /// do not report that.
@@ -53,6 +54,10 @@ pub(crate) fn adapt_defaults(file: &SystemFile, scenario: &mut Scenario) -> Resu
             format!("the scenario {} cannot run on {}: {reason}", scenario.name, file.name);
         Err(Failure::usage(message))
     };
+    let has_reads = chosen.mix.iter().any(|(kind, share)| kind != "put" && *share > 0);
+    if chosen.mix != default.mix && file.is_write_only() && has_reads {
+        return rejected("`load.mix` has reads, which the client does not support");
+    }
     if chosen.mix != default.mix && chosen.mix_text() != load.mix_text() {
         return rejected("`load.mix` has `cas`, which the client does not support");
     }
@@ -74,6 +79,21 @@ pub(super) fn limit_rate(file: &SystemFile, load: &mut LoadPlan) {
 }
 
 impl SystemFile {
+    /// Describes the offered rate, and says so if it is this system's limit. `None` in a closed
+    /// loop.
+    pub(crate) fn rate_text(&self, scenario: &Scenario) -> Option<String> {
+        let rate = scenario.load.rate?.0;
+        let mut unlimited = scenario.clone();
+        unlimited.load.rate = None;
+        adapt_load(self, &mut unlimited);
+        let remark = match self.load.rate {
+            _ if unlimited.load.rate != scenario.load.rate => "",
+            Some(_) => ", the limit in the system file",
+            None => ", the default limit for this system; `load.rate` in a scenario file raises it",
+        };
+        Some(format!("{} per second{remark}", counted(rate, "request")))
+    }
+
     /// Caps a scenario's value size at the file's limit.
     pub(crate) fn value_bytes(&self, wanted: u64) -> u64 {
         self.load.value.map_or(wanted, |limit| limit.0.min(wanted))
@@ -157,7 +177,7 @@ impl System {
                  the target",
             );
         }
-        parts.into_iter().map(str::to_owned).collect()
+        parts.into_iter().map(str::to_owned).chain(self.file.write_only_notice()).collect()
     }
 }
 
@@ -187,6 +207,23 @@ mod tests {
             let mut scenario = builtin("kill-leader").unwrap();
             adapt_builtin(&file, &mut scenario);
             assert_eq!(scenario.expect.longest_gap.is_some(), keeps, "{}", file.name);
+        }
+    }
+
+    #[test]
+    fn a_capped_rate_names_its_limit() {
+        let etcd = SystemFile::load("etcd", &[]).unwrap();
+        for (file, expected) in [
+            (SystemFile::default(), "1 500 requests per second"),
+            (scripted("load: {rate: 50}"), "50 requests per second, the limit in the system file"),
+            (
+                etcd,
+                "400 requests per second, the default limit for this system; `load.rate` in a scenario file raises it",
+            ),
+        ] {
+            let mut scenario = builtin("failure-modes").unwrap();
+            adapt_builtin(&file, &mut scenario);
+            assert_eq!(file.rate_text(&scenario).unwrap(), expected);
         }
     }
 

@@ -3,7 +3,6 @@
 pub(crate) mod contents;
 
 use std::collections::BTreeMap;
-use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,7 +23,7 @@ use self::contents::Contents;
 use super::adapter::{
     Adapter, Hashes, Injection, NodeCommand, NodeStart, Observer, StoreGuarantees,
 };
-use super::benches::{APPEND_TO_LISTS, Benches};
+use super::benches::{APPEND_TO_LISTS, Benches, WRITE_ONCE};
 use super::status::NodeReport;
 use super::{NodeLayout, PROGRAM, System, SystemFile, channel};
 use crate::NodeId;
@@ -88,7 +87,7 @@ impl Adapter for Raft {
     }
 
     fn benches(&self, _file: &SystemFile, load: &LoadPlan, _nodes: usize) -> Benches {
-        Benches::built_in(load, APPEND_TO_LISTS)
+        Benches::built_in(load, if load.portable { WRITE_ONCE } else { APPEND_TO_LISTS })
     }
 
     fn store(&self) -> Option<StoreGuarantees> {
@@ -105,10 +104,6 @@ impl Adapter for Raft {
             RaftObserver { config: config.clone(), certificate, channels: Mutex::default() };
         config.nodes.iter().try_for_each(|node| observer.add(node))?;
         Ok(Arc::new(observer))
-    }
-
-    fn bench_args(&self, _: &System, config: &ClusterSpec) -> Result<Vec<OsString>, Failure> {
-        Ok(vec!["--config".into(), config.path.clone().into()])
     }
 }
 

@@ -5,7 +5,6 @@ pub(crate) mod probes;
 mod smoke_test;
 pub(crate) mod template_client;
 
-use std::ffi::OsString;
 use std::sync::Arc;
 
 use chaos_files::check::CheckId;
@@ -19,7 +18,7 @@ use super::adapter::{Adapter, Change, Hashes, Observer, WarmUp};
 use super::benches::{Benches, WRITE_ONCE, WRITE_ONCE_AND_DELETE, shared_text};
 use super::limits::limit_rate;
 use super::status::NodeReport;
-use super::{ClientKind, Operation, System, SystemFile, client_log};
+use super::{ClientKind, Operation, System, SystemFile};
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::plan::{Fault, LoadPlan};
@@ -62,7 +61,11 @@ impl Adapter for ScriptedSystem {
     /// are read back, plus a writer and a reader for the shared keys.
     fn benches(&self, file: &SystemFile, load: &LoadPlan, nodes: usize) -> Benches {
         let has = |operation| file.operations.contains(&operation);
-        let traced = if has(Operation::Delete) { WRITE_ONCE_AND_DELETE } else { WRITE_ONCE };
+        let traced = if has(Operation::Delete) && !load.portable {
+            WRITE_ONCE_AND_DELETE
+        } else {
+            WRITE_ONCE
+        };
         let halves = Benches::built_in(load, traced);
         let shared_workers = halves.shared_workers.max(2 * nodes);
         let traced_workers = halves.traced_workers.max(nodes);
@@ -75,6 +78,8 @@ impl Adapter for ScriptedSystem {
 
         let text = if has(Operation::Append) {
             format!("{} append to one list", counted(shared_workers, "client"))
+        } else if file.is_write_only() {
+            format!("{} write {}", counted(shared_workers, "client"), counted(load.keys.0, "key"))
         } else {
             let clients = counted(shared_workers + traced_workers, "client");
             format!(
@@ -96,7 +101,7 @@ impl Adapter for ScriptedSystem {
             (Operation::Delete, "deletions", "the client does not support `delete`"),
             (Operation::Cas, "compare-and-swap", "the client does not support `cas`"),
             (
-                Operation::Append,
+                Operation::List,
                 CheckId::NoWriteTwice.title(),
                 "the client does not support `append` and `list`",
             ),
@@ -113,12 +118,6 @@ impl Adapter for ScriptedSystem {
         config: &ClusterSpec,
     ) -> Result<Arc<dyn Observer>, Failure> {
         Ok(Arc::new(Probes::new(system, ClientScripts::new(system, config)?)))
-    }
-
-    fn bench_args(&self, system: &System, config: &ClusterSpec) -> Result<Vec<OsString>, Failure> {
-        let clients = system.client_commands()?.into_values();
-        let clients = clients.flat_map(|command| ["--client".into(), command.into()]);
-        Ok(clients.chain(["--client-log".into(), client_log(config).into()]).collect())
     }
 }
 
@@ -199,22 +198,14 @@ impl Observer for Probes {
     }
 
     fn client_text(&self, system: &System) -> String {
-        let names = [
-            (Operation::Put, "put"),
-            (Operation::Get, "get"),
-            (Operation::Cas, "cas"),
-            (Operation::Delete, "delete"),
-            (Operation::Append, "append"),
-            (Operation::List, "list"),
-        ];
-        let mut tried: Vec<&str> = names
-            .iter()
-            .filter(|(operation, _)| system.supports(*operation))
-            .map(|(_, name)| *name)
-            .collect();
-        let last = tried.pop().expect("a client has at least two operations");
+        let operations = system.file.operations.iter().filter(|kind| **kind != Operation::Status);
+        let names: Vec<&str> = operations.map(|operation| operation.name()).collect();
+        let tried = match names.split_last().expect("every client can write") {
+            (only, []) => format!("{only} works"),
+            (last, others) => format!("{} and {last} work", others.join(", ")),
+        };
         let remark =
             if self.state().only_leader_writes() { "; only one node accepts writes" } else { "" };
-        format!("{} and {last} work{remark}", tried.join(", "))
+        format!("{tried}{remark}")
     }
 }

@@ -43,7 +43,7 @@ impl System {
                 ClientKind::Script(body) => write(CLIENT, body).map_err(failed)?,
                 ClientKind::Templates(Templates { append, list }) => {
                     let program = exe_path()?.display().to_string();
-                    let node = self.client_addresses()[&id].to_string();
+                    let node = self.main_addresses()[&id].to_string();
                     let argv = [&program, template_client::ARGUMENT, &node, append, list];
                     let body = format!("exec {}", argv.map(quoted).join(" "));
                     write(CLIENT, &body).map_err(failed)?;

@@ -126,6 +126,9 @@ fn no_duplicate_writes(evidence: &Evidence<'_>) -> Check {
     {
         return not_exercised(CheckId::NoWriteTwice, reason);
     }
+    if evidence.findings.run.scenario.load.portable {
+        return not_exercised(CheckId::NoWriteTwice, "a portable workload has no lists");
+    }
     let lists = evidence.findings.clients.lists.as_ref();
     check_duplicate_writes(
         lists.and_then(|report| report.verify.as_ref()),

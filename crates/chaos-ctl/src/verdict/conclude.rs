@@ -8,7 +8,7 @@ use chaos_files::fault::{FaultOutcome, FaultResult};
 use chaos_files::lines;
 use chaos_files::outage::{Pauses, Spread, WriteLog};
 use chaos_files::progress::PROGRESS_FILE;
-use chaos_files::results::{Results, SCHEMA};
+use chaos_files::results::{OfferedLoad, Results, SCHEMA};
 use serde_json::Value;
 
 use super::fault_results::PauseSpreads;
@@ -50,6 +50,7 @@ impl Findings {
             Some(list_checks) => list_checks.replace(&mut checks),
             None => checks::writes_lost(&evidence),
         };
+        promises::skip_read_checks(&self.run.system, &mut checks);
         coverage::require_checks(&self.run.scenario.needs.checks, &mut checks);
         if busy.is_none() {
             self.errors.extend(coverage::stalled_majority(&self.records));
@@ -74,7 +75,7 @@ impl Findings {
             checks,
             faults,
             orders_by_hand: self.summary.commands,
-            judgement: checked.to_result(),
+            judgement: checked.to_result().filter(|_| !self.run.system.file.is_write_only()),
             store: store.result,
             logs,
             registers: self.clients.registers,
@@ -120,6 +121,14 @@ impl Findings {
             system: system.kind(),
             system_file: system.file.path.as_ref().map(|path| path.display().to_string()),
             settings: if is_default { BTreeMap::new() } else { system.file.settings.clone() },
+            timing: self.run.timing.map(|timing| timing.to_string()).or(system.file.timing.clone()),
+            load: Some(OfferedLoad {
+                rate_per_s: scenario.load.rate.map(|rate| rate.0),
+                concurrency: scenario.load.concurrency,
+                value_bytes: scenario.load.value.0,
+                mix: system.file.mix_text(&scenario.load),
+                portable: scenario.load.portable,
+            }),
             seed: Some(self.run.seed),
             command: self.run.repro.clone(),
             ended: self.run.wall.clone(),
@@ -141,7 +150,7 @@ impl Findings {
         let system = &self.run.system;
         let missing = self.clients.missing(system);
         if !system.supports(Operation::Append) {
-            let started_us = self.clients.registers.as_ref().map(|report| report.started_mono_us);
+            let started_us = self.clients.recorder(system).map(|report| report.started_mono_us);
             let offset_us =
                 started_us.and_then(|started| started.checked_signed_diff(self.run.start_us));
             return (
@@ -151,7 +160,8 @@ impl Findings {
         }
         let ListVerdict { checked, checks, writes_lost, unread, .. } =
             lists::evaluate(dir, missing);
-        (checked, Some(ListChecks { checks, writes_lost, unread }))
+        let list_checks = ListChecks { checks, writes_lost, unread };
+        (checked, system.supports(Operation::List).then_some(list_checks))
     }
 
     /// Adjusts the checks to what the system promises. If the user's client is faulty, failed
@@ -245,7 +255,11 @@ impl Findings {
 
     /// Whether a busy machine is the only reason why the run does not pass.
     fn is_timing_inconclusive(&self, checks: &[Check]) -> bool {
-        self.is_only_slow(checks) && self.busy().is_some() && self.summary.commands == 0
+        let has_read_back = !self.run.system.file.is_write_only();
+        has_read_back
+            && self.is_only_slow(checks)
+            && self.busy().is_some()
+            && self.summary.commands == 0
     }
 
     /// Computes the verdict. If the cluster was only slow, the verdict says so, and on a busy
@@ -256,6 +270,13 @@ impl Findings {
             check.excuse(busy);
         }
         let (code, reason) = verdict(&self.errors, checks, self.cluster)?;
+        if let Some(notice) = self.run.system.file.write_only_notice() {
+            let is_only_finding = checks.iter().all(|check| {
+                check.exit() == ProgramExit::Done || promises::READ_CHECKS.contains(&check.id)
+            }) && self.errors.is_empty()
+                && code == ProgramExit::Inconclusive;
+            return Some((code, if is_only_finding { notice } else { reason }));
+        }
         if self.is_timing_inconclusive(checks) {
             return Some((code, TIMING_INCONCLUSIVE.to_owned()));
         }
@@ -273,7 +294,10 @@ impl Findings {
     /// The reason for a pass.
     fn passed(&self, faults: &[FaultResult], checks: &[Check]) -> String {
         let faults = faults.iter().filter(|fault| fault.took_effect()).count();
-        let passed = passed_text(checks);
+        let passed = match self.run.system.file.write_only_notice() {
+            Some(notice) => format!("the cluster recovered, but {notice}"),
+            None => passed_text(checks),
+        };
         if self.run.scenario.is_fault_free() {
             return format!("the workload ran without faults, and {passed}");
         }

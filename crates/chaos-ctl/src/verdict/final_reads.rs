@@ -28,6 +28,7 @@ pub(super) fn refusal(
 
     let lists = findings.clients.lists.as_ref()?;
     let reason = match (&lists.verify, checked) {
+        _ if findings.run.system.file.is_write_only() => return None,
         _ if findings.run.system.supports(Operation::Append) => {
             // Some clients never return a follower's list.
             unread_list.filter(|_| lists.cluster.up == lists.cluster.nodes)?.to_owned()

@@ -17,8 +17,8 @@ use crate::record::FaultRecord;
 use crate::store_load::StoreHistory;
 use crate::store_load::deadline_clients::RequestLog;
 use crate::supervisor::HashComparison;
+use crate::system::System;
 use crate::system::raft::contents::Contents;
-use crate::system::{Operation, System};
 
 /// The reports of the clients. If one client was killed and has no report, the other report is
 /// still used.
@@ -35,11 +35,7 @@ pub(crate) struct ClientResults {
 impl ClientResults {
     /// The report of the client that records the history.
     pub(super) fn recorder(&self, system: &System) -> Option<&LoadReport> {
-        if system.supports(Operation::Append) {
-            self.lists.as_ref()
-        } else {
-            self.registers.as_ref()
-        }
+        if system.file.has_one_workload() { self.lists.as_ref() } else { self.registers.as_ref() }
     }
 
     /// Why the history may be incomplete. `None` if it is complete.

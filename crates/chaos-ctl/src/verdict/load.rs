@@ -35,7 +35,7 @@ pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
     };
     let successes = SuccessCounts::new(history.operations(), first_ns, last_ns);
     let requested = findings.run.scenario.load.mix.iter().filter(|(_, share)| **share > 0);
-    let requested = requested.filter(|_| !system.supports(crate::system::Operation::Append));
+    let requested = requested.filter(|_| !system.file.has_one_workload());
     let mut unsuccessful = requested.filter(|(kind, _)| registers.answered(kind) == 0);
     let missing_kind = unsuccessful.next().map(|(kind, _)| kind.as_str());
     let (verdict, evidence) = match successes.verdict(missing_kind) {

@@ -201,8 +201,8 @@ fn baseline_table(results: &Results) -> String {
 /// run is to measure them: it has a baseline, or it passed and sets no limits for outages.
 fn cost_table(results: &Results, width: TextWidth) -> String {
     let has_limits = results.checks.iter().any(|check| check.id == CheckId::ShortOutages);
-    let is_measurement =
-        results.calm.is_some() || (!has_limits && results.exit == ProgramExit::Done);
+    let has_not_failed = matches!(results.exit, ProgramExit::Done | ProgramExit::Inconclusive);
+    let is_measurement = results.calm.is_some() || (!has_limits && has_not_failed);
     let table = CostTable::of(results).filter(|_| is_measurement);
     let Some(CostTable { mut rows, legend }) = table else { return String::new() };
     rows.insert(0, CostTable::HEADER.map(str::to_owned));

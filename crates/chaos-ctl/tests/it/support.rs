@@ -61,7 +61,8 @@ pub(crate) fn paced(cluster: &Cluster, scenario: &str) -> String {
     let path = cluster.path(&name);
     // In a file, the limits would apply to a debug build too.
     let lines = yaml.split_inclusive('\n').filter(|line| !line.starts_with("expect:"));
-    fs::write(&path, lines.collect::<String>() + "warmup: 0s\nload: {concurrency: 4, rate: 200}\n").unwrap();
+    fs::write(&path, lines.collect::<String>() + "warmup: 0s\nload: {concurrency: 4, rate: 200}\n")
+        .unwrap();
     path.display().to_string()
 }
 

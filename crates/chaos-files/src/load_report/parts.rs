@@ -31,6 +31,11 @@ pub struct Cluster {
     pub debug_build: bool,
 }
 
+impl Cluster {
+    /// The name of a cluster that is known only through `--client` commands.
+    pub const OF_CLIENTS: &str = "clients";
+}
+
 /// Latency percentiles in microseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(!default))]
@@ -281,6 +286,9 @@ pub struct Cpu {
     /// The client's CPU time.
     #[serde(rename = "client_us", with = "Micros")]
     pub client: Duration,
+    /// The CPU time of the `--client` processes.
+    #[serde(rename = "scripts_us", with = "Micros", skip_serializing_if = "Duration::is_zero")]
+    pub scripts: Duration,
     /// CPU time of the nodes that ran on this machine for the whole run.
     pub nodes: Vec<NodeCpu>,
 }

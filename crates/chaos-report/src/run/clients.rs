@@ -28,8 +28,11 @@ pub(crate) fn recorded(results: &Results) -> ClientGroup<'_> {
 
 /// The clients that measure the outages and the lost writes.
 pub(crate) fn writers(results: &Results) -> ClientGroup<'_> {
-    let writes_once = results.is_foreign() && !only_appends(results);
-    let name = if writes_once { "write-once" } else { "append" };
+    let name = match &results.load {
+        Some(load) if load.mix == "put" => "write",
+        _ if results.has_session_lists() || only_appends(results) => "append",
+        _ => "write-once",
+    };
     ClientGroup { name, report: results.lists.as_ref() }
 }
 

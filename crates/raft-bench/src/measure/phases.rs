@@ -12,7 +12,7 @@
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use chaos_files::load_report::{Phase, PhaseReport, PhaseSummary, QuorumLoss, Recovery};
@@ -98,6 +98,8 @@ pub struct PhaseTracker {
     /// A monotonic stack of earlier waits with their end times. Each wait is less severe than the
     /// one before it, so the first that a request overlaps is also the most severe.
     waits: Vec<(Duration, Wait)>,
+    /// The long waits that turned out to be failovers after they had ended.
+    late_failovers: BTreeSet<Wait>,
     degraded_since: Option<Duration>,
     recoveries: Vec<Recovery>,
     /// Whether the cluster has been without a quorum since the last success.
@@ -198,6 +200,11 @@ impl PhaseTracker {
         self.waits.push((now, wait));
     }
 
+    /// Records that an earlier wait of this length was a failover.
+    pub(crate) fn record_late_failover(&mut self, length: Duration) {
+        self.late_failovers.insert(Wait::Long { millis: length.as_millis() });
+    }
+
     /// Records that the client has observed a failover or an outage.
     pub(crate) fn record_interruption(&mut self) {
         if self.current == Phase::Before {
@@ -251,6 +258,7 @@ impl PhaseTracker {
     pub fn report(&self, outage_min: Duration, has_failed_attempts: bool) -> PhaseReport {
         let mut totals: BTreeMap<Phase, PhaseStats> = BTreeMap::new();
         for (&(phase, wait), &stats) in &self.totals {
+            let wait = if self.late_failovers.contains(&wait) { Wait::Failover } else { wait };
             let (phase, delayed) = match wait {
                 Wait::NoQuorum => (Phase::NoQuorum, stats.delayed),
                 Wait::Failover => (Phase::Failover, stats.delayed),

@@ -15,6 +15,7 @@ use super::omission::{Completion, Sender, Waits};
 use super::outages::{LeaderTerm, OutageTracker};
 use super::phases::PhaseTracker;
 use super::recent::RecentLoad;
+use super::reported_leader::ReportedLeader;
 use super::stall::{StallDetector, total_suspend_time};
 use crate::load::operation::{Kind, Mix, OpError};
 
@@ -62,6 +63,8 @@ pub struct Recorder {
     pub writes: OutageTracker,
     pub reads: OutageTracker,
     pub phases: PhaseTracker,
+    /// The leader according to the supervisor, if the responses name none.
+    reported_leader: Option<ReportedLeader>,
     /// Number of successful operations in each [`SLOT`] of the run.
     pub slots: Vec<u32>,
     /// Number of successful reads in each slot.
@@ -131,6 +134,7 @@ impl Recorder {
             writes: tracker.clone(),
             reads: tracker,
             phases: PhaseTracker::default(),
+            reported_leader: None,
             slots: Vec::new(),
             read_slots: Vec::new(),
             in_flight: 0,
@@ -186,6 +190,14 @@ impl Recorder {
         self.tick(now);
         self.advance_idle_phase(now);
         self.phases.set_health(health, since);
+    }
+
+    /// Records the leader that the supervisor reports, for a system whose responses name none.
+    pub(crate) fn set_leader(&mut self, leader: LeaderTerm, vacant_since: Duration) {
+        let reported = self.reported_leader.get_or_insert_with(|| ReportedLeader::new(leader));
+        reported.report(leader, vacant_since);
+        self.writes.leader_term = Some(leader);
+        self.reads.leader_term = Some(leader);
     }
 
     /// If the client is idle, assigns the elapsed time to the current phase, so that it is not
@@ -253,6 +265,11 @@ impl Recorder {
         self.phases.record(due_at - self.started, Some(Duration::from_nanos(since_due)));
         if is_primary {
             self.phases.record_progress(at);
+            let reported = self.reported_leader.as_mut();
+            if let Some(failover) = reported.and_then(|reported| reported.end_wait(at, gap)) {
+                self.phases.record_late_failover(failover.length);
+                self.tracker_mut(kind).changes.push(failover);
+            }
         }
 
         if let Some(recent) = &mut self.recent {

@@ -18,6 +18,7 @@ use tokio::net::UnixStream;
 use tokio::net::unix::{ReadHalf, WriteHalf};
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
 
+use crate::measure::outages::LeaderTerm;
 use crate::measure::recent::RecentLoad;
 use crate::run::RunState;
 use raft_console::numbers::micros;
@@ -37,10 +38,17 @@ pub(crate) async fn send(run: &RunState) -> ! {
     let Some(run_dir) = run.plan.events.as_deref().and_then(Path::parent) else {
         std::future::pending::<!>().await;
     };
+    let offset = |mono_us: u64| Duration::from_micros(mono_us.saturating_sub(run.started_mono_us));
     let set_health = |update: Option<HealthUpdate>| {
-        let since_us = update.map_or(0, |update| update.since_us);
-        let since = Duration::from_micros(since_us.saturating_sub(run.started_mono_us));
-        run.recorder().set_health(Instant::now(), update.map(|update| update.health), since);
+        let mut recorder = run.recorder();
+        let since = offset(update.map_or(0, |update| update.since_us));
+        recorder.set_health(Instant::now(), update.map(|update| update.health), since);
+        if let Some(seen) = update.and_then(|update| update.leader)
+            && run.target.scripts().is_some()
+        {
+            let leader = LeaderTerm { leader: seen.node, term: seen.term };
+            recorder.set_leader(leader, offset(seen.vacant_since_us));
+        }
     };
     loop {
         if let Ok(mut supervisor) = connect(run_dir).await {

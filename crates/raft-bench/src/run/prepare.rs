@@ -45,6 +45,7 @@ pub enum PrepareError {
 /// The parts of a run that do not depend on the system.
 struct Setup {
     plan: Plan,
+    workload: Workload,
     wait: Duration,
     settings: RecorderSettings,
     recorder: Arc<Mutex<Recorder>>,
@@ -79,14 +80,15 @@ impl Setup {
             open_loop: plan.pace.is_some(),
         };
         let recorder = Arc::new(Mutex::new(Recorder::new(settings.clone())));
-        Self { plan, wait, settings, recorder }
+        Self { workload: workload(&plan), plan, wait, settings, recorder }
     }
 
     async fn connect(&self, options: Options) -> Result<(Cluster, Target), PrepareError> {
         let Plan { system, reads, certificate, login, clients, .. } = &self.plan;
         if !clients.is_empty() {
-            let mut scripts = Scripts::new(&self.plan, self.wait);
-            let cluster = scripts.ready(self.wait).await.map_err(PrepareError::Clients)?;
+            let mut scripts = Scripts::new(&self.plan, &self.put(0), self.wait);
+            let mut cluster = scripts.ready(self.wait).await.map_err(PrepareError::Clients)?;
+            cluster.name = self.plan.cluster_name.clone().unwrap_or(cluster.name);
             return Ok((cluster, Target::Scripts(Arc::new(scripts))));
         }
         match system {
@@ -122,10 +124,9 @@ impl Setup {
     }
 
     async fn start(self, target: Target, cluster: Cluster) -> Result<Bench, PrepareError> {
-        let workload = workload(&self.plan);
-        self.prepare_keys(&target, &workload).await.map_err(PrepareError::Keys)?;
+        self.prepare_keys(&target).await.map_err(PrepareError::Keys)?;
 
-        let Self { plan, wait, mut settings, recorder } = self;
+        let Self { plan, workload, wait, mut settings, recorder } = self;
         let Cluster { leader, term, .. } = cluster;
         settings.leader_term = (term != 0).then_some(LeaderTerm { leader, term });
         let round_trips = calibrate(&target, plan.initial_workers(), plan.calibration).await;
@@ -182,12 +183,21 @@ impl Setup {
         })
     }
 
+    /// An unmeasured write of the key with this number.
+    fn put(&self, number: u64) -> Operation {
+        let workload = &self.workload;
+        Operation::Put { key: workload.key(0, number), value: workload.payload(0, number) }
+    }
+
     /// Starts tracking the run's keys. If the workload only reads, writes the keys first.
-    async fn prepare_keys(&self, target: &Target, workload: &Workload) -> Result<(), String> {
-        let Self { plan, wait, .. } = self;
+    async fn prepare_keys(&self, target: &Target) -> Result<(), String> {
+        let Self { plan, workload, wait, .. } = self;
         let cluster = || Unmeasured::new(target, *wait, plan.shape.sizes.max);
         if let Some(written) = &plan.written {
             written.set_location(cluster(), workload.stored_prefix());
+            if target.scripts().is_some_and(Scripts::probes_with_put) {
+                written.record_start(&self.put(0));
+            }
         }
         if plan.needs_new_keys() || !plan.shape.mix.kinds().all(Kind::is_read) {
             return Ok(());
@@ -198,10 +208,7 @@ impl Setup {
         if plan.key_set.is_some() && cluster.has_key(last_key).await? {
             return Ok(()); // An earlier run has written the set.
         }
-        let mut puts = (0..workload.keys()).map(|number| Operation::Put {
-            key: workload.key(0, number),
-            value: workload.payload(0, number),
-        });
+        let mut puts = (0..workload.keys()).map(|number| self.put(number));
         // If the client may not write, no other write is in flight, so there is nothing to delete.
         cluster.execute_all(puts.next().into_iter(), plan.written.as_ref()).await?;
         cluster.execute_all(puts, plan.written.as_ref()).await

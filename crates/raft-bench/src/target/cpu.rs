@@ -17,6 +17,8 @@ const AGE_SLACK: Duration = Duration::from_secs(3);
 #[derive(Debug)]
 pub(crate) struct CpuMeter {
     client: Duration,
+    /// `None` without client programs.
+    scripts: Option<Duration>,
     nodes: Vec<(u64, ProcessStat)>,
     pub(crate) other_processes: OtherProcesses,
 }
@@ -42,7 +44,8 @@ impl Target {
                 OtherProcesses::during_load(nodes.iter().map(|(_, process)| process.pid).collect())
             }
         };
-        CpuMeter { client: own_cpu_time(), nodes, other_processes }
+        let scripts = self.scripts().map(|_| descendants_cpu_time());
+        CpuMeter { client: own_cpu_time(), scripts, nodes, other_processes }
     }
 }
 
@@ -54,7 +57,9 @@ impl CpuMeter {
             let cpu = now.cpu_time.saturating_sub(before.cpu_time);
             Some(NodeCpu { node: *node, leads: *node == leader, cpu })
         });
-        Cpu { client: own_cpu_time().saturating_sub(self.client), nodes: nodes.collect() }
+        let scripts =
+            self.scripts.map_or_default(|then| descendants_cpu_time().saturating_sub(then));
+        Cpu { client: own_cpu_time().saturating_sub(self.client), scripts, nodes: nodes.collect() }
     }
 }
 
@@ -62,6 +67,20 @@ impl CpuMeter {
 fn is_loopback(addr: &str) -> bool {
     let host = addr.rsplit_once(':').map_or(addr, |(host, _)| host).trim_matches(['[', ']']);
     host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
+}
+
+/// The CPU time of this process's running descendants, and of the children that they have reaped.
+fn descendants_cpu_time() -> Duration {
+    let processes: Vec<ProcessStat> = ProcessStat::all().collect();
+    let mut parents = vec![std::process::id().cast_signed()];
+    let mut total = Duration::ZERO;
+    while let Some(parent) = parents.pop() {
+        for child in processes.iter().filter(|process| process.parent == parent) {
+            total += child.cpu_time + child.children_cpu_time;
+            parents.push(child.pid);
+        }
+    }
+    total
 }
 
 /// This process's CPU time so far.

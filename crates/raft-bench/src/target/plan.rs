@@ -82,6 +82,10 @@ pub struct Plan {
     pub events: Option<PathBuf>,
     /// Commands for `sh -c` that start clients for any system. They override `system`.
     pub clients: Vec<String>,
+    /// The name of their cluster, if `chaos-ctl` is running it.
+    pub cluster_name: Option<String>,
+    /// Whether these clients cannot read.
+    pub is_write_only: bool,
     /// The file that receives these clients' stderr.
     pub client_log: Option<PathBuf>,
     /// In a fixed-rate run, the number of workers whose client programs start up front. The others
@@ -141,7 +145,15 @@ impl Plan {
 
     /// Whether the run checks each node's final list against the appends in its history.
     pub fn checks_lists(&self) -> bool {
-        !self.clients.is_empty() && self.shape.mix.has(Kind::Append) && self.history.is_some()
+        let can_list = !self.clients.is_empty() && !self.is_write_only;
+        can_list && self.shape.mix.has(Kind::Append) && self.history.is_some()
+    }
+
+    /// Whether client programs must be able to read, during the workload or after it.
+    pub(crate) fn needs_reads(&self) -> bool {
+        let mix = &self.shape.mix;
+        let has_reads = self.readers > 0 || mix.has(Kind::Get) || mix.has(Kind::Cas);
+        has_reads || self.write_once || self.final_reads || self.checks_lists()
     }
 
     /// Whether the run depends on its keys being absent at the start.

@@ -56,15 +56,17 @@ pub(crate) struct Scripts {
 }
 
 impl Scripts {
-    /// Each client may take `startup_timeout` for its first response.
-    pub(crate) fn new(plan: &Plan, startup_timeout: Duration) -> Self {
+    /// Each client may take `startup_timeout` for its first response. If the plan needs no reads,
+    /// the clients are probed with a write, because they may support nothing else.
+    pub(crate) fn new(plan: &Plan, first_put: &Operation, startup_timeout: Duration) -> Self {
         let commands = &plan.clients;
         let log = plan.client_log.as_deref();
         let worker_commands = commands.iter().cycle().take(plan.workers().max(commands.len()));
-        let probe = if plan.shape.mix.has(Kind::Append) {
-            Request::List
-        } else {
-            Request::Get { key: "bench-ready".to_owned() }
+        let probe = match (plan.shape.mix.has(Kind::Append), plan.needs_reads()) {
+            (true, true) => Request::List,
+            (true, false) => Request::Append { value: format!("{PROBE_PREFIX}bench") },
+            (false, true) => Request::Get { key: "bench-ready".to_owned() },
+            (false, false) => to_request(first_put),
         };
         let client = |command: &String| Mutex::new(Client::new(command, log, startup_timeout));
         let initial = plan.initial_workers().max(commands.len());
@@ -107,7 +109,7 @@ impl Scripts {
                 }
             }
             if !up.is_empty() {
-                let name = "clients".to_owned();
+                let name = Cluster::OF_CLIENTS.to_owned();
                 return Ok(Cluster { name, nodes: self.nodes, up: up.len(), ..Cluster::default() });
             }
             if *deadline.get_or_insert(Instant::now() + timeout) <= Instant::now() {
@@ -120,6 +122,11 @@ impl Scripts {
             }
             sleep(RETRY_BACKOFF).await;
         }
+    }
+
+    /// Whether the probe writes the workload's first key.
+    pub(crate) fn probes_with_put(&self) -> bool {
+        matches!(self.probe, Request::Put { .. })
     }
 
     /// Number of clients that have started.

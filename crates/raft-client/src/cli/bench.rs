@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use chaos_files::load_report::LoadReport;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
-use raft_bench::{Bench, Plan, PrepareError, StopHandle, TimeSeries};
+use raft_bench::{Bench, Kind, Plan, PrepareError, StopHandle, TimeSeries};
 use raft_console::exit::ProgramExit;
 use raft_console::signals::{StopRequests, ignores_hangup};
 use raft_sdk::Options;
@@ -56,6 +56,15 @@ impl BenchArguments {
         if let Some(command) = &self.command {
             return run_command(command, &self.baselines(target), format);
         }
+        let adapted = self.adapted_to(target)?;
+        adapted.run_workload(target, format).await
+    }
+
+    async fn run_workload(
+        &self,
+        target: &ClusterTarget,
+        format: Format,
+    ) -> Result<CommandOutput, Failure> {
         let plan = self.plan(target)?;
         let written = plan.written.clone();
         let mut signals = Signals::new()?;
@@ -97,7 +106,8 @@ impl BenchArguments {
         bench.open_history().map_err(|error| {
             Failure::usage(format!("could not open the --history file: {error}"), None)
         })?;
-        if self.keeps_keys() {
+        let has_keys = !self.uses_external_clients() || !plan.shape.mix.has(Kind::Append);
+        if self.keeps_keys() && has_keys {
             let note = format!("this run keeps its keys, which start with {}", bench.key_prefix());
             print_message(format, "note", &note);
         }
@@ -128,6 +138,7 @@ impl BenchArguments {
         signals.keys = None; // The shell needs the terminal again.
 
         let (mut summary, series) = results?;
+        summary.warnings.extend(self.write_only_notice());
         let evaluation = baselines.evaluate(&mut summary, &series, baseline.as_ref());
         let missed = missed_faults::note(&plan, &summary);
         let (data, note) = if format == Format::Json {

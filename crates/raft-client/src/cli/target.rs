@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use chaos_files::foreign::ForeignCluster;
 use raft_api::address;
 use raft_config::discovery::{self, Discovered};
 use raft_config::{ClusterSpec, TlsMode};
@@ -37,6 +38,8 @@ pub(crate) struct ClusterTarget {
     pub(crate) cluster: Option<String>,
     /// The event log of this cluster's chaos run, if the nodes come from a cluster file.
     pub(crate) events: Option<PathBuf>,
+    /// How to reach the cluster instead, if `chaos-ctl` has created it for another system.
+    pub(crate) foreign: Option<ForeignCluster>,
     /// The callback that prints requests and responses for `--trace`.
     pub(crate) tracer: Option<Tracer>,
     /// The client certificate, if the cluster uses TLS.
@@ -74,16 +77,10 @@ impl ClusterTarget {
 
         let from_addrs = |addrs: Vec<String>, spec| Self {
             nodes: addrs.into_iter().map(|addr| (None, addr)).collect(),
-            is_default: false,
             requires_tls,
             spec,
             file: file.clone(),
-            source: None,
-            cluster: None,
-            events: None,
-            tracer: None,
-            certificate: None,
-            login: None,
+            ..Self::default()
         };
         if !endpoints.is_empty() {
             return Ok(from_addrs(endpoints, config.and_then(|file| ClusterSpec::load(file).ok())));
@@ -107,7 +104,10 @@ impl ClusterTarget {
         // A node with `client: announced` has no address in the file. The client learns it from the
         // cluster later.
         let nodes = nodes.filter(|(_, addr)| !addr.is_empty()).collect();
-        let events = Some(discovery::home(&config).join("events.jsonl"));
+        let home = discovery::home(&config);
+        let foreign = ForeignCluster::read(&home);
+        let foreign = foreign.map_err(|error| Failure::usage(error.to_string(), None))?;
+        let events = Some(home.join("events.jsonl"));
         let cluster = Some(config.name.clone());
         Ok(Self {
             nodes,
@@ -118,6 +118,7 @@ impl ClusterTarget {
             spec: Some(config),
             cluster,
             events,
+            foreign,
             tracer: None,
             certificate: None,
             login: None,

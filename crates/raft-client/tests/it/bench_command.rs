@@ -153,6 +153,8 @@ pub(crate) fn short_plan() -> Plan {
         final_reads: false,
         events: None,
         clients: Vec::new(),
+        cluster_name: None,
+        is_write_only: false,
         client_log: None,
         workers_min: None,
         readers: 0,

@@ -17,11 +17,16 @@ use crate::exit::{Failure, ProgramExit};
 use crate::output::{Output, TextWidth, invoked_name};
 use crate::process::run_dir::RunDir;
 use crate::process::spawner::leave_session;
+use crate::system::System;
 
 impl UpArgs {
     /// Runs the same command line in a new session. With `--wait`, returns once the cluster is
     /// ready.
-    pub(super) async fn detach(&self, config: &ClusterSpec) -> Result<ProgramExit, Failure> {
+    pub(super) async fn detach(
+        &self,
+        config: &ClusterSpec,
+        system: &System,
+    ) -> Result<ProgramExit, Failure> {
         let run_dir = RunDir::for_cluster(config);
         // If another process is running this cluster, report that here and not only in a log file.
         drop(run_dir.lock()?);
@@ -63,12 +68,13 @@ impl UpArgs {
                 let pids = state.nodes.iter().map(|node| (NodeId(node.id), node.process.pid));
                 let ready = ReadyBanner {
                     config,
-                    leader: state.first_leader,
+                    system,
+                    leader: state.first_leader.filter(|_| system.file.reports_leader()),
                     took: started_at.elapsed(),
                     details: format!("supervisor {pid} in the background"),
                     pids: pids.collect(),
                     binary: invoked_name(),
-                    suggested_command: self.suggested_command(),
+                    suggested_command: self.suggested_command(system),
                 };
                 output.line(&ready.text(TextWidth::of_stdout()));
                 return Ok(print_problems(&state.problems, &mut output));

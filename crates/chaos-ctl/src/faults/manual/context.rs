@@ -71,6 +71,10 @@ impl Context<'_> {
 
     /// Waits for a view with a leader. The error lists each node's last status.
     async fn await_leader(&mut self) -> Result<View, Failure> {
+        if !self.cluster.capabilities().system.file.reports_leader() {
+            let message = "the leader is unknown, because the client does not support `status`";
+            return Err(Failure::usage(message).hint("specify a node, such as n1"));
+        }
         let deadline = Instant::now() + LEADER_WAIT_TIMEOUT;
         let view = loop {
             let view = self.cluster.observe().await;

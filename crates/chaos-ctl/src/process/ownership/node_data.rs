@@ -3,6 +3,9 @@
 use std::fs;
 use std::path::Path;
 
+use chaos_files::foreign;
+use raft_config::discovery::MADE;
+
 use super::{
     Entry, MADE_BY_RUN, Obstacle, OwnedFiles, Removal, entries, has_header, is_claimed, is_node,
     not_ours,
@@ -33,7 +36,7 @@ impl OwnedFiles {
     /// The directory itself is not included, because it may be a mount point or a link.
     pub(crate) fn of_node(dir: &Path, cluster: &str) -> Result<Self, Obstacle> {
         let mut owned = Self::default();
-        if is_node_of_a_run(dir) {
+        if may_hold_any_data(dir) {
             // This process must not open `LOCK`, because `any_data` looks for open files.
             owned.hold(dir)?;
             owned.removals = any_data(dir)?;
@@ -53,11 +56,12 @@ impl OwnedFiles {
     }
 }
 
-/// Whether a run created this directory for one of its nodes.
-fn is_node_of_a_run(dir: &Path) -> bool {
+/// Whether a run, or `up` for a third-party system, created this directory for one of its nodes.
+fn may_hold_any_data(dir: &Path) -> bool {
     let name = dir.file_name().and_then(|name| name.to_str());
-    name.is_some_and(is_node)
-        && dir.parent().is_some_and(|run| is_claimed(run) && has_header(run, MADE_BY_RUN))
+    let is_foreign = |run: &Path| has_header(run, MADE) && run.join(foreign::FILE_NAME).is_file();
+    let is_generated = |run| is_claimed(run) && (has_header(run, MADE_BY_RUN) || is_foreign(run));
+    name.is_some_and(is_node) && dir.parent().is_some_and(is_generated)
 }
 
 /// Everything in the directory of a run's node. The system under test may write any files.

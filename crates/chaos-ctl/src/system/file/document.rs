@@ -51,6 +51,9 @@ pub(crate) struct Document {
     /// Default: `1m`.
     #[serde(default = "minute")]
     pub(crate) timeout: HumanDuration,
+    /// A description of the system's own timeouts, such as `election timeout 1-2s`. Runs and
+    /// comparisons print it, because it determines the cost of a failover.
+    pub(crate) timing: Option<String>,
     /// The names of a node's TCP ports, at most six. With a list, chaos-ctl chooses the numbers. A
     /// mapping derives or pins them: `{CLIENT: any, PEER: CLIENT + 1}`, or
     /// `{CLIENT: 9000 + 10 * ID}`. Default: CLIENT, PEER and HTTP, but only for a server built on
@@ -76,7 +79,8 @@ pub(crate) struct Document {
     #[cfg_attr(test, schemars(with = "schema::Client"))]
     pub(crate) client: ClientKind,
     /// The operations that the client supports: put and get, optionally with cas and delete, or
-    /// append and list. You may add status to either set. Default: `[put, get]`.
+    /// append and list. A write-only client has only put or only append. You may add status to any
+    /// set. Default: `[put, get]`.
     pub(crate) operations: Option<BTreeSet<Operation>>,
     /// The guarantees that decide the verdict. `durable` means that no acknowledged write is lost.
     /// A violation of an unlisted guarantee is reported, but the run can still pass. `integrity`
@@ -106,7 +110,8 @@ pub(crate) struct Document {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping such as {rate: 100, value: 64}")]
 pub(crate) struct LoadLimits {
-    /// The maximum number of operations per second. Default: 400, except with a built-in client.
+    /// The maximum number of operations per second. Default: 400 with a client script, and for etcd
+    /// under disk faults.
     pub(crate) rate: Option<Count>,
     /// The maximum value size, at least 16 bytes. Default: the scenario's value size, usually 128
     /// bytes.
@@ -269,6 +274,21 @@ pub(crate) enum Operation {
     List,
     /// Reports whether the node is the leader.
     Status,
+}
+
+impl Operation {
+    /// The name in a system file, and in the client protocol.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Put => "put",
+            Self::Get => "get",
+            Self::Cas => "cas",
+            Self::Delete => "delete",
+            Self::Append => "append",
+            Self::List => "list",
+            Self::Status => "status",
+        }
+    }
 }
 
 /// A guarantee that a system makes.

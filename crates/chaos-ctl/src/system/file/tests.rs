@@ -177,7 +177,7 @@ fn invalid_optional_key_is_rejected_with_its_line() {
         ("timeout: 2h", "at most 1h"),
         ("promises: [fast]", "unknown value `fast`"),
         ("operations: []", "unsupported set of operations"),
-        ("operations: [put, status]", "unsupported set of operations"),
+        ("operations: [get, status]", "unsupported set of operations"),
         ("operations: [append, list, cas]", "unsupported set of operations"),
         ("operations: [put, get, append, list]", "unsupported set of operations"),
     ];

@@ -259,7 +259,12 @@ impl ProbeState {
 
     /// Whether a node is participating in the cluster.
     pub(super) fn is_serving(&self, id: NodeId, now: Instant) -> bool {
-        self.handles_writes(id, now) && self.has_caught_up(id)
+        self.handles_writes(id, now) && self.has_caught_up(id) && self.responds(id, now)
+    }
+
+    /// Whether the node itself is up. Its client may send the writes to another node.
+    fn responds(&self, id: NodeId, now: Instant) -> bool {
+        !self.has_status || self.nodes[&id].status(now).is_some()
     }
 
     /// Whether a node has caught up since the last fault, as far as its status shows. A witness,
@@ -280,9 +285,8 @@ impl ProbeState {
         }
         let rejects =
             node.rejected.is_some_and(|(_, last)| now.duration_since(last) < RESPONSE_TTL);
-        let responds = rejects && (!self.has_status || node.status(now).is_some());
         let other_writes = || self.nodes.values().any(|other| other.accepts_writes(now));
-        self.only_leader_writes() && responds && other_writes()
+        self.only_leader_writes() && rejects && other_writes()
     }
 
     /// Whether a new cluster is ready.
@@ -315,7 +319,8 @@ impl ProbeState {
             let failed = |id| {
                 Some(format!("`status` failed on {id}: {}", self.nodes[id].status_error.as_ref()?))
             };
-            lines.extend(members.iter().find_map(failed));
+            let failure = members.iter().find_map(failed);
+            lines.extend(failure.filter(|line| !lines.contains(line)));
         }
         lines
     }
@@ -327,6 +332,10 @@ impl ProbeState {
         }
         let progress = match (&node.status, node.applied(), node.catch_up) {
             (Some(_), None, _) => "`status` no longer reports `applied`".to_owned(),
+            _ if !self.responds(id, now) && self.has_caught_up(id) => {
+                let error = node.status_error.as_deref().unwrap_or("no response");
+                return Some(format!("`status` failed on {id}: {error}"));
+            }
             (_, _, CatchUp::Unknown | CatchUp::Done) => return None,
             (_, Some(applied), CatchUp::Behind(target)) => {
                 format!("`applied` is {applied}, but the leader had {target}")

@@ -21,12 +21,21 @@ const OTHER_SERVER_TIMEOUT: Duration = ANSWER_TIMEOUT.saturating_sub(Duration::f
 /// Checks that the client cannot reach anything while no node is running. Otherwise the run would
 /// write to another server, which its faults would never affect.
 pub(super) async fn check_no_other_server(system: &System, probes: &Probes) -> Result<(), Failure> {
-    let has_list = system.supports(Operation::Append);
-    let read = if has_list { Request::List } else { Request::Get { key: "probe".to_owned() } };
+    let probe = || "probe-offline".to_owned();
+    let requests = [
+        (Operation::List, Request::List),
+        (Operation::Get, Request::Get { key: "probe".to_owned() }),
+        (Operation::Status, Request::Status),
+        (Operation::Append, Request::Append { value: probe() }),
+        (Operation::Put, Request::Put { key: "probe".to_owned(), value: probe() }),
+    ];
+    let mut supported = requests.into_iter().filter(|(operation, _)| system.supports(*operation));
+    let (_, request) = supported.next().expect("every client can write");
     let (_, mut client) = probes.connector.clients().pop_first().expect("a cluster has a node");
-    match timeout(OTHER_SERVER_TIMEOUT, client.ask(&read)).await {
+    match timeout(OTHER_SERVER_TIMEOUT, client.ask(&request)).await {
         Ok(Ok(Answer::Ok(_))) => {
-            let message = format!("the client responded to {} with `ok`", describe_request(&read));
+            let message =
+                format!("the client responded to {} with `ok`", describe_request(&request));
             Err(Failure::usage(format!("{message}, although no node is running")).hint(
                 "the client must use the ports from its variables, and return `fail` or `unknown` \
                  on error",
@@ -42,7 +51,7 @@ pub(super) async fn check_no_other_server(system: &System, probes: &Probes) -> R
 pub(super) async fn try_operations(system: &System, probes: &Probes) -> Result<(), Failure> {
     let mut clients = probes.connector.clients();
     let deadline = Instant::now() + RETRY_TIMEOUT;
-    for attempt in 1.. {
+    for attempt in system.first_smoke_test.. {
         let id = probes.state().latest_writer().expect("a ready cluster has acknowledged a write");
         let client = clients.get_mut(&id).expect("each node has a client").as_mut();
         match try_once(system, client, &format!("{SMOKE_TEST_PREFIX}{attempt}")).await? {
@@ -63,13 +72,9 @@ struct WrongResponse {
     hint: &'static str,
 }
 
-/// Describes the first incorrect response to a series of requests. `name` must be unused as a key
-/// and as a value.
-async fn try_once(
-    system: &System,
-    client: &mut dyn NodeClient,
-    name: &str,
-) -> Result<Option<WrongResponse>, Failure> {
+/// Each request of the smoke test with its expected reply, and the number of those with short
+/// values.
+fn steps(system: &System, name: &str) -> (Vec<(Request, Reply)>, usize) {
     // The values are not in alphabetical order, to catch a client that sorts its list.
     let [first, second] = ["z", "a"].map(|suffix| format!("{name}-{suffix}"));
     let get = || Request::Get { key: name.to_owned() };
@@ -81,7 +86,6 @@ async fn try_once(
         value: first.clone(),
     };
 
-    // Each step is a request with its expected reply.
     let mut steps = Vec::new();
     if system.supports(Operation::Append) {
         let values = vec![first.clone(), second.clone()];
@@ -101,20 +105,34 @@ async fn try_once(
         let delete = Request::Delete { key: name.to_owned() };
         steps.extend([(delete, Reply::Done), (get(), Reply::Value(None))]);
     }
+    let is_supported =
+        |(request, _): &(Request, Reply)| !system.file.is_write_only() || !is_read(request);
+    steps.retain(is_supported);
     let short_steps = steps.len();
     if system.supports(Operation::Put) {
         let bytes = system.file.value_bytes(LoadPlan::default().value.0);
         let width = usize::try_from(bytes).expect("the value size fits in usize");
         let full_size = format!("{first:x<width$.width$}");
-        steps.extend([(put(&full_size), Reply::Done), holds(&full_size)]);
+        steps.extend(
+            [(put(&full_size), Reply::Done), holds(&full_size)].into_iter().filter(is_supported),
+        );
     }
+    (steps, short_steps)
+}
 
+/// Describes the first incorrect response to a series of requests. `name` must be unused as a key
+/// and as a value.
+async fn try_once(
+    system: &System,
+    client: &mut dyn NodeClient,
+    name: &str,
+) -> Result<Option<WrongResponse>, Failure> {
+    let (steps, short_steps) = steps(system, name);
     for (index, (request, expected)) in steps.iter().enumerate() {
         let mut response = send(client, request, name).await?;
         // A read may lag behind the write before it.
         for _ in 0..10 {
-            if response != Answer::Ok(expected.clone()) && [get(), Request::List].contains(request)
-            {
+            if response != Answer::Ok(expected.clone()) && is_read(request) {
                 sleep(Duration::from_millis(200)).await;
                 response = send(client, request, name).await?;
             }
@@ -143,6 +161,10 @@ async fn try_once(
         return Ok(Some(WrongResponse { message, hint }));
     }
     Ok(None)
+}
+
+fn is_read(request: &Request) -> bool {
+    matches!(request, Request::Get { .. } | Request::List)
 }
 
 /// Sends a request. A returned list is filtered to the values that start with `name`.

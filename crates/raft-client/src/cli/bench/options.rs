@@ -1,9 +1,11 @@
 //! The command line options of `bench`.
 
+mod foreign;
 mod plan;
 
 use std::path::PathBuf;
 
+use chaos_files::foreign::ForeignCluster;
 use clap::ValueEnum;
 use raft_bench::{Arrivals, KeyChoice, Mix, Plan, SMALL_VALUE_BYTES_MAX, Sizes, System};
 use raft_config::discovery;
@@ -20,6 +22,9 @@ use super::report::expect::Expectation;
 /// Default connections per node for large values. More do not increase throughput.
 const LARGE_VALUE_CONNECTIONS: usize = 4;
 
+const DEFAULT_VALUES: Sizes = Sizes { min: 128, max: 128 };
+const DEFAULT_ATTEMPT_TIMEOUT: HumanDuration = HumanDuration(std::time::Duration::from_secs(1));
+
 /// etcd's default client address.
 const ETCD_ENDPOINT: &str = "127.0.0.1:2379";
 
@@ -30,13 +35,17 @@ const LIMITS: &str = "Timeouts";
 const CHECKS: &str = "Checks and comparisons";
 const REPORT: &str = "Report and files";
 
-#[derive(Debug, clap::Args)]
+#[derive(Clone, Debug, clap::Args)]
 #[command(args_conflicts_with_subcommands = true)]
 #[command(override_usage = "raft-client bench [CONCURRENCY REQUESTS] [OPTIONS] | COMMAND")]
 #[expect(clippy::struct_excessive_bools, reason = "each is a command-line flag")]
 pub(crate) struct BenchArguments {
     #[command(subcommand)]
     pub(super) command: Option<BenchCommand>,
+
+    /// The third-party cluster that `chaos-ctl` runs, if it is the target.
+    #[arg(skip)]
+    foreign: Option<ForeignCluster>,
 
     /// The same as --concurrency
     #[arg(conflicts_with = "concurrency", requires = "second_number", hide = true)]
@@ -66,7 +75,7 @@ pub(crate) struct BenchArguments {
     /// In-flight and overdue requests then have 2 s to finish, or more on a slow cluster. With
     /// --requests, the run stops at whichever limit it reaches first.
     #[arg(short = 'z', long, value_name = "TIME", value_parser = parse_timeout)]
-    duration: Option<HumanDuration>,
+    pub(super) duration: Option<HumanDuration>,
 
     /// Requests per second [default: as many as possible]
     ///
@@ -105,7 +114,7 @@ pub(crate) struct BenchArguments {
     /// it for each node. Each client runs one process, and the commands are assigned round-robin.
     #[arg(long, value_name = "COMMAND", conflicts_with_all = ["system", "pipeline", "connections",
         "until_faults", "propose", "consistency", "read_from", "attempt_timeout",
-        "calibrate", "save"])]
+        "calibrate"])]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     client: Vec<String>,
 
@@ -175,7 +184,7 @@ pub(crate) struct BenchArguments {
 
     /// Size of each value in bytes, for example 128, 4k or 1MiB, or a random size in a range, for
     /// example 64-1024.
-    #[arg(long, default_value = "128", value_name = "SIZE")]
+    #[arg(long, default_value_t = DEFAULT_VALUES, value_name = "SIZE")]
     #[arg(help_heading = DATA, hide_short_help = true)]
     value_size: Sizes,
 
@@ -217,7 +226,7 @@ pub(crate) struct BenchArguments {
     read_from: Readers,
 
     /// Timeout for each attempt.
-    #[arg(short = 't', long, default_value = "1s", value_name = "TIME", value_parser = parse_timeout)]
+    #[arg(short = 't', long, default_value_t = DEFAULT_ATTEMPT_TIMEOUT, value_name = "TIME", value_parser = parse_timeout)]
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     attempt_timeout: HumanDuration,
 
@@ -241,7 +250,7 @@ pub(crate) struct BenchArguments {
     /// unavail<2s, errors<0.1%, lost=0 or ops>5000. Can be repeated.
     #[arg(long = "expect", value_name = "EXPR")]
     #[arg(help_heading = CHECKS, hide_short_help = true)]
-    expectations: Vec<Expectation>,
+    pub(super) expectations: Vec<Expectation>,
 
     /// Save the results as a named baseline, for --against.
     #[arg(long, value_name = "NAME", value_parser = baseline_name)]
@@ -319,7 +328,7 @@ pub(crate) struct BenchArguments {
 }
 
 /// Subcommands that do not run a benchmark.
-#[derive(Debug, clap::Subcommand)]
+#[derive(Clone, Debug, clap::Subcommand)]
 pub(super) enum BenchCommand {
     /// Compare two runs, by default the last two
     ///
@@ -493,16 +502,15 @@ impl BenchArguments {
 
     /// The path of the `chaos-ctl` event log, which records the faults injected into the target.
     fn events(&self, target: &ClusterTarget) -> Option<PathBuf> {
-        match self.system {
-            System::Raft if !self.uses_external_clients() => target.events.clone(),
-            System::Raft | System::Etcd => {
-                std::env::var_os(chaos_files::progress::EVENTS_VARIABLE).map(PathBuf::from)
-            }
-        }
+        let is_supervised = self.system == System::Raft || self.foreign.is_some();
+        target.events.clone().filter(|_| is_supervised)
     }
 
     /// The target's addresses. The cluster file does not list etcd's.
     pub(super) fn endpoints(&self, target: &ClusterTarget) -> Vec<String> {
+        if let Some(foreign) = &self.foreign {
+            return foreign.addresses.clone();
+        }
         let is_from_cluster_file = target.cluster.is_some();
         match self.system {
             System::Etcd if target.is_default || is_from_cluster_file => {

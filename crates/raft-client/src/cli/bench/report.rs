@@ -351,6 +351,9 @@ fn write_cpu_time(out: &mut String, summary: &LoadReport) -> fmt::Result {
     // `three_digits` divides by 1000, so it shows these nanoseconds as microseconds.
     let per_operation = |time: Duration| three_digits(micros(time).saturating_mul(1000) / ok);
     write!(out, "\ncpu us/op   client {}", per_operation(cpu.client))?;
+    if !cpu.scripts.is_zero() {
+        write!(out, "   client script {}", per_operation(cpu.scripts))?;
+    }
     for NodeCpu { node, leads, cpu } in &cpu.nodes {
         let role = if *leads { "leader " } else { "" };
         write!(out, "   {role}n{node} {}", per_operation(*cpu))?;

@@ -82,8 +82,11 @@ pub(super) fn summarise(bench: &Bench) -> (LoadReport, TimeSeries) {
         messages: recorder.messages.clone(),
         ..LoadReport::default()
     };
-    let conditions =
-        Conditions { reaches_leader: run.reaches_leader, has_added_clients: run.has_added_clients };
+    let conditions = Conditions {
+        reaches_leader: run.reaches_leader,
+        has_added_clients: run.has_added_clients,
+        cores: std::thread::available_parallelism().map_or(1, usize::from) as u64,
+    };
     summary.warnings = warnings(&summary, conditions);
     (summary, take_series(&mut recorder, run.started_at, omitted))
 }

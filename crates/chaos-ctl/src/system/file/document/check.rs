@@ -228,21 +228,22 @@ impl Document {
     fn check_operations(&self, source: &Source) -> Result<(), ConfigError> {
         use Operation::{Append, Cas, Delete, Get, Put, Status};
         let Some(operations) = &self.operations else { return Ok(()) };
-        let is_set = |needed: [Operation; 2], optional: &[Operation]| {
+        let is_set = |needed: &[Operation], optional: &[Operation]| {
             needed.iter().all(|operation| operations.contains(operation))
                 && operations
                     .iter()
                     .all(|operation| needed.contains(operation) || optional.contains(operation))
         };
-        if is_set([Put, Get], &[Cas, Delete, Status])
-            || is_set([Append, Operation::List], &[Status])
+        if is_set(&[Put, Get], &[Cas, Delete, Status])
+            || is_set(&[Put], &[Status])
+            || is_set(&[Append], &[Operation::List, Status])
         {
             return Ok(());
         }
         let error = source.error_at(&[Key("operations")], "unsupported set of operations");
         Err(error.with_hint(
-            "use [put, get], optionally with cas and delete, or [append, list]; either set may \
-             also include status",
+            "use [put, get], optionally with cas and delete, or [append, list], or only put or \
+             append; any set may also include status",
         ))
     }
 

@@ -33,6 +33,8 @@ fn response_to_a_request_sent_before_the_exit_is_ignored() {
     assert!(state.report(IDS[0], exited).is_err());
     assert!(!state.is_serving(IDS[0], exited));
     state.record_write(IDS[0], exited, DONE);
+    assert!(!state.is_serving(IDS[0], exited), "the client may have written to another node");
+    state.record_status(IDS[0], exited, status(false));
     assert!(state.is_serving(IDS[0], exited));
     assert!(!state.is_serving(IDS[0], exited + RESPONSE_TTL));
 }

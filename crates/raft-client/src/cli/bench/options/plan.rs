@@ -11,7 +11,7 @@ use crate::cli::target::ClusterTarget;
 /// The largest payload. The store accepts 8 MiB, including the encoding of the command.
 const VALUE_BYTES_MAX: usize = (8 << 20) - 64;
 
-/// Appended values are short, because a single response contains the whole list.
+/// Appended values that are read back are short, because a single response contains the whole list.
 const LIST_VALUES: Sizes = Sizes { min: 16, max: 16 };
 
 /// Minimum size of a value that identifies its write.
@@ -90,6 +90,8 @@ impl BenchArguments {
             final_reads: self.final_reads,
             events: self.events(target),
             clients: self.client.clone(),
+            cluster_name: target.cluster.clone(),
+            is_write_only: self.is_write_only(),
             client_log: self.client_log.clone(),
             workers_min: self.autoscales_clients().then_some(DEFAULT_CLIENTS),
             readers: usize::from(self.readers),
@@ -135,7 +137,7 @@ impl BenchArguments {
         }
     }
 
-    fn shape(&self) -> Shape {
+    pub(super) fn shape(&self) -> Shape {
         // `--verify` detects the most anomalies with appends, but `--history` cannot record the
         // resulting lists.
         let prefers_append = self.verify && !self.put && self.history.is_none();
@@ -147,7 +149,8 @@ impl BenchArguments {
             Kind::Put
         };
         let mix = self.mix.clone().unwrap_or_else(|| Mix::only(fallback));
-        let is_list = self.uses_external_clients() && mix.has(Kind::Append);
+        let is_read_back = self.history.is_some() && !self.is_write_only();
+        let is_list = self.uses_external_clients() && mix.has(Kind::Append) && is_read_back;
         Shape {
             mix,
             sizes: if is_list { LIST_VALUES } else { self.value_size },

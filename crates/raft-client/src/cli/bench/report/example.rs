@@ -167,7 +167,11 @@ pub(super) fn summary() -> LoadReport {
         variation: [].into(),
         histogram: bins(),
         rtt_us: Some(latency(5_000, 361_000)),
-        cpu: Cpu { client: MS(400), nodes: vec![NodeCpu { node: 3, leads: true, cpu: MS(800) }] },
+        cpu: Cpu {
+            client: MS(400),
+            scripts: MS(0),
+            nodes: vec![NodeCpu { node: 3, leads: true, cpu: MS(800) }],
+        },
         busy_percent: None,
         schedule_lag_us: None,
         writes: Some(service()),

@@ -48,12 +48,14 @@ fn connections(summary: &LoadReport) -> String {
 
 fn cluster(summary: &LoadReport) -> String {
     let Cluster { name, nodes, up, leader, .. } = &summary.cluster;
-    if summary.load.has_clients() {
+    if summary.load.has_clients() && name == Cluster::OF_CLIENTS {
         return format!("at the start, {up} of {nodes} --client commands returned `ok`");
     }
     let mut text = format!("cluster `{name}` has {}", counted(*nodes, "node"));
     // For etcd, only the members in `--endpoints` are queried.
-    if up < nodes && summary.load.system != "etcd" {
+    if up < nodes && summary.load.has_clients() {
+        text = format!("{text}, {up} serving");
+    } else if up < nodes && summary.load.system != "etcd" {
         text = format!("{text}, {up} reachable");
     }
     if *leader != 0 {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use chaos_files::check::BusyMachine;
 use chaos_files::load_report::{LoadReport, OpReport};
 use raft_bench::Kind;
-use raft_console::numbers::{as_float, counted, grouped, rounded};
+use raft_console::numbers::{as_float, counted, grouped, micros, rounded};
 
 /// The benchmark is single-threaded. At this utilisation, requests and responses queue up in the
 /// client.
@@ -17,6 +17,10 @@ const RUN_DURATION_MIN: Duration = Duration::from_millis(250);
 /// A run has missed its rate if less than this fraction of the due operations completed.
 const RATE_REACHED_MIN: f64 = 0.9;
 
+/// Client programs limit a run if they use this share of the machine's CPU time, or of the time
+/// that the requests took.
+const SCRIPT_SHARE_MIN: f64 = 0.5;
+
 /// Inputs to the warnings that are not in the summary.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Conditions {
@@ -24,10 +28,14 @@ pub(crate) struct Conditions {
     pub(crate) reaches_leader: bool,
     /// Whether additional client programs were started during the run.
     pub(crate) has_added_clients: bool,
+    /// The number of CPU cores.
+    pub(crate) cores: u64,
 }
 
 pub(crate) fn warnings(summary: &LoadReport, conditions: Conditions) -> Vec<String> {
-    let bottleneck = client_bottleneck(summary).or_else(|| missed_rate(summary, conditions));
+    let bottleneck = client_bottleneck(summary)
+        .or_else(|| script_bottleneck(summary, conditions.cores))
+        .or_else(|| missed_rate(summary, conditions));
     let misses = summary.ops.iter().filter_map(|op| high_miss_rate(summary, op));
     let needs_leader = summary.writes.is_some() || summary.load.consistency == "linearizable";
     let is_forwarded = needs_leader && !conditions.reaches_leader && summary.cluster.nodes > 1;
@@ -44,6 +52,28 @@ fn client_bottleneck(summary: &LoadReport) -> Option<String> {
             rounded(busy * 100.0).min(100)
         )
     })
+}
+
+fn script_bottleneck(summary: &LoadReport, cores: u64) -> Option<String> {
+    // A fixed rate that was reached is not limited by anything.
+    let is_limited = |rate| summary.ops_per_s < RATE_REACHED_MIN * rate;
+    if summary.elapsed() < RUN_DURATION_MIN || !summary.load.rate_per_s.is_none_or(is_limited) {
+        return None;
+    }
+    let used_us = as_float(micros(summary.cpu.scripts));
+    let request_us = |op: &OpReport| op.service_us.unwrap_or(op.latency_us).mean * op.ok;
+    let totals = [
+        (summary.elapsed_us * cores, "of the machine's CPU time"),
+        (summary.ops.iter().map(request_us).sum(), "of each request's time"),
+    ];
+    let shares = totals.into_iter().filter(|(total_us, _)| *total_us > 0);
+    let mut shares = shares.map(|(total_us, name)| (used_us / as_float(total_us), name));
+    let (share, name) = shares.find(|(share, _)| SCRIPT_SHARE_MIN <= *share)?;
+    Some(format!(
+        "the client script was the bottleneck, because it used {} % {name}; the system may be \
+         faster with another client",
+        rounded(share * 100.0).min(100)
+    ))
 }
 
 /// Warns if too few clients or a slow cluster kept the run from reaching its rate. An outage also
@@ -135,7 +165,7 @@ mod tests {
         run.schedule_lag_us = Some(Latency::default());
         run.ops[PUT].service_us = Some(run.latency_us);
         change(&mut run);
-        warnings(&run, Conditions { reaches_leader: true, has_added_clients: false })
+        warnings(&run, Conditions { reaches_leader: true, has_added_clients: false, cores: 2 })
     }
 
     fn wait_for_clients(run: &mut LoadReport, p50: u64) {
@@ -182,6 +212,20 @@ mod tests {
             let warnings = with_rate(change);
             assert!(warnings.len() == 1 && warnings[0].contains(part), "{part}: {warnings:?}");
         }
+    }
+
+    #[test]
+    fn a_client_script_that_uses_most_of_the_cpu_is_the_bottleneck() {
+        let closed_loop = |scripts_ms, mean_us| {
+            let mut run = example::summary();
+            run.cpu.scripts = MS(scripts_ms);
+            run.ops.iter_mut().for_each(|op| op.latency_us.mean = mean_us);
+            script_bottleneck(&run, 2).unwrap_or_default()
+        };
+        assert!(closed_loop(18_000, 10_000).contains("used 75 % of the machine's CPU time"));
+        assert!(closed_loop(9_000, 1_000).contains("used 77 % of each request's time"));
+        assert_eq!(closed_loop(9_000, 10_000), "");
+        assert_eq!(with_rate(|run| run.cpu.scripts = MS(18_000)), [""; 0]);
     }
 
     #[test]
