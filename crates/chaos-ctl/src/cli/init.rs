@@ -31,6 +31,9 @@ pub(super) struct InitArgs {
     #[arg(long, value_name = "NAME", num_args = 0..=1, default_missing_value = "mine",
           value_parser = system_name, conflicts_with_all = ["nodes", "base_port", "name"])]
     system: Option<String>,
+    /// With --system: generate the files for a gRPC server that has `GetLeader` and `Propose`
+    #[arg(long, requires = "system")]
+    grpc: bool,
 }
 
 /// Parses a system name. A `.yaml` suffix is accepted, because `--system` takes a file name in
@@ -70,10 +73,17 @@ const SYSTEM_TEMPLATES: [(&str, &str); 3] = [
     ("_server.py", include_str!("../../templates/system_server.py")),
 ];
 
+/// The same for a gRPC server.
+const GRPC_TEMPLATES: [(&str, &str); 2] = [
+    (".yaml", include_str!("../../templates/grpc.yaml")),
+    ("_client.py", include_str!("../../templates/grpc_client.py")),
+];
+
 impl InitArgs {
     pub(super) fn run(&self) -> Result<ProgramExit, Failure> {
         let text = match &self.system {
-            Some(name) => write_system(name)?,
+            Some(name) if self.grpc => grpc_text(name, &write_system(name, &GRPC_TEMPLATES)?),
+            Some(name) => sample_text(name, &write_system(name, &SYSTEM_TEMPLATES)?),
             None => self.cluster_file(),
         };
         Output::stdout().line(text.trim_end());
@@ -98,11 +108,11 @@ impl InitArgs {
     }
 }
 
-/// Writes the files for a new system to the working directory, all or nothing. Returns the message
-/// to print.
-fn write_system(name: &str) -> Result<String, Failure> {
+/// Writes the files for a new system to the working directory, all or nothing. Returns their
+/// names.
+fn write_system(name: &str, templates: &[(&str, &str)]) -> Result<String, Failure> {
     let mut created = Vec::new();
-    for (end, template) in SYSTEM_TEMPLATES {
+    for (end, template) in templates {
         let path = format!("{name}{end}");
         let written = File::create_new(&path).and_then(|mut file| {
             created.push(path.clone());
@@ -116,15 +126,29 @@ fn write_system(name: &str) -> Result<String, Failure> {
             return Err(unwritable(&path, &error));
         }
     }
-    let files = created.join(", ");
+    Ok(created.join(", "))
+}
+
+fn grpc_text(name: &str, files: &str) -> String {
     let program = quoted(&invoked_name());
-    Ok(format!(
+    format!(
+        "wrote {files}
+
+The client needs python3, and `pip install grpcio-tools`. Set `start`, PROTO and the method names in {name}.yaml, and run:
+  {program} check-system {name}.yaml
+  {program} up --system {name}.yaml"
+    )
+}
+
+fn sample_text(name: &str, files: &str) -> String {
+    let program = quoted(&invoked_name());
+    format!(
         "wrote {files}
 
 The files work as they are, with python3. Try them, and then put your own server into {name}.yaml:
   {program} check-system {name}.yaml
   {program} run power-loss --system {name}.yaml"
-    ))
+    )
 }
 
 fn unwritable(path: &str, error: &io::Error) -> Failure {

@@ -6,6 +6,7 @@ mod errors;
 mod parallel;
 mod processes;
 mod templates;
+mod up;
 mod verdicts;
 
 use std::fs;
