@@ -1,6 +1,7 @@
 //! The `bench` command.
 
 mod baselines;
+mod capacity;
 mod cleanup;
 mod explain;
 mod keys;
@@ -57,6 +58,9 @@ impl BenchArguments {
             return run_command(command, &self.baselines(target), format);
         }
         let adapted = self.adapted_to(target)?;
+        if self.find_rate {
+            return Box::pin(adapted.find_capacity(target, format)).await;
+        }
         adapted.run_workload(target, format).await
     }
 

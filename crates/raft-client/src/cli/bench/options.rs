@@ -86,6 +86,14 @@ pub(crate) struct BenchArguments {
     #[arg(short, long, value_name = "N")]
     rate: Option<Count>,
 
+    /// Find the highest rate that meets --expect
+    ///
+    /// Tries several rates for 2 s each, and confirms the result in a run of 15 s, or of
+    /// --duration. Prints the latency at each rate. Exits with code 6 if no rate meets the limits.
+    #[arg(long, requires = "expectations", conflicts_with_all = ["rate", "requests", "first_number",
+        "until_faults", "verify", "read_back", "save", "against", "tui", "out", "details"])]
+    pub(super) find_rate: bool,
+
     /// Request mix, such as put=8,get=2 [default: put]
     ///
     /// The request types are put, get, cas, append and propose, each with an optional weight.

@@ -38,6 +38,12 @@ const WARMUP_DIVISOR: u32 = 50;
 /// Upper bound on the default warm-up.
 const WARMUP_MAX: std::time::Duration = std::time::Duration::from_secs(2);
 
+/// The default warm-up of each step of `--find-rate`.
+const STEP_WARMUP: std::time::Duration = std::time::Duration::from_millis(200);
+
+/// The number of built-in clients whose closed loop estimates a system's capacity.
+const SATURATING_CLIENTS: u16 = 200;
+
 impl BenchArguments {
     pub(in super::super) fn plan(&self, target: &ClusterTarget) -> Result<Plan, Failure> {
         let usage = |message: &str| Err(Failure::usage(message.to_owned(), None));
@@ -105,6 +111,18 @@ impl BenchArguments {
         };
         self.check(&plan).map_err(|error| Failure::usage(error, None))?;
         Ok(plan)
+    }
+
+    /// The options for one step of `--find-rate`. Without a rate, it saturates the system.
+    pub(in super::super) fn step(&self, rate: Option<u64>, duration: std::time::Duration) -> Self {
+        let saturates = rate.is_none() && !self.uses_external_clients();
+        Self {
+            rate: rate.map(Count),
+            duration: Some(HumanDuration(duration)),
+            warmup: self.warmup.or(Some(HumanDuration(STEP_WARMUP))),
+            concurrency: self.concurrency.or(saturates.then_some(SATURATING_CLIENTS)),
+            ..self.clone()
+        }
     }
 
     /// Whether the rate determines the number of clients. `--readers` requires a fixed number.

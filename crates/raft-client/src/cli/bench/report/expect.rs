@@ -97,6 +97,36 @@ impl Expectation {
         self.metric == Metric::Lost
     }
 
+    /// Whether a lower load makes the expectation easier to meet.
+    pub(crate) fn is_upper_limit(&self) -> bool {
+        let is_lower = matches!(self.relation, Relation::Greater | Relation::AtLeast);
+        !is_lower && self.metric != Metric::Rate
+    }
+
+    /// The number of operations without which a run cannot meet the expectation.
+    pub(crate) fn samples_min(&self) -> f64 {
+        match self.metric {
+            Metric::Latency(_, Statistic::Percentile(percent)) => {
+                TAIL_SAMPLES_MIN / fraction_above(percent)
+            }
+            _ => TAIL_SAMPLES_MIN,
+        }
+    }
+
+    /// The limit in microseconds, if the expectation is about a latency.
+    pub(crate) fn latency_limit_us(&self) -> Option<u64> {
+        match (self.metric, self.bound) {
+            (Metric::Latency(..), Bound::Time(limit_us)) => Some(limit_us),
+            _ => None,
+        }
+    }
+
+    /// The latency that the expectation limits, in microseconds, if the run has measured it.
+    pub(crate) fn latency_us(&self, summary: &LoadReport, series: &TimeSeries) -> Option<u64> {
+        let Metric::Latency(kind, statistic) = self.metric else { return None };
+        latencies(summary, series, kind, statistic).ok().map(|(measured, _)| measured)
+    }
+
     /// Checks the expectation for a run.
     pub(crate) fn judge(&self, summary: &LoadReport, series: &TimeSeries) -> Kept {
         match (self.evaluate_metric(summary, series), summary.class_without_success()) {
