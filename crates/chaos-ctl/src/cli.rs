@@ -129,6 +129,7 @@ fn run(command: Command) -> Result<ProgramExit, Failure> {
         Command::Run(_)
         | Command::SearchWorker(_)
         | Command::Replay(_)
+        | Command::Compare(_)
         | Command::CheckSystem(_) => true,
         Command::Up(up) => up.needs_thread(),
         _ => false,
@@ -163,7 +164,7 @@ fn run(command: Command) -> Result<ProgramExit, Failure> {
             Command::Replay(replay) => replay.run().await,
             Command::Verify(verify) => verify.run(),
             Command::Report(report) => report.run(),
-            Command::Compare(args) => args.run(),
+            Command::Compare(args) => args.run().await,
             Command::List => Ok(run::list()),
             Command::ListFaults(args) => args.run(),
             Command::Clean(args) => args.run(),

@@ -11,6 +11,7 @@ mod engine;
 mod final_reads;
 pub(crate) mod search;
 mod sequence;
+mod speed;
 mod start;
 #[cfg(test)]
 mod tests;

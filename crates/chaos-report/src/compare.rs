@@ -1,5 +1,6 @@
 //! Compares two runs: two server versions, two systems, or a baseline and a run with faults.
 
+mod loads;
 mod names;
 
 use std::path::{Path, PathBuf};
@@ -99,8 +100,18 @@ impl Comparison {
             let intact = run.states_with_leaders().filter(|states| states.line_counts.is_intact());
             intact.map(States::leader_changes)
         });
-        let figures = figures(results, changes);
-        let notes = notes(&runs, &names);
+        let mut figures = figures(results, changes);
+        let mut notes = notes(&runs, &names);
+        if let Some(differences) = loads::differences(dirs, results) {
+            for figure in &mut figures {
+                figure.change = None;
+                figure.verdict = Trend::NotCompared;
+            }
+            notes.insert(
+                0,
+                format!("the runs are not ranked, because their loads differ: {differences}"),
+            );
+        }
         Ok(Self { runs, names, summaries, figures, notes })
     }
 

@@ -1,6 +1,6 @@
 //! The report of a chaos run: [`write()`] reads a run directory and writes a self-contained page,
 //! `report.html`, into it. [`write_pictures()`] writes only the timeline, for other documents.
-//! [`Comparison`] compares two runs.
+//! [`Comparison`] compares two runs, and [`SystemComparison`] several systems.
 //!
 //! * The page can be emailed and opened anywhere: it loads no resources, and its content security
 //!   policy enforces that. JavaScript is optional, and lets users zoom the timeline.
@@ -16,6 +16,7 @@ mod costs;
 mod dashboard;
 mod page;
 mod run;
+mod systems;
 mod text;
 
 use std::io::Write as _;
@@ -32,6 +33,7 @@ pub use dashboard::dashboard_page;
 use run::Run;
 pub use run::clients::{client_findings, client_groups};
 use run::span::Span;
+pub use systems::{MeasuredSystem, SystemComparison, SystemRow};
 
 /// The report's file name in the run directory.
 pub const FILE_NAME: &str = "report.html";

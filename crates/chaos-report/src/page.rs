@@ -7,6 +7,7 @@ mod integrity;
 mod key_numbers;
 mod overview;
 pub(crate) mod replay;
+pub(crate) mod systems;
 mod verdict;
 mod violations;
 

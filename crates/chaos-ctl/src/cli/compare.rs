@@ -1,44 +1,70 @@
-//! `chaos-ctl compare` compares two finished runs, in the terminal and as HTML.
+//! `chaos-ctl compare` runs several systems and compares them, or compares two finished runs. It
+//! prints a table, and writes it as HTML.
+
+mod systems;
 
 use std::path::{Path, PathBuf};
 
 use chaos_report::{Comparison, RunSummary};
 use clap::Args;
 
+use self::systems::SystemOptions;
 use super::report::unreadable;
 use crate::exit::{Failure, ProgramExit};
 use crate::output::{Output, TextWidth};
+use crate::system::BUILTIN;
 use crate::verdict::comparison_table::comparison_lines;
 
-/// Compare two runs: outages, throughput, latency and leader changes
+/// Compare systems under the same load and faults, or two runs
 ///
-/// For example, compare two server versions, or two systems. The command prints a table, and writes
-/// an HTML page with both timelines. It reports a result as better or worse only if the difference
-/// is statistically significant.
+/// Given systems, as in `compare raft etcd mine.yaml`, the command runs them in turns, and shows
+/// their throughput, latency, failure costs and lost writes.
+///
+/// Given two run directories, it reports a result as better or worse only if the loads are equal,
+/// and the difference is statistically significant.
 #[derive(Debug, Args)]
 pub(super) struct CompareArgs {
-    /// The directory of the first run
-    #[arg(value_name = "RUN_DIR")]
-    before: PathBuf,
-    /// The directory of the second run
-    #[arg(value_name = "RUN_DIR")]
-    after: PathBuf,
+    /// Two or more systems (raft, etcd or files), or the directories of two runs
+    #[arg(value_name = "SYSTEM|RUN_DIR", required = true, num_args = 2..)]
+    subjects: Vec<PathBuf>,
     /// The HTML output file [default: compare.html, or none with --json]
     #[arg(long = "out", value_name = "FILE")]
     output: Option<PathBuf>,
     /// Print the results as one JSON object
     #[arg(long)]
     json: bool,
+    #[command(flatten, next_help_heading = "Systems")]
+    options: SystemOptions,
+}
+
+/// Whether an argument names a system. A run's directory may have the name of a built-in system.
+fn is_system(subject: &Path) -> bool {
+    let is_builtin = BUILTIN.iter().any(|(name, _)| subject == Path::new(name));
+    subject.is_file() || (is_builtin && !subject.join(chaos_files::results::FILE_NAME).exists())
 }
 
 impl CompareArgs {
-    pub(super) fn run(&self) -> Result<ProgramExit, Failure> {
-        let comparison = Comparison::read([&self.before, &self.after]).map_err(unreadable)?;
-        let page = match &self.output {
-            None if self.json => None,
-            None => Some(Path::new("compare.html")),
-            Some(file) => Some(file.as_path()),
-        };
+    pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
+        let has_systems = self.subjects.iter().any(|subject| is_system(subject));
+        let is_run = |subject: &&PathBuf| subject.is_dir() && !is_system(subject);
+        match (self.subjects.iter().find(is_run), &self.subjects[..]) {
+            (Some(run), _) if has_systems || self.options != SystemOptions::default() => {
+                let message = format!("{} is a directory, and not a system", run.display());
+                Err(Failure::usage(message).hint("compare either systems, or two finished runs"))
+            }
+            _ if has_systems => Box::pin(self.compare_systems()).await,
+            (_, [before, after]) => self.compare_runs([before, after]),
+            _ => Err(Failure::usage("only two runs can be compared at a time")),
+        }
+    }
+
+    fn page(&self) -> Option<&Path> {
+        self.output.as_deref().or((!self.json).then_some(Path::new("compare.html")))
+    }
+
+    fn compare_runs(&self, dirs: [&Path; 2]) -> Result<ProgramExit, Failure> {
+        let comparison = Comparison::read(dirs).map_err(unreadable)?;
+        let page = self.page();
         if let Some(file) = page {
             comparison.write(file).map_err(unreadable)?;
         }

@@ -217,7 +217,7 @@ impl ScenarioArgs {
 }
 
 /// Finds a scenario by name or path.
-fn find(name: &str, system: &SystemFile) -> Result<Scenario, Failure> {
+pub(super) fn find(name: &str, system: &SystemFile) -> Result<Scenario, Failure> {
     if let Some(scenario) = system.scenario(name).or_else(|| builtin(name)) {
         return Ok(scenario);
     }

@@ -1,6 +1,7 @@
 //! Chaos testing of a system defined by a system file. The system is `systems/star.py`, which has
 //! selectable bugs.
 
+mod compare;
 mod custom;
 mod errors;
 mod parallel;

@@ -46,6 +46,21 @@ fn stalled_workload_is_noted() {
 }
 
 #[test]
+fn runs_with_different_loads_are_not_ranked() {
+    let offered = |rate: u64| json!({"rate_per_s": rate, "concurrency": 10, "value_bytes": 128, "mix": "put=1", "portable": false});
+    let before = run(10, 13_000, |results| results["load"] = offered(1500));
+    let after = run(10, 1_250_000, |results| results["load"] = offered(400));
+    let comparison = compared(&before, &after);
+    assert_eq!(trend(&comparison, "median_outage_us"), (Trend::NotCompared, String::new()));
+    let note =
+        "the runs are not ranked, because their loads differ: 1 500 and 400 requests per second";
+    assert_eq!(comparison.notes(), [note]);
+
+    let same = run(10, 1_250_000, |results| results["load"] = offered(1500));
+    assert_eq!(trend(&compared(&before, &same), "median_outage_us").0, Trend::Worse);
+}
+
+#[test]
 fn clear_differences_are_better_or_worse() {
     let before = run(10, 13_000, |_| ());
     let after = run(10, 1_250_000, |results| {
