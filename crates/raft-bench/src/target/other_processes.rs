@@ -8,7 +8,7 @@ use raft_console::process_stat::ProcessStat;
 use tokio::time::{Instant, sleep};
 
 /// The binaries that run, load or inject faults into a cluster. Their CPU time is attributed to the
-/// run.
+/// run, as is that of their descendants: any system's nodes, and its client scripts.
 const PARTICIPANTS: [&str; 4] = ["raft-server", "etcd", "raft-client", "chaos-ctl"];
 
 /// The kernel accounts per-process CPU time in 10 ms ticks, so a shorter run cannot be measured.
@@ -62,11 +62,8 @@ impl OtherProcesses {
 
 impl Snapshot {
     fn now(servers: &[i32]) -> Option<Self> {
-        let is_participant = |process: &ProcessStat| {
-            let is_known = PARTICIPANTS.contains(&&*process.name) || servers.contains(&process.pid);
-            is_known && process.pid.unsigned_abs() != std::process::id()
-        };
-        let participants: Vec<ProcessStat> = ProcessStat::all().filter(is_participant).collect();
+        let mut participants = participants(ProcessStat::all().collect(), servers);
+        participants.retain(|process| process.pid.unsigned_abs() != std::process::id());
         let cpu_time =
             participants.iter().map(|process| process.cpu_time + process.children_cpu_time).sum();
         Some(Self { at: Instant::now(), time: CpuTime::now()?.including(cpu_time), participants })
@@ -84,5 +81,45 @@ impl Snapshot {
         }
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         BusyMachine::of(self.time.others_since(&start.time), cores, self.participants.len())
+    }
+}
+
+/// The processes that belong to the run.
+fn participants(mut others: Vec<ProcessStat>, servers: &[i32]) -> Vec<ProcessStat> {
+    let mut found: Vec<ProcessStat> = Vec::new();
+    loop {
+        let belongs = |process: &mut ProcessStat| {
+            PARTICIPANTS.contains(&&*process.name)
+                || servers.contains(&process.pid)
+                || found.iter().any(|parent| parent.pid == process.parent)
+        };
+        let generation: Vec<ProcessStat> = others.extract_if(.., belongs).collect();
+        if generation.is_empty() {
+            return found;
+        }
+        found.extend(generation);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_nodes_of_a_supervisor_are_not_other_processes() {
+        let process = |pid: i32, name: &str, parent: i32| ProcessStat {
+            pid,
+            name: name.into(),
+            parent,
+            ..ProcessStat::all().next().unwrap()
+        };
+        let all = vec![
+            process(12, "java", 11),
+            process(10, "chaos-ctl", 1),
+            process(11, "sh", 10),
+            process(20, "java", 1),
+        ];
+        let pids: Vec<i32> = participants(all, &[]).iter().map(|process| process.pid).collect();
+        assert_eq!(pids, [10, 11, 12]);
     }
 }
