@@ -81,14 +81,18 @@ fn chart(steps: &[&Step], limit: Option<&Expectation>) -> Vec<String> {
         None => "p99 latency against offered load, on a log scale".to_owned(),
     };
     let bar = |step: &&Step| {
-        let filled = step.charted_us.map_or(0, length);
+        let (filled, value) = match step.charted_us {
+            Some(us) => (length(us), three_digits(us) + " ms"),
+            // Dropped requests have no latency.
+            None if step.is_overloaded() => (BAR_COLUMNS, "overloaded".to_owned()),
+            None => (0, "unknown".to_owned()),
+        };
         let symbol = |column| match column {
             _ if Some(column) == limit_us.map(length) => '|',
             _ if column <= filled => '#',
             _ => ' ',
         };
         let bar: String = (1..=BAR_COLUMNS).map(symbol).collect();
-        let value = step.charted_us.map_or("unknown".to_owned(), |us| three_digits(us) + " ms");
         format!("{:>9}/s  {bar}  {value}", grouped(step.rate_per_s))
     };
     [title].into_iter().chain(steps.iter().map(bar)).collect()
