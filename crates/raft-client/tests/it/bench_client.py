@@ -41,12 +41,16 @@ def execute(op: str, key: str = "", value: str = "", expected: str = "") -> dict
     return {"swapped": True}
 
 
-for line in sys.stdin:
+for earlier, line in enumerate(sys.stdin):
     request = json.loads(line)
     number = request.pop("id")
-    if request["op"] == "put" and "hang" in BEHAVIOUR:
+    if request["op"] == "put" and "hang" in BEHAVIOUR and earlier:  # The first request is a probe.
         print(os.getpid(), file=sys.stderr, flush=True)
         time.sleep(100)
+    if request["op"] in ("get", "list") and "write-only" in BEHAVIOUR:
+        sys.exit("no such operation")
+    if "slow" in BEHAVIOUR:
+        time.sleep(0.01)
     if request["op"] == "put" and "crash" in BEHAVIOUR:
         raise ConnectionRefusedError("the node is down")
     with (STORE / "lock").open("w") as lock:

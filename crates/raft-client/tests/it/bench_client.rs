@@ -313,3 +313,32 @@ fn keys_are_deleted_if_the_client_can() {
         assert_eq!(std::fs::read_to_string(store.path("bench-0000000001")).unwrap(), "kept");
     }
 }
+
+#[test]
+fn write_only_client_can_be_benchmarked_and_saved() {
+    if !has_python() {
+        return;
+    }
+    let store = Store::new();
+    for workload in ["--append", "--put"] {
+        let report = store.report(&["write-only"], &format!("{workload} -c 2 -n 20 --save a"), 0);
+        assert_eq!((&report["ok"], &report["client_exits"]), (&20.into(), &Value::Null));
+    }
+    assert!(store.path(".raft/other-clusters/baselines/a.json").is_file());
+}
+
+/// One client that takes 10 ms cannot complete more than 100 requests per second.
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn capacity_search_stays_below_the_rate_of_a_slow_client() {
+    if !has_python() {
+        return;
+    }
+    let arguments = "--append -c 1 --find-rate --expect p50<500ms -z 2s";
+    let report = Store::new().report(&["slow"], arguments, 0);
+    assert!(report["rate_per_s"].as_u64().unwrap() < 100, "{report:#}");
+    let steps = report["steps"].as_array().unwrap();
+    assert!(steps.iter().any(|step| step["kept"] == false), "{report:#}");
+    let last = steps.last().unwrap();
+    assert_eq!((&last["rate_per_s"], &last["kept"]), (&report["rate_per_s"], &true.into()));
+}
