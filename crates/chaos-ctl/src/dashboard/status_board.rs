@@ -89,6 +89,8 @@ impl StatusBoard {
 
     fn title(&self) -> String {
         match &self.cluster.foreign {
+            // `up` names the cluster after its system.
+            Some(system) if system.split(' ').next() == Some(&self.name) => system.clone(),
             Some(system) => format!("{} on {system}", self.name),
             None => self.name.clone(),
         }
