@@ -200,17 +200,18 @@ impl Run {
                 return Err(failure);
             }
         };
-        let others_percent = || cpu.zip(CpuTime::now()).map(|(then, now)| now.others_since(&then));
+        let others_percent = |scripts| Some(CpuTime::now()?.including(scripts).others_since(&cpu?));
         Box::pin(self.run_under_load(faults, Box::new(clients), others_percent, &dir)).await
     }
 
     /// Injects the faults into a cluster whose clients have started, and evaluates the evidence.
-    /// `others_percent` measures the share of the CPU time that other processes have used.
+    /// `others_percent` measures the share of the CPU time that other processes have used, given
+    /// the time of the client scripts. Those are killed, so no parent inherits their CPU time.
     async fn run_under_load(
         &self,
         mut faults: FaultInjector,
         clients: Box<dyn Workload>,
-        others_percent: impl FnOnce() -> Option<u32>,
+        others_percent: impl FnOnce(Duration) -> Option<u32>,
         dir: &Path,
     ) -> Result<FinishedRun, Failure> {
         let costs = &faults.supervisor.journal().costs;
@@ -242,7 +243,7 @@ impl Run {
         &self,
         mut engine: Engine,
         plan_result: Result<(), Failure>,
-        others_percent: impl FnOnce() -> Option<u32>,
+        others_percent: impl FnOnce(Duration) -> Option<u32>,
         dir: &Path,
     ) -> Result<FinishedRun, Failure> {
         let healed = engine.faults.heal_all_faults().await;
@@ -269,7 +270,7 @@ impl Run {
         let leftovers = engine.faults.supervisor.stop("the scenario has finished").await?;
         let cluster = engine.faults.supervisor.verdict(recovery, leftovers);
         engine.faults.stop_proxies().await;
-        let others_percent = others_percent();
+        let others_percent = others_percent(clients.script_cpu_time());
         let not_written = not_written.map_err(Failure::from).and(self.write_executed(&engine, dir));
         let logs = read_logs(&engine.faults.supervisor);
         let not_written =

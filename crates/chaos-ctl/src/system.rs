@@ -36,7 +36,7 @@ pub(crate) use self::file::{
     check_name,
 };
 pub(crate) use self::layouts::ids_for_ports;
-pub(crate) use self::limits::{RATE_MAX, adapt_builtin, adapt_defaults, adapt_load};
+pub(crate) use self::limits::{adapt_builtin, adapt_defaults, adapt_load};
 pub(crate) use self::scripts::{SCRIPTS, exe_path};
 use crate::NodeId;
 use crate::exit::Failure;

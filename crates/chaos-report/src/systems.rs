@@ -202,7 +202,10 @@ fn notes(MeasuredSystem { saturated, paced, results, .. }: &MeasuredSystem) -> V
         notes.extend(warnings.map(|warning| format!("{stage}: {warning}")));
     }
     if saturated.load.has_clients() {
-        notes.push("its client is a script, whose time is part of each request".to_owned());
+        notes.push(
+            "its client is a script, whose CPU time and timeouts are part of the results"
+                .to_owned(),
+        );
     }
     if results.faults.iter().all(|fault| fault.leader_before.is_none())
         && !results.faults.is_empty()

@@ -37,10 +37,12 @@ pub(super) struct CompareArgs {
     options: SystemOptions,
 }
 
-/// Whether an argument names a system. A run's directory may have the name of a built-in system.
+/// Whether an argument names a system. A run's directory may have the name of a built-in system,
+/// and a JSON file is a result.
 fn is_system(subject: &Path) -> bool {
+    let is_system_file = subject.is_file() && subject.extension().is_none_or(|kind| kind != "json");
     let is_builtin = BUILTIN.iter().any(|(name, _)| subject == Path::new(name));
-    subject.is_file() || (is_builtin && !subject.join(chaos_files::results::FILE_NAME).exists())
+    is_system_file || (is_builtin && !subject.join(chaos_files::results::FILE_NAME).exists())
 }
 
 impl CompareArgs {

@@ -49,7 +49,7 @@ const SNAPSHOT_ENTRIES: u64 = 100_000;
 pub(super) struct UpArgs {
     #[command(flatten)]
     cluster: ClusterArgs,
-    /// The system to run: raft, etcd or a file
+    /// What to run: raft, etcd or a file
     ///
     /// Another system's cluster is stored in .raft/NAME, where NAME is the system's name.
     #[arg(long, value_name = "SYSTEM", default_value = "raft",

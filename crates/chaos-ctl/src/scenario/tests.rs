@@ -113,9 +113,13 @@ impl Lab {
         let setup = run.client_setup("raft-client".into(), &faults.supervisor, dir.path());
         let costs = &faults.supervisor.journal().costs;
         let workload = Box::new(FakeWorkload::start(cluster.clone(), costs, setup));
-        let finished =
-            Box::pin(run.run_under_load(faults, workload, || self.others_percent, dir.path()))
-                .await;
+        let finished = Box::pin(run.run_under_load(
+            faults,
+            workload,
+            |_scripts| self.others_percent,
+            dir.path(),
+        ))
+        .await;
 
         let log = std::fs::read_to_string(dir.path().join("events.jsonl")).unwrap();
         let event = |line| serde_json::from_str::<EventLine>(line).unwrap().event;

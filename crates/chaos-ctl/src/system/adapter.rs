@@ -113,7 +113,7 @@ pub(crate) trait Adapter: Sync {
 
     /// The benchmarks that generate this workload.
     fn benches(&self, _file: &SystemFile, load: &LoadPlan, _nodes: usize) -> Benches {
-        Benches::built_in(load, WRITE_ONCE)
+        Benches::built_in(load, WRITE_ONCE).with_spare_writers(load)
     }
 
     /// The guarantees for etcd transactions, watches, leases and locks. `None` if these are

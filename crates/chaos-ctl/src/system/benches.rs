@@ -48,6 +48,8 @@ pub(super) const WRITE_ONCE_AND_DELETE: TracedWrites = TracedWrites {
     ..WRITE_ONCE
 };
 
+const SPARE_WRITERS_MAX: usize = 1000;
+
 impl Benches {
     /// Splits the workers evenly between the benchmarks.
     pub(super) fn built_in(load: &LoadPlan, traced: TracedWrites) -> Self {
@@ -62,6 +64,15 @@ impl Benches {
             traced,
             text: format!("{clients}: half use {}, half {}", shared_text(load), traced.text),
         }
+    }
+
+    /// In a comparison, adds a worker for each write that is due within an attempt's timeout of one
+    /// second. Otherwise all workers would wait for lost requests, and an outage would be rounded
+    /// up to that timeout.
+    pub(super) fn with_spare_writers(self, load: &LoadPlan) -> Self {
+        let Some(rate) = load.rate.filter(|_| load.portable) else { return self };
+        let due = usize::try_from(rate.0 / 2).unwrap_or(usize::MAX).min(SPARE_WRITERS_MAX);
+        Self { traced_workers: self.traced_workers.max(due), ..self }
     }
 }
 

@@ -12,7 +12,7 @@ use crate::plan::{Condition, Custom, Draw, Fault, LoadPlan, Scenario, Step, Targ
 
 /// The maximum operations per second with client scripts or fsync interception. At higher rates,
 /// the harness would starve the nodes of CPU.
-pub(crate) const RATE_MAX: u64 = 400;
+const RATE_MAX: u64 = 400;
 
 /// The fallback duration of a fault that should last until its node needs a snapshot, if the nodes
 /// do not report that.
@@ -89,6 +89,7 @@ impl SystemFile {
         let remark = match self.load.rate {
             _ if unlimited.load.rate != scenario.load.rate => "",
             Some(_) => ", the limit in the system file",
+            None if scenario.load.portable => "",
             None => ", the default limit for this system; `load.rate` in a scenario file raises it",
         };
         Some(format!("{} per second{remark}", counted(rate, "request")))

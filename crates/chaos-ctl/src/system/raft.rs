@@ -87,7 +87,8 @@ impl Adapter for Raft {
     }
 
     fn benches(&self, _file: &SystemFile, load: &LoadPlan, _nodes: usize) -> Benches {
-        Benches::built_in(load, if load.portable { WRITE_ONCE } else { APPEND_TO_LISTS })
+        let traced = if load.portable { WRITE_ONCE } else { APPEND_TO_LISTS };
+        Benches::built_in(load, traced).with_spare_writers(load)
     }
 
     fn store(&self) -> Option<StoreGuarantees> {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use chaos_files::fault::FaultResult;
 use chaos_files::load_report::LoadReport;
@@ -36,6 +37,11 @@ impl ClientResults {
     /// The report of the client that records the history.
     pub(super) fn recorder(&self, system: &System) -> Option<&LoadReport> {
         if system.file.has_one_workload() { self.lists.as_ref() } else { self.registers.as_ref() }
+    }
+
+    /// The CPU time that client scripts used for the workloads.
+    pub(crate) fn script_cpu_time(&self) -> Duration {
+        self.registers.iter().chain(&self.lists).map(|report| report.cpu.scripts).sum()
     }
 
     /// Why the history may be incomplete. `None` if it is complete.

@@ -19,12 +19,15 @@ use crate::output::{Output, TextWidth, invoked_name, print_stderr, quoted};
 use crate::plan::{Scenario, builtin};
 use crate::process::signals::Signals;
 use crate::scenario::Run;
-use crate::system::{RATE_MAX, SystemFile, adapt_builtin, adapt_defaults};
+use crate::system::{SystemFile, adapt_builtin, adapt_defaults};
 
 const DEFAULT_SCENARIO: &str = "failure-modes";
 
 /// The default number of clients. With a client script, each is a process.
 const CLIENTS: u16 = 20;
+
+/// The default rate. On two cores, it leaves a restarted JVM enough CPU time to catch up.
+const RATE: u64 = 200;
 
 /// The options that apply only to systems.
 #[derive(Debug, Default, PartialEq, Args)]
@@ -35,21 +38,23 @@ pub(super) struct SystemOptions {
     /// The number of faults
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     rounds: Option<u32>,
-    /// Requests per second, for the latencies and during the faults [default: 400, or the lowest
-    /// limit in a system file]
+    /// Requests per second [default: 200]
+    ///
+    /// The rate applies to the latencies and during the faults. A system file's `load.rate` can
+    /// lower the default.
     #[arg(long, value_name = "N")]
     rate: Option<Count>,
     /// The number of concurrent requests [default: 20]
     #[arg(short, long, value_name = "N", value_parser = clap::value_parser!(u16).range(2..=1000))]
     concurrency: Option<u16>,
     /// Override a setting in each system file that has it; can be repeated
-    #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value)]
+    #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value, hide_short_help = true)]
     set: Vec<(String, String)>,
     /// The random seed
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", hide_short_help = true)]
     seed: Option<u64>,
     /// The output directory, with a run for each system [default: .raft/run-compare-SYSTEM]
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", hide_short_help = true)]
     dir: Option<PathBuf>,
 }
 
@@ -98,7 +103,7 @@ impl SystemOptions {
             scenario.duration = None;
         }
         let chosen_rate = self.rate.or(scenario.load.rate);
-        scenario.load.rate = chosen_rate.or(Some(Count(RATE_MAX)));
+        scenario.load.rate = chosen_rate.or(Some(Count(RATE)));
         scenario.load.concurrency = self.concurrency.unwrap_or(scenario.load.concurrency);
         scenario.load.portable = true;
         scenario.nodes = common_size(subjects)?.unwrap_or(scenario.nodes);

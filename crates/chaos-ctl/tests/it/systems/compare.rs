@@ -10,7 +10,7 @@ use super::{CHAOS_CTL, Lab, assert_output};
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn systems_run_under_the_same_load_and_share_a_table() {
-    let Some(lab) = Lab::new(&[("ports:", "timing: no elections\nload: {rate: 200}\nports:")])
+    let Some(lab) = Lab::new(&[("ports:", "timing: no elections\nload: {rate: 180}\nports:")])
     else {
         return;
     };
@@ -23,7 +23,7 @@ fn systems_run_under_the_same_load_and_share_a_table() {
     assert_output(&text(&output.stderr), &["[1/4] raft", "[4/4] star: faults"], &[]);
     let comparison: Value = serde_json::from_slice(&output.stdout).unwrap();
     let [ours, star] = [0, 1].map(|column| &comparison["systems"][column]);
-    assert_eq!((&ours["load"], &ours["load"]["rate_per_s"]), (&star["load"], &200.into()));
+    assert_eq!((&ours["load"], &ours["load"]["rate_per_s"]), (&star["load"], &180.into()));
     assert_eq!(
         (&ours["verdict"], &star["verdict"]),
         (&"PASS".into(), &"PASS".into()),
