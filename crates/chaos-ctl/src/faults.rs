@@ -208,8 +208,10 @@ impl FaultInjector {
         let all_respond = view.responses().count() == self.supervisor.members().len();
         let leader = view.leader().map(|(leader, _)| leader);
         let nodes = self.guards().victims(&draw, leader);
+        let is_electing =
+            leader.is_none() && self.supervisor.cluster().system().file.reports_leader();
         if !all_respond
-            || leader.is_none()
+            || is_electing
             || !self.supervisor.is_healthy()
             || !self.guards().is_allowed(&draw.fault, &nodes, MaxDown::Minority)
         {

@@ -88,6 +88,13 @@ fn the_basic_commands_work_on_a_scripted_system() {
 }
 
 #[test]
+fn random_faults_need_no_known_leader() {
+    let Some(lab) = Lab::new(&[("[put, get, status]", "[put, get]")]) else { return };
+    let _up = Up::start(&lab, &["star.yaml", "--kill-interval", "100ms", "--max-faults", "1"]);
+    wait_for("a kill", || lab.read(".raft/star/events.jsonl").contains("SIGKILL"));
+}
+
+#[test]
 fn another_system_never_takes_over_the_data_of_raft_server() {
     let Some(lab) = Lab::new(&[]) else { return };
     let server = built("raft-server");
