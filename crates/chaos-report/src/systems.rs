@@ -91,7 +91,11 @@ impl SystemComparison {
             Some(lost) => (Some(lost), grouped(lost)),
             None => missing("not checked"),
         }));
-        rows.push(self.row("verdict", "", |system| missing(system.results.verdict.name())));
+        rows.push(self.row("verdict", "", |MeasuredSystem { results, .. }| {
+            let is_qualified = results.exit == ProgramExit::Done && results.writes_lost.is_none();
+            let remark = if is_qualified { ", unchecked" } else { "" };
+            missing(&format!("{}{remark}", results.verdict.name()))
+        }));
         rows
     }
 
@@ -185,7 +189,7 @@ fn outage(system: &MeasuredSystem, name: &str) -> Cell {
 
 fn notes(MeasuredSystem { saturated, paced, results, .. }: &MeasuredSystem) -> Vec<String> {
     let mut notes = Vec::new();
-    if results.exit != ProgramExit::Done {
+    if results.exit != ProgramExit::Done || results.writes_lost.is_none() {
         notes.push(results.why.clone());
     }
     let reports = [("throughput", saturated), ("latency", paced)];

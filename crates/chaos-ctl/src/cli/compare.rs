@@ -50,7 +50,11 @@ impl CompareArgs {
         let has_systems = self.subjects.iter().any(|subject| is_system(subject));
         let is_run = |subject: &&PathBuf| subject.is_dir() && !is_system(subject);
         match (self.subjects.iter().find(is_run), &self.subjects[..]) {
-            (Some(run), _) if has_systems || self.options != SystemOptions::default() => {
+            (Some(_), _) if !has_systems && self.options != SystemOptions::default() => {
+                Err(Failure::usage("finished runs have their load and faults already")
+                    .hint("omit the options for systems, or compare systems instead of runs"))
+            }
+            (Some(run), _) if has_systems => {
                 let message = format!("{} is a directory, and not a system", run.display());
                 Err(Failure::usage(message).hint("compare either systems, or two finished runs"))
             }

@@ -1,6 +1,6 @@
 //! Runs several systems in turns, under the same load and faults.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use chaos_report::{MeasuredSystem, SystemComparison};
@@ -16,10 +16,10 @@ use crate::events::Format;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::machine::MachineLimits;
 use crate::output::{Output, TextWidth, invoked_name, print_stderr, quoted};
-use crate::plan::{Scenario, builtin};
+use crate::plan::{LoadPlan, Scenario, builtin};
 use crate::process::signals::Signals;
 use crate::scenario::Run;
-use crate::system::{SystemFile, adapt_builtin, adapt_defaults};
+use crate::system::{Operation, SystemFile, adapt_builtin, adapt_defaults};
 
 const DEFAULT_SCENARIO: &str = "failure-modes";
 
@@ -42,7 +42,7 @@ pub(super) struct SystemOptions {
     ///
     /// The rate applies to the latencies and during the faults. A system file's `load.rate` can
     /// lower the default.
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", value_parser = positive_rate)]
     rate: Option<Count>,
     /// The number of concurrent requests [default: 20]
     #[arg(short, long, value_name = "N", value_parser = clap::value_parser!(u16).range(2..=1000))]
@@ -56,6 +56,13 @@ pub(super) struct SystemOptions {
     /// The output directory, with a run for each system [default: .raft/run-compare-SYSTEM]
     #[arg(long, value_name = "DIR", hide_short_help = true)]
     dir: Option<PathBuf>,
+}
+
+fn positive_rate(text: &str) -> Result<Count, String> {
+    match text.parse::<Count>().map_err(|error| error.to_string())? {
+        Count(0) => Err("the rate must be above 0".to_owned()),
+        rate => Ok(rate),
+    }
 }
 
 /// A system, with the argument and the settings that select it.
@@ -106,6 +113,12 @@ impl SystemOptions {
         scenario.load.rate = chosen_rate.or(Some(Count(RATE)));
         scenario.load.concurrency = self.concurrency.unwrap_or(scenario.load.concurrency);
         scenario.load.portable = true;
+        let can_get = |subject: &Subject| subject.file.operations.contains(&Operation::Get);
+        if (is_builtin || scenario.load.mix == LoadPlan::default().mix)
+            && !subjects.iter().all(can_get)
+        {
+            scenario.load.mix.retain(|kind, _| kind == "put");
+        }
         scenario.nodes = common_size(subjects)?.unwrap_or(scenario.nodes);
         scenario.seed =
             self.seed.or(scenario.seed).or_else(|| Some(rand::random_range(1..1_000_000)));
@@ -127,7 +140,10 @@ impl SystemOptions {
             }
         }
         scenario.load.rate = chosen_rate.or(scenario.load.rate);
-        scenario.revalidate().map_err(Failure::usage)?;
+        let unsuitable = |error| {
+            Failure::usage(format!("{name}: {error}")).hint("--scenario selects other faults")
+        };
+        scenario.revalidate().map_err(unsuitable)?;
         Ok(scenario)
     }
 
@@ -168,6 +184,11 @@ impl CompareArgs {
     pub(super) async fn compare_systems(&self) -> Result<ProgramExit, Failure> {
         let subjects = self.options.subjects(&self.subjects)?;
         let scenario = self.options.scenario(&subjects)?;
+        if let Some(dir) = self.page().and_then(Path::parent)
+            && !Path::new(".").join(dir).is_dir()
+        {
+            return Err(Failure::usage(format!("--out: {} is not a directory", dir.display())));
+        }
         let format = if self.json { Format::Silent } else { Format::Brief };
         let runs = subjects.into_iter().map(|subject| self.options.run(subject, &scenario, format));
         let runs: Vec<Run> = runs.collect::<Result<_, _>>()?;
@@ -265,8 +286,6 @@ fn text(comparison: &SystemComparison, width: TextWidth) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
-
     use super::*;
 
     fn subjects(more: &str) -> Vec<Subject> {
@@ -281,6 +300,14 @@ mod tests {
         let load = scenario.unwrap().load;
         assert_eq!((load.rate, load.value.0, load.portable), (Some(Count(90)), 32, true));
         assert_eq!(load.mix_text(), "get=40,put=45");
+    }
+
+    #[test]
+    fn nobody_reads_if_one_system_cannot() {
+        for operations in ["operations: [put]", "operations: [append, list]"] {
+            let scenario = SystemOptions::default().scenario(&subjects(operations)).unwrap();
+            assert_eq!(scenario.load.mix.keys().collect::<Vec<_>>(), ["put"]);
+        }
     }
 
     #[test]

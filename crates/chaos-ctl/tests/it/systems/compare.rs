@@ -57,6 +57,8 @@ fn invalid_comparisons_are_rejected_before_anything_runs() {
         (&["raft", "run"], "run is a directory, and not a system"),
         (&["raft", "star.yaml", "--set", "NO=1"], "no system has the setting `NO`"),
         (&["raft", "star.yaml", "--rate", "0"], "the rate must be above 0"),
+        (&["raft", "star.yaml", "--out", "no/c.html"], "--out: no is not a directory"),
+        (&["run", "run", "--rate", "5"], "omit the options for systems"),
         (&["run", "run", "run"], "only two runs"),
     ] {
         assert_output(&lab.expect(2, &[&["compare"], args].concat()), &[message], &[]);
