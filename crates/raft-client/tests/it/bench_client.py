@@ -49,6 +49,8 @@ for earlier, line in enumerate(sys.stdin):
         time.sleep(100)
     if request["op"] in ("get", "list") and "write-only" in BEHAVIOUR:
         sys.exit("no such operation")
+    if "break" in BEHAVIOUR and earlier:
+        BEHAVIOUR.append("refuse")
     if "slow" in BEHAVIOUR:
         time.sleep(0.01)
     if request["op"] == "put" and "crash" in BEHAVIOUR:

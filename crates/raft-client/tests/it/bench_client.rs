@@ -327,6 +327,30 @@ fn write_only_client_can_be_benchmarked_and_saved() {
     assert!(store.path(".raft/other-clusters/baselines/a.json").is_file());
 }
 
+#[test]
+fn run_without_a_success_keeps_the_baseline() {
+    if !has_python() {
+        return;
+    }
+    let store = Store::new();
+    let baseline = || std::fs::read(store.path(".raft/other-clusters/baselines/a.json")).unwrap();
+    store.report(&[""], "--append -c 1 -n 5 --save a", 0);
+    let good = baseline();
+    let output = store.bench(&["break"], "--append -c 1 -n 5 --save a");
+    assert!(stdout(&output).contains("NOT SAVED as a: no request succeeded"), "{output:?}");
+    assert_eq!(baseline(), good);
+}
+
+#[test]
+fn capacity_search_rejects_a_limit_for_an_absent_operation() {
+    if !has_python() {
+        return;
+    }
+    let output = Store::new().bench(&[""], "--append -c 1 --find-rate --expect get.p50<1s");
+    assert_eq!(output.status.code(), Some(2));
+    assert!(stderr(&output).contains("that the workload does not have"), "{output:?}");
+}
+
 /// One client that takes 10 ms cannot complete more than 100 requests per second.
 #[test]
 #[ignore = "long: scripts/check runs it"]

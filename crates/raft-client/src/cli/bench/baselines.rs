@@ -300,12 +300,15 @@ impl Baselines<'_> {
         }
     }
 
-    /// Saves the run as a baseline if requested, unless it was interrupted.
+    /// Saves the run as a baseline if requested, unless it was interrupted or measured nothing.
     fn save_baseline(&self, summary: &LoadReport, evaluation: &mut Evaluation) {
         let Some(name) = self.save else { return };
         if summary.interrupted || summary.gave_up {
             evaluation.saved = false;
             evaluation.push_line(format_args!("NOT SAVED as {name}: the run ended early"));
+        } else if summary.ok == 0 {
+            evaluation.saved = false;
+            evaluation.push_line(format_args!("NOT SAVED as {name}: no request succeeded"));
         } else {
             let path = self.baseline_path(name);
             let replacement_note = if path.exists() { ", replacing an older run" } else { "" };

@@ -47,6 +47,10 @@ struct Step {
     rate_per_s: u64,
     duration_us: u64,
     ops_per_s: f64,
+    /// The requests that failed, or whose outcome is unknown.
+    errors: u64,
+    /// The requests that found no free client in time.
+    dropped: u64,
     latency_us: Latency,
     /// The latency that the chart shows: the first one that an expectation limits, or else p99.
     #[serde(skip)]
@@ -91,6 +95,10 @@ impl BenchArguments {
             let reason = saturated.messages.first().map_or("no response", String::as_str);
             let message = format!("no request succeeded: {reason}");
             return Err(exit::Failure::new(ProgramExit::NotAllDone, message).into());
+        }
+        if let Some(limit) = self.expectations.iter().find(|limit| !limit.applies_to(&saturated)) {
+            let message = format!("{limit} limits an operation that the workload does not have");
+            return Err(Failure::usage(message, Some("add it with --mix")));
         }
         let progress = format!("a closed loop reaches {} requests per second", grouped(estimate));
         print_message(format, "progress", &progress);
@@ -171,6 +179,8 @@ impl Runner<'_> {
             rate_per_s: rate,
             duration_us: micros(duration),
             ops_per_s: summary.ops_per_s,
+            errors: summary.failed + summary.unknown,
+            dropped: summary.dropped,
             latency_us: summary.latency_us,
             charted_us,
             expectations: expectations.iter().map(judge).collect(),
@@ -194,8 +204,10 @@ impl Trials for Runner<'_> {
         let duration = planned.max(Duration::from_secs(seconds));
         let (summary, series) = Box::pin(self.measure(Some(rate), duration)).await?;
         let step = self.judge(rate, duration, summary, &series);
+        let is_retry = self.steps.last().is_some_and(|last| last.rate_per_s == rate);
+        let again = if is_retry { " again" } else { "" };
         let progress =
-            format!("{}/s for {}: {}", grouped(rate), span(duration), text::result(&step));
+            format!("{}/s{again} for {}: {}", grouped(rate), span(duration), text::result(&step));
         print_message(self.format, "progress", &progress);
         let outcome = match (step.kept, step.is_overloaded()) {
             (true, _) => Outcome::Met,

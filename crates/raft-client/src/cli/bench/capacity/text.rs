@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use raft_console::fold::fold;
-use raft_console::numbers::{as_float, grouped, rounded, span, three_digits};
+use raft_console::numbers::{as_float, counted, grouped, rounded, span, three_digits};
 use raft_console::table::table;
 
 use super::super::report::expect::Expectation;
@@ -14,6 +14,9 @@ const COLUMNS: usize = 80;
 /// The length of the longest bar.
 const BAR_COLUMNS: u64 = 50;
 
+const UNSUCCESSFUL: &str =
+    "the table omits unsuccessful requests; a limit counts them as the slowest";
+
 /// The expectation whose latency the chart shows.
 pub(super) fn charted(expectations: &[Expectation]) -> Option<&Expectation> {
     expectations.iter().find(|limit| limit.latency_limit_us().is_some())
@@ -21,11 +24,12 @@ pub(super) fn charted(expectations: &[Expectation]) -> Option<&Expectation> {
 
 /// `met`, or what a step has missed.
 pub(super) fn result(step: &Step) -> String {
-    match step.expectations.iter().find(|judged| !judged.kept) {
+    let result = match step.expectations.iter().find(|judged| !judged.kept) {
         _ if step.is_overloaded() => "overloaded".to_owned(),
         Some(judged) => format!("missed {}: {}", judged.what, judged.measured),
         None => "met".to_owned(),
-    }
+    };
+    if step.errors == 0 { result } else { format!("{result}; {}", counted(step.errors, "error")) }
 }
 
 pub(super) fn report(capacity: &Capacity, expectations: &[Expectation]) -> String {
@@ -44,6 +48,9 @@ pub(super) fn report(capacity: &Capacity, expectations: &[Expectation]) -> Strin
     };
     let mut lines = vec![String::new(), table(header, steps.iter().map(row))];
     lines.extend(chart(&steps, charted(expectations)));
+    if steps.iter().any(|step| step.errors + step.dropped > 0) {
+        lines.push(UNSUCCESSFUL.to_owned());
+    }
     lines.push(String::new());
     lines
         .extend(capacity.warnings.iter().map(|text| fold(&format!("warning: {text}"), COLUMNS, 4)));
@@ -116,6 +123,11 @@ mod tests {
             expectations: vec![Judged { what: "p99<10ms".to_owned(), kept, measured }],
             ..Step::default()
         }
+    }
+
+    #[test]
+    fn errors_are_not_hidden_behind_overload() {
+        assert_eq!(result(&Step { errors: 40, ..step(40, 20, 2000) }), "overloaded; 40 errors");
     }
 
     #[test]

@@ -121,6 +121,12 @@ impl Expectation {
         }
     }
 
+    /// Whether the run has the type of operation that the expectation names, if it names one.
+    pub(crate) fn applies_to(&self, summary: &LoadReport) -> bool {
+        let Metric::Latency(Some(kind), _) = self.metric else { return true };
+        summary.ops.iter().any(|op| op.op == kind.name())
+    }
+
     /// The latency that the expectation limits, in microseconds, if the run has measured it.
     pub(crate) fn latency_us(&self, summary: &LoadReport, series: &TimeSeries) -> Option<u64> {
         let Metric::Latency(kind, statistic) = self.metric else { return None };
