@@ -22,6 +22,9 @@ lists:
 # `chaos-ctl compare` prints your server's timeouts if you describe them.
 # timing: election timeout 1-2s, heartbeat 100ms
 
+# A scenario offers 400 requests per second. If your server cannot sustain that, lower the limit.
+# load: {rate: 100}
+
 # Without `list`, lost writes are not checked. To add it, see the end of the client.
 client: exec python3 "$HERE/{name}_client.py"
 operations: [append, status]

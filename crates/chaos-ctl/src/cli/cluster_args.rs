@@ -202,7 +202,7 @@ pub(super) fn check_system(config: &ClusterSpec, system: &SystemFile) -> Result<
     let found = found.as_deref().unwrap_or("raft-server");
     let message = format!("cluster {} has the data of {found}", config.name);
     Err(Failure::usage(message)
-        .hint("start it with that system, or create another cluster with --name"))
+        .hint("pass that system with --system, or create another cluster with --name"))
 }
 
 fn offset_dir(config: &ClusterSpec, offset: u16) -> PathBuf {

@@ -126,6 +126,7 @@ pub(super) struct UpArgs {
     /// Wipe the data directories before starting
     ///
     /// The command fails if one of them is in use, belongs to another cluster, or has other files.
+    /// With --system, all files in a node's directory count as that node's.
     #[arg(long, help_heading = SETUP)]
     fresh: bool,
     /// Allow `partition`, `link`, `power-loss` and `disk`
@@ -495,7 +496,8 @@ async fn finish(
     let journal = supervisor.journal();
     let counts = journal.summary().to_string().replace('\n', "; ");
     let summary = format!("summary   {elapsed}; {counts}; {hashes}");
-    journal.print_text(&TextWidth::of_stdout().fold(&summary, 10));
+    // Only raft-server has hashes.
+    journal.print_text(&TextWidth::of_stdout().fold(summary.trim_end_matches("; "), 10));
     journal.print_text(&format!("events    {}", relative_path(&events)));
     Ok(supervisor.verdict(recovery, leftovers))
 }

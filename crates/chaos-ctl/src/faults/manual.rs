@@ -77,7 +77,7 @@ pub(super) fn require_capabilities(
     let hint = if state.numbers.is_in_scenario() {
         "a scenario has proxies only if it has link faults, and it controls its disks itself"
     } else {
-        "start it with `chaos-ctl up --lab`"
+        "stop it, and add --lab to its `chaos-ctl up` command"
     };
     Err(Failure::usage(format!("this cluster has no {missing}")).hint(hint))
 }

@@ -142,7 +142,7 @@ fn commands_stop_start_and_pause_nodes() {
     assert_eq!(hint, "error: there is no node n9; the nodes are n1 n2 n3\n");
     for lab in [&["partition", "leader"][..], &["link", "1:2", "--hang"], &["power-loss", "any"]] {
         let hint = cluster.rejected(lab, 2);
-        assert!(hint.ends_with("hint: start it with `chaos-ctl up --lab`\n"), "{hint}");
+        assert!(hint.ends_with("add --lab to its `chaos-ctl up` command\n"), "{hint}");
     }
     assert_eq!(cluster.succeed(&["heal"]), "there are no faults to heal\n");
 

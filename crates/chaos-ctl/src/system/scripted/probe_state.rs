@@ -315,7 +315,7 @@ impl ProbeState {
         if self.has_status && leaders.len() != 1 {
             let names =
                 if leaders.is_empty() { "no node".to_owned() } else { leaders.join(" and ") };
-            lines.push(format!("`status` reports `leader: true` for {names}"));
+            lines.push(format!("the client's `status` reports `leader: true` for {names}"));
             let failed = |id| {
                 Some(format!("`status` failed on {id}: {}", self.nodes[id].status_error.as_ref()?))
             };
