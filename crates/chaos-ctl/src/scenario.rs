@@ -35,13 +35,13 @@ use self::final_reads::finish_clients;
 use self::start::{StartError, StartedRun};
 use self::workload::Workload;
 use crate::dashboard::Feed;
-use crate::events::{Format, HumanMicros, micros, monotonic_us};
+use crate::events::{Event, Format, HumanMicros, micros, monotonic_us};
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
 use crate::faults::machine::MachineLimits;
 use crate::output::TextWidth;
-use crate::plan::{Plan, Scenario, Timing};
-use crate::process::ownership::MADE_BY_RUN;
+use crate::plan::{Fault, Plan, Scenario, Timing};
+use crate::process::ownership::{MADE_BY_RUN, has_set_aside};
 use crate::process::run_dir::check_space;
 use crate::process::scratch_cluster::check_dir;
 use crate::process::signals::Signals;
@@ -268,6 +268,7 @@ impl Run {
         let full_disk = check_space(dir).err();
 
         let leftovers = engine.faults.supervisor.stop("the scenario has finished").await?;
+        self.record_corruption(&mut engine.faults.supervisor);
         let cluster = engine.faults.supervisor.verdict(recovery, leftovers);
         engine.faults.stop_proxies().await;
         let others_percent = others_percent(clients.script_cpu_time());
@@ -300,6 +301,21 @@ impl Run {
             until: engine.faults.supervisor.compared_at(),
         };
         Ok(conclude(findings, engine, dir))
+    }
+
+    /// `raft-server` sets corrupt files aside and rejoins, which would hide the bug that corrupted
+    /// them.
+    fn record_corruption(&self, supervisor: &mut Supervisor) {
+        let damages =
+            |fault| matches!(fault, &Fault::BitFlip(_) | Fault::DataLoss(_) | Fault::Custom(_));
+        if self.system.has_opaque_files() || self.scenario.faults().any(damages) {
+            return;
+        }
+        for node in supervisor.cluster().config().nodes.clone() {
+            if has_set_aside(&node.data_dir) {
+                supervisor.journal().record(&Event::SetAside { node: node.id.0 });
+            }
+        }
     }
 
     fn describe(

@@ -267,6 +267,11 @@ events! {
             /// The time from SIGTERM to the kill.
             after_us: u64,
         },
+        /// A node found its files corrupt and set them aside, although no fault had damaged them.
+        SetAside {
+            /// The node ID.
+            node: u64,
+        },
         /// A line in a node's log matched the `panic` pattern of the system file. Only a node's
         /// first such line is recorded.
         Panic {

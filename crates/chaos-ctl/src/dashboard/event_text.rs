@@ -73,6 +73,7 @@ pub(super) fn event(event: &Event) -> Option<String> {
         | Event::Over { .. } => return None,
         Event::Ended { node, cause, .. } => format!("n{node} exited because of the fault: {cause}"),
         Event::Crash { node, cause, .. } => format!("n{node} crashed: {cause}"),
+        Event::SetAside { node } => format!("n{node} found its files corrupt"),
         Event::Panic { node, line } => format!("n{node} logged: {line}"),
         Event::Hung { node, after_us, .. } => {
             format!("n{node} did not stop within {}, and was killed", HumanMicros(*after_us))

@@ -26,6 +26,8 @@ pub(crate) struct Summary {
     pub(crate) interrupted: u64,
     /// The number of nodes that did not exit after SIGTERM.
     pub(crate) hung: u64,
+    /// The number of nodes that corrupted their own files.
+    pub(crate) corrupted: u64,
     /// The number of times that two nodes had different states at the same index.
     pub(crate) diverged: u64,
     /// The first divergence and the first unexpected exit, each with its monotonic timestamp and a
@@ -43,6 +45,10 @@ pub(super) fn divergence(node: u64, other: u64, index: u64) -> String {
         return format!("n{node} reported two different states at index {index}");
     }
     format!("n{node} and n{other} have different states at index {index}")
+}
+
+pub(super) fn set_aside(node: u64) -> String {
+    format!("n{node} found its files corrupt, although no fault had damaged them")
 }
 
 /// Extracts the panic message from a log tail, where a stack trace follows it. Falls back to the
@@ -89,6 +95,11 @@ impl Summary {
             Event::Panic { node, line } => {
                 let description = format!("logs/n{node}.log has: {line}");
                 self.first_panic.get_or_insert((monotonic_us(), description));
+            }
+            Event::SetAside { node } => {
+                let description = format!("{}; see logs/n{node}.log", set_aside(*node));
+                self.first_crash.get_or_insert((monotonic_us(), description));
+                self.corrupted += 1;
             }
             Event::Hung { .. } => self.hung += 1,
             Event::Diverged { node, other, index, .. } => {

@@ -37,8 +37,11 @@ pub(super) fn text_line(at: Duration, event: &Event, width: TextWidth) -> Option
 
 /// Whether the event adds anything to a scenario's per-fault summaries.
 pub(super) fn is_notable(event: &Event) -> bool {
-    use Event::{Crash, Diverged, Hung, Note, Order, Panic, Refused};
-    let is_problem = matches!(event, Crash { .. } | Diverged { .. } | Hung { .. } | Panic { .. });
+    use Event::{Crash, Diverged, Hung, Note, Order, Panic, Refused, SetAside};
+    let is_problem = matches!(
+        event,
+        Crash { .. } | Diverged { .. } | Hung { .. } | Panic { .. } | SetAside { .. }
+    );
     is_problem || matches!(event, Note { .. } | Order { .. } | Refused { .. })
 }
 
@@ -147,6 +150,9 @@ fn describe_other(event: &Event) -> Option<(&'static str, AnsiColor, String, Str
         }
         Event::Refused { what: description, why: reason } => {
             Some(("REJECTED", AnsiColor::Red, description.clone(), reason.clone()))
+        }
+        Event::SetAside { node } => {
+            Some(("CORRUPT", AnsiColor::Red, super::summary::set_aside(*node), String::new()))
         }
         Event::Panic { node, line } => {
             Some(("PANIC", AnsiColor::Red, format!("n{node} logged: {line}"), String::new()))

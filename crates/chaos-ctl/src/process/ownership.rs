@@ -18,6 +18,7 @@ use chaos_report::CALM_DIR;
 use raft_config::discovery::{MADE, MADE_BY_DEV, MARKER_FILE, is_in_raft_dir, is_marked};
 use raft_console::files::is_partial;
 
+pub(crate) use self::node_data::has_set_aside;
 use super::lock::Lock;
 use crate::exit::Failure;
 

@@ -345,7 +345,7 @@ pub(super) fn check_log_matching(logs: &Logs) -> Check {
 }
 
 pub(super) fn no_crash(summary: &Summary) -> Check {
-    let Summary { crashes, hung, .. } = *summary;
+    let Summary { crashes, hung, corrupted, .. } = *summary;
     let id = CheckId::NoCrash;
     let method = "a process may exit only because of a fault, and must exit promptly on SIGTERM";
     if summary.may_be_caused_by_seccomp() {
@@ -354,7 +354,8 @@ pub(super) fn no_crash(summary: &Summary) -> Check {
         let evidence = format!("{}, but {reason}", counted(crashes, "unexpected exit"));
         return Check::new(id, CheckResult::Unknown, method, evidence);
     }
-    let verdict = if crashes + hung == 0 { CheckResult::Pass } else { CheckResult::Fail };
+    let verdict =
+        if crashes + hung + corrupted == 0 { CheckResult::Pass } else { CheckResult::Fail };
     let killed = match hung {
         0 => String::new(),
         _ => format!(", {hung} killed after ignoring SIGTERM"),

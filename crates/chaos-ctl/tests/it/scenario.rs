@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::process::{Command, Output, Stdio};
 
 use serde_json::Value;
-use test_support::{Cluster, Permit, built, finish, output, processes_in, root, text};
+use test_support::{Cluster, Permit, built, finish, output, processes_in, root, text, wait_for};
 
 use self::tampering::expect_changes_detected;
 use super::picture::expect_votes_replayed;
@@ -77,6 +77,23 @@ fn leader_kill_run_can_be_verified() {
     assert_eq!(processes_in(cluster.dir.path()), []);
     expect_rejected_runs_keep_the_files(&cluster);
     expect_changes_detected(&cluster, &results);
+}
+
+/// The node would rejoin by itself, so only its files show that it has corrupted them.
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn files_that_are_set_aside_without_damage_fail_the_run() {
+    let cluster = Cluster::supervised();
+    let run = cluster.path("run");
+    let _permit = Permit::load();
+    let mut command = chaos(&["run", &paced(&cluster, "kill-leader"), "--rounds", "2", "--dir"]);
+    let child = command.arg(&run).arg("--bin").arg(built("raft-server")).spawn().unwrap();
+    wait_for("the data of n2", || run.join("n2/IDENTITY").exists());
+    std::fs::write(run.join("n2/IDENTITY.set-aside-1"), "").unwrap();
+    let ran = finish(child);
+    assert_eq!(ran.status.code(), Some(9), "{ran:?}");
+    assert!(text(&ran.stdout).contains("n2 found its files corrupt"), "{ran:?}");
+    assert_eq!(output(chaos(&["verify"]).arg(&run)).status.code(), Some(9));
 }
 
 /// The report replays the elections of a run, and `replay` repeats its faults on the same nodes. A

@@ -131,6 +131,11 @@ fn descendants(dir: &Path) -> Result<Vec<Entry>, Failure> {
     Ok(found)
 }
 
+/// Whether a node has set the files in its data directory aside.
+pub(crate) fn has_set_aside(dir: &Path) -> bool {
+    entries(dir).is_ok_and(|entries| entries.iter().any(|entry| is_set_aside(&entry.name)))
+}
+
 fn is_set_aside(name: &str) -> bool {
     name.rsplit_once(".set-aside-").is_some_and(|(_, number)| number.parse::<u32>().is_ok())
 }
