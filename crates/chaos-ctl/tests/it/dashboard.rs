@@ -144,7 +144,7 @@ fn dashboard_checks_access_shows_events_and_executes_commands() {
     let plain = format!("POST {known} HTTP/1.1");
     assert_eq!(page.request(&plain, &host, kill).0, 415);
     let (status, why) = page.command("partition", "leader", "");
-    assert!(status == 409 && why.contains("up --lab"), "{why}");
+    assert!(status == 409 && why.contains("add --lab"), "{why}");
 
     let (status, done) = page.command("pause", "n2", &format!("\r\nOrigin: http://{host}"));
     assert!(status == 200 && done.contains("seen stopped"), "{done}");
