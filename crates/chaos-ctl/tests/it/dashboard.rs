@@ -29,7 +29,9 @@ impl Page {
         let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
         let url = lines
             .find_map(|line| Some(line.unwrap().strip_prefix("dashboard  http://")?.to_owned()));
-        let url = url.expect("the address is printed");
+        let Some(url) = url else {
+            panic!("no address: {:?}", child.stderr.take().map(std::io::read_to_string));
+        };
         let bad = |line: &str| {
             ["INCONCLUSIVE", "FAIL", "HARNESS"].iter().any(|verdict| line.contains(verdict))
         };
@@ -305,6 +307,9 @@ fn dashboard_without_its_supervisor_is_disconnected() {
     let enabled = "document.querySelectorAll('main button[aria-disabled=false]').length";
     assert_eq!(browser.value(tab, enabled), 0);
 
+    // The nodes die with their supervisor, but hold their ports and locks until they have exited.
+    let has_exited = |id| TcpStream::connect(cluster.http_address(id)).is_err();
+    wait_for("the nodes to exit", || cluster.ids().all(has_exited));
     let mut child = up(&format!("--dashboard={}", page.address));
     Page::of(&mut child);
     browser.text(tab, "header.fail #why", |text| text.starts_with("Another run now uses"));

@@ -189,7 +189,9 @@ fn search_skips_scenarios_and_lists_its_findings_as_json() {
     let search = ["search", "--system", "star.yaml", "--for", "1s", "--set", "SYNC=no"];
     let printed =
         lab.expect(5, &[&search[..], &["--skip", "kill-all", "--keep-going", "--json"]].concat());
-    let result: serde_json::Value = serde_json::from_str(&printed).unwrap();
+    // The progress on stderr follows the JSON object.
+    let result: serde_json::Value =
+        serde_json::Deserializer::from_str(&printed).into_iter().next().unwrap().unwrap();
     let script = lab.read(".raft/run-search-star/n1/start.sh");
     assert!(script.contains("export SNAPSHOT_ENTRIES="), "{script}");
     assert_eq!(result["findings"][0]["scenario"], "power-loss-all", "{result:#}");
