@@ -1867,6 +1867,82 @@ pub struct BackupResponse {
     #[prost(fixed32, optional, tag = "4")]
     pub checksum: ::core::option::Option<u32>,
 }
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ConfirmBackupRequest {}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ConfirmBackupResponse {}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetKeyUsageRequest {
+    /// Empty: the whole store.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub prefix: ::prost::bytes::Bytes,
+    /// The byte that ends a level. Empty: `/`.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub separator: ::prost::bytes::Bytes,
+    /// The number of prefixes to return, up to 1000.
+    #[prost(uint32, tag = "3")]
+    pub limit: u32,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetKeyUsageResponse {
+    #[prost(int64, tag = "1")]
+    pub revision: i64,
+    /// All keys under the prefix.
+    #[prost(message, optional, tag = "2")]
+    pub total: ::core::option::Option<PrefixUsage>,
+    /// The largest prefixes of the next level, in descending order.
+    #[prost(message, repeated, tag = "3")]
+    pub largest: ::prost::alloc::vec::Vec<PrefixUsage>,
+    /// The number of prefixes at that level.
+    #[prost(uint64, tag = "4")]
+    pub prefixes: u64,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PrefixUsage {
+    /// It ends with the separator, unless it is a whole key.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub prefix: ::prost::bytes::Bytes,
+    #[prost(uint64, tag = "2")]
+    pub keys: u64,
+    /// The total length of the keys and values.
+    #[prost(uint64, tag = "3")]
+    pub bytes: u64,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetClientUsageRequest {}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetClientUsageResponse {
+    /// The connected clients, and up to 1024 that have disconnected most recently.
+    #[prost(message, repeated, tag = "1")]
+    pub clients: ::prost::alloc::vec::Vec<ClientUsage>,
+}
+/// The connections with the same name and IP address. The counters start with the node's process.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClientUsage {
+    /// The user, or else the client that the certificate names. Empty: anonymous.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub address: ::prost::alloc::string::String,
+    /// The remote port of the open connection that has sent most of the requests. 0: none has.
+    #[prost(uint32, tag = "3")]
+    pub port: u32,
+    /// The number of open connections.
+    #[prost(uint64, tag = "4")]
+    pub connections: u64,
+    #[prost(uint64, tag = "5")]
+    pub requests: u64,
+    #[prost(uint64, tag = "6")]
+    pub received_bytes: u64,
+    #[prost(uint64, tag = "7")]
+    pub sent_bytes: u64,
+    /// The number of open watchers.
+    #[prost(uint64, tag = "8")]
+    pub watches: u64,
+    /// The number of requests to grant a lease.
+    #[prost(uint64, tag = "9")]
+    pub leases: u64,
+}
 /// Generated client implementations.
 pub mod cluster_rpc_client {
     #![allow(
@@ -2116,6 +2192,82 @@ pub mod cluster_rpc_client {
             req.extensions_mut().insert(GrpcMethod::new("raft.v1.ClusterRpc", "Backup"));
             self.inner.server_streaming(req, path, codec).await
         }
+        /// Tells this node that a backup has been stored completely, for its metrics.
+        pub async fn confirm_backup(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ConfirmBackupRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ConfirmBackupResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/raft.v1.ClusterRpc/ConfirmBackup",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("raft.v1.ClusterRpc", "ConfirmBackup"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Returns the number and size of the keys under a prefix, broken down by the next level.
+        /// It counts only keys that the client may read, in the node's own state.
+        pub async fn get_key_usage(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetKeyUsageRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetKeyUsageResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/raft.v1.ClusterRpc/GetKeyUsage",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("raft.v1.ClusterRpc", "GetKeyUsage"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Returns what each client has requested from this node.
+        pub async fn get_client_usage(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetClientUsageRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetClientUsageResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/raft.v1.ClusterRpc/GetClientUsage",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("raft.v1.ClusterRpc", "GetClientUsage"));
+            self.inner.unary(req, path, codec).await
+        }
         /// Bootstraps a cluster. Fails with FAILED_PRECONDITION unless the node's log is empty.
         ///
         /// A node that is waiting to join becomes the only member. It responds, and then briefly
@@ -2270,6 +2422,37 @@ pub mod cluster_rpc_server {
             request: tonic::Request<super::BackupRequest>,
         ) -> std::result::Result<
             tonic::Response<BoxStream<super::BackupResponse>>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("Not yet implemented"))
+        }
+        /// Tells this node that a backup has been stored completely, for its metrics.
+        async fn confirm_backup(
+            &self,
+            request: tonic::Request<super::ConfirmBackupRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ConfirmBackupResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("Not yet implemented"))
+        }
+        /// Returns the number and size of the keys under a prefix, broken down by the next level.
+        /// It counts only keys that the client may read, in the node's own state.
+        async fn get_key_usage(
+            &self,
+            request: tonic::Request<super::GetKeyUsageRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetKeyUsageResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("Not yet implemented"))
+        }
+        /// Returns what each client has requested from this node.
+        async fn get_client_usage(
+            &self,
+            request: tonic::Request<super::GetClientUsageRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetClientUsageResponse>,
             tonic::Status,
         > {
             Err(tonic::Status::unimplemented("Not yet implemented"))
@@ -2652,6 +2835,141 @@ pub mod cluster_rpc_server {
                                 max_encoding_message_size,
                             );
                         let res = grpc.server_streaming(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/raft.v1.ClusterRpc/ConfirmBackup" => {
+                    #[allow(non_camel_case_types)]
+                    struct ConfirmBackupSvc<T: ClusterRpc>(pub Arc<T>);
+                    impl<
+                        T: ClusterRpc,
+                    > tonic::server::UnaryService<super::ConfirmBackupRequest>
+                    for ConfirmBackupSvc<T> {
+                        type Response = super::ConfirmBackupResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ConfirmBackupRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterRpc>::confirm_backup(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ConfirmBackupSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/raft.v1.ClusterRpc/GetKeyUsage" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetKeyUsageSvc<T: ClusterRpc>(pub Arc<T>);
+                    impl<
+                        T: ClusterRpc,
+                    > tonic::server::UnaryService<super::GetKeyUsageRequest>
+                    for GetKeyUsageSvc<T> {
+                        type Response = super::GetKeyUsageResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetKeyUsageRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterRpc>::get_key_usage(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetKeyUsageSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/raft.v1.ClusterRpc/GetClientUsage" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetClientUsageSvc<T: ClusterRpc>(pub Arc<T>);
+                    impl<
+                        T: ClusterRpc,
+                    > tonic::server::UnaryService<super::GetClientUsageRequest>
+                    for GetClientUsageSvc<T> {
+                        type Response = super::GetClientUsageResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetClientUsageRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterRpc>::get_client_usage(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetClientUsageSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
                     Box::pin(fut)
@@ -3664,6 +3982,10 @@ pub struct PeerNotice {
     pub rules: u32,
     #[prost(string, tag = "106")]
     pub machine: ::prost::alloc::string::String,
+    /// The clock by which this process sets the expiry of its tokens, in milliseconds since the
+    /// Unix epoch. 0: unknown.
+    #[prost(uint64, tag = "109")]
+    pub token_clock_ms: u64,
 }
 /// An optional message between members. One field besides `term` is set.
 /// Unlike an unknown PeerMessage, an unknown extension is skipped.

@@ -7,6 +7,7 @@
 //! Users and roles are replicated through the log, so a node's copy can be stale.
 //! [`Backend::catch_up`] brings the copy up to date with a linearizable read.
 
+mod clocks;
 mod key;
 mod passwords;
 mod published_key;
@@ -26,6 +27,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tonic::codegen::http::{HeaderMap, HeaderValue};
 
+pub use self::clocks::MemberClocks;
 pub use self::key::SigningKey;
 pub(crate) use self::passwords::{Passwords, is_password_hash};
 pub(crate) use self::published_key::KeyPublication;

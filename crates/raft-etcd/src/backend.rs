@@ -27,6 +27,12 @@ use crate::services::MESSAGE_SLACK;
 use crate::snapshot::SnapshotSender;
 use crate::worker::Worker;
 use crate::{Freshness, Node, NodeError, Settings, View, WriteDeadline};
+use raft_api::pb;
+use raft_kv::PrefixUsage;
+use raft_kv::request::{Author, attribute};
+
+/// The most prefixes in a usage report.
+const USAGE_PREFIXES_MAX: u32 = 1000;
 
 /// Calls with etcd's `hasleader` (require-leader) metadata fail once the node has been leaderless
 /// for this many election timeouts. The delay lets them survive a short election.
@@ -306,14 +312,15 @@ impl Backend {
         request: &Request,
         deadline: WriteDeadline,
     ) -> Result<Response, CallError> {
-        let result = self.write_encoded(identity, request, deadline).await?;
-        Ok(Response::decode(&result).ok_or(NodeError::TimedOut)??)
+        decode_result(&self.write_encoded(identity, Author::default, request, deadline).await?)
     }
 
-    /// Like [`Backend::write`], but does not decode the result.
+    /// Like [`Backend::write`], but names the author of a large deletion, and does not decode the
+    /// result.
     pub(crate) async fn write_encoded(
         &self,
         identity: &Identity,
+        author: impl FnOnce() -> Author,
         request: &Request,
         deadline: WriteDeadline,
     ) -> Result<Bytes, CallError> {
@@ -329,7 +336,7 @@ impl Backend {
             return Err(NodeError::TooLarge.into());
         }
         self.require_upgrade(deadline.send).await?;
-        let command = self.auth().command_for(identity, command)?;
+        let command = self.auth().command_for(identity, attribute(command, author))?;
         let result = match request {
             // A renewal changes nothing that a local read can see, and the lease could expire
             // before a lagging follower applies it.
@@ -371,6 +378,39 @@ impl Backend {
             // Boxing the rare path keeps the future small.
             Err(read) => Box::pin(self.read_in_background(deadline, read)).await,
         }
+    }
+
+    /// The usage of the keys that the client may read, in this node's state.
+    pub async fn key_usage(
+        &self,
+        identity: Identity,
+        request: pb::GetKeyUsageRequest,
+        deadline: Instant,
+    ) -> Result<pb::GetKeyUsageResponse, Status> {
+        let separator = match *request.separator {
+            [] => b'/',
+            [byte] => byte,
+            _ => return Err(Status::invalid_argument("the separator must be a single byte")),
+        };
+        let read = move |store: &Store, _budget| {
+            let limit = request.limit.min(USAGE_PREFIXES_MAX) as usize;
+            let usage = store.usage(&request.prefix, separator, limit, &store.rights(&identity)?);
+            let encode = |PrefixUsage { bytes, keys, prefix }| pb::PrefixUsage {
+                prefix: Bytes::copy_from_slice(prefix),
+                keys,
+                bytes,
+            };
+            Ok(pb::GetKeyUsageResponse {
+                revision: store.revision(),
+                total: Some(encode(usage.total)),
+                largest: usage.largest.into_iter().map(encode).collect(),
+                prefixes: usage.prefixes,
+            })
+        };
+        self.run(Freshness::Stale, deadline, |_store| ()).await?;
+        let budget = |_free| ReadBudget::SHORT;
+        let (.., usage) = self.read_on(&self.0.long_reads, deadline, read, budget).await?;
+        usage.map_err(crate::status_of)
     }
 
     /// Makes the second and third attempts of [`Backend::read`].
@@ -508,4 +548,9 @@ impl Backend {
     fn leaderless_deadline(&self, since: Instant) -> Instant {
         since + LEADERLESS_TIMEOUTS * self.settings().election_timeout
     }
+}
+
+/// Decodes the result of [`Backend::write_encoded`].
+pub(crate) fn decode_result(result: &Bytes) -> Result<Response, CallError> {
+    Ok(Response::decode(result).ok_or(NodeError::TimedOut)??)
 }

@@ -3,16 +3,17 @@
 #[cfg(test)]
 mod tests;
 
-use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use raft_kv::auth::Identity;
+use raft_kv::request::Author;
 use raft_rpc::{Received, header, timeout_of};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tonic::codegen::http::HeaderMap;
 
-use crate::TokenHash;
+use crate::{ConnectionInfo, TokenHash};
 
 /// The default request timeout. It is long enough for a disk stall and the subsequent election.
 /// Without it, the client of a partitioned member would never try another member.
@@ -37,10 +38,9 @@ pub struct Client {
     pub identity_without_users: Identity,
     /// The token that authenticated the client.
     pub token: Option<TokenHash>,
-    /// The remote address, for a TCP connection.
-    pub address: Option<SocketAddr>,
-    /// Cancels streams and blocking calls on shutdown, and when certificates or the cluster file
-    /// change.
+    /// The call's connection.
+    pub connection: Arc<ConnectionInfo>,
+    /// Cancels streams and blocking calls on shutdown, and when certificates change.
     pub stop: CancellationToken,
     /// How long the call waited to be authorized.
     pub admission_delay: Duration,
@@ -78,10 +78,21 @@ impl Client {
             identity_without_users: identity.clone(),
             identity,
             token: None,
-            address: None,
+            connection: Arc::default(),
             stop,
             admission_delay: Duration::ZERO,
         }
+    }
+
+    /// The client of a tonic request. An unknown client has no permissions.
+    pub fn of<T>(request: &tonic::Request<T>) -> Self {
+        let unknown = || Self::new(Identity::Invalid, CancellationToken::new());
+        request.extensions().get().cloned().unwrap_or_else(unknown)
+    }
+
+    /// The author of the client's commands.
+    pub fn author(&self) -> Author {
+        self.connection.author(&self.identity)
     }
 }
 
@@ -113,12 +124,11 @@ impl From<Instant> for WriteDeadline {
 }
 
 impl Caller {
-    /// Extracts the caller from a tonic request. An unknown client has no permissions.
+    /// Extracts the caller from a tonic request.
     pub(crate) fn from_request<T>(request: &tonic::Request<T>, election_timeout: Duration) -> Self {
         let write_deadline = WriteDeadline::from_request(request, election_timeout);
-        let unknown = || Client::new(Identity::Invalid, CancellationToken::new());
         Self {
-            client: request.extensions().get().cloned().unwrap_or_else(unknown),
+            client: Client::of(request),
             deadline: write_deadline.response,
             write_deadline,
             requires_leader: requires_leader(request.metadata().as_ref()),

@@ -215,7 +215,7 @@ impl HolderQuery {
     }
 
     fn authorize(&self, auth: &Auth) -> Result<(), StoreError> {
-        self.check(&auth.rights(self.client.identity_under(auth))?)
+        self.check(&auth.rights(&self.client.identity_under(auth))?)
     }
 
     fn read(&self, store: &Store, budget: ReadBudget) -> Result<RangeResponse, StoreError> {

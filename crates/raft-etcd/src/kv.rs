@@ -5,7 +5,6 @@ mod slow;
 #[cfg(test)]
 mod tests;
 
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -25,11 +24,11 @@ use tonic::codegen::http::HeaderMap;
 use tonic::{Code, Status};
 
 use self::range::Scan;
-pub use self::slow::SlowRequest;
 use self::slow::Stopwatch;
+pub use self::slow::{SlowRequest, describe_keys};
 use crate::caller::{WriteDeadline, requires_leader, send_timeout, time_limit};
 use crate::errors::CallError;
-use crate::{Backend, Freshness, NodeError};
+use crate::{Backend, ConnectionInfo, Freshness, NodeError};
 
 /// The memory overhead of a decoded comparison or operation, excluding keys and values.
 pub(crate) const OPERATION_BYTES: usize = 256;
@@ -62,7 +61,7 @@ pub(crate) struct StartedCall {
     backend: Backend,
     method: KvMethod,
     identity: Identity,
-    client: Option<SocketAddr>,
+    client: Arc<ConnectionInfo>,
     started_at: Instant,
     deadline: Instant,
     send_timeout: Option<Duration>,
@@ -76,6 +75,7 @@ pub(crate) struct StartedCall {
 struct KvCall {
     encoder: Encoder,
     identity: Identity,
+    client: Arc<ConnectionInfo>,
     deadline: WriteDeadline,
     requires_leader: bool,
     /// The consistency level used when this client sets `serializable`.
@@ -142,7 +142,7 @@ impl Backend {
         method: KvMethod,
         headers: &HeaderMap,
         identity: &Identity,
-        client: Option<SocketAddr>,
+        client: &Arc<ConnectionInfo>,
         admission_delay: Duration,
     ) -> UnaryHandler {
         let call = self.kv_call(method, headers, identity, client, admission_delay);
@@ -154,7 +154,7 @@ impl Backend {
         method: KvMethod,
         headers: &HeaderMap,
         identity: &Identity,
-        client: Option<SocketAddr>,
+        client: &Arc<ConnectionInfo>,
         admission_delay: Duration,
     ) -> StartedCall {
         let started_at = Instant::now();
@@ -166,7 +166,7 @@ impl Backend {
             backend: self.clone(),
             method,
             identity: identity.clone(),
-            client,
+            client: Arc::clone(client),
             started_at,
             deadline: started_at + time_limit(headers),
             send_timeout: send_timeout(headers, self.settings().election_timeout, admission_delay),
@@ -197,10 +197,12 @@ impl StartedCall {
         } = self;
         let deadline = WriteDeadline::new(deadline, send_timeout);
         let encoder = Encoder { backend, connection, reserved: None };
-        let call = KvCall { encoder, identity, deadline, requires_leader, serializable_freshness };
+        let call =
+            KvCall { encoder, identity, client, deadline, requires_leader, serializable_freshness };
         async move {
             let backend = &call.encoder.backend;
-            let stopwatch = Stopwatch::new(backend, method, message.clone(), client, started_at);
+            let stopwatch =
+                Stopwatch::new(backend, method, message.clone(), call.client.address, started_at);
             let reply = call.serve(method, message, &mut permit).await;
             let duration = stopwatch.stop(reply.as_ref().ok().map(Reply::bytes));
             call.finish(method, duration, reply)
@@ -258,7 +260,8 @@ impl KvCall {
                 Request::Txn(txn)
             }
         };
-        let result = backend.write_encoded(&self.identity, &request, self.deadline).await?;
+        let author = || self.client.author(&self.identity);
+        let result = backend.write_encoded(&self.identity, author, &request, self.deadline).await?;
         self.encode_write_response(result, permit).await.map(Reply::Message)
     }
 

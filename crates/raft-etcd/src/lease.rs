@@ -87,7 +87,8 @@ impl LeaseService {
         let backend = &self.backend;
         let deadline = WriteDeadline::for_stream(backend.settings().election_timeout);
         let request = request::Request::Renew(LeaseKeepAliveRequest { id });
-        let renew = |identity| backend.write(identity, &request, deadline);
+        let request = &request;
+        let renew = |identity| async move { backend.write(&identity, request, deadline).await };
         let write = || backend.write_as(client, deadline.send, renew);
         let mut response = match retry_on_overload(deadline.send, write).await {
             Ok(request::Response::Renew(response)) => response,
@@ -181,9 +182,12 @@ impl Lease for LeaseService {
     ) -> Result<Response<LeaseRevokeResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
         let revoke = request::Request::Revoke(Revoke::new(request.get_ref().id));
+        let crate::caller::Caller { client, write_deadline, .. } = &caller;
+        let author = || client.author();
         let result =
-            self.backend.write(&caller.client.identity, &revoke, caller.write_deadline).await?;
-        let request::Response::Revoke(mut response) = result else {
+            self.backend.write_encoded(&client.identity, author, &revoke, *write_deadline).await?;
+        let request::Response::Revoke(mut response) = crate::backend::decode_result(&result)?
+        else {
             return Err(UNEXPECTED_RESPONSE.into());
         };
         self.backend.fill_header(&mut response.header);

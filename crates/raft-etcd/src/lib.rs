@@ -9,6 +9,7 @@ mod auth;
 mod backend;
 mod caller;
 mod compaction;
+mod connection;
 mod election;
 mod errors;
 mod json;
@@ -30,12 +31,15 @@ mod worker;
 
 pub use self::admin::{DB_SIZE_MIN, VERSION, unsupported};
 pub use self::auth::root::{RootState, read_root_password};
-pub use self::auth::{SigningKey, TokenHash, TokenState, Tokens, check_admin, token_of};
+pub use self::auth::{
+    MemberClocks, SigningKey, TokenHash, TokenState, Tokens, check_admin, token_of,
+};
 pub use self::backend::Backend;
 pub use self::caller::{Client, WriteDeadline, send_timeout, time_limit, until_of};
+pub use self::connection::ConnectionInfo;
 pub use self::errors::{count_denial, denials, status_of};
 pub use self::json::json_error;
-pub use self::kv::{KvMethod, SlowRequest};
+pub use self::kv::{KvMethod, SlowRequest, describe_keys};
 pub use self::members::split_url;
 pub use self::metrics::{CallCounters, MethodCounts};
 pub use self::node::{

@@ -151,12 +151,14 @@ impl LockService {
         enqueue_request.check(request::OPERATIONS_MAX)?;
         let auth =
             read_with_retries(&self.backend, |store, _| Ok(Arc::clone(store.auth()))).await?;
-        if !auth.rights(client.identity_under(&auth))?.allows_request(&enqueue_request) {
+        if !auth.rights(&client.identity_under(&auth))?.allows_request(&enqueue_request) {
             return Err(StoreError::PermissionDenied.into());
         }
         let request = LeaseGrantRequest { ttl: DEFAULT_TTL, id: 0 };
         let deadline = Instant::now() + WAITER_TIMEOUT;
-        let write = |identity| grant(&self.backend, identity, request, deadline.into());
+        let write = |identity| async move {
+            grant(&self.backend, &identity, request, deadline.into()).await
+        };
         Ok(self.backend.write_as(client, deadline, write).await?.id)
     }
 }

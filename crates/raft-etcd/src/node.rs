@@ -16,7 +16,7 @@ use raft_rpc::{Limit, Pace};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use crate::{SigningKey, SlowRequest, WriteDeadline};
+use crate::{MemberClocks, SigningKey, SlowRequest, WriteDeadline};
 
 /// A node of the cluster, with the key-value store as its state machine.
 #[tonic::async_trait]
@@ -90,6 +90,9 @@ pub trait Node: Debug + Send + Sync + 'static {
     /// Counts and logs a failed login. `user` is `None` for an unknown name, which may be a
     /// password.
     fn report_failed_login(&self, user: Option<&str>, from: Option<SocketAddr>);
+
+    /// Records that a client has received a whole snapshot.
+    fn report_backup(&self);
 
     /// Logs that a read failed for lack of memory.
     fn report_failed_read(&self, reason: &str);
@@ -238,6 +241,8 @@ pub struct Settings {
     pub bcrypt_cost: u32,
     /// The key that signs tokens.
     pub token_key: Arc<SigningKey>,
+    /// The clocks by which the members set the expiry of their tokens.
+    pub clocks: Arc<MemberClocks>,
     /// The token lifetime.
     pub token_ttl: Duration,
     /// The root password file to poll, if any.

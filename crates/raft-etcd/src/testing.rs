@@ -268,6 +268,8 @@ impl Node for MemoryNode {
 
     fn report_slow_request(&self, _request: &crate::SlowRequest) {}
 
+    fn report_backup(&self) {}
+
     fn report_failed_read(&self, reason: &str) {
         self.failed_reads.lock().push(reason.to_owned());
     }
@@ -328,6 +330,7 @@ impl Fixture {
     pub(crate) fn bootstrapping(change: impl FnOnce(&mut Settings)) -> Self {
         let mut settings = Settings {
             member_id: MEMBER_ID,
+            clocks: Arc::default(),
             request_bytes_max: 3 << 19,
             operations_max: 128,
             progress_interval: Duration::from_secs(5),

@@ -71,7 +71,7 @@ struct StreamReader {
 
 /// An open stream, closed on drop.
 #[derive(Debug)]
-struct OpenStream {
+pub(crate) struct OpenStream {
     watches: Watches,
     id: StreamId,
 }
@@ -208,6 +208,12 @@ impl Watches {
             self.0.work.notify_one();
         }
         result
+    }
+}
+
+impl OpenStream {
+    pub(crate) fn watchers(&self) -> usize {
+        self.watches.state().watchers.watchers_of(self.id)
     }
 }
 

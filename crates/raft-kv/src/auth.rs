@@ -15,7 +15,7 @@ use imbl::OrdMap;
 use prost::Message;
 
 pub use self::change::{AuthChange, AuthError, ChangeKind};
-pub use self::identity::{Identity, sender_name, without_identity};
+pub use self::identity::{Identity, without_identity};
 pub use self::permissions::{Decision, Grants, Rights};
 use crate::messages::{Permission, Role};
 use crate::request::StoreError;

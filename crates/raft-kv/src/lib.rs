@@ -34,9 +34,9 @@ pub use key_range::{KeyRange, prefix_end};
 pub use query::{Answer, Query};
 #[cfg(feature = "store")]
 pub use store::{
-    ByRevision, Change, HistoryImport, HistoryLimits, KeyInfo, Lease, LongCommands,
-    MACHINE_VERSION_MAX, RangeScan, RangeView, ReadBudget, Store, StoreImage, Version,
-    WINDOW_BYTES,
+    ByRevision, Change, HistoryImport, HistoryLimits, ImageKeys, KeyInfo, Lease, LongCommands,
+    MACHINE_VERSION_MAX, PrefixUsage, RangeScan, RangeView, ReadBudget, Store, StoreImage, Usage,
+    Version, WINDOW_BYTES,
 };
 
 /// Maximum length of a key in bytes. A key must not be empty.

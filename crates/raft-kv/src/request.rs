@@ -8,6 +8,7 @@
 //! tags      16 put, 17 delete range, 18 transaction, 19 compact, 20 grant, 21 renew, 22 revoke
 //! ```
 
+mod author;
 mod check;
 mod outline;
 
@@ -15,6 +16,7 @@ use bytes::Bytes;
 use prost::Message;
 use prost::encoding::{WireType, decode_varint};
 
+pub use self::author::{Author, LARGE_DELETION_KEYS, attribute};
 pub use self::check::{check_range, check_txn, decode_txn, has_filter, is_read_only};
 pub use self::outline::Outline;
 use crate::messages::request_op::Request as Op;

@@ -34,6 +34,7 @@ mod range;
 mod range_view;
 mod revisions;
 mod txn;
+mod usage;
 mod version;
 
 use std::sync::Arc;
@@ -43,13 +44,14 @@ use bytes::Bytes;
 pub use self::by_revision::ByRevision;
 pub(crate) use self::history::History;
 pub use self::history::{HistoryLimits, WINDOW_BYTES};
-pub use self::image::StoreImage;
+pub use self::image::{ImageKeys, StoreImage};
 pub use self::import::HistoryImport;
 pub use self::leases::Lease;
 use self::leases::Leases;
 pub use self::long_commands::LongCommands;
 pub use self::range::{RangeScan, ReadBudget};
 pub use self::range_view::RangeView;
+pub use self::usage::{PrefixUsage, Usage};
 pub use self::version::{Change, KeyInfo, Version};
 use self::version::{Entry, Value};
 use crate::auth::{Auth, AuthChange};
@@ -81,6 +83,8 @@ pub struct Store {
     history: History,
     leases: Leases,
     auth: Arc<Auth>,
+    /// The number of keys deleted since the store was loaded. It is not replicated state.
+    keys_deleted: u64,
 }
 
 /// The first state machine version with revisions, history and leases.
@@ -112,6 +116,7 @@ impl Default for Store {
             history: History::default(),
             leases: Leases::default(),
             auth: Arc::default(),
+            keys_deleted: 0,
         }
     }
 }
@@ -293,6 +298,11 @@ impl Store {
         self.bytes
     }
 
+    /// Number of keys deleted since the store was loaded.
+    pub fn keys_deleted(&self) -> u64 {
+        self.keys_deleted
+    }
+
     /// Number of proposals applied so far.
     pub fn proposals(&self) -> u64 {
         self.proposals
@@ -392,6 +402,7 @@ impl Store {
     /// Removes a key. Returns whether it had a value.
     fn remove(&mut self, key: &[u8]) -> bool {
         let Some((key, old)) = self.pairs.remove(key) else { return false };
+        self.keys_deleted += 1;
         self.bytes -= (key.as_slice().len() + old.value.len()) as u64;
         if self.version >= VERSION_WITH_REVISIONS {
             self.revision = self.base_revision + 1;

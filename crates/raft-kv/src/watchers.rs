@@ -281,6 +281,11 @@ impl Watchers {
         self.closed.push((id, stream.watchers));
     }
 
+    /// The number of watchers on a stream.
+    pub fn watchers_of(&self, id: StreamId) -> usize {
+        self.streams.get(&id).map_or(0, |stream| stream.watchers.len())
+    }
+
     /// Whether the stream is still open. Either the driver or [`Watchers::tick`] may close it.
     pub fn is_open(&self, id: StreamId) -> bool {
         self.streams.contains_key(&id)

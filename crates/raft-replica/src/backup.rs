@@ -12,7 +12,7 @@ use raft_core::{Index, SnapshotMeta};
 
 use crate::disk::DiskFile;
 use crate::error::{IoContext as _, StorageError};
-use crate::snapshot::{Tail, read_exact};
+use crate::snapshot::{Tail, header, read_exact};
 
 /// A backup request, served by [`crate::Replica::back_up`]. Clones refer to the same request.
 #[derive(Clone, Debug, Default)]
@@ -43,6 +43,8 @@ pub(crate) struct OpenedSnapshot {
 #[derive(Debug)]
 pub struct BackupFile {
     opened: OpenedSnapshot,
+    /// The header to send. That of the snapshot file has no time.
+    head: Vec<u8>,
     /// The number of bytes read so far.
     position: u64,
     /// The checksum of the payload read so far.
@@ -63,7 +65,8 @@ impl Backup {
     /// Returns the file, or `None` if the replica has not responded with [`crate::Outcome::Done`].
     pub fn into_file(self) -> Option<Result<BackupFile, StorageError>> {
         let opened = lock(&self.0).opened.take()?;
-        let read = |opened| BackupFile {
+        let read = |opened: OpenedSnapshot| BackupFile {
+            head: opened.head.clone(),
             opened,
             position: 0,
             payload_checksum: 0,
@@ -103,9 +106,14 @@ fn lock(state: &Mutex<BackupState>) -> MutexGuard<'_, BackupState> {
 }
 
 impl BackupFile {
+    /// Records the time of the backup, in seconds since the Unix epoch. Must precede all reads.
+    pub fn set_time(&mut self, seconds: u64) {
+        self.head = header::with_time(&self.opened.head, seconds);
+    }
+
     /// The length of the file in bytes.
     pub fn bytes(&self) -> u64 {
-        self.opened.head.len() as u64 + self.opened.meta.size
+        self.head.len() as u64 + self.opened.meta.size
     }
 
     /// The last index included in the backup.
@@ -125,24 +133,24 @@ impl BackupFile {
     }
 
     fn payload_offset(&self) -> u64 {
-        self.position.saturating_sub(self.opened.head.len() as u64)
+        self.position.saturating_sub(self.head.len() as u64)
     }
 
     /// Reads up to `len` more bytes. At the end of the file, returns an empty buffer, or an error
     /// if the payload checksum does not match.
     pub fn read(&mut self, len: usize) -> Result<Bytes, StorageError> {
         let OpenedSnapshot { path, file, head, meta, .. } = &self.opened;
+        let start = head.len() as u64;
         if self.position == self.bytes() && self.payload_checksum != meta.checksum {
-            let start = head.len() as u64;
             let reason = "checksum mismatch in the payload";
             return Err(StorageError::corrupt(path, Some(start), reason));
         }
         let is_head = self.position == 0;
         let data = if is_head {
-            Bytes::copy_from_slice(head)
+            Bytes::copy_from_slice(&self.head)
         } else {
             let len = self.opened.wait_for(self.payload_offset(), len).during("read", path)?;
-            read_exact(&**file, path, self.position, len)?
+            read_exact(&**file, path, start + self.payload_offset(), len)?
         };
         if !is_head {
             self.payload_checksum = crc32c::crc32c_append(self.payload_checksum, &data);

@@ -74,6 +74,14 @@ impl StateMachine for KvStore {
         self.apply(command)
     }
 
+    fn revision(&self) -> Option<i64> {
+        Some(self.store.revision())
+    }
+
+    fn items_deleted(&self) -> u64 {
+        self.store.keys_deleted()
+    }
+
     fn changes_permissions(command: &[u8]) -> bool {
         AuthChange::has_tag(without_identity(command))
     }

@@ -24,6 +24,8 @@
 
 mod applying;
 mod backup;
+#[cfg(feature = "kv")]
+mod backup_keys;
 mod bytes_io;
 mod check;
 pub mod disk;
@@ -61,6 +63,8 @@ mod wal;
 
 pub use applying::take_unfinished_entry;
 pub use backup::{Backup, BackupFile};
+#[cfg(feature = "kv")]
+pub use backup_keys::BackupKeys;
 pub use check::Divergence;
 pub use disk::{Disk, DiskFile, ReadOnlyDisk, RealDisk};
 pub use disk_budget::{DiskBudget, DiskShare};
@@ -81,8 +85,8 @@ pub use open::{
 pub use panic_guard::guarded_method;
 pub use recording::RecordSink;
 pub use replica::{
-    AppliedCommand, CommandSink, HISTORY_DIVISOR, Halt, MemoryUse, PressureLevel, RepairEvent,
-    Replica, SlowCall, Turn,
+    AppliedCommand, AuditedCommand, CommandSink, HISTORY_DIVISOR, Halt, MemoryUse, PressureLevel,
+    RepairEvent, Replica, SlowCall, Turn,
 };
 pub use request::{Answer, Consistency, Outcome, Refused, Request, RequestKind, SessionHeader};
 #[cfg(feature = "kv")]

@@ -8,6 +8,7 @@
 //! before a message is sent, and the simulator runs the same code.
 
 mod apply;
+mod audit;
 mod backups;
 mod catch_up;
 mod checks;
@@ -41,6 +42,8 @@ use raft_core::{
     Message, Node, NodeId, Persist, Refusal, SnapshotMeta, Term, Token,
 };
 
+use self::audit::Audit;
+pub use self::audit::AuditedCommand;
 use self::backups::Backups;
 use self::catch_up::CatchUp;
 use self::checks::CheckSchedule;
@@ -51,7 +54,6 @@ use self::leader::UnappliedLog;
 use self::memory::Memory;
 pub use self::memory::{HISTORY_DIVISOR, MemoryUse, PressureLevel};
 use self::pending_reads::{PendingReads, ReadKind};
-use self::permissions::PermissionChanges;
 use self::pipeline::Pipeline;
 use self::quota::Quota;
 pub use self::repairs::RepairEvent;
@@ -148,7 +150,7 @@ pub struct Replica<S: StateMachine> {
     space: Space,
     failed_snapshots: FailedSnapshots,
     repairs: Repairs,
-    permission_changes: PermissionChanges,
+    audit: Audit,
     command_sink: Option<Arc<dyn CommandSink>>,
     /// The number of deduplicated writes.
     duplicates: u64,
@@ -202,7 +204,7 @@ impl<S: StateMachine> Replica<S> {
             space: Space::default(),
             failed_snapshots: FailedSnapshots::default(),
             repairs: Repairs::default(),
-            permission_changes: PermissionChanges::default(),
+            audit: Audit::default(),
             command_sink: None,
             duplicates: 0,
             arena: BytesArena::default(),
@@ -424,7 +426,7 @@ impl<S: StateMachine> Replica<S> {
         self.complete_repairs();
 
         self.turn_limits.end_turn();
-        self.permission_changes.end_turn();
+        self.audit.end_turn();
         // After a halt, any message or write may be based on incorrect state.
         if self.halt.is_some() {
             self.turn = Turn::default();

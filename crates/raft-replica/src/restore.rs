@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use raft_core::{ClusterId, NodeId, SnapshotMeta};
+use raft_core::{NodeId, SnapshotMeta};
 
 use crate::disk::Disk;
 use crate::error::StorageError;
@@ -14,7 +14,7 @@ use crate::force_new_cluster::{
     ForceNewClusterError, ForcedNewCluster, NewCluster, create_cluster,
 };
 use crate::jobs::read_state;
-use crate::snapshot::open_copy;
+use crate::snapshot::{SnapshotCopy, open_copy};
 use crate::state::State;
 use crate::state_machine::{MachineLimits, StateMachine};
 
@@ -35,6 +35,10 @@ pub struct BackupInspection {
     pub items: u64,
     /// Number of client sessions.
     pub sessions: u64,
+    /// When the backup was taken, in seconds since the Unix epoch, if the file says so.
+    pub time: Option<u64>,
+    /// The revision of the key-value store. `None` for another state machine.
+    pub revision: Option<i64>,
 }
 
 /// Why a backup cannot be used.
@@ -67,7 +71,7 @@ pub fn inspect_backup<S: StateMachine>(
     disk: &dyn Disk,
     path: &Path,
 ) -> Result<BackupInspection, BackupError> {
-    let (_, meta, state) = read::<S>(disk, path, 0)?;
+    let (SnapshotCopy { meta, time, .. }, state) = read::<S>(disk, path, 0)?;
     Ok(BackupInspection {
         meta,
         cluster_id: state.cluster_id,
@@ -76,6 +80,8 @@ pub fn inspect_backup<S: StateMachine>(
         state_hash: state.hash,
         items: state.machine.len(),
         sessions: state.sessions.len(),
+        time,
+        revision: state.machine.revision(),
     })
 }
 
@@ -92,7 +98,7 @@ pub fn restore_backup<S: StateMachine>(
 ) -> Result<ForcedNewCluster, BackupError> {
     // A revision bump discards the history.
     let budget = if revision_bump == 0 { new.memory_budget } else { 0 };
-    let (cluster, meta, state) = read::<S>(source_disk, backup, budget)?;
+    let (SnapshotCopy { cluster, meta, .. }, state) = read::<S>(source_disk, backup, budget)?;
     if cluster == new.cluster {
         return Err(BackupError::SameCluster { path: backup.into(), name: new.name });
     }
@@ -120,11 +126,13 @@ fn read<S: StateMachine>(
     disk: &dyn Disk,
     path: &Path,
     memory_budget: u64,
-) -> Result<(ClusterId, SnapshotMeta, State<S>), BackupError> {
-    let found = open_copy(disk, path)?;
-    let (cluster, meta, mut payload) =
-        found.ok_or_else(|| BackupError::NotABackup { path: path.into() })?;
-    let state =
-        read_state(&mut payload, path, meta.last, MachineLimits::for_loading(memory_budget))?;
-    Ok((cluster, meta, state))
+) -> Result<(SnapshotCopy, State<S>), BackupError> {
+    let mut copy = open(disk, path)?;
+    let limits = MachineLimits::for_loading(memory_budget);
+    let state = read_state(&mut copy.payload, path, copy.meta.last, limits)?;
+    Ok((copy, state))
+}
+
+pub(crate) fn open(disk: &dyn Disk, path: &Path) -> Result<SnapshotCopy, BackupError> {
+    open_copy(disk, path)?.ok_or_else(|| BackupError::NotABackup { path: path.into() })
 }

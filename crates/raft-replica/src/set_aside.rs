@@ -41,7 +41,7 @@ const WAL_DIR: &str = "wal";
 const SNAPSHOT_DIR: &str = "snapshots";
 
 /// The other files that describe the old data.
-const METADATA_FILES: [&str; 2] = ["ORIGIN", QUARANTINE_FILE];
+const METADATA_FILES: [&str; 3] = ["LAST_BACKUP", "ORIGIN", QUARANTINE_FILE];
 
 /// The names that stay as they are.
 const KEPT: [&str; 6] =

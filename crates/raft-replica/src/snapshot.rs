@@ -16,7 +16,7 @@
 //! place once its content is durable. The WAL only refers to it once the rename is durable too.
 
 mod growing;
-mod header;
+pub(crate) mod header;
 mod in_memory;
 mod planned;
 mod pruning;
@@ -427,23 +427,33 @@ impl Clone for SnapshotStore {
     }
 }
 
+/// A verified snapshot file outside a data directory.
+pub(crate) struct SnapshotCopy {
+    pub(crate) cluster: ClusterId,
+    pub(crate) meta: SnapshotMeta,
+    /// When the backup was taken, in seconds since the Unix epoch.
+    pub(crate) time: Option<u64>,
+    pub(crate) payload: SnapshotReader,
+}
+
 /// Opens a copy of a snapshot file outside a data directory and verifies its payload. Returns
 /// `None` if the file is not a snapshot.
 pub(crate) fn open_copy(
     disk: &dyn Disk,
     path: &Path,
-) -> Result<Option<(ClusterId, SnapshotMeta, SnapshotReader)>, StorageError> {
+) -> Result<Option<SnapshotCopy>, StorageError> {
     let file = disk.open(path).during("open", path)?;
     if !header::has_magic(&*file).during("read", path)? {
         return Ok(None);
     }
     let found = header::read(&*file).during("read", path)?;
     let (cluster, meta) = found.map_err(|reason| reason.in_file(path, 0))?;
-    let start = header::encode(cluster, &meta).len() as u64;
+    let plain = header::encode(cluster, &meta);
+    let (start, time) = header::read_time(&*file, &plain).during("read", path)?;
     match stream::verify(&*file, start, &meta).during("read", path)? {
         Ok(()) => {
             let payload = SnapshotReader::new(file, start, meta.size);
-            Ok(Some((cluster, meta, payload)))
+            Ok(Some(SnapshotCopy { cluster, meta, time, payload }))
         }
         Err((offset, reason)) => Err(StorageError::corrupt(path, Some(offset), reason)),
     }

@@ -238,6 +238,14 @@ impl<S: StateMachine> State<S> {
     }
 
     pub(crate) fn restore(source: &mut dyn Read, limits: MachineLimits) -> io::Result<Self> {
+        Self::restore_with(source, |source| S::restore_within(source, limits))
+    }
+
+    /// Like [`State::restore`], but `read_machine` reads the rest of the source.
+    pub(crate) fn restore_with(
+        source: &mut dyn Read,
+        read_machine: impl FnOnce(&mut dyn Read) -> io::Result<S>,
+    ) -> io::Result<Self> {
         // A snapshot format is numbered after the first cluster format version that uses it.
         let format = read_u64(source)?;
         let supported =
@@ -264,7 +272,7 @@ impl<S: StateMachine> State<S> {
             cluster_id,
             machine_version: u32::try_from(machine_version).unwrap_or(u32::MAX),
             sessions: Sessions::read_from(source, format)?,
-            machine: S::restore_within(source, limits)?,
+            machine: read_machine(source)?,
         };
         state.set_format_version(format, cluster_id);
         let newest = state.machine.version();

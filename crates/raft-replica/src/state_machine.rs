@@ -166,6 +166,18 @@ pub trait StateMachine: Sized + Send + 'static {
         0
     }
 
+    /// The revision of the key-value store.
+    #[doc(hidden)]
+    fn revision(&self) -> Option<i64> {
+        None
+    }
+
+    /// A counter of deleted items. A command that raises it by much is logged.
+    #[doc(hidden)]
+    fn items_deleted(&self) -> u64 {
+        0
+    }
+
     /// Whether a command may change client permissions.
     #[doc(hidden)]
     fn changes_permissions(command: &[u8]) -> bool {

@@ -53,8 +53,8 @@ pub struct Server {
     /// Triggers a graceful shutdown: the server stops accepting connections, and returns once the
     /// in-flight calls have completed.
     pub stop: CancellationToken,
-    /// Each item drains all open connections, so that clients reconnect after certificates or
-    /// permissions have changed. In-flight calls complete first.
+    /// Each item drains all open connections, so that clients reconnect after certificates
+    /// have changed. In-flight calls complete first.
     pub renewals: BoxStream<'static, ()>,
 }
 
@@ -133,6 +133,7 @@ where
                 let queue = Arc::new(CompletionQueue::default());
                 let memory = ConnectionMemory::new(requests.connection(), responses.connection());
                 let (handler, mut callbacks) = connect(&socket);
+                let renewal = callbacks.renewal.take();
                 let revocation = callbacks.revocation.take();
                 let eviction = callbacks.eviction.take();
                 let thread = callbacks.thread.take();
@@ -145,7 +146,7 @@ where
                     memory.clone(),
                     Arc::clone(&queue),
                 );
-                let connection = until_revoked(connection, revocation, Arc::clone(&queue));
+                let connection = until_revoked(connection, renewal, revocation, Arc::clone(&queue));
                 let connection = until_evicted(connection, eviction);
                 let task = match thread {
                     Some(thread) => {

@@ -101,6 +101,7 @@ pub(crate) struct EventLoop<S: StateMachine> {
     trace: Option<TraceRecorder>,
     /// The last log index at startup.
     last_index_at_startup: Index,
+    audit_log: crate::security::audit::AuditLog,
     /// The commit index reported by leaders, which health checks use to detect lag.
     leader_commit: LeaderCommit,
     /// When the first entries from a leader arrived in this turn, if there were any.
@@ -188,6 +189,7 @@ impl<S: StateMachine> EventLoop<S> {
         driver.set_memory_limits(outputs.budget.limits());
         Self {
             last_index_at_startup: driver.replica().node().last().index,
+            audit_log: crate::security::audit::AuditLog::default(),
             trace: TraceRecorder::after_restart(driver.replica().node(), clock.now()),
             me,
             driver,
@@ -389,7 +391,7 @@ impl<S: StateMachine> EventLoop<S> {
         // it from the published data.
         self.publish(events);
         self.publish_applied();
-        self.log_user_changes();
+        self.write_audit_log();
         for (token, rejection) in rejected {
             self.outputs.requests.reject(token, rejection);
         }

@@ -15,6 +15,8 @@ use raft_replica::{Replica, StateMachine};
 /// and the transport.
 #[derive(Debug)]
 pub(crate) struct ClusterIdentity {
+    /// The clocks by which this node and its peers set the expiry of their tokens.
+    pub(crate) clocks: std::sync::Arc<raft_etcd::MemberClocks>,
     /// A random ID generated at startup.
     pub(crate) process: u64,
     /// The name of this binary's state machine.
@@ -83,6 +85,7 @@ impl ClusterIdentity {
     /// Creates the identity of a process that does not know its cluster yet.
     pub(crate) fn for_new_process() -> Self {
         Self {
+            clocks: std::sync::Arc::default(),
             process: rand::random(),
             machine: "",
             cluster_id: AtomicU64::new(0),

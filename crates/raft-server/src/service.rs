@@ -15,11 +15,13 @@
 mod admission;
 pub(crate) mod backup;
 pub(crate) mod calls;
+pub(crate) mod clients;
 pub(crate) mod cluster;
 mod etcd;
 pub(crate) mod forwarding;
 pub(crate) mod health;
 pub(crate) mod kv;
+pub(crate) mod last_backup;
 mod leader_channel;
 pub(crate) mod lifecycle;
 pub(crate) mod management;
@@ -104,6 +106,8 @@ pub(crate) struct NodeInfo {
     pub(crate) services: Services,
     pub(crate) security: Security,
     pub(crate) backups: BackupSender,
+    pub(crate) last_backup: last_backup::LastBackup,
+    pub(crate) clients: clients::Clients,
     pub(crate) lifecycle: Arc<Lifecycle>,
     pub(crate) forwarding: ForwardingLink,
     pub(crate) set_aside: set_aside::SetAsideCounter,

@@ -230,6 +230,7 @@ impl LocalNode {
             rules: supported.machine_version,
             cluster_id: self.identity.cluster_id(),
             machine: self.identity.machine.to_owned(),
+            token_clock_ms: self.identity.clocks.own_time().as_millis().try_into().unwrap_or(0),
             ..pb::PeerNotice::default()
         }
     }

@@ -120,7 +120,9 @@ async fn set_up_root(backend: &Backend, password: &str) -> Result<(), CallError>
     }
     let hash = Some(backend.passwords().hash(password).await?);
     let change = AuthChange::new(ChangeKind::SetUpRoot, ROOT, ROOT);
-    let change = AuthChange { hash, revision: auth.revision(), ..change };
+    let name = format!("the root password file of n{}", backend.settings().member_id);
+    let author = Some(raft_kv::request::Author { name, address: String::new() });
+    let change = AuthChange { hash, revision: auth.revision(), author, ..change };
     backend.change_auth(&Identity::Node, &change, deadline.into()).await?;
     tracing::info!("set the root password from its file; clients must now authenticate");
     Ok(())

@@ -57,6 +57,7 @@ impl AuthService {
             }
             return Err(AuthError::NotUpgraded.into());
         }
+        let change = AuthChange { author: Some(caller.client.author()), ..change };
         let revision =
             self.0.change_auth(&caller.client.identity, &change, caller.write_deadline).await?;
         Ok(Some(self.0.header(revision)))
@@ -172,7 +173,7 @@ impl auth_server::Auth for AuthService {
         let hash = auth.user(&name).and_then(|user| user.hash.clone());
         if !self.0.passwords().matches(&name, &password, hash).await? {
             let user = auth.user(&name).map(|user| user.name.as_str());
-            self.0.node().report_failed_login(user, client.address);
+            self.0.node().report_failed_login(user, client.connection.address);
             return Err(auth_failed_error());
         }
 

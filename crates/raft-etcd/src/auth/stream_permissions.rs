@@ -29,6 +29,7 @@ pub(crate) struct StreamPermissions(Arc<Mutex<State>>);
 #[derive(Debug)]
 struct State {
     auth: watch::Receiver<Arc<Auth>>,
+    extended: watch::Receiver<Option<Identity>>,
     client: Client,
     permissions: Result<Rights, StoreError>,
     /// Whether `access` reflects the current `permissions`.
@@ -48,23 +49,26 @@ enum Access {
 impl Client {
     /// The client's identity under `auth`. It can change while a stream is open, so a stream must
     /// not keep the result.
-    pub(crate) fn identity_under(&self, auth: &Auth) -> &Identity {
-        if auth.is_enabled() { &self.identity } else { &self.identity_without_users }
+    pub(crate) fn identity_under(&self, auth: &Auth) -> Identity {
+        let identity =
+            if auth.is_enabled() { &self.identity } else { &self.identity_without_users };
+        let extended = self.connection.extended_identity.borrow();
+        extended.as_ref().filter(|_| identity.is_listed()).unwrap_or(identity).clone()
     }
 }
 
 impl Backend {
     /// Runs a write with the client's current identity. Retries it if it was denied because
     /// authentication was disabled or enabled before it was applied.
-    pub(crate) async fn write_as<'a, T, F: Future<Output = Result<T, CallError>>>(
+    pub(crate) async fn write_as<T, F: Future<Output = Result<T, CallError>>>(
         &self,
-        client: &'a Client,
+        client: &Client,
         deadline: Instant,
-        write: impl Fn(&'a Identity) -> F,
+        write: impl Fn(Identity) -> F,
     ) -> Result<T, CallError> {
         loop {
             let identity = client.identity_under(&self.auth());
-            let denial = match write(identity).await {
+            let denial = match write(identity.clone()).await {
                 Err(CallError::Store(error)) if error.is_denial() => error,
                 result => return result,
             };
@@ -83,8 +87,7 @@ impl Backend {
     pub fn identity_ends(&self, client: Client) -> impl Future<Output = ()> + Send + use<> {
         let mut auth = self.node().auth().clone();
         let is_invalidated = move |auth: &Arc<Auth>| {
-            *client.identity_under(auth) != client.identity
-                || auth.rights(&client.identity).is_err()
+            client.identity_under(auth) != client.identity || auth.rights(&client.identity).is_err()
         };
         async move {
             if auth.wait_for(is_invalidated).await.is_err() {
@@ -100,6 +103,7 @@ impl StreamPermissions {
         auth.mark_changed();
         Self(Arc::new(Mutex::new(State {
             auth,
+            extended: client.connection.extended_identity.subscribe(),
             client: client.clone(),
             permissions: Err(StoreError::NoCredentials),
             is_checked: false,
@@ -149,9 +153,11 @@ impl StreamPermissions {
     /// Locks the state, and reloads the client's permissions if the auth state has changed.
     fn lock_and_refresh(&self) -> MutexGuard<'_, State> {
         let mut state = self.0.lock();
-        if state.auth.has_changed().unwrap_or(true) {
+        if state.auth.has_changed().unwrap_or(true) || state.extended.has_changed().unwrap_or(true)
+        {
+            state.extended.mark_unchanged();
             let auth = Arc::clone(&state.auth.borrow_and_update());
-            let current = auth.rights(state.client.identity_under(&auth));
+            let current = auth.rights(&state.client.identity_under(&auth));
             let is_unchanged = matches!((&state.permissions, &current), (Ok(old), Ok(new)) if old.is_identical(new));
             if !is_unchanged {
                 state.is_checked = false;

@@ -11,7 +11,7 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
@@ -23,6 +23,7 @@ use serde_json::Number;
 use tokio::time::Instant;
 use tonic::codegen::http::HeaderValue;
 
+use super::clocks::{MemberClocks, unix_time};
 use super::key::{SigningKey, verify_ephemeral};
 use crate::worker::Worker;
 use crate::{NodeError, Settings};
@@ -54,6 +55,8 @@ pub enum TokenState {
 pub struct Tokens {
     key: Arc<SigningKey>,
     ttl: Duration,
+    member_id: u64,
+    clocks: Arc<MemberClocks>,
     /// Signs and verifies on a dedicated thread, to avoid delaying heartbeats. It is separate from
     /// the password thread, so a token never waits for bcrypt.
     worker: Worker,
@@ -92,13 +95,16 @@ struct Claims {
     /// The time before which the token is invalid. Only other issuers write this claim.
     #[serde(default, deserialize_with = "deserialize_non_null", skip_serializing)]
     nbf: Option<Number>,
+    /// The member whose clock `exp` refers to. Without it, that is the wall clock.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    raft_member: Option<u64>,
 }
 
 impl Claims {
     /// The token's remaining lifetime. `None` before `nbf`, and at or after `exp` (RFC 7519, 4.1.4
     /// and 4.1.5).
-    fn remaining_ttl(&self) -> Option<Duration> {
-        let now = unix_time().as_secs_f64();
+    fn remaining_ttl(&self, clocks: &MemberClocks) -> Option<Duration> {
+        let now = self.raft_member.map_or_else(unix_time, |id| clocks.time_of(id)).as_secs_f64();
         let not_before = self.nbf.as_ref().map_or(Some(now), Number::as_f64)?;
         let expiry = self.exp.as_ref().map_or(Some(f64::INFINITY), Number::as_f64)?;
         if !(not_before..expiry).contains(&now) {
@@ -141,6 +147,8 @@ impl Tokens {
         Ok(Self {
             key: Arc::clone(&settings.token_key),
             ttl: settings.token_ttl,
+            member_id: settings.member_id,
+            clocks: Arc::clone(&settings.clocks),
             worker: Worker::start("tokens", 1)?,
             verified: Mutex::default(),
         })
@@ -152,7 +160,7 @@ impl Tokens {
         if let Some(state) = self.touch_cached(&hash_token(strip_bearer(token))) {
             return state;
         }
-        match UnverifiedToken::parse(token) {
+        match UnverifiedToken::parse(token, &self.clocks) {
             Some(unverified) => TokenState::Unchecked { revision: unverified.claims.revision },
             None => TokenState::Invalid,
         }
@@ -191,7 +199,7 @@ impl Tokens {
         is_published: impl FnOnce(&[u8]) -> bool,
     ) -> Result<TokenState, NodeError> {
         let Some(UnverifiedToken { header, claims, signing_input, signature }) =
-            UnverifiedToken::parse(token)
+            UnverifiedToken::parse(token, &self.clocks)
         else {
             return Ok(TokenState::Invalid);
         };
@@ -227,8 +235,9 @@ impl Tokens {
     ) -> Result<Option<String>, NodeError> {
         let kid = BASE64.encode(self.key.ephemeral_public_key().unwrap_or_default());
         let header = Header { alg: self.key.method().to_owned(), typ: "JWT".to_owned(), kid };
-        let exp = (unix_time() + self.ttl).as_secs() + 1;
-        let claims = Claims { username, revision, exp: Some(exp.into()), nbf: None };
+        let exp = Some(((self.clocks.own_time() + self.ttl).as_secs() + 1).into());
+        let claims =
+            Claims { username, revision, exp, nbf: None, raft_member: Some(self.member_id) };
         let signing_input = format!("{}.{}", encode_part(&header), encode_part(&claims));
         let key = Arc::clone(&self.key);
         let sign = move || {
@@ -249,7 +258,7 @@ impl Tokens {
         }
         // The cap keeps a huge `exp` from overflowing `Instant`. When the entry expires, the node
         // verifies the token again.
-        let remaining = claims.remaining_ttl().unwrap_or_default().min(self.ttl);
+        let remaining = claims.remaining_ttl(&self.clocks).unwrap_or_default().min(self.ttl);
         let Claims { username, revision, .. } = claims;
         verified.insert(
             token,
@@ -259,7 +268,7 @@ impl Tokens {
 }
 
 impl UnverifiedToken {
-    fn parse(token: &HeaderValue) -> Option<Self> {
+    fn parse(token: &HeaderValue, clocks: &MemberClocks) -> Option<Self> {
         let token = str::from_utf8(strip_bearer(token))
             .ok()
             .filter(|token| token.len() <= TOKEN_BYTES_MAX)?;
@@ -269,7 +278,7 @@ impl UnverifiedToken {
         let header = serde_json::from_slice(&BASE64.decode(header).ok()?).ok()?;
         let signing_input = signing_input.to_owned();
         let signature = BASE64.decode(signature).ok()?;
-        claims.remaining_ttl().is_some().then_some(Self {
+        claims.remaining_ttl(clocks).is_some().then_some(Self {
             header,
             claims,
             signing_input,
@@ -295,10 +304,6 @@ fn encode_part(value: &impl Serialize) -> String {
     BASE64.encode(
         serde_json::to_vec(value).expect("headers and claims contain only strings and numbers"),
     )
-}
-
-fn unix_time() -> Duration {
-    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -327,11 +332,40 @@ mod tests {
         let first = fixture.log_in("root", "pw").await.unwrap();
         let tokens = fixture.backend.tokens();
         for number in 0..CACHED_TOKENS_MAX {
-            let claims = Claims { username: String::new(), revision: 1, exp: None, nbf: None };
+            let claims = Claims {
+                username: String::new(),
+                revision: 1,
+                exp: None,
+                nbf: None,
+                raft_member: None,
+            };
             tokens.cache(hash_token(&number.to_le_bytes()), claims);
         }
         assert!(tokens.verified.lock().len() <= CACHED_TOKENS_MAX);
         assert_matches!(tokens.state_of(&first.parse().unwrap()), TokenState::Unchecked { .. });
         assert!(fixture.accepts(&first).await);
+    }
+
+    #[test]
+    fn a_token_expires_by_the_clock_of_its_issuer() {
+        const MINUTE: Duration = Duration::from_mins(1);
+        let clocks = MemberClocks::default();
+        let now = clocks.own_time();
+        let is_valid = |member, exp: Duration| {
+            let exp = Some(exp.as_secs().into());
+            let claims = Claims {
+                username: String::new(),
+                revision: 1,
+                exp,
+                nbf: None,
+                raft_member: Some(member),
+            };
+            claims.remaining_ttl(&clocks).is_some()
+        };
+        for (member, time) in [(2, now.saturating_sub(10 * MINUTE)), (3, now + 10 * MINUTE)] {
+            clocks.record(member, time);
+            assert!(is_valid(member, time + MINUTE));
+            assert!(!is_valid(member, time.saturating_sub(MINUTE)));
+        }
     }
 }

@@ -56,7 +56,8 @@ async fn headers_determine_how_long_a_call_waits_for_a_leader() {
         (KvMethod::Put, headers("grpc-timeout", "9H"), 3_599_900),
     ] {
         let backend = leaderless().backend;
-        let call = backend.kv_call(method, &headers, &Identity::Node, None, Duration::ZERO);
+        let call =
+            backend.kv_call(method, &headers, &Identity::Node, &Arc::default(), Duration::ZERO);
         assert_eq!(time_to_fail(serve(call)).await.as_millis(), millis, "{method:?} {headers:?}");
     }
 }
@@ -69,7 +70,7 @@ async fn send_timeout_includes_admission_but_not_the_upload() {
         KvMethod::Put,
         &HeaderMap::new(),
         &Identity::Node,
-        None,
+        &Arc::default(),
         admission_delay,
     );
     sleep(10 * SECOND).await;
@@ -84,8 +85,13 @@ async fn send_timeout_includes_admission_but_not_the_upload() {
 #[tokio::test(start_paused = true)]
 async fn write_to_a_bootstrapping_cluster_times_out_as_in_etcd() {
     let backend = Fixture::bootstrapping(|_| ()).backend;
-    let call =
-        backend.kv_call(KvMethod::Put, &HeaderMap::new(), &Identity::Node, None, Duration::ZERO);
+    let call = backend.kv_call(
+        KvMethod::Put,
+        &HeaderMap::new(),
+        &Identity::Node,
+        &Arc::default(),
+        Duration::ZERO,
+    );
     assert_eq!(time_to_fail(serve(call)).await, 7 * SECOND);
 }
 

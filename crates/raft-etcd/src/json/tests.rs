@@ -182,7 +182,7 @@ async fn range_beyond_the_response_budget_is_converted_in_chunks() {
         KvMethod::Range,
         &headers,
         &Identity::Node,
-        None,
+        &std::sync::Arc::default(),
         Duration::ZERO,
     );
     let body = call(&fixture, range, Some(handler), all).await;

@@ -52,20 +52,23 @@ impl SlowRequest {
         Some(match self.method {
             KvMethod::Range | KvMethod::RangeStream => {
                 let RangeRequest { key, range_end, .. } = decode(message).ok()?;
-                describe(KeyRange::new(&key, &range_end))
+                describe_keys(KeyRange::new(&key, &range_end))
             }
             KvMethod::DeleteRange => {
                 let DeleteRangeRequest { key, range_end, .. } = decode(message).ok()?;
-                describe(KeyRange::new(&key, &range_end))
+                describe_keys(KeyRange::new(&key, &range_end))
             }
-            KvMethod::Put => describe(KeyRange::new(&decode::<PutRequest>(message).ok()?.key, &[])),
-            KvMethod::Txn => describe(keys_of_txn(&decode_txn(message).ok()?).first()?.0),
+            KvMethod::Put => {
+                describe_keys(KeyRange::new(&decode::<PutRequest>(message).ok()?.key, &[]))
+            }
+            KvMethod::Txn => describe_keys(keys_of_txn(&decode_txn(message).ok()?).first()?.0),
             KvMethod::Compact => return None,
         })
     }
 }
 
-fn describe(KeyRange { key, range_end }: KeyRange<'_>) -> String {
+/// A key or a range for the log, quoted, escaped and shortened.
+pub fn describe_keys(KeyRange { key, range_end }: KeyRange<'_>) -> String {
     let quote = |key: &[u8]| {
         let ellipsis = if KEY_BYTES_MAX < key.len() { "…" } else { "" };
         format!("\"{}\"{ellipsis}", key[..key.len().min(KEY_BYTES_MAX)].escape_ascii())

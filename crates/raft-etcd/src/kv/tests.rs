@@ -25,6 +25,7 @@ fn call(fixture: &Fixture) -> KvCall {
     KvCall {
         encoder,
         identity: Identity::Node,
+        client: Arc::default(),
         deadline: deadline.into(),
         requires_leader: false,
         serializable_freshness: Freshness::Serializable,

@@ -221,7 +221,10 @@ impl Waiter {
     async fn write(&self, txn: TxnRequest) -> Result<TxnResponse, CallError> {
         loop {
             let deadline = Instant::now() + WAITER_TIMEOUT;
-            let write = |identity| write_txn(&self.backend, identity, txn.clone(), deadline.into());
+            let write = |identity| {
+                let txn = txn.clone();
+                async move { write_txn(&self.backend, &identity, txn, deadline.into()).await }
+            };
             match self.backend.write_as(&self.client, deadline, write).await {
                 Err(CallError::Node(NodeError::TimedOut | NodeError::NoLeader)) => {
                     sleep(RETRY_DELAY).await;

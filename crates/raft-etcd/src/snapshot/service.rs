@@ -75,7 +75,9 @@ impl SnapshotSender {
                 result
             });
             forward(receiver, PinningSender::new(&shared, responses), delay_max).await?;
-            writing.await.ok().and_then(Result::ok).ok_or_else(|| NodeError::Stopped.into())
+            writing.await.ok().and_then(Result::ok).ok_or(NodeError::Stopped)?;
+            shared.node().report_backup();
+            Ok(())
         })
     }
 

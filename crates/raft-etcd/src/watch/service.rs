@@ -99,6 +99,7 @@ async fn open_watch(
         return Err(stream_memory_error());
     }
     let stream = Arc::new(watches.open()?);
+    caller.client.connection.add_watch_stream(&stream);
 
     let buffer = BufferSettings::new(BUFFER_BYTES, BUFFER_BYTES);
     let decoder = ProstCodec::<WatchResponse, WatchRequest>::raw_decoder(buffer);

@@ -48,6 +48,9 @@ pub struct AuthChange {
     /// For [`ChangeKind::SetUpRoot`]: the expected auth revision.
     #[prost(uint64, tag = "7")]
     pub revision: u64,
+    /// Who requested the change. It is only logged.
+    #[prost(message, optional, tag = "8")]
+    pub author: Option<crate::request::Author>,
 }
 
 /// The type of a change. Most correspond to methods of etcd's `Auth` service.

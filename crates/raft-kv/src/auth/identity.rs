@@ -146,15 +146,6 @@ pub fn without_identity(command: &[u8]) -> &[u8] {
     split(command).map_or(command, |(_, rest)| rest)
 }
 
-/// The user or certificate name of a command's sender.
-pub fn sender_name(command: &[u8]) -> Option<&str> {
-    let (sender, _) = split(command)?;
-    match sender {
-        Sender::Certificate(name) | Sender::User(name, _) => str::from_utf8(name).ok(),
-        Sender::Anonymous | Sender::All | Sender::Listed(_) => None,
-    }
-}
-
 impl Auth {
     /// Adds the client's identity to a command where needed. This table may be older than the one
     /// that the store will check the command against. For a listed client, the node has already

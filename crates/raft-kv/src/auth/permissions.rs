@@ -153,6 +153,20 @@ impl Rights {
         self.covers(range.key, range.end(), key_use)
     }
 
+    /// Whether these permissions allow everything that the others do.
+    pub fn includes(&self, other: &Self) -> bool {
+        let allows_all = |grants: &Grants, key_use| {
+            let ranges = grants.ranges(key_use);
+            ranges.iter().all(|(key, end)| self.covers(key, end.as_bound(), key_use))
+        };
+        match other {
+            Self::All => *self == Self::All,
+            Self::Limited(roles) => roles.iter().all(|grants| {
+                allows_all(grants, KeyUse::Read) && allows_all(grants, KeyUse::Write)
+            }),
+        }
+    }
+
     fn covers<'a>(&'a self, mut key: &'a [u8], end: Bound<&[u8]>, key_use: KeyUse) -> bool {
         loop {
             match (self.end_after(key, key_use), end) {

@@ -25,6 +25,8 @@ pub struct Outline {
     /// An upper bound on the keys, leases and lease attachments that the request adds or
     /// overwrites.
     pub items_written_max: u64,
+    /// An upper bound on the keys that the request deletes.
+    pub keys_deleted_max: u64,
     /// Whether the execution time depends on the store, not just on the request size.
     pub may_take_long: bool,
 }
@@ -32,17 +34,21 @@ pub struct Outline {
 impl Outline {
     /// Estimates the cost of a command whose identity prefix has been stripped.
     pub fn of(command: &[u8]) -> Self {
-        let simple = Self { items_written_max: 1, may_take_long: false };
+        let simple = Self { items_written_max: 1, keys_deleted_max: 0, may_take_long: false };
         let outline = match command.split_first() {
             _ if plain_put(command).is_some() => Ok(simple),
             Some((&PUT, put)) => {
                 put_items(put).map(|items| Self { items_written_max: items, ..simple })
             }
-            Some((&DELETE_RANGE, delete)) => {
-                has_any(delete, &[RANGE_END]).map(|may_take_long| Self { may_take_long, ..simple })
-            }
+            Some((&DELETE_RANGE, delete)) => keys_deleted_max(delete).map(|keys| Self {
+                keys_deleted_max: keys,
+                may_take_long: keys > 1,
+                ..simple
+            }),
             Some((&TXN, txn)) => Self::for_txn(txn, 0),
-            Some((&REVOKE, _)) => Ok(Self { may_take_long: true, ..simple }),
+            Some((&REVOKE, _)) => {
+                Ok(Self { keys_deleted_max: u64::MAX, may_take_long: true, ..simple })
+            }
             _ => Ok(simple),
         };
         // On error, the store cannot decode the command either, so it is cheap.
@@ -66,6 +72,7 @@ impl Outline {
         })?;
         Ok(Self {
             items_written_max: success.items_written_max.max(failure.items_written_max),
+            keys_deleted_max: success.keys_deleted_max.max(failure.keys_deleted_max),
             may_take_long: success.may_take_long || failure.may_take_long,
         })
     }
@@ -75,10 +82,16 @@ impl Outline {
             match number {
                 OP_RANGE => self.may_take_long |= has_any(request, &[RANGE_END, RANGE_REVISION])?,
                 OP_PUT => self.items_written_max += put_items(request)?,
-                OP_DELETE_RANGE => self.may_take_long |= has_any(request, &[RANGE_END])?,
+                OP_DELETE_RANGE => {
+                    let keys = keys_deleted_max(request)?;
+                    self.keys_deleted_max = self.keys_deleted_max.saturating_add(keys);
+                    self.may_take_long |= keys > 1;
+                }
                 OP_TXN => {
                     let nested = Self::for_txn(request, depth + 1)?;
                     self.items_written_max += nested.items_written_max;
+                    self.keys_deleted_max =
+                        self.keys_deleted_max.saturating_add(nested.keys_deleted_max);
                     self.may_take_long |= nested.may_take_long;
                 }
                 _ => (),
@@ -91,6 +104,10 @@ impl Outline {
 /// A put writes a key and its lease attachment, if any.
 fn put_items(put: &[u8]) -> Result<u64, StoreError> {
     has_any(put, &[PUT_LEASE]).map(|has_lease| 1 + u64::from(has_lease))
+}
+
+fn keys_deleted_max(deletion: &[u8]) -> Result<u64, StoreError> {
+    has_any(deletion, &[RANGE_END]).map(|is_range| if is_range { u64::MAX } else { 1 })
 }
 
 fn has_any(message: &[u8], numbers: &[u32]) -> Result<bool, StoreError> {

@@ -36,18 +36,29 @@ use self::encoding::{
 };
 use super::history::WINDOW_BYTES;
 use super::leases::Lease;
+use super::version::Entry;
 use super::{
     MACHINE_VERSION_MAX, Store, VERSION_WITH_REVISIONS, VERSION_WITH_UNDO_LOG, VERSION_WITH_USERS,
 };
 use crate::KEY_BYTES_MAX;
 use crate::auth::Auth;
 use crate::key::Key;
-use crate::messages::Role;
+use crate::messages::{KeyValue, Role};
 use crate::request::NO_LEASE;
 
 /// A point-in-time copy of the store, for a snapshot.
 #[derive(Clone, Debug)]
 pub struct StoreImage(pub(super) Store);
+
+/// Reads the keys of an image one at a time, in ascending order.
+#[derive(Debug)]
+pub struct ImageKeys {
+    /// Everything that precedes the keys.
+    store: Store,
+    unread: u64,
+    key: Vec<u8>,
+    previous: Vec<u8>,
+}
 
 /// Size of the write buffer for the snapshot file.
 const WRITE_BYTES: usize = 64 << 10;
@@ -74,44 +85,14 @@ impl Store {
     /// Like [`Store::restore`], but skips the oldest history if the store would otherwise exceed
     /// about `bytes_max`. The window that all nodes share is always kept.
     pub fn restore_within(input: &mut dyn Read, bytes_max: u64) -> io::Result<Self> {
-        let version = match &read_array::<8>(input)? {
-            b"raftkv1\n" => 1,
-            b"raftkv2\n" => 2,
-            b"raftkv3\n" => 3,
-            b"raftkv4\n" => 4,
-            b"raftkv5\n" => 5,
-            [b'r', b'a', b'f', b't', b'k', b'v', version, b'\n'] => {
-                return Err(unsupported_version(*version));
-            }
-            _ => return Err(corrupt("bad magic number")),
-        };
-        let proposals = read_u64(input)?;
-        let proposals_hash = read_u64(input)?;
-        let mut store = Self { proposals, proposals_hash, version, ..Self::new() };
-        let count = read_u64(input)?;
-        if version >= VERSION_WITH_REVISIONS {
-            store.revision = read_number(input)?;
-            store.compacted = read_number(input)?;
-            store.base_revision = store.revision;
-            store.read_leases(input)?;
+        let mut keys = ImageKeys::open(input)?;
+        while let Some(entry) = keys.next_entry(input)? {
+            keys.store.bytes += (keys.key.len() + entry.value.len()) as u64;
+            keys.store.insert(Key::from_slice(&keys.key), entry);
         }
 
-        let mut previous = Vec::new(); // The empty key sorts before every other key.
-        let mut key = Vec::new();
-        for _ in 0..count {
-            read_into(input, KEY_BYTES_MAX, &mut key)?;
-            if key <= previous {
-                return Err(corrupt("keys out of order"));
-            }
-            let entry = read_entry(input, version)?;
-            if entry.info.lease != NO_LEASE && store.lease(entry.info.lease).is_none() {
-                return Err(corrupt("a key is attached to an unknown lease"));
-            }
-            store.bytes += (key.len() + entry.value.len()) as u64;
-            store.insert(Key::from_slice(&key), entry);
-            std::mem::swap(&mut previous, &mut key);
-        }
-
+        let mut store = keys.store;
+        let version = store.version;
         let history_max = bytes_max.saturating_sub(store.deletable_bytes()).max(WINDOW_BYTES);
         if version >= VERSION_WITH_UNDO_LOG {
             store.history = undo_log::read(input, &store, history_max)?;
@@ -138,6 +119,67 @@ impl Store {
             previous = serial;
         }
         Ok(())
+    }
+}
+
+impl ImageKeys {
+    /// Reads an image up to its first key.
+    pub fn open(input: &mut dyn Read) -> io::Result<Self> {
+        let version = match &read_array::<8>(input)? {
+            b"raftkv1\n" => 1,
+            b"raftkv2\n" => 2,
+            b"raftkv3\n" => 3,
+            b"raftkv4\n" => 4,
+            b"raftkv5\n" => 5,
+            [b'r', b'a', b'f', b't', b'k', b'v', version, b'\n'] => {
+                return Err(unsupported_version(*version));
+            }
+            _ => return Err(corrupt("bad magic number")),
+        };
+        let proposals = read_u64(input)?;
+        let proposals_hash = read_u64(input)?;
+        let mut store = Store { proposals, proposals_hash, version, ..Store::new() };
+        let unread = read_u64(input)?;
+        if version >= VERSION_WITH_REVISIONS {
+            store.revision = read_number(input)?;
+            store.compacted = read_number(input)?;
+            store.base_revision = store.revision;
+            store.read_leases(input)?;
+        }
+        // The empty key sorts before every other key.
+        Ok(Self { store, unread, key: Vec::new(), previous: Vec::new() })
+    }
+
+    /// The revision of the image.
+    pub fn revision(&self) -> i64 {
+        self.store.revision
+    }
+
+    /// Reads the next key from the input that [`ImageKeys::open`] has read.
+    pub fn next_key(&mut self, input: &mut dyn Read) -> io::Result<Option<KeyValue>> {
+        Ok(self.next_entry(input)?.map(|Entry { value, info }| KeyValue {
+            key: self.key.clone().into(),
+            create_revision: info.create_revision,
+            mod_revision: info.mod_revision,
+            version: info.version,
+            value,
+            lease: info.lease,
+        }))
+    }
+
+    fn next_entry(&mut self, input: &mut dyn Read) -> io::Result<Option<Entry>> {
+        let Some(unread) = self.unread.checked_sub(1) else { return Ok(None) };
+        self.unread = unread;
+        std::mem::swap(&mut self.previous, &mut self.key);
+        read_into(input, KEY_BYTES_MAX, &mut self.key)?;
+        if self.key <= self.previous {
+            return Err(corrupt("keys out of order"));
+        }
+        let entry = read_entry(input, self.store.version)?;
+        if entry.info.lease != NO_LEASE && self.store.lease(entry.info.lease).is_none() {
+            return Err(corrupt("a key is attached to an unknown lease"));
+        }
+        Ok(Some(entry))
     }
 }
 

@@ -86,7 +86,7 @@ proptest! {
 
     #[test]
     fn outline_is_exact_for_a_usual_encoding(request in requests()) {
-        let Outline { items_written_max, may_take_long } = Outline::of(&request.encode());
+        let Outline { items_written_max, may_take_long, .. } = Outline::of(&request.encode());
         prop_assert_eq!((items_written_max, may_take_long), expected(request));
     }
 

@@ -38,12 +38,14 @@ impl<S: StateMachine> Replica<S> {
                 break;
             }
 
+            let deleted_before = self.state.machine.items_deleted();
             let started_at = self.call_timer.now();
             let outcome = self.state.apply_decoded(entry, envelope.as_ref());
             self.call_timer.record(Call::Apply(entry.id.index), started_at);
             self.report_if_due();
             self.record_copies(entry);
-            self.permission_changes.record::<S>(envelope.as_ref(), &outcome);
+            let deleted = self.state.machine.items_deleted().saturating_sub(deleted_before);
+            self.audit.record::<S>(envelope.as_ref(), &outcome, deleted);
             self.report_command(envelope.as_ref(), &outcome);
             self.complete_forwarded(envelope.as_ref(), &outcome);
             if let Outcome::Applied { duplicate: true, .. } = &outcome {

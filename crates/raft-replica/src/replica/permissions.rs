@@ -10,40 +10,9 @@ use raft_core::{Apply, Entry, Index};
 
 use super::Replica;
 use crate::envelope::{Content, Envelope};
-use crate::request::Outcome;
 use crate::state_machine::StateMachine;
 
-/// The applied commands that may have changed permissions, each with its index and result.
-#[derive(Debug, Default)]
-pub(super) struct PermissionChanges {
-    new: Vec<(Index, Bytes, Bytes)>,
-    last_turn: Vec<(Index, Bytes, Bytes)>,
-}
-
-impl PermissionChanges {
-    pub(super) fn record<S: StateMachine>(
-        &mut self,
-        envelope: Option<&Envelope>,
-        outcome: &Outcome,
-    ) {
-        if let Some(command) = permission_change::<S>(envelope)
-            && let Outcome::Applied { id, result, duplicate: false } = outcome
-        {
-            self.new.push((id.index, command.clone(), result.clone()));
-        }
-    }
-
-    pub(super) fn end_turn(&mut self) {
-        self.last_turn = std::mem::take(&mut self.new);
-    }
-}
-
 impl<S: StateMachine> Replica<S> {
-    /// The index, command and result of each permission change in the last turn.
-    pub fn permission_changes(&self) -> &[(Index, Bytes, Bytes)] {
-        &self.permission_changes.last_turn
-    }
-
     /// Whether the log has an unapplied permission change. If it does at startup, the event loop
     /// must not trust the permissions in the state until a linearizable read has succeeded. Scans
     /// all unapplied entries.

@@ -15,6 +15,8 @@ const VERSION: u32 = 2;
 /// Size of the magic, the version, the length and the hash of the cluster's name.
 const FIXED_BYTES: usize = 24;
 
+const CHECKSUM_BYTES: usize = 4;
+
 /// The byte ranges of the header length and the cluster name hash.
 const LEN_FIELD: Range<usize> = 12..16;
 const CLUSTER_FIELD: Range<usize> = 16..FIXED_BYTES;
@@ -27,11 +29,33 @@ pub(super) fn encode(cluster: ClusterId, meta: &SnapshotMeta) -> Vec<u8> {
     bytes.extend_from_slice(&[0; 4]);
     bytes.extend_from_slice(&cluster.0.to_le_bytes());
     codec::put_snapshot_meta(&mut bytes, meta);
-    let len = u32::try_from(bytes.len().saturating_add(4)).expect("a cluster has few members");
+    seal(bytes)
+}
+
+/// Adds the time of a backup to a header, in seconds since the Unix epoch. Binaries without state
+/// machine version 5 cannot read such a file.
+pub(crate) fn with_time(header: &[u8], seconds: u64) -> Vec<u8> {
+    seal([&header[..header.len() - CHECKSUM_BYTES], &seconds.to_le_bytes()].concat())
+}
+
+/// Sets the length of a header, and appends its checksum.
+fn seal(mut bytes: Vec<u8>) -> Vec<u8> {
+    let len = u32::try_from(bytes.len() + CHECKSUM_BYTES).expect("a cluster has few members");
     bytes[LEN_FIELD].copy_from_slice(&len.to_le_bytes());
     let checksum = crc32c::crc32c(&bytes);
     bytes.extend_from_slice(&checksum.to_le_bytes());
     bytes
+}
+
+/// The length of a file's valid header, and the time of the backup, if it has one. `plain` is the
+/// header as [`encode`] writes it.
+pub(super) fn read_time(file: &dyn DiskFile, plain: &[u8]) -> io::Result<(u64, Option<u64>)> {
+    let mut bytes = vec![0; plain.len() + size_of::<u64>()];
+    file.read_at(0, &mut bytes)?;
+    let seconds = bytes[plain.len() - CHECKSUM_BYTES..].first_chunk().expect("eight bytes follow");
+    let seconds = u64::from_le_bytes(*seconds);
+    let time = (bytes == with_time(plain, seconds)).then_some(seconds);
+    Ok((time.map_or(plain.len(), |_| bytes.len()) as u64, time))
 }
 
 /// Whether a file starts with the snapshot magic number.

@@ -35,6 +35,11 @@ impl StateCopy {
 }
 
 impl InMemorySnapshot {
+    /// See [`crate::BackupFile::set_time`].
+    pub fn set_time(&mut self, seconds: u64) {
+        self.head = header::with_time(&self.head, seconds);
+    }
+
     /// The length of the file in bytes.
     pub fn bytes(&self) -> u64 {
         self.head.len() as u64 + self.meta.size

@@ -495,12 +495,20 @@ fn h2_builder(options: &Options) -> h2::server::Builder {
 /// calls can still complete, but the client cannot delay the shutdown.
 pub(super) async fn until_revoked<E>(
     connection: impl Future<Output = ()>,
+    renewal: Option<BoxFuture<'static, ()>>,
     revocation: Option<BoxFuture<'static, ()>>,
     queue: Arc<CompletionQueue<E>>,
 ) {
-    let Some(revocation) = revocation else { return connection.await };
+    let Some(mut revocation) = revocation else { return connection.await };
     let revoked = async {
-        revocation.await;
+        tokio::select! {
+            biased;
+            () = &mut revocation => (),
+            Some(()) = OptionFuture::from(renewal) => {
+                queue.start_draining();
+                revocation.await;
+            }
+        }
         queue.start_draining();
         tokio::time::sleep(DRAIN_TIMEOUT.saturating_sub(ABORT_LEAD_TIME)).await;
         queue.start_aborting();

@@ -105,6 +105,8 @@ pub struct Callbacks {
     /// Resolves when the service is ready. Until then, the server completes the HTTP/2 handshake
     /// only if the client sends a request.
     pub readiness: Option<BoxFuture<'static, ()>>,
+    /// Resolves when the client should make new calls on a new connection. Open calls continue.
+    pub renewal: Option<BoxFuture<'static, ()>>,
     /// Resolves when the client must leave, for example because it has lost permissions. The server
     /// then closes the connection and all its calls within half a second.
     pub revocation: Option<BoxFuture<'static, ()>>,

@@ -9,7 +9,6 @@ use raft_kv::Store;
 use raft_replica::{Answer, KvStore, Outcome, StateMachine};
 
 use super::{EventLoop, HistoryLoss};
-use crate::security::audit;
 
 /// Key-value store gauges. All are 0 for other state machines.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -89,16 +88,10 @@ impl<S: StateMachine> EventLoop<S> {
         self.outputs.identity.set_has_watchers(has_subscribers);
     }
 
-    /// Logs the last turn's user and role changes.
-    pub(super) fn log_user_changes(&self) {
-        for (index, command, result) in self.driver.replica().permission_changes() {
-            audit::log_change(
-                self.me,
-                *index,
-                command,
-                result,
-                *index <= self.last_index_at_startup,
-            );
+    /// Logs the last turn's large deletions, and its user and role changes.
+    pub(super) fn write_audit_log(&self) {
+        for applied in self.driver.replica().audited_commands() {
+            self.audit_log.log(self.me, applied, applied.index <= self.last_index_at_startup);
         }
     }
 

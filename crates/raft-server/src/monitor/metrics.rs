@@ -300,6 +300,11 @@ impl Instruments {
             "Logins with a wrong password or an unknown user.",
             self.context.node.counters.failed_logins.count(),
         );
+        text.gauge(
+            "raft_last_backup_timestamp_seconds",
+            "When the last complete backup was taken, or 0 if the node knows of none.",
+            self.context.node.last_backup.seconds(),
+        );
         let tls = self.context.node.security.tls();
         text.gauge(
             "raft_tls_files_unusable",

@@ -1,6 +1,7 @@
 //! Access control lists from the cluster file, and the permissions that a method can require.
 //!
-//! A node looks up the client once per connection, and closes the connection if its entry changes.
+//! A node looks up the client once per connection, and closes the connection if the client loses a
+//! permission. If it only gains some, its streams continue, and new calls use a new connection.
 //!
 //! For a client listed in the file, the node checks messages before they reach the log. For an RBAC
 //! user, the store checks them, using the same [`Rights`].
@@ -113,6 +114,15 @@ impl Access {
             }
             Self::Open(_) => Identity::Anonymous,
             Self::Unlisted(_) | Self::None(..) => Identity::Invalid,
+        }
+    }
+
+    /// Whether a client loses nothing if this replaces its `former` permissions.
+    pub(crate) fn includes(&self, former: &Self) -> bool {
+        match (self, former) {
+            (Self::Full, Self::Keys(_)) => true,
+            (Self::Keys(new), Self::Keys(old)) => new.rights.includes(&old.rights),
+            _ => self == former,
         }
     }
 

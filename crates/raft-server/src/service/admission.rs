@@ -173,6 +173,9 @@ impl Calls {
     }
 
     fn with_identity(&self, identity: Identity, call: &Call) -> Self {
+        if let Identity::User { name, .. } = &identity {
+            self.connection.info.set_user(name);
+        }
         let token =
             if let TokenState::Signed { hash, .. } = call.token { Some(hash) } else { None };
         Self { connection: Arc::clone(&self.connection), identity, token, ..*self }

@@ -20,8 +20,12 @@ use tokio_util::sync::CancellationToken;
 use tonic::Status;
 use tonic::codegen::BoxStream;
 
-use super::ServiceContext;
+use super::{ServiceContext, Services};
 use crate::handle::RequestError;
+use crate::process::clock::wall_ms;
+
+/// The first version of the key-value store whose binaries all read the time of a backup.
+const VERSION_WITH_TIME: u32 = 5;
 
 /// The maximum number of buffered chunks.
 const CHUNKS_MAX: usize = 2;
@@ -126,6 +130,13 @@ fn check_admin(context: &ServiceContext, identity: &Identity) -> Result<(), Tran
     context.check_admin(identity).map_err(|error| TransferError::Failed(error.into()))
 }
 
+/// The current time, unless a binary that cannot read it may have to restore the backup.
+fn recordable_time(context: &ServiceContext) -> Option<u64> {
+    let version = context.node.identity.active_versions().machine_version;
+    let is_readable = context.node.services == Services::WithKv && VERSION_WITH_TIME <= version;
+    is_readable.then(|| wall_ms() / 1000)
+}
+
 async fn send_file(
     context: &ServiceContext,
     identity: &Identity,
@@ -133,6 +144,9 @@ async fn send_file(
     chunks: &Chunks,
 ) -> Result<(), TransferError> {
     check_admin(context, identity)?;
+    if let Some(seconds) = recordable_time(context) {
+        file.set_time(seconds);
+    }
     let header = Some(context.header(file.last()));
     let first = pb::BackupResponse { header, size: file.bytes(), ..Default::default() };
     send(chunks, first).await?;

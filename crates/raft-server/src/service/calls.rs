@@ -10,7 +10,7 @@ use futures_util::FutureExt as _;
 use futures_util::future::OptionFuture;
 use prost::Message as _;
 use raft_api::pb::{self, ForwardedRequest};
-use raft_etcd::{Backend, Client, TokenHash};
+use raft_etcd::{Backend, Client, ConnectionInfo, TokenHash};
 use raft_kv::auth::Identity;
 use raft_replica::{Owner, Refused, RequestKind};
 use raft_rpc::server::{Admission, Callbacks, Dispatch, Handler, HttpHandler, Responder, Target};
@@ -21,13 +21,14 @@ use tonic::Status;
 use tonic::codegen::http::request::Parts;
 use tonic::codegen::http::{Extensions, HeaderMap};
 
+use super::clients::Registration;
 use super::forwarding::Forwarder;
 use super::owners;
 use super::pages::{self, PageQueries};
-use super::rbac::denial_status;
+use super::rbac::{Sender, denial_status};
 use super::readiness::Readiness;
 use super::request_stream::{Read, RequestStream, StreamedRequest};
-use super::route_table::{Budget, Limit, Route, ServedBy};
+use super::route_table::{Api, Audience, Budget, Limit, Route, ServedBy};
 use super::{ServiceContext, consistency};
 use crate::handle::{Operation, OperationKind, ReplyMessage, RequestError, Write};
 use crate::memory::budget::MemoryBudget;
@@ -53,6 +54,8 @@ pub(crate) struct Calls {
 pub(crate) struct ClientConnection {
     pub(crate) context: ServiceContext,
     pub(crate) remote: Remote,
+    pub(crate) info: Arc<ConnectionInfo>,
+    pub(crate) _registration: Registration,
     /// The client's permissions at connection time.
     pub(crate) access: Access,
     /// The owner of the client's sessions, unless it has a token.
@@ -86,6 +89,7 @@ impl Handler for Calls {
         headers: &HeaderMap,
     ) -> Result<(Self::Route, Admission<Self>), Status> {
         let route = self.route(path)?;
+        self.connection.count(route);
         Ok((route, self.admission(route, headers)?))
     }
 
@@ -119,7 +123,7 @@ impl Handler for Calls {
         submit(
             &self.connection.context,
             &self.owner(),
-            Some(&self.identity),
+            Some(Sender { identity: &self.identity, connection: &self.connection.info }),
             method,
             message,
             responder,
@@ -146,6 +150,39 @@ impl ClientConnection {
         self.etcd.as_ref().expect("without the store, no etcd method is admitted")
     }
 
+    /// Counts a call, unless it only observes or manages the cluster, as `usage` itself does.
+    fn count(&self, route: &Route) {
+        if route.audience == Audience::Applications || route.api == Api::Etcd {
+            self.info.count_requests(1);
+        }
+        if route.path == "/etcdserverpb.Lease/LeaseGrant" {
+            self.info.leases.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
+        }
+    }
+
+    /// Follows the client's entry in the cluster file, until it loses a permission.
+    async fn permission_lost(&self) {
+        let Self { context, remote, .. } = self;
+        let mut former = self.access.clone();
+        loop {
+            context.access_changed(remote, &former).await;
+            let access = context.access_of(remote);
+            if context.node.security.is_stale(remote) || !access.includes(&former) {
+                // The streams must not wait for the connection to drain.
+                return self.stop.cancel();
+            }
+            let identity = access.identity(context.node.config.auth.trusts_certificates);
+            self.info.extended_identity.send_replace(Some(identity));
+            former = access;
+        }
+    }
+
+    /// Resolves once the client has gained a permission in the cluster file.
+    fn permission_gained(&self) -> impl Future<Output = ()> + Send + use<> {
+        let mut extended = self.info.extended_identity.subscribe();
+        async move { drop(extended.wait_for(Option::is_some).await) }
+    }
+
     /// The client's identity while authentication is disabled.
     fn identity(&self) -> Identity {
         self.access.identity(self.context.node.config.auth.trusts_certificates)
@@ -169,12 +206,11 @@ impl Calls {
         let connection = Arc::clone(&self.connection);
         let shed = super::shedding::started(context);
         let revocation = async move {
-            let ClientConnection { context, remote, access, .. } = &*connection;
             // Permissions in the cluster file only apply to clients with a certificate.
             tokio::select! {
                 biased;
                 () = shed => (),
-                () = context.access_changed(remote, access), if remote.certificate.is_some() => (),
+                () = connection.permission_lost(), if connection.remote.certificate.is_some() => (),
             }
         };
         let http = etcd.is_some().then(|| {
@@ -188,6 +224,7 @@ impl Calls {
         Callbacks {
             // The clients of a custom state machine look for the leader instead of balancing.
             readiness: etcd.as_ref().and_then(|_| readiness.wait()),
+            renewal: Some(self.connection.permission_gained().boxed()),
             revocation: Some(revocation.boxed()),
             eviction: Some(Box::pin(async move { budget.gauge.eviction().await })),
             response_eviction: Some(Box::new(move || {
@@ -212,7 +249,7 @@ impl Calls {
                 method,
                 &head.headers,
                 &self.identity,
-                self.connection.remote.address,
+                &self.connection.info,
                 self.admission_delay,
             )),
             ServedBy::FastPath(_) | ServedBy::Tonic => {
@@ -231,6 +268,9 @@ impl Calls {
         call.insert(self.owner());
         call.insert(Arc::clone(&self.connection.forwarder));
         call.insert(self.client());
+        if let Some(etcd) = &self.connection.etcd {
+            call.insert(etcd.clone());
+        }
     }
 
     /// Serves a request stream until the node stops or the client's identity becomes invalid.
@@ -238,18 +278,21 @@ impl Calls {
         let ClientConnection { context, stop, etcd, .. } = &*self.connection;
         let context = context.clone();
         let client = self.owner();
-        let identity = self.identity.clone();
+        let sender = (self.identity.clone(), Arc::clone(&self.connection.info));
         let stop = stop.clone();
+        // The stream checks each request against the permissions that it has started with.
+        let outdated = self.connection.permission_gained();
         let lost = etcd.as_ref().map(|etcd| etcd.identity_ends(self.client()));
         let token = etcd.clone().zip(self.token);
         let stop = async move {
             tokio::select! {
                 () = stop.cancelled() => (),
+                () = outdated => (),
                 Some(()) = OptionFuture::from(lost) => (),
             }
         };
         StreamHandler::new(|stream| {
-            RequestStream::<R>::new(context, client, Some(identity), stream, stop)
+            RequestStream::<R>::new(context, client, Some(sender), stream, stop)
                 .with_token(token)
                 .serve()
         })
@@ -260,7 +303,7 @@ impl Calls {
             identity: self.identity.clone(),
             identity_without_users: self.connection.identity(),
             token: self.token,
-            address: self.connection.remote.address,
+            connection: Arc::clone(&self.connection.info),
             stop: self.connection.stop.clone(),
             admission_delay: self.admission_delay,
         }
@@ -283,7 +326,7 @@ async fn response_eviction(budget: Arc<MemoryBudget>) {
 pub(super) fn submit(
     context: &ServiceContext,
     sender: &Owner,
-    identity: Option<&Identity>,
+    identity: Option<Sender<'_>>,
     method: Method,
     message: Bytes,
     responder: Responder<ReplyMessage>,

@@ -1,9 +1,10 @@
-//! `raft.v1.ClusterRpc`: node identity, memory usage, traces, backups, upgrades, bootstrapping and
+//! `raft.v1.ClusterRpc`: node identity, usage, traces, backups, upgrades, bootstrapping and
 //! stop notices.
 
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_server::ClusterRpc;
 use raft_core::Index;
+use raft_etcd::Backend;
 use raft_replica::Outcome;
 use tonic::codegen::BoxStream;
 use tonic::metadata::MetadataValue;
@@ -95,6 +96,31 @@ impl ClusterRpc for Management {
         Ok(response)
     }
 
+    async fn get_key_usage(
+        &self,
+        request: Request<pb::GetKeyUsageRequest>,
+    ) -> Result<Response<pb::GetKeyUsageResponse>, Status> {
+        let store = request.extensions().get::<Backend>().cloned();
+        let store = store.expect("only a node with the store admits this method");
+        let (identity, deadline) = (identity_of(&request), raft_etcd::until_of(&request));
+        Ok(Response::new(store.key_usage(identity, request.into_inner(), deadline).await?))
+    }
+
+    async fn get_client_usage(
+        &self,
+        _request: Request<pb::GetClientUsageRequest>,
+    ) -> Result<Response<pb::GetClientUsageResponse>, Status> {
+        Ok(Response::new(pb::GetClientUsageResponse { clients: self.context.node.clients.usage() }))
+    }
+
+    async fn confirm_backup(
+        &self,
+        _request: Request<pb::ConfirmBackupRequest>,
+    ) -> Result<Response<pb::ConfirmBackupResponse>, Status> {
+        self.context.node.last_backup.record();
+        Ok(Response::new(pb::ConfirmBackupResponse {}))
+    }
+
     async fn get_digest(
         &self,
         _request: Request<pb::GetDigestRequest>,
@@ -122,7 +148,9 @@ impl ClusterRpc for Management {
         &self,
         request: Request<pb::BackupRequest>,
     ) -> Result<Response<BoxStream<pb::BackupResponse>>, Status> {
-        let identity = identity_of(&request);
+        let client = raft_etcd::Client::of(&request);
+        crate::security::audit::log_backup(self.context.node.id, &client.author());
+        let identity = client.identity;
         let backups = &self.context.node.backups;
         Ok(Response::new(backups.send(self.context.clone(), identity, request.into_inner())))
     }

@@ -110,6 +110,7 @@ fn settings(context: &ServiceContext, token_key: SigningKey) -> Settings {
         pace: Arc::clone(&context.node.snapshot_worker.pace),
         bcrypt_cost: config.auth.bcrypt_cost,
         token_key: token_key.into(),
+        clocks: Arc::clone(&context.node.identity.clocks),
         token_ttl: config.auth.token_ttl,
         root_password_file: config.auth.root_password_file.clone(),
     }
@@ -231,6 +232,10 @@ impl Node for EtcdNode {
     fn report_failed_login(&self, user: Option<&str>, from: Option<SocketAddr>) {
         let node = &self.context.node;
         node.counters.failed_logins.report(node.id, user, from);
+    }
+
+    fn report_backup(&self) {
+        self.context.node.last_backup.record();
     }
 
     fn report_failed_read(&self, reason: &str) {

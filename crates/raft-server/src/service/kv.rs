@@ -8,14 +8,13 @@ use raft_api::pb;
 use raft_api::pb::kv_server::Kv;
 use raft_core::Index;
 use raft_etcd::{WriteDeadline, until_of};
-use raft_kv::auth::Identity;
 use raft_kv::{Answer, Command, Query, Reply};
 use raft_replica::Owner;
 use raft_rpc::{Reservation, ResponseBudget};
 use tonic::{Request, Response, Status};
 
 use super::forwarding::Forwarder;
-use super::rbac::{Payload, identity_of};
+use super::rbac::Payload;
 use super::{consistency, owners};
 
 /// `raft.v1.Kv`. A failed request returns an error status, never a response that could be mistaken
@@ -25,7 +24,7 @@ pub(crate) struct KvService(pub(crate) Arc<Forwarder>);
 
 /// The context of a call.
 struct KvCall {
-    identity: Identity,
+    caller: raft_etcd::Client,
     client: Owner,
     deadline: WriteDeadline,
 }
@@ -122,7 +121,7 @@ impl Kv for KvService {
 impl KvService {
     fn call<T>(&self, request: &Request<T>) -> KvCall {
         KvCall {
-            identity: identity_of(request),
+            caller: raft_etcd::Client::of(request),
             client: owners::from_call(request),
             deadline: WriteDeadline::from_request(request, self.0.context.election_timeout()),
         }
@@ -132,11 +131,11 @@ impl KvService {
         &self,
         change: &Command,
         session: Option<pb::Session>,
-        KvCall { identity, client, deadline }: KvCall,
+        KvCall { caller, client, deadline }: KvCall,
     ) -> Result<(pb::Header, Reply), Status> {
         let write = |command| self.0.write(command, session, client, deadline);
         let written =
-            self.0.context.run_as(&identity, Payload::Command(change.encode()), write).await?;
+            self.0.context.run_as(&caller, Payload::Command(change.encode()), write).await?;
         let written = written.map_err(|failure| failure.into_status(deadline.send))?;
         match Reply::decode(&written.result).map_err(|error| decode_error(&error))? {
             Reply::Invalid(reason) => {
@@ -150,12 +149,12 @@ impl KvService {
         &self,
         query: &Query,
         wire: i32,
-        KvCall { identity, deadline, .. }: KvCall,
+        KvCall { caller, deadline, .. }: KvCall,
         budget: Option<ResponseBudget>,
     ) -> Result<(pb::Header, Answer, Option<Reservation>), Status> {
         let deadline = deadline.response;
         let read = |query| self.0.read(query, consistency(wire), deadline, budget);
-        let read = self.0.context.run_as(&identity, Payload::Query(query.encode()), read).await?;
+        let read = self.0.context.run_as(&caller, Payload::Query(query.encode()), read).await?;
         let (read, reservation) = read.map_err(|failure| failure.into_status(deadline))?;
         let answer = Answer::decode(&read.result).map_err(|error| decode_error(&error))?;
         Ok((self.header(read.index), answer, reservation))

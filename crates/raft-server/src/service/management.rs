@@ -143,10 +143,10 @@ impl ManagementRpc for Management {
     }
 
     async fn query(&self, request: Request<pb::QueryRequest>) -> Reply<pb::QueryResponse> {
-        let identity = identity_of(&request);
+        let caller = raft_etcd::Client::of(&request);
         let pb::QueryRequest { data, consistency: wire } = request.into_inner();
         let read = |query| self.context.handle.query(query, consistency(wire));
-        let result = self.context.run_as(&identity, Payload::Query(data), read).await?;
+        let result = self.context.run_as(&caller, Payload::Query(data), read).await?;
         self.context.query_response(result).map(Response::new)
     }
 

@@ -66,6 +66,12 @@ pub(crate) fn from_client(name: Option<&str>) -> Owner {
     name.map_or(UNKNOWN_OWNER, |name| Owner::named(name.to_owned().into()))
 }
 
+/// The client that the certificate of a connection with this owner names.
+pub(super) fn name(owner: &Owner) -> Option<std::sync::Arc<str>> {
+    let name = str::from_utf8(owner.name()).ok()?;
+    (!name.is_empty() && !name.starts_with('.')).then(|| name.into())
+}
+
 /// The owner for a client with a token.
 pub(super) fn from_token(identity: &Identity) -> Option<Owner> {
     match identity {

@@ -6,9 +6,9 @@
 
 use bytes::Bytes;
 use raft_api::pb::Reason;
-use raft_etcd::{Client, count_denial};
+use raft_etcd::{Client, ConnectionInfo, count_denial};
 use raft_kv::auth::Identity;
-use raft_kv::request::StoreError;
+use raft_kv::request::{StoreError, attribute};
 use raft_replica::{Consistency, Outcome};
 use raft_rpc::Reservation;
 use tonic::Status;
@@ -20,6 +20,13 @@ use crate::handle::{OperationKind, RequestError, SharedInspection};
 /// An RBAC check failed: permission denied, or invalid credentials. The request had no effect.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct RbacError(pub(super) StoreError);
+
+/// The client that has sent a request.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Sender<'a> {
+    pub(super) identity: &'a Identity,
+    pub(super) connection: &'a ConnectionInfo,
+}
 
 /// An encoded request for the state machine.
 pub(super) enum Payload {
@@ -65,19 +72,22 @@ impl ServiceContext {
     }
 
     /// Adds the client's identity to a request, so that the store can authorize it. A command from
-    /// the peer port has no `identity`, because the forwarding node has already added it.
+    /// the peer port has no `sender`, because the forwarding node has already added it.
     pub(super) fn attach_identity(
         &self,
-        identity: Option<&Identity>,
+        sender: Option<Sender<'_>>,
         payload: Payload,
     ) -> Result<Bytes, RbacError> {
-        let identified = match (payload, identity) {
+        let identified = match (payload, sender) {
             (Payload::Command(data) | Payload::Query(data), _) if !self.has_users() => Ok(data),
             (Payload::Command(command), None) => Ok(command),
-            (Payload::Command(command), Some(identity)) => {
+            (Payload::Command(command), Some(Sender { identity, connection })) => {
+                let command = attribute(command, || connection.author(identity));
                 self.handle.signals().auth.borrow().command_for(identity, command)
             }
-            (Payload::Query(query), _) => identity.unwrap_or(&Identity::Anonymous).query(query),
+            (Payload::Query(query), _) => {
+                sender.map_or(&Identity::Anonymous, |sender| sender.identity).query(query)
+            }
         };
         identified.map_err(RbacError)
     }
@@ -98,11 +108,12 @@ impl ServiceContext {
     /// Runs a request on behalf of a client. The inner error is that of `run`.
     pub(super) async fn run_as<T: Executed, E, F: Future<Output = Result<T, E>>>(
         &self,
-        identity: &Identity,
+        client: &Client,
         payload: Payload,
         run: impl FnOnce(Bytes) -> F,
     ) -> Result<Result<T, E>, RbacError> {
-        let data = self.attach_identity(Some(identity), payload)?;
+        let sender = Sender { identity: &client.identity, connection: &client.connection };
+        let data = self.attach_identity(Some(sender), payload)?;
         let outcome = run(data).await;
         self.check_denial(&outcome)?;
         Ok(outcome)

@@ -12,7 +12,7 @@ use tonic::Request;
 
 use super::forwarding::{Forwarder, ServedRequest};
 use super::owners;
-use super::rbac::{Payload, RbacError, identity_of};
+use super::rbac::{Payload, RbacError};
 
 /// Returns the forwarder if the client requested forwarding.
 pub(super) fn requested_forwarder<T>(request: &Request<T>) -> Option<Arc<Forwarder>> {
@@ -41,12 +41,12 @@ pub(super) async fn propose(
     forwarder: &Arc<Forwarder>,
     request: Request<pb::ProposeRequest>,
 ) -> Result<pb::ProposeResponse, RbacError> {
-    let identity = identity_of(&request);
+    let caller = raft_etcd::Client::of(&request);
     let client = owners::from_call(&request);
     let deadline = WriteDeadline::from_request(&request, forwarder.context.election_timeout());
     let pb::ProposeRequest { data, session } = request.into_inner();
     let write = |command| forwarder.write(command, session, client, deadline);
-    Ok(match forwarder.context.run_as(&identity, Payload::Command(data), write).await? {
+    Ok(match forwarder.context.run_as(&caller, Payload::Command(data), write).await? {
         Ok(ServedRequest { index, result, duplicate, .. }) => {
             pb::ProposeResponse::done(forwarder.context.header(index), result, duplicate)
         }

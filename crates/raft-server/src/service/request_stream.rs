@@ -9,6 +9,7 @@ mod kinds;
 use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::pin::pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll};
 
@@ -17,7 +18,7 @@ use futures_util::future::BoxFuture;
 use prost::Message as _;
 use raft_api::pb::{self, Reason};
 use raft_core::Index;
-use raft_etcd::{Backend, TokenHash};
+use raft_etcd::{Backend, ConnectionInfo, TokenHash};
 use raft_kv::auth::Identity;
 use raft_replica::driver::REQUEST_OVERHEAD_BYTES;
 use raft_replica::{Outcome, Owner, Refused};
@@ -26,6 +27,7 @@ use tonic::{Code, Status};
 
 pub(super) use self::kinds::{Read, StreamedRequest};
 use super::ServiceContext;
+use super::rbac::Sender;
 use crate::handle::{
     ReplyMessage, RequestError, RequestResult, SMALL_REQUEST_BYTES_MAX, StreamResults,
 };
@@ -55,9 +57,9 @@ pub(super) struct RequestStream<R> {
     context: ServiceContext,
     /// The sender of the requests.
     client: Owner,
-    /// The client's identity. `None` if another node forwards the requests: each command then
-    /// contains the identity of its client.
-    identity: Option<Identity>,
+    /// The client's identity and connection. `None` if another node forwards the requests: each
+    /// command then contains the identity of its client.
+    identity: Option<(Identity, Arc<ConnectionInfo>)>,
     /// The client's token. Requests on this stream extend its lifetime.
     token: Option<(Backend, TokenHash)>,
     /// The stream ID.
@@ -86,7 +88,7 @@ impl<R: StreamedRequest> RequestStream<R> {
     pub(super) fn new(
         context: ServiceContext,
         client: Owner,
-        identity: Option<Identity>,
+        identity: Option<(Identity, Arc<ConnectionInfo>)>,
         stream: BidiStream,
         stop: impl Future<Output = ()> + Send + 'static,
     ) -> Self {
@@ -252,6 +254,9 @@ impl<R: StreamedRequest> RequestStream<R> {
             if let Some((etcd, token)) = &self.token {
                 etcd.tokens().prolong(Some(token));
             }
+            if let Some((_, connection)) = &self.identity {
+                connection.count_requests(count);
+            }
             self.stream.release_message();
             let permit = node.requests.acquire(memory, are_small).ok();
             let batch = self.received.drain(..count).collect::<Result<_, _>>().map(R::operation);
@@ -300,8 +305,9 @@ impl<R: StreamedRequest> RequestStream<R> {
     }
 
     fn check(&self, message: R::Message) -> Result<R, RequestError> {
-        let request =
-            R::from_message(message, &self.context, &self.client, self.identity.as_ref())?;
+        let sender =
+            self.identity.as_ref().map(|(identity, connection)| Sender { identity, connection });
+        let request = R::from_message(message, &self.context, &self.client, sender)?;
         self.context.handle.check_size(request.bytes())?;
         Ok(request)
     }

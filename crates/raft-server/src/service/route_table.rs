@@ -145,6 +145,8 @@ routes! {
         "/raft.v1.ClusterRpc/GetDigest" => Client, Port, Exempt, Tonic;
         "/raft.v1.ClusterRpc/GetMessageTrace" => Client, Port, Exempt, Tonic;
         "/raft.v1.ClusterRpc/Backup" => FullAccess, Port, Exempt, Tonic;
+        "/raft.v1.ClusterRpc/ConfirmBackup" => FullAccess, Port, Exempt, Tonic;
+        "/raft.v1.ClusterRpc/GetClientUsage" => FullAccess, Port, Exempt, Tonic;
         "/raft.v1.ClusterRpc/Found" => FullAccess, Port, Exempt, Tonic;
         "/raft.v1.ClusterRpc/GetStopNotice" => FullAccess, Port, Exempt, Tonic;
         "/raft.v1.ClusterRpc/SetStopNotice" => FullAccess, Port, Exempt, Tonic;
@@ -156,6 +158,9 @@ routes! {
             Nothing, Short, Streamed, TonicStream;
         "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo" =>
             Nothing, Short, Streamed, TonicStream;
+    }
+    Store for Operators {
+        "/raft.v1.ClusterRpc/GetKeyUsage" => Client, Short, Charged, Tonic;
     }
     Store for Applications {
         "/raft.v1.Kv/Put" => Writes(KeyAccess::put), Port, Charged, Tonic;

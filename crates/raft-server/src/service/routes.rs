@@ -10,7 +10,7 @@ use raft_api::pb;
 use raft_api::pb::cluster_rpc_server::{self, ClusterRpcServer};
 use raft_api::pb::kv_server::{self, KvServer};
 use raft_api::pb::management_rpc_server::{self, ManagementRpcServer};
-use raft_etcd::{Backend, SigningKey};
+use raft_etcd::{Backend, ConnectionInfo, SigningKey};
 use raft_rpc::server::{Callbacks, Options, Server, serve};
 use raft_rpc::{CALL_BYTES, KeepAlive, RequestBudget};
 use tokio::task::JoinSet;
@@ -28,7 +28,7 @@ use crate::service::management::Management;
 use crate::service::pages::PageQueries;
 use crate::service::peer::PeerService;
 use crate::service::readiness::Readiness;
-use crate::service::{ServiceContext, Services, etcd};
+use crate::service::{ServiceContext, Services, etcd, owners};
 use crate::transport::accept::{LimitedPort, accepted};
 use crate::transport::inbound::Inbound;
 use crate::transport::security::PortRole;
@@ -103,17 +103,22 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
     let options = move || client_options(memory.get(), message_max, command_max, keepalive);
     let incoming = accepted(port, PortRole::Clients, &context.node.security);
     let generation = Generation::new(stop.clone());
-    let renewals = generation
-        .renewals(stream::select(context.node.security.changes(), readiness.withdrawals()));
+    let certificates = context.node.security.certificate_changes();
+    let renewals = generation.renewals(stream::select(certificates, readiness.withdrawals()));
     let server =
         Server { routes, requests, options: Arc::new(options), stop, renewals: renewals.boxed() };
     let connect = move |socket: &Socket| {
+        let client = context.owner_of(socket.remote());
+        let info = Arc::new(ConnectionInfo::new(socket.remote().address, owners::name(&client)));
+        let traffic = Arc::clone(&socket.remote().traffic);
         let calls = Calls::new(ClientConnection {
             access: context.access_of(socket.remote()),
-            client: context.owner_of(socket.remote()),
+            client,
+            _registration: context.node.clients.register(Arc::clone(&info), traffic),
+            info,
             remote: socket.remote().clone(),
             context: context.clone(),
-            stop: generation.token(),
+            stop: generation.token().child_token(),
             forwarder: Arc::clone(&forwarder),
             etcd: etcd.clone(),
             pages: pages.clone(),
@@ -230,7 +235,7 @@ pub(crate) async fn serve_peers(
     };
     let incoming = accepted(port, PortRole::Peers, inbound.security());
     let generation = Generation::new(CancellationToken::new());
-    let renewals = generation.renewals(inbound.security().changes());
+    let renewals = generation.renewals(inbound.security().certificate_changes());
     let requests = RequestBudget::for_uploads(unfinished_bytes_max);
     let server = Server { renewals: renewals.boxed(), ..Server::new(options, requests) };
     let connect = |socket: &Socket| {
@@ -247,7 +252,7 @@ pub(crate) async fn serve_peers(
     serve(server, incoming, connect).await;
 }
 
-/// Closes all streams when certificates, client permissions or readiness change. Unary calls
+/// Closes all streams when the certificates or the readiness change. Unary calls
 /// complete on their own, but a stream can last forever.
 #[derive(Clone, Debug)]
 struct Generation {

@@ -143,6 +143,8 @@ impl Running {
             id: node.id,
             incarnation,
             identity,
+            last_backup: crate::service::last_backup::LastBackup::load(&node.data_dir),
+            clients: crate::service::clients::Clients::default(),
             data_dir: node.data_dir,
             config: config.clone(),
             started: Instant::now(),

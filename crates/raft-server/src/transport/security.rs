@@ -49,6 +49,8 @@ pub(crate) struct Remote {
     /// The value of [`NodeTls::generation`] when the certificate was verified.
     pub(crate) generation: u64,
     pub(crate) bulk_reads: BulkReads,
+    /// The bytes of this connection.
+    pub(crate) traffic: Arc<super::socket::Traffic>,
 }
 
 /// What a certificate proves about the sender of a stream.
@@ -91,6 +93,14 @@ impl Security {
             Some(tls) => WatchStream::from_changes(tls.generation.subscribe())
                 .map(|_generation| ())
                 .left_stream(),
+            None => stream::pending().right_stream(),
+        }
+    }
+
+    /// Yields whenever the certificates change.
+    pub(crate) fn certificate_changes(&self) -> impl Stream<Item = ()> + use<> {
+        match &self.0 {
+            Some(tls) => WatchStream::from_changes(tls.renewals.subscribe()).left_stream(),
             None => stream::pending().right_stream(),
         }
     }

@@ -188,6 +188,13 @@ impl Socket {
     }
 }
 
+impl Socket {
+    /// The counters of this connection, and of its group.
+    fn counters(&self) -> impl Iterator<Item = &Arc<Traffic>> {
+        self.traffic.iter().chain([&self.remote.traffic])
+    }
+}
+
 impl AsyncRead for Socket {
     fn poll_read(
         mut self: Pin<&mut Self>,
@@ -200,9 +207,7 @@ impl AsyncRead for Socket {
         if matches!(self.stream, Either::Left(_)) {
             self.remote.bulk_reads.record(count);
         }
-        if count > 0
-            && let Some(traffic) = &self.traffic
-        {
+        for traffic in self.counters().filter(|_| count > 0) {
             traffic.received.fetch_add(count as u64, Ordering::Relaxed);
         }
         let Self { preface: Some(preface), slot: Some(slot), .. } = &mut *self else {
@@ -227,10 +232,10 @@ impl AsyncWrite for Socket {
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
         let polled = Pin::new(&mut self.stream).poll_write(context, bytes);
-        if let Poll::Ready(Ok(count)) = &polled
-            && let Some(traffic) = &self.traffic
-        {
-            traffic.sent.fetch_add(*count as u64, Ordering::Relaxed);
+        if let Poll::Ready(Ok(count)) = &polled {
+            for traffic in self.counters() {
+                traffic.sent.fetch_add(*count as u64, Ordering::Relaxed);
+            }
         }
         polled
     }

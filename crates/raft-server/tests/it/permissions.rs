@@ -482,3 +482,35 @@ async fn only_the_owner_can_read_the_data() {
     assert_eq!(cluster.get("a").await.unwrap(), b"1");
     assert_eq!(open_paths(), [link], "the target of a link is not the node's");
 }
+
+/// Neither an unrelated entry nor a new permission ends a stream, which can use that permission.
+#[tokio::test]
+async fn a_watch_ends_only_if_its_client_loses_a_permission() {
+    use etcd::watch_request::RequestUnion;
+
+    let cluster = started().await;
+    let create = |key: &'static str| {
+        let create = etcd::WatchCreateRequest { key: key.into(), ..Default::default() };
+        etcd::WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) }
+    };
+    let (requests, received) = tokio::sync::mpsc::channel(1);
+    let mut client =
+        etcd::watch_client::WatchClient::new(channel(dial(&cluster, "web").await).await);
+    let stream = tokio_stream::wrappers::ReceiverStream::new(received);
+    requests.send(create("web/a")).await.unwrap();
+    let mut responses = client.watch(stream).await.unwrap().into_inner();
+    assert!(responses.message().await.unwrap().unwrap().created);
+
+    let extended = "new: all, web: {read: [web/, more/]";
+    edit(&cluster, |text| text.replace("web: {read: [web/]", extended));
+    let is_permitted = async || {
+        requests.send(create("more/a")).await.unwrap();
+        (!responses.message().await.unwrap().unwrap().canceled).then_some(())
+    };
+    until("the new permission", is_permitted).await;
+    call(&connect(&cluster, "admin").await, "Kv/Put", put("web/a")).await.unwrap();
+    assert_eq!(responses.message().await.unwrap().unwrap().events.len(), 1);
+
+    edit(&cluster, |text| text.replace(", more/]", "]"));
+    assert!(!matches!(timeout(TIME_LIMIT, responses.message()).await.unwrap(), Ok(Some(_))));
+}

@@ -17,9 +17,10 @@ const IDENTITY: &str = "IDENTITY";
 
 /// The other files with fixed names in the data directory of `raft-server`. See
 /// `docs/dev/storage-formats.md`.
-const FILES: [&str; 8] = [
+const FILES: [&str; 9] = [
     "CLAIMED",
     "IDENTITY.next",
+    "LAST_BACKUP",
     "LOCK",
     "ORIGIN",
     "PEERS",

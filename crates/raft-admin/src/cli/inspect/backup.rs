@@ -1,7 +1,9 @@
 //! Shows the contents of a backup.
 
+use std::fmt::Write as _;
 use std::path::Path;
 use std::process::ExitCode;
+use std::time::{Duration, UNIX_EPOCH};
 
 use raft_console::numbers::counted;
 use raft_replica::{BackupError, BackupInspection, StorageError};
@@ -45,7 +47,8 @@ fn text(path: &Path, backup: &BackupInspection) -> String {
         backup;
     format!(
         "{path}: a backup of cluster {cluster_id:016x}\n\
-         contains    all writes up to entry {index} of term {term}\n\
+         taken       {time}\n\
+         contains    all writes up to {revision}entry {index} of term {term}\n\
          state       {items}, {size} bytes, state hash {state_hash:016x}\n\
          sessions    {sessions}\n\
          members     {members}\n\
@@ -53,6 +56,8 @@ fn text(path: &Path, backup: &BackupInspection) -> String {
          intact: `{program} restore` can create a new cluster from it\n",
         path = path.display(),
         program = program::name(),
+        time = time(backup).unwrap_or_else(|| "at a time that the file does not record".to_owned()),
+        revision = backup.revision.map_or_default(|revision| format!("revision {revision}, or ")),
         index = meta.last.index,
         term = meta.last.term,
         items = counted(*items, "item"),
@@ -62,6 +67,13 @@ fn text(path: &Path, backup: &BackupInspection) -> String {
     )
 }
 
+/// The time of the backup, in UTC.
+fn time(backup: &BackupInspection) -> Option<String> {
+    let time = UNIX_EPOCH.checked_add(Duration::from_secs(backup.time?))?;
+    let mut text = String::new();
+    write!(text, "{}", humantime::format_rfc3339_seconds(time)).ok().map(|()| text)
+}
+
 fn to_json(path: &Path, backup: &BackupInspection) -> serde_json::Value {
     let BackupInspection { meta, cluster_id, format_version, state_hash, items, sessions, .. } =
         backup;
@@ -69,6 +81,8 @@ fn to_json(path: &Path, backup: &BackupInspection) -> serde_json::Value {
         "backup": path,
         "whole": true,
         "cluster_id": format!("{cluster_id:016x}"),
+        "time": time(backup),
+        "revision": backup.revision,
         "last": json::id(meta.last),
         "bytes": meta.size,
         "state_hash": format!("{state_hash:016x}"),

@@ -50,8 +50,13 @@ fn expected(fixture: &Fixture, range: &RangeRequest) -> RangeResponse {
 }
 
 async fn open(fixture: &Fixture, method: KvMethod, range: RangeRequest) -> Result<Body, Status> {
-    let call =
-        fixture.backend.kv_call(method, &HeaderMap::new(), &Identity::Node, None, Duration::ZERO);
+    let call = fixture.backend.kv_call(
+        method,
+        &HeaderMap::new(),
+        &Identity::Node,
+        &Arc::default(),
+        Duration::ZERO,
+    );
     Ok(
         match call
             .serve(

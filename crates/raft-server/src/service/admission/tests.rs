@@ -24,6 +24,9 @@ const WRITE: &str = "/etcdserverpb.KV/Put";
 fn connect(fixture: &Fixture, access: Access) -> Calls {
     let forwarder = &fixture.forwarder;
     Calls::new(ClientConnection {
+        info: Arc::default(),
+        _registration: crate::service::clients::Clients::default()
+            .register(Arc::default(), Arc::default()),
         context: forwarder.context.clone(),
         remote: Remote::default(),
         access,

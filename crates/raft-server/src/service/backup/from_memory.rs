@@ -31,12 +31,15 @@ pub(super) async fn send_state(
     let copy = copy.ok_or_else(|| failed("has not caught up, or does not trust its state"))?;
     check_admin(context, identity)?;
     let mut planning = spawn_blocking(|| copy.plan());
-    let snapshot = loop {
+    let mut snapshot = loop {
         match timeout(KEEPALIVE_INTERVAL, &mut planning).await {
             Ok(planned) => break planned.expect(THREAD_SUCCEEDS).map_err(unwritable)?,
             Err(_elapsed) => send(chunks, pb::BackupResponse::default()).await?,
         }
     };
+    if let Some(seconds) = super::recordable_time(context) {
+        snapshot.set_time(seconds);
+    }
     let header = Some(context.header(snapshot.last()));
     let first = pb::BackupResponse { header, size: snapshot.bytes(), ..Default::default() };
     send(chunks, first).await?;

@@ -130,6 +130,8 @@ fn node_info(listener: &TcpListener) -> NodeInfo {
         address_book: Arc::new(address_book),
         services: Services::WithKv,
         security: Security::default(),
+        last_backup: crate::service::last_backup::LastBackup::default(),
+        clients: crate::service::clients::Clients::default(),
         backups: BackupSender::new(CancellationToken::new()),
         lifecycle: Arc::new(Lifecycle::new(&CancellationToken::new())),
         forwarding: ForwardingLink::default(),

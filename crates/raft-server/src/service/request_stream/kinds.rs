@@ -3,13 +3,12 @@
 use bytes::Bytes;
 use prost::Message;
 use raft_api::pb::{self, ForwardedRequest};
-use raft_kv::auth::Identity;
 use raft_replica::{Consistency, Owner, Refused};
 use smallvec::SmallVec;
 
 use crate::handle::{Operation, OperationKind, RequestError, Write};
 use crate::service::owners;
-use crate::service::rbac::Payload;
+use crate::service::rbac::{Payload, Sender};
 use crate::service::{ServiceContext, command};
 
 /// A request in a stream. Unary calls on the fast path share its conversion.
@@ -25,7 +24,7 @@ pub(in crate::service) trait StreamedRequest: Send + Sized + 'static {
         message: Self::Message,
         context: &ServiceContext,
         sender: &Owner,
-        identity: Option<&Identity>,
+        identity: Option<Sender<'_>>,
     ) -> Result<Self, RequestError>;
 
     fn bytes(&self) -> usize;
@@ -42,7 +41,7 @@ impl StreamedRequest for Write {
         message: ForwardedRequest,
         context: &ServiceContext,
         sender: &Owner,
-        identity: Option<&Identity>,
+        identity: Option<Sender<'_>>,
     ) -> Result<Self, RequestError> {
         let client = owners::from_request(&message, sender);
         let delay_max = owners::delay_max(&message);
@@ -71,7 +70,7 @@ impl StreamedRequest for Read {
         message: pb::QueryRequest,
         context: &ServiceContext,
         _sender: &Owner,
-        identity: Option<&Identity>,
+        identity: Option<Sender<'_>>,
     ) -> Result<Self, RequestError> {
         Ok(Self(context.attach_identity(identity, Payload::Query(message.data))?))
     }

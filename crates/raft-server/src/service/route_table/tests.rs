@@ -70,7 +70,8 @@ fn every_row_suits_its_method() {
 
         let is_etcd = !path.starts_with("/raft.") && !path.starts_with("/grpc.");
         assert_eq!(route.api == Api::Etcd, is_etcd, "{route:?}");
-        assert_eq!(route.api == Api::Store, path.starts_with("/raft.v1.Kv/"), "{route:?}");
+        let has_keys = path.starts_with("/raft.v1.Kv/") || path.ends_with("/GetKeyUsage");
+        assert_eq!(route.api == Api::Store, has_keys, "{route:?}");
         assert!(
             is_etcd || !matches!(route.limit, Etcd),
             "only the store has this limit: {route:?}"

@@ -48,7 +48,13 @@ impl Dialer {
             Ok(result) => result?,
             Err(_elapsed) => return Err(failed("the peer did not identify itself in time")),
         };
-        let Err(reason) = self.check_greeting(&greeting) else { return Ok((stream, greeting)) };
+        let Err(reason) = self.check_greeting(&greeting) else {
+            if greeting.token_clock_ms != 0 {
+                let time = Duration::from_millis(greeting.token_clock_ms);
+                self.me.identity.clocks.record(self.peer.0, time);
+            }
+            return Ok((stream, greeting));
+        };
 
         let identity_mismatch = greeting.node_id != self.peer.0
             || self.me.identity.is_other_cluster(greeting.cluster_id);

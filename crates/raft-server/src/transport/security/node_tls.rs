@@ -40,6 +40,8 @@ pub(crate) struct NodeTls {
     pub(super) rules: RwLock<Option<AccessRules>>,
     /// Incremented whenever certificates or permissions change.
     pub(super) generation: watch::Sender<u64>,
+    /// Signals a change of the certificates.
+    pub(super) renewals: watch::Sender<()>,
     /// The generation in which the CAs last changed.
     pub(super) ca_generation: AtomicU64,
     /// Why the last reload failed. Empty if it succeeded.
@@ -76,6 +78,7 @@ impl NodeTls {
             expiring: Mutex::default(),
             rules: RwLock::new(config.access.clone().or_else(|| config.default_access())),
             generation: watch::Sender::new(0),
+            renewals: watch::Sender::new(()),
             ca_generation: AtomicU64::new(0),
             reload_error: Mutex::default(),
         })
@@ -212,6 +215,9 @@ impl NodeTls {
                     self.ca_generation.store(*generation, Ordering::Release);
                 }
             });
+        }
+        if results[0] == Ok(true) {
+            self.renewals.send_replace(());
         }
         let errors: Vec<String> = results.into_iter().filter_map(Result::err).collect();
         (has_changed, errors.join("; "))

@@ -100,7 +100,7 @@ async fn user_without_the_role_root_administers_nothing() {
     let is_for_users = |path: &str| {
         let services = ["/v3", "/raft.v1.Kv/", "/etcdserverpb.KV/", "/etcdserverpb.Lease/", WATCH];
         let methods = "Propose ProposeStream Query OpenSession GetDigest GetMessageTrace \
-                       QueryStream MemberList Alarm Status";
+                       QueryStream MemberList Alarm Status GetKeyUsage";
         let name = path.rsplit('/').next().unwrap();
         !["Compact", "LeaseLeases"].contains(&name)
             && (services.iter().any(|service| path.starts_with(service))

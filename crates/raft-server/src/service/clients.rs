@@ -1,0 +1,159 @@
+//! Attributes requests, bytes, watches and leases to clients.
+//!
+//! A request only increments a counter of its connection. The counters are summed on demand.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use parking_lot::Mutex;
+use raft_api::pb::ClientUsage;
+use raft_etcd::ConnectionInfo;
+
+use crate::transport::socket::Traffic;
+
+/// The number of clients whose closed connections are remembered.
+const PAST_CLIENTS_MAX: usize = 1024;
+
+/// A name and a host.
+type ClientKey = (Option<Arc<str>>, Option<IpAddr>);
+
+/// The clients of a node.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Clients(Arc<Mutex<State>>);
+
+#[derive(Debug, Default)]
+struct State {
+    /// Numbers the opening and closing of connections.
+    events: u64,
+    open: BTreeMap<u64, Connection>,
+    /// The totals of each client's closed connections, and the event that last changed them.
+    past: BTreeMap<ClientKey, (u64, ClientUsage)>,
+}
+
+#[derive(Clone, Debug)]
+struct Connection {
+    info: Arc<ConnectionInfo>,
+    traffic: Arc<Traffic>,
+}
+
+/// Counts a connection as open until it is dropped.
+#[derive(Debug)]
+pub(crate) struct Registration {
+    clients: Clients,
+    id: u64,
+}
+
+impl Clients {
+    pub(super) fn register(
+        &self,
+        info: Arc<ConnectionInfo>,
+        traffic: Arc<Traffic>,
+    ) -> Registration {
+        let mut state = self.0.lock();
+        state.events += 1;
+        let id = state.events;
+        state.open.insert(id, Connection { info, traffic });
+        Registration { clients: self.clone(), id }
+    }
+
+    pub(super) fn usage(&self) -> Vec<ClientUsage> {
+        let state = self.0.lock();
+        let open: Vec<Connection> = state.open.values().cloned().collect();
+        let past = state.past.iter().map(|(key, (_, usage))| (key.clone(), usage.clone()));
+        let mut clients: BTreeMap<ClientKey, ClientUsage> = past.collect();
+        drop(state);
+
+        // The requests and the port of each client's busiest open connection.
+        let mut busiest: BTreeMap<ClientKey, (u64, u16)> = BTreeMap::new();
+        for connection in open {
+            let key = connection.key();
+            let ConnectionInfo { requests, address, .. } = &*connection.info;
+            let this =
+                (requests.load(Ordering::Relaxed), address.map_or(0, |address| address.port()));
+            let most = busiest.entry(key.clone()).or_default();
+            *most = this.max(*most);
+            let usage = clients.entry(key).or_default();
+            connection.add_to(usage);
+            usage.connections += 1;
+            usage.watches += connection.info.watches();
+        }
+        for (key, (requests, port)) in busiest {
+            if let Some(usage) = clients.get_mut(&key).filter(|usage| usage.requests < 2 * requests)
+            {
+                usage.port = port.into();
+            }
+        }
+        let named = |((name, host), usage): (ClientKey, ClientUsage)| ClientUsage {
+            name: name.as_deref().unwrap_or_default().to_owned(),
+            address: host.map_or_default(|host| host.to_string()),
+            ..usage
+        };
+        clients.into_iter().map(named).collect()
+    }
+}
+
+impl Connection {
+    fn key(&self) -> ClientKey {
+        (self.info.name(), self.info.address.map(|address| address.ip().to_canonical()))
+    }
+
+    fn add_to(&self, usage: &mut ClientUsage) {
+        usage.requests += self.info.requests.load(Ordering::Relaxed);
+        usage.leases += self.info.leases.load(Ordering::Relaxed);
+        usage.received_bytes += self.traffic.received.load(Ordering::Relaxed);
+        usage.sent_bytes += self.traffic.sent.load(Ordering::Relaxed);
+    }
+}
+
+impl Drop for Registration {
+    fn drop(&mut self) {
+        let mut state = self.clients.0.lock();
+        let State { events, open, past } = &mut *state;
+        let connection = open.remove(&self.id).expect("only its registration removes a connection");
+        *events += 1;
+        let (changed_at, usage) = past.entry(connection.key()).or_default();
+        *changed_at = *events;
+        connection.add_to(usage);
+        if past.len() > PAST_CLIENTS_MAX {
+            let oldest = past.values().map(|(changed_at, _)| *changed_at).min();
+            past.retain(|_, (changed_at, _)| Some(*changed_at) != oldest);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn connect(clients: &Clients, name: &str, port: u16, requests: usize) -> Registration {
+        let info = ConnectionInfo::new(Some(([10, 0, 0, 1], port).into()), Some(name.into()));
+        info.count_requests(requests);
+        clients.register(Arc::new(info), Arc::default())
+    }
+
+    #[test]
+    fn a_client_has_the_requests_of_its_open_and_closed_connections() {
+        let clients = Clients::default();
+        drop(connect(&clients, "app", 1, 100));
+        let _open = [connect(&clients, "app", 2, 20), connect(&clients, "app", 3, 3)];
+        let [app] = &clients.usage()[..] else { panic!("one client") };
+        assert_eq!((&*app.name, &*app.address), ("app", "10.0.0.1"));
+        assert_eq!((app.requests, app.connections, app.port), (123, 2, 0));
+        let _busy = connect(&clients, "app", 4, 200);
+        assert_eq!(clients.usage()[0].port, 4);
+    }
+
+    #[test]
+    fn only_the_most_recent_past_clients_are_kept() {
+        let clients = Clients::default();
+        for number in 0..2 * PAST_CLIENTS_MAX {
+            drop(connect(&clients, "cron", 1, 1));
+            drop(connect(&clients, &number.to_string(), 1, 1));
+        }
+        let usage = clients.usage();
+        assert_eq!(usage.len(), PAST_CLIENTS_MAX);
+        assert_eq!(usage.last().unwrap().requests, 2 * PAST_CLIENTS_MAX as u64);
+    }
+}
