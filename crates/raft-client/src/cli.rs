@@ -11,6 +11,7 @@ mod cas;
 mod closed_input;
 mod cluster_view;
 mod del;
+mod dump;
 #[cfg(test)]
 mod emulator;
 mod failure;
@@ -23,6 +24,7 @@ mod golden;
 mod hash;
 mod health;
 mod lease;
+mod load;
 mod lock;
 mod member;
 mod memory;
@@ -41,6 +43,7 @@ mod trace;
 mod transfer_leader;
 mod txn;
 mod upgrade;
+mod usage;
 mod value;
 mod watch;
 
@@ -48,6 +51,7 @@ use std::ffi::OsString;
 use std::io::IsTerminal as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
+use std::sync::Arc;
 use std::time::Duration;
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
@@ -60,7 +64,7 @@ use raft_output::escape_controls;
 use raft_sdk::{Client, Login};
 use tracing_subscriber::EnvFilter;
 
-use bytes::{bare_value, into_bytes, quoted, shortened};
+use bytes::{bare_value, into_bytes, quoted, shell_quoted, shortened};
 use failure::Failure;
 use format::{Format, RequestedFormat};
 use output::{CommandOutput, emit, finish, print_message, print_stderr};
@@ -134,9 +138,9 @@ struct Arguments {
     #[arg(long, global = true, value_name = "FILE", hide_short_help = true, help_heading = CLUSTER_HEADING)]
     password_file: Option<PathBuf>,
 
-    /// Command timeout, including retries [default: 5s, 1m for `set-config` and `--can-stop`, none
-    /// for `backup`]. For `watch` and `lock`, it applies to each request. `bench` has separate
-    /// timeouts.
+    /// Command timeout, including retries [default: 5s, 1m for `set-config` and `--can-stop`, 30s
+    /// for a batch of `load`, none for `backup`]. For `watch` and `lock`, it applies to each
+    /// request. `bench` has separate timeouts.
     #[arg(
         long,
         global = true,
@@ -219,6 +223,14 @@ enum Command {
     ///
     /// Exits with the command's exit code, or with code 4 if the lock was lost.
     Lock(lock::LockCommand),
+    /// Print keys as JSON lines, for `load`.
+    ///
+    /// The keys come from one revision, which can be in the past, or from a backup file.
+    Dump(dump::Dump),
+    /// Write the keys of a dump.
+    ///
+    /// Exits with code 7 if it has kept a different value.
+    Load(load::Load),
     /// Append a log entry, or send a command to a custom state machine.
     ///
     /// Without --raw, the key-value store counts the entry but ignores its content. With --raw,
@@ -237,6 +249,8 @@ enum Command {
     ///
     /// Uses the same exit codes as `status`.
     Health(health::HealthCommand),
+    /// Show the largest prefixes and the busiest clients.
+    Usage(usage::Usage),
     /// Print the leader, its client address and its term.
     #[command(alias = "leader")]
     GetLeader(get_leader::GetLeader),
@@ -283,6 +297,28 @@ struct Context {
     /// standard input, so values cannot come from there.
     is_shell: bool,
     literals: Literals,
+    /// How to run another command against the same cluster.
+    program: Arc<str>,
+}
+
+impl Arguments {
+    /// This program with the options that select the cluster and the user, but with no password.
+    fn program(&self) -> String {
+        let path = |path: &Option<PathBuf>| path.clone().map(PathBuf::into_os_string);
+        let user = self.user.as_deref().and_then(|user| user.split(':').next());
+        let options = [
+            ("--config", path(&self.config)),
+            ("--endpoints", (!self.endpoints.is_empty()).then(|| self.endpoints.join(",").into())),
+            ("--cert", path(&self.cert)),
+            ("--user", user.map(Into::into)),
+            ("--password-file", path(&self.password_file)),
+        ];
+        let option = |(name, value): (&str, Option<OsString>)| {
+            Some(format!(" {name} {}", shell_quoted(&into_bytes(value?))))
+        };
+        let name = std::env::args_os().next().map_or("raft-client".into(), into_bytes);
+        shell_quoted(&name) + &options.into_iter().filter_map(option).collect::<String>()
+    }
 }
 
 pub(crate) fn main() -> ExitCode {
@@ -374,6 +410,7 @@ fn run(arguments: Arguments, format: Format) -> Result<CommandOutput, Failure> {
 }
 
 async fn dispatch(arguments: Arguments, format: Format) -> Result<CommandOutput, Failure> {
+    let program = arguments.program().into();
     let Arguments { config, endpoints, cert, user, password_file, timeout, trace, command, .. } =
         arguments;
     if let Command::Bench(bench) = &command
@@ -386,6 +423,12 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<CommandOutput,
             return Err(Failure::usage(error, Some("put the node's address in the command")));
         }
         return Box::pin(bench.run(&ClusterTarget::default(), format)).await;
+    }
+
+    if let Command::Dump(dump) = &command
+        && let Some(path) = &dump.backup
+    {
+        return dump.print_backup(path);
     }
 
     let config = match &command {
@@ -419,13 +462,7 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<CommandOutput,
         }
         (target, _) => target?,
     };
-    let needs_our_server =
-        !matches!(command, Command::Bench(_) | Command::Completions(_) | Command::Man(_));
-    if let Some(foreign) = target.foreign.as_ref().filter(|_| needs_our_server) {
-        let message = format!("this cluster runs {}, so only `bench` works", foreign.system);
-        let hint = "use `chaos-ctl status`, or choose another cluster with --config";
-        return Err(Failure::usage(message, Some(hint)));
-    }
+    command.check_target(&target)?;
     if let Some(note) = target.source.as_ref().and(ClusterSpec::substitution(config.as_deref())) {
         print_message(format, "note", &format!("note: {note}"));
     }
@@ -435,7 +472,7 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<CommandOutput,
 
     let client = target.client(timeout.unwrap_or(DEFAULT_TIMEOUT));
     let literals = Literals::of(&std::env::args_os().collect::<Vec<_>>());
-    let context = Context { target, client, timeout, format, is_shell: false, literals };
+    let context = Context { target, client, timeout, format, is_shell: false, literals, program };
     let outcome = command.run(&context).await;
     for addr in context.client.removed_endpoints() {
         print_message(format, "note", &format!("note: {addr} is not a member of the cluster"));
@@ -444,6 +481,17 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<CommandOutput,
 }
 
 impl Command {
+    fn check_target(&self, target: &ClusterTarget) -> Result<(), Failure> {
+        let needs_our_server =
+            !matches!(self, Self::Bench(_) | Self::Completions(_) | Self::Man(_));
+        let Some(foreign) = target.foreign.as_ref().filter(|_| needs_our_server) else {
+            return Ok(());
+        };
+        let message = format!("this cluster runs {}, so only `bench` works", foreign.system);
+        let hint = "use `chaos-ctl status`, or choose another cluster with --config";
+        Err(Failure::usage(message, Some(hint)))
+    }
+
     async fn run(self, context: &Context) -> Result<CommandOutput, Failure> {
         let is_write = self.is_write();
         context.client.set_needs_store(self.needs_store());
@@ -469,6 +517,9 @@ impl Command {
             Self::Del(command) => command.run(context).await,
             Self::Cas(command) => command.run(context).await,
             Self::Range(command) => command.run(context).await,
+            Self::Dump(command) => Box::pin(command.run(context)).await,
+            Self::Load(command) => Box::pin(command.run(context)).await,
+            Self::Usage(command) => Box::pin(command.run(context)).await,
             Self::Txn(command) => command.run(context).await,
             Self::Watch(command) => Box::pin(command.run(context)).await,
             Self::Lease(command) => command.run(context).await,
@@ -499,6 +550,9 @@ impl Command {
                 | Self::Watch(_)
                 | Self::Lease(_)
                 | Self::Lock(_)
+                | Self::Dump(_)
+                | Self::Load(_)
+                | Self::Usage(_)
                 | Self::Propose(propose::Propose { raw: false, .. })
         )
     }
@@ -516,6 +570,7 @@ impl Command {
             | Self::Shell(_) => true,
             Self::Bench(command) => command.runs_workload(),
             Self::Lease(command) => command.is_write(),
+            Self::Load(command) => !command.dry_run,
             Self::SetConfig(command) => command.change_options.is_write(),
             Self::Member(command) => command.is_write(),
             Self::GetLeader(_)
@@ -528,6 +583,8 @@ impl Command {
             | Self::Status(_)
             | Self::Health(_)
             | Self::Hash(_)
+            | Self::Dump(_)
+            | Self::Usage(_)
             | Self::Backup(_)
             | Self::Completions(_)
             | Self::Man(_) => false,

@@ -58,6 +58,14 @@ pub(crate) fn write_pairs(pairs: &[KeyValue], has_values: bool, out: &mut Vec<u8
     }
 }
 
+/// Appends a line for each pair.
+pub(crate) fn write_lines(pairs: &[KeyValue], out: &mut Vec<u8>) {
+    for pair in pairs {
+        write(&Pair::new(pair, true), out);
+        out.push(b'\n');
+    }
+}
+
 fn write(value: &impl Serialize, out: &mut Vec<u8>) {
     let written = value.serialize(&mut Serializer::with_formatter(out, NoControls));
     written.expect("all keys are strings, and writing to memory cannot fail");

@@ -1,13 +1,15 @@
-//! Formats keys and values as text and JSON.
+//! Formats keys and values as text and JSON, and parses dumps.
 //!
 //! This is the inner loop of `raft-client range`. It is a crate of its own, because a release build
 //! does not optimise the rest of the CLI. Its public functions must therefore not be generic.
 
+mod dump;
 mod escape;
 mod json;
 
 use raft_sdk::KeyValue;
 
+pub use self::dump::{DumpError, DumpReader, Record, dump_header};
 use self::escape::Escapes;
 pub use self::json::{bytes_json, json_text, pair_json};
 
@@ -20,6 +22,8 @@ pub enum Rows {
     Raw,
     /// JSON objects, separated by commas.
     Json,
+    /// A JSON object per line, as in a dump.
+    JsonLines,
 }
 
 /// Converts bytes to text. Escapes backslashes, control characters and invalid UTF-8, so that
@@ -43,6 +47,7 @@ impl Rows {
             }),
             Self::Raw => write_lines(pairs, has_values, out, |bytes, out| out.extend(bytes)),
             Self::Json => json::write_pairs(pairs, has_values, out),
+            Self::JsonLines => json::write_lines(pairs, out),
         }
     }
 }

@@ -24,6 +24,7 @@ mod probe;
 mod relay;
 mod results;
 mod upgrade;
+mod usage;
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;

@@ -8,6 +8,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use raft_console::exit::ProgramExit;
 use raft_sdk::{BackupStream, Fault};
 use serde_json::json;
@@ -52,6 +53,15 @@ pub(crate) struct Backup {
     /// Retain only this cluster's N newest backups in the directory.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     keep: Option<u64>,
+}
+
+/// Tells all nodes, so that their metric outlives any one of them. If none hears of it, the alert
+/// for an old backup fires.
+async fn confirm(context: &Context) {
+    let client = &context.client;
+    let nodes = client.status_all().await;
+    let responding = nodes.iter().filter(|node| node.status.is_ok());
+    join_all(responding.map(|node| client.confirm_backup(&node.addr))).await;
 }
 
 /// A complete backup.
@@ -108,6 +118,7 @@ impl Backup {
             }),
         }?;
 
+        confirm(context).await;
         if report.is_stale {
             print_stderr(
                 "warning: no node could reach a quorum, so the backup may lack the latest writes",

@@ -35,6 +35,18 @@ pub(crate) fn quoted(key: &[u8]) -> String {
     format!("`{}`", shortened(key))
 }
 
+/// A word of a shell command.
+pub(crate) fn shell_quoted(word: &[u8]) -> String {
+    match str::from_utf8(word) {
+        // An interactive shell would expand its history.
+        Ok(text) if !text.contains(char::is_control) && text.contains('!') => {
+            format!("'{}'", text.replace('\'', r"'\''"))
+        }
+        Ok(text) if !text.contains(char::is_control) => shell_words::quote(text).into_owned(),
+        _ => format!("$'{}'", word.escape_ascii()),
+    }
+}
+
 /// Users' data for standard output: exact in a pipe or a file, and text on a terminal.
 pub(crate) fn verbatim(data: &[u8]) -> Vec<u8> {
     if io::stdout().is_terminal() { escape_controls(data).into() } else { data.to_vec() }

@@ -37,6 +37,8 @@ const FORMATS: &[(&str, &[Format])] = &[
     ("del", &[Format::Text, Format::Table, Format::Json, Format::Raw]),
     ("cas", &[Format::Text, Format::Table, Format::Json, Format::Raw]),
     ("range", &[Format::Text, Format::Table, Format::Json, Format::Raw]),
+    ("load", &[Format::Text, Format::Json]),
+    ("usage", &[Format::Text, Format::Json]),
     ("txn", &[Format::Text, Format::Json]),
     ("watch", &[Format::Text, Format::Json]),
     ("lease grant", &[Format::Text, Format::Json]),

@@ -16,7 +16,7 @@ use super::{CommandOutput, Context, Failure};
 /// The quota usage, in percent, at which `status` starts to mention it.
 const QUOTA_WARN_PERCENT: u64 = 90;
 
-pub(super) const QUOTA_HINT: &str = "delete keys, or make room for a larger quota. It is at most a sixth of \
+pub(super) const QUOTA_HINT: &str = "delete keys (`raft-client usage` shows the largest prefixes), or make room for a larger quota. It is at most a sixth of \
      the available disk space, so remove other files or grow the disks. Otherwise raise \
      `storage.quota` and `storage.memory`, and restart the nodes";
 

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use bytes::Bytes;
 use raft_console::table::table;
 use raft_output::{Rows, printable};
-use raft_sdk::{Consistency, KeyValue, Keys, Listing, Read, StoreError};
+use raft_sdk::{Consistency, KeyValue, Keys, Listing, Pages, Read, StoreError};
 use serde_json::{Value, json};
 
 use super::bytes::verbatim;
@@ -84,34 +84,43 @@ impl Selection {
             }));
         }
         let read = self.read(keys).limit(self.limit.map_or(u64::MAX, u64::from));
-        let mut pages =
-            context.client.kv().read_pages(if self.keys_only { read.keys_only() } else { read });
-        let mut printer = Printer::new(context.format, self);
-        let mut next = pages.next().await;
-        loop {
-            match next {
-                Ok(Some(page)) => {
-                    let printing = in_background(move || {
-                        let is_open = emit(&printer.page(&page))?;
-                        Ok(is_open.then_some(printer))
-                    });
-                    let outcome;
-                    (outcome, next) = tokio::join!(printing, pages.next());
-                    let Some(open) = outcome? else { return Ok(CommandOutput::default()) };
-                    printer = open;
-                }
-                Ok(None) => return Ok(CommandOutput::from_data(printer.finish())),
-                Err(error) => {
-                    let was_overtaken =
-                        printer.revision.is_some() && matches!(error, StoreError::Compacted { .. });
-                    emit(&printer.finish())?;
-                    let failure = failed(error);
-                    return Err(if was_overtaken {
-                        failure.with_hint(OVERTAKEN_HINT.to_owned())
-                    } else {
-                        failure
-                    });
-                }
+        let read = if self.keys_only { read.keys_only() } else { read };
+        let printer = Printer::new(context.format, !self.keys_only);
+        let output = print_pages(context.client.kv().read_pages(read), printer, None).await;
+        output.map_err(|failure| failure.context("could not read the keys"))
+    }
+}
+
+/// Prints each page while the next one arrives. `compacted_hint` is for a revision that was
+/// compacted before the read.
+pub(super) async fn print_pages(
+    mut pages: Pages,
+    mut printer: Printer,
+    compacted_hint: Option<&str>,
+) -> Result<CommandOutput, Failure> {
+    let mut next = pages.next().await;
+    loop {
+        match next {
+            Ok(Some(page)) => {
+                let printing = in_background(move || {
+                    let is_open = emit(&printer.page(&page))?;
+                    Ok(is_open.then_some(printer))
+                });
+                let outcome;
+                (outcome, next) = tokio::join!(printing, pages.next());
+                let Some(open) = outcome? else { return Ok(CommandOutput::default()) };
+                printer = open;
+            }
+            Ok(None) => return Ok(CommandOutput::from_data(printer.finish())),
+            Err(error) => {
+                let hint = printer.revision.map(|_| OVERTAKEN_HINT).or(compacted_hint);
+                let hint = hint.filter(|_| matches!(error, StoreError::Compacted { .. }));
+                emit(&printer.finish())?;
+                let failure = Failure::from(error);
+                return Err(match hint {
+                    Some(hint) => failure.with_hint(hint.to_owned()),
+                    None => failure,
+                });
             }
         }
     }
@@ -136,8 +145,10 @@ impl Range {
 
 /// Formats the pairs page by page. A table is printed at the end, because the width of its columns
 /// depends on all rows.
-struct Printer {
+#[derive(Default)]
+pub(super) struct Printer {
     format: Format,
+    is_dump: bool,
     has_values: bool,
     table_rows: Vec<[String; 2]>,
     /// The number of keys so far, and the number of matching keys once it is known.
@@ -148,15 +159,23 @@ struct Printer {
 }
 
 impl Printer {
-    fn new(format: Format, selection: &Selection) -> Self {
-        let has_values = !selection.keys_only;
-        Self { format, has_values, table_rows: Vec::new(), printed: 0, count: None, revision: None }
+    fn new(format: Format, has_values: bool) -> Self {
+        Self { format, has_values, ..Self::default() }
+    }
+
+    pub(super) fn for_dump() -> Self {
+        Self { is_dump: true, ..Self::new(Format::Text, true) }
     }
 
     fn page(&mut self, page: &Listing) -> Vec<u8> {
+        let mut data = Vec::new();
+        if self.is_dump && self.revision.is_none() {
+            data = super::dump::header(page.revision, page.count);
+        }
         self.count = Some(page.count);
         self.revision = Some(page.revision);
         let rows = match self.format {
+            Format::Text if self.is_dump => Rows::JsonLines,
             Format::Text => Rows::Text,
             Format::Raw => Rows::Raw,
             Format::Json => Rows::Json,
@@ -166,7 +185,6 @@ impl Printer {
                 return Vec::new();
             }
         };
-        let mut data = Vec::new();
         if rows == Rows::Json && !page.pairs.is_empty() {
             data.extend_from_slice(if self.printed == 0 { JSON_PREFIX } else { "," }.as_bytes());
         }

@@ -176,6 +176,7 @@ async fn run_line(line: &str, interrupts: &mut Signal, context: &Context) -> Ste
         }
         Ok((command, Ok(format))) => {
             let context = Context {
+                program: std::sync::Arc::clone(&context.program),
                 target: context.target.clone(),
                 client: context.client.clone(),
                 timeout: context.timeout,

@@ -194,7 +194,7 @@ fn store_commands_work_together() {
     assert_eq!(run(&["cas", "nil", "5", "6"]), printed(7, "", "`nil` is not set\n"));
     assert_eq!(run(&["cas", "k", "--", "-1", "a\tb"]), printed(0, "", ""));
     assert_eq!(run(&["put", "l", "2"]), printed(0, "index 5 term 1\n", ""));
-    assert_eq!(run(&["del", "k"]), printed(0, "", ""));
+    assert_eq!(run(&["del", "k"]), printed(0, "", "the deletion is revision 5\n"));
     assert_eq!(run(&["del", "k"]), printed(0, "", "`k` was not set\n"));
     assert_eq!(run(&["propose", "data"]), printed(0, "index 8 term 1 leader n1\n", ""));
     let (code, out, _) = run(&["status"]);

@@ -183,6 +183,8 @@ async fn key_commands_print_their_results_and_errors() {
             printed = serde_json::Value::Object(fields).to_string();
         }
         writeln!(transcript, "{line}").unwrap();
+        let printed =
+            printed.replace(test_support::built("raft-client").to_str().unwrap(), "raft-client");
         for line in printed.replace(&lease, "LEASE").lines() {
             writeln!(transcript, "{line}").unwrap();
         }

@@ -30,7 +30,7 @@ const IMPORTS: [(&str, &[&str]); 25] = [
     ("raft-sim", &["lin-check", "raft-console", "raft-core", "raft-kv", "raft-replica"]),
     ("raft-bench", &["chaos-protocol", "chaos-files", "lin-check", "raft-api", "raft-console", "raft-kv", "raft-rpc", "raft-sdk"]),
     ("raft-output", &["raft-sdk"]),
-    ("raft-client", &["chaos-files", "raft-api", "raft-bench", "raft-config", "raft-console", "workspace-hack", "raft-kv", "raft-output", "raft-sdk"]),
+    ("raft-client", &["chaos-files", "raft-api", "raft-bench", "raft-config", "raft-console", "workspace-hack", "raft-kv", "raft-output", "raft-replica", "raft-sdk"]),
     ("chaos-ctl", &["chaos-protocol", "chaos-intercept", "chaos-net", "chaos-report", "chaos-files", "lin-check", "raft-api", "raft-config", "raft-console", "workspace-hack", "raft-kv", "raft-sdk"]),
 ];
 

@@ -42,8 +42,17 @@ impl Client {
     }
 
     /// Calls the node at this address, regardless of its cluster. Logs in if required.
-    async fn call_node<T>(
+    pub(super) async fn call_node<T>(
         &self,
+        addr: &str,
+        call: impl AsyncFn(ClusterRpcClient<Channel>) -> Result<Response<T>, Status>,
+    ) -> Result<T, Fault> {
+        self.call_node_within(self.shared.options.attempt_timeout, addr, call).await
+    }
+
+    pub(super) async fn call_node_within<T>(
+        &self,
+        timeout: std::time::Duration,
         addr: &str,
         call: impl AsyncFn(ClusterRpcClient<Channel>) -> Result<Response<T>, Status>,
     ) -> Result<T, Fault> {
@@ -60,6 +69,6 @@ impl Client {
                 response => response,
             }
         };
-        link.with_idle_timeout(self.shared.options.attempt_timeout, request).await
+        link.with_idle_timeout(timeout, request).await
     }
 }

@@ -85,15 +85,19 @@ pub async fn propose_data(client: &Client, data: Bytes) -> Result<Found<u64>, Cl
     .await
 }
 
+/// Fails unless a write accepts this key.
+pub fn check_key(key: &Bytes) -> Result<(), ClientError> {
+    let command = Command::Delete { key: key.clone() };
+    raft_kv::validate(&command.encode()).map_err(ClientError::out_of_bounds)
+}
+
 /// Reads a key.
 pub async fn get(
     client: &Client,
     key: Bytes,
     consistency: Consistency,
 ) -> Result<Found<Option<Bytes>>, ClientError> {
-    // A read accepts the same keys as a write.
-    raft_kv::validate(&Command::Delete { key: key.clone() }.encode())
-        .map_err(ClientError::out_of_bounds)?;
+    check_key(&key)?;
     run_query(client, Query::Get { key }, consistency, |response| match response {
         Answer::Value(value) => Some(value),
         Answer::Pairs { .. } => None,

@@ -75,7 +75,8 @@ pub struct KeyValue {
 }
 
 impl KeyValue {
-    pub(super) fn from_wire(message: messages::KeyValue) -> Self {
+    #[doc(hidden)]
+    pub fn from_wire(message: messages::KeyValue) -> Self {
         let messages::KeyValue { key, create_revision, mod_revision, version, value, lease } =
             message;
         let lease = LeaseId::from_wire(lease);

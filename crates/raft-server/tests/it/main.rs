@@ -31,6 +31,7 @@ mod hostile;
 mod http;
 mod idle;
 mod in_place_recovery;
+mod incidents;
 mod inspect;
 mod kv_handle;
 mod kv_update;

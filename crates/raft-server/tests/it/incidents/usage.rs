@@ -1,0 +1,64 @@
+//! `raft-client usage`.
+
+use test_support::{installed, wait_for};
+
+use super::*;
+use crate::permissions::started;
+
+#[tokio::test]
+async fn usage_names_prefixes_and_clients_within_the_permissions() {
+    let cluster = started().await;
+    fill(&cluster, "hog/a/", 50, 989);
+    fill(&cluster, "web/", 3, 1);
+    let web = "raft-client --cert certs/web.pem";
+    expect(&cluster, 0, &format!("{web} lease grant 1h; {web} lease grant 1h"));
+    let mut watch = cluster.bash(&format!("exec {web} watch --prefix web/")).spawn().unwrap();
+    let usage = wait_for("the watch", || {
+        let usage = json_of(&cluster, "raft-client usage --json");
+        let mut clients = usage["clients"].as_array().unwrap().iter();
+        let web = clients.find(|client| client["name"] == "web" && client["watches"] == 1);
+        Some((web?.clone(), usage.clone()))
+    });
+    watch.kill().unwrap();
+    watch.wait().unwrap();
+    let (client, usage) = usage;
+    assert_eq!(client["leases"], 2, "{usage:#}");
+    assert_eq!(usage["prefixes"][0], json!({"prefix": "hog/", "keys": 50, "bytes": 50_000}));
+    let admin =
+        usage["clients"].as_array().unwrap().iter().find(|client| client["name"] == "admin");
+    assert!(admin.unwrap()["received_bytes"].as_u64().unwrap() > 50_000, "{usage:#}");
+
+    let printed = expect(&cluster, 0, "raft-client usage hog/; raft-client usage hog/a/ --limit 1");
+    assert_has(&printed, &["hog/a/ ", "(49 more)"]);
+    assert!(!printed.contains("vvv"), "{printed}");
+
+    let printed = expect(&cluster, 0, &format!("{web} usage"));
+    assert_has(&printed, &["web/ ", "the clients are not shown"]);
+    assert!(!printed.contains("hog") && !printed.contains("admin"), "{printed}");
+}
+
+/// The certificate alone would grant full access.
+#[tokio::test]
+async fn usage_runs_as_the_given_user() {
+    if installed("etcdctl").is_none() {
+        return;
+    }
+    let cluster = started().await;
+    fill(&cluster, "web/", 1, 1);
+    let script = format!(
+        "set -e; export ETCDCTL_ENDPOINTS=https://{} ETCDCTL_COMMAND_TIMEOUT=50s ETCDCTL_DIAL_TIMEOUT=50s
+        export ETCDCTL_CACERT=certs/ca.crt ETCDCTL_CERT=certs/admin.pem ETCDCTL_KEY=certs/admin.pem
+        etcdctl user add root:a; etcdctl auth enable; etcdctl user add bob:b
+        etcdctl role add web; etcdctl role grant-permission web --prefix read web/; etcdctl user grant-role bob web",
+        cluster.client_address(1)
+    );
+    expect(&cluster, 0, &script);
+    let usage = json_of(&cluster, "raft-client --user bob:b usage --json");
+    assert_eq!(
+        (&usage["total"]["keys"], &usage["clients"]),
+        (&1.into(), &Value::Null),
+        "{usage:#}"
+    );
+    expect(&cluster, 4, "raft-client --user bob:wrong usage");
+    cluster.wait_for_log(1, r#"user="bob" by="admin" from="127."#);
+}
