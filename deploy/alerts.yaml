@@ -107,6 +107,14 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: keys and values use {{ $value | humanizePercentage }} of the quota"
           runbook: docs/reference/monitoring.md#raftquota
+      # The metric is 0 before the first backup.
+      - alert: RaftBackupOld
+        expr: time() - max by (job) (raft_last_backup_timestamp_seconds) > 25 * 3600
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: no backup has completed for more than a day"
+          runbook: docs/reference/monitoring.md#raftbackupold
       - alert: RaftVersionsDiffer
         expr: count by (job) (count by (job, version) (raft_build_info)) > 1
         for: 12h

@@ -325,3 +325,18 @@ tests:
             exp_annotations:
               summary: "raft: the certificate on node b expires in 29d 22h 0m 0s"
               runbook: docs/reference/monitoring.md#raftcertificateexpires
+
+  - name: only node a has heard of the last backup, which was taken after 10 hours
+    interval: 1m
+    input_series:
+      - {series: 'raft_last_backup_timestamp_seconds{job="raft", instance="a"}', values: '0x599 36000x1800'}
+      - {series: 'raft_last_backup_timestamp_seconds{job="raft", instance="b"}', values: '0x2400'}
+    alert_rule_test:
+      - {eval_time: 35h, alertname: RaftBackupOld}
+      - eval_time: 37h
+        alertname: RaftBackupOld
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raft}
+            exp_annotations:
+              summary: "raft: no backup has completed for more than a day"
+              runbook: docs/reference/monitoring.md#raftbackupold

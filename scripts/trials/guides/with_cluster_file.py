@@ -21,7 +21,7 @@ class Cluster:
 
     def procedures(self) -> list[Callable[[], None]]:
         membership = [self.deploy, self.add, self.remove, self.replace, self.corrupt, self.update]
-        return [*membership, self.restore, self.recover, self.move, self.move_directories]
+        return [*membership, self.schedule, self.undo, self.restore, self.recover, self.move, self.move_directories]
 
     def run(self, node: int, script: str) -> str:
         return self.nodes[node].run(f"cd /etc/raft; N={node}\n{script}")
@@ -114,6 +114,28 @@ class Cluster:
             for node in self.nodes:
                 self.run(node, Section("members.md", "Rolling restart").scripts()[0])
             self.run_twice(1, Section("updating.md", "Rolling upgrade").scripts()[0])
+
+    def schedule(self) -> None:
+        """scheduled backups"""
+        self.run_twice(1, Section("backups.md", "Schedule backups").scripts()[0])
+        self.run(1, "rm /var/backups/raft/*.backup; mkdir -p /run/systemd/system/raft-backup.timer.d")
+        soon = "[Timer]\nOnActiveSec=1\nAccuracySec=1\nRandomizedDelaySec=0"
+        self.run(1, f"echo '{soon}' > /run/systemd/system/raft-backup.timer.d/soon.conf")
+        self.run(1, "systemctl daemon-reload; systemctl restart raft-backup.timer")
+        self.run(1, "for second in $(seq 60); do ls /var/backups/raft/*.backup && break; sleep 1; done")
+        self.run(1, "raft-server inspect /var/backups/raft/*.backup; test -s /var/lib/raft/n1/LAST_BACKUP")
+
+    def undo(self) -> None:
+        """the undoing of a deletion, after all nodes have restarted"""
+        find, restore, _from_backup = Section("incidents.md", "Undo a deletion").blocks("sh")
+        self.run(1, """seq 1000 | sed 's,.*,{"key": "config/&"\\, "value": "&"},' | raft-client load""")
+        self.run(1, "raft-client del --prefix config/")
+        for node in self.nodes:
+            self.run(node, f"systemctl restart raft-server@{node}")
+        self.wait_until_healthy()
+        revision = re.findall(r"deleted 1000 keys, which revision (\d+)", self.run(2, find))[0]
+        self.run(2, restore.replace("157", revision))
+        self.run(3, 'test "$(raft-client get --prefix config/ --count)" = 1000')
 
     def restore(self) -> None:
         """a backup and its restore"""

@@ -9,7 +9,7 @@ use test_support::{installed, root, text};
 /// systemd only warns about unknown settings.
 #[test]
 fn systemd_accepts_the_units() {
-    for name in ["raft-server@.service", "raft-etcd.service"] {
+    for name in ["raft-server@.service", "raft-etcd.service", "raft-backup.service"] {
         assert_systemd_accepts(name);
     }
 }
@@ -19,7 +19,8 @@ fn assert_systemd_accepts(name: &str) {
     let unit = std::fs::read_to_string(root().join("deploy").join(name)).unwrap();
     // The binary need not be installed.
     let binary = format!("ExecStart={} ", env!("CARGO_BIN_EXE_raft-server"));
-    let adapted = unit.replace("ExecStart=raft-server ", &binary);
+    let adapted =
+        unit.replace("ExecStart=raft-server ", &binary).replace("ExecStart=raft-client ", &binary);
     assert_ne!(unit, adapted);
     let file = dir.path().join(name);
     std::fs::write(&file, adapted).unwrap();
