@@ -259,6 +259,16 @@ fn users_guide_commands_work() {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
+fn incident_guide_commands_work() {
+    let out = run_against_cluster(&Cluster::supervised(), "docs/guides/incidents.md", &[]);
+    assert!(
+        out.contains("1 already with the same value\n") && out.contains("\nconfig/motd "),
+        "{out}"
+    );
+}
+
+#[test]
+#[ignore = "long: scripts/check runs it"]
 fn benchmark_guide_commands_work() {
     let out = run_against_cluster(
         &Cluster::supervised(),
