@@ -117,7 +117,7 @@ class Cluster:
 
     def schedule(self) -> None:
         """scheduled backups"""
-        self.run_twice(1, Section("backups.md", "Schedule backups").scripts()[0])
+        self.run_twice(1, Section("backups.md", "Schedule backups").blocks("sh")[0])
         self.run(1, "rm /var/backups/raft/*.backup; mkdir -p /run/systemd/system/raft-backup.timer.d")
         soon = "[Timer]\nOnActiveSec=1\nAccuracySec=1\nRandomizedDelaySec=0"
         self.run(1, f"echo '{soon}' > /run/systemd/system/raft-backup.timer.d/soon.conf")
